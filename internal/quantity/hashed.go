@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// Hashed is an amount with the fields that it has in a kubelet up to 1.37. Kubelets 1.29
-// to 1.31 hash these fields. A [Quantity] cannot stand in: its fields are those of the
-// importing program's apimachinery, and v0.38 changes both their types and their values.
+// Hashed is an amount with the same fields as resource.Quantity has in kubelets up to 1.37. Kubelets 1.29 to 1.31 hash these fields.
+// A [Quantity] cannot be used for that, because its fields depend on the importing program's version of apimachinery, and v0.38
+// changes both their types and their values.
 type Hashed struct {
 	i      small
 	d      large  // used instead of i if set
@@ -182,7 +182,7 @@ func split(text string) number {
 	return n
 }
 
-// isSmall reports whether a kubelet keeps n in an int64. It goes by the count of digits.
+// isSmall reports whether a kubelet keeps n in an int64. The kubelet decides that by the number of digits.
 func (n number) isSmall() bool {
 	if n.twos > 0 {
 		return n.fraction == "" && len(n.whole)+n.twos/10*3 <= 14

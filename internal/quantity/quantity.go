@@ -1,9 +1,8 @@
 // Package quantity reads and writes amounts ("500m", "1536Mi", "1e3") as kubelets up to
 // 1.37 do, whichever version of k8s.io/apimachinery a program has.
 //
-// There are two differences from that module. An amount that would take long to compute
-// with is [ErrTooLarge]. And only decoding changes a Quantity: the methods of the original
-// change what they are called on.
+// There are two differences from that module. An amount that would be too expensive to compute with gives [ErrTooLarge]. And the
+// methods of a Quantity never modify it, except for decoding, while those of resource.Quantity do.
 package quantity
 
 import (
@@ -20,7 +19,7 @@ import (
 // resource.Quantity.
 type Quantity resource.Quantity
 
-// Resource names what there is an amount of: "cpu", "memory", "hugepages-1Gi".
+// Resource is the name of a resource, such as "cpu", "memory" or "hugepages-1Gi".
 type Resource string
 
 // Formats of new amounts.
@@ -29,8 +28,8 @@ const (
 	DecimalSI = resource.DecimalSI
 )
 
-// ErrTooLarge is ours alone. A kubelet writes out all the zeros of 1e-2000000000, and
-// runs out of memory.
+// ErrTooLarge reports an amount such as 1e-2000000000. A kubelet has no such error: it writes out all the zeros, and runs out of
+// memory.
 var ErrTooLarge = errors.New("quantity is too large to compute with")
 
 func tooLarge(text string) bool {
@@ -40,7 +39,7 @@ func tooLarge(text string) bool {
 		exponent := strings.TrimLeft(text[i+1:], "+-0")
 		large = len(exponent) > digits && strings.Trim(exponent, "0123456789") == ""
 	}
-	// A kubelet sees at once that a text with other characters is no amount.
+	// A kubelet rejects a text with other characters immediately, so that text gets the kubelet's own error.
 	return large && strings.Trim(text, "0123456789.+-eEinumkKMGTP") == ""
 }
 

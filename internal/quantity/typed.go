@@ -12,7 +12,7 @@ import (
 // byteSize matches sizes as people write them, but Kubernetes does not: 1GB, 512 MiB, 2g.
 var byteSize = regexp.MustCompile(`(?i)^([0-9.]{1,20}) *([kmgtp])i?b?$`)
 
-// IsSyntaxError reports whether err says that some text is no amount. Such an error names neither the text nor its place.
+// IsSyntaxError reports whether err means that a text is not an amount. Such an error does not say which text, or where it is.
 func IsSyntaxError(err error) bool {
 	return errors.Is(err, resource.ErrFormatWrong) || errors.Is(err, resource.ErrSuffix) || errors.Is(err, resource.ErrNumeric)
 }

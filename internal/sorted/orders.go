@@ -13,7 +13,7 @@ func TrueFirst(a, b bool) int {
 	return 1
 }
 
-// Permutations returns up to limit orders of list, its own first.
+// Permutations returns up to limit permutations of list. The first one is the original order.
 func Permutations[T any](list []T, limit int) (orders [][]T) {
 	var permuteFrom func(at int)
 	permuteFrom = func(at int) {

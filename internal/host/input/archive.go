@@ -41,13 +41,13 @@ type archiveEntry struct {
 // not.
 type Held struct {
 	Bytes []byte
-	// Gap says why Bytes are not the content. If there are any, they are an excerpt, which
-	// only Reader.Open hands out.
+	// Gap says why Bytes is not the whole content. If Gap is set and Bytes is not empty, Bytes is an excerpt, which only Reader.Open
+	// returns.
 	Gap      Gap
 	Priority Priority
 }
 
-// An entry takes so many bytes beside its name and content, and a directory so many more.
+// entryCost is the memory in bytes that an entry needs in addition to its name and content. A directory needs directoryCost more.
 const entryCost, directoryCost = 160, 256
 
 // Gap is the error for a file that may exist, but whose content is not available: an archive or a collection left it
@@ -69,7 +69,7 @@ const (
 	errShed     Gap = "is in a directory that is too large to read from an archive"
 )
 
-// ErrTaken: the file belongs to a directory that was taken out.
+// ErrTaken is returned by Add for a file in a directory that Take has already removed.
 var ErrTaken = errors.New("comes after its directory has already been read")
 
 var errBlocked = errors.New("cannot be unpacked, because the archive has both a file and a directory at one path")

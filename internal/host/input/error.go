@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// Reason says in one stable word why a path gave no bytes.
+// Reason is a stable code for why a path could not be read.
 type Reason string
 
 const (
@@ -28,10 +28,10 @@ const (
 	StdinTwice   Reason = "stdin-twice"    // "-" for the second time
 	NoFiles      Reason = "no-files"       // a directory without a file to read
 	TooManyFiles Reason = "too-many-files" // a directory with more than maxEntries entries
-	IO           Reason = "io"             // anything else the system said
+	IO           Reason = "io"             // any other system error
 )
 
-// Error is the one answer for a path that gave no bytes.
+// Error reports a path that could not be read.
 //
 // Message completes a sentence that starts with the path, such as "is a named
 // pipe, not a regular file". Err is the system's error, if there was one, and

@@ -34,7 +34,7 @@ func (a *Archive) Trim(priority Priority, limit int) {
 	slices.SortFunc(files, func(x, y *archiveEntry) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) })
 	last := 0
 	for _, f := range files {
-		if total <= limit && len(f.Bytes) != last { // files of one size go together, so that chance decides nothing
+		if total <= limit && len(f.Bytes) != last { // drop all files of the same size, so that the order of the map does not matter
 			break
 		}
 		last = len(f.Bytes)
@@ -83,7 +83,7 @@ func (a *archiveEntry) pruneEntries(priority Priority) (freed int) {
 	if a.files == nil {
 		return 0
 	}
-	kept := map[string]*archiveEntry{} // a map does not shrink
+	kept := map[string]*archiveEntry{} // a new map, because deleting keys would not free memory
 	for name, e := range a.files {
 		freed += e.pruneEntries(priority)
 		if e.Priority > priority || len(e.files) > 0 {

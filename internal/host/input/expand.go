@@ -24,8 +24,8 @@ type Item struct {
 
 	reader *Reader
 	err    error
-	dir    *sharedDir // that was listed with the file; nil: the name is looked up
-	base   string     // its name there
+	dir    *sharedDir // the open directory that listed the file; if nil, Name is looked up
+	base   string     // the file's name in dir
 }
 
 // Load reads the item into buf, with the results and errors of [Reader.ReadFile].
@@ -49,11 +49,10 @@ func (i Item) Load(buf []byte) (Contents, error) {
 //   - a directory is those of Reader.Known that are in it, in that order, or,
 //     if none is, all its regular files but hidden ones (and links to regular
 //     files), sorted by name, without going into subdirectories;
-//   - anything else is itself, also if it cannot be read: Load tells.
+//   - any other path is returned as it is, even if it cannot be read. Load then reports the error.
 //
-// Files are looked up as the sequence is consumed and opened by Load, so memory
-// does not grow with their number. Going through the sequence again looks
-// everything up again, but standard input is then at its end.
+// Files are looked up as the sequence is consumed, and are opened only by Load, so memory does not grow with their number. Iterating
+// again repeats all lookups, but standard input is then at its end.
 func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for i, path := range paths {

@@ -101,7 +101,7 @@ func (d descriptor) readEntries(limit int) (entries []Entry, more bool, err erro
 			if seen > limit {
 				return nil, true, nil
 			}
-			if len(entries) == cap(entries) { // append alone would leave five times as much behind
+			if len(entries) == cap(entries) { // append alone grows a large slice slowly, and creates five times as much garbage
 				entries = slices.Grow(entries, len(entries)+64)
 			}
 			kind := record[recordType]

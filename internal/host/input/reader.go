@@ -13,13 +13,12 @@ import (
 	"time"
 )
 
-// MaxSize is the default of Reader.Limit. The largest checkpoint files known
-// are a few MiB, for 5,000 pods; to judge a file takes some sixteen times its
-// size in memory at worst.
+// MaxSize is the default for Reader.Limit. The largest known checkpoint files, for 5,000 pods, have a few MiB. Checking a file needs
+// at most about 16 times its size in memory.
 const MaxSize = 32 << 20
 
-// HeadSize is how much of a file that is too large is given all the same, for
-// telling what it is: next to checkpoint files lie archives of many gigabytes.
+// HeadSize is how many bytes of an oversized file are still returned, so that the caller can say what kind of file it is. A
+// kubelet's directory can contain archives of many gigabytes.
 const HeadSize = 64 << 10
 
 // Reader reads files from the file system, from inside a root directory, or from an archive. The zero value reads the
@@ -32,15 +31,14 @@ type Reader struct {
 	Stdin   io.Reader // what "-" reads; nil is os.Stdin
 	Limit   int64     // bytes a file may have; 0 is MaxSize
 
-	// BackupMark is part of the names of backups. Of a directory they are read
-	// only if nothing else is there; "": no name is one of a backup.
+	// BackupMark is a part of the name of every backup. Expand returns the backups in a directory only if it contains nothing else.
+	// If BackupMark is empty, no file counts as a backup.
 	BackupMark string
 	// BackupLog is the name of the file that lists the backups, and is treated as one of them.
 	BackupLog string
 
-	// IsMidUpdate reports whether content may have been read between two writes that belong
-	// together. The file is then read again until that is over, or until the content is
-	// half a second old: then its writer has stopped. Nil: no file is written in steps.
+	// IsMidUpdate reports whether content may have been read between two writes that belong together. If so, ReadFile reads the file
+	// again. It stops doing that once the content is half a second old, because the writer has then stopped. IsMidUpdate may be nil.
 	IsMidUpdate func(path string, content []byte) bool
 
 	// Tap records what is read, or replays such a recording; nil: neither.
@@ -57,7 +55,7 @@ type Reader struct {
 const (
 	rereadDelay  = 50 * time.Millisecond
 	maxUpdateAge = 500 * time.Millisecond
-	maxReads     = 10 // of a file that is written all the time
+	maxReads     = 10 // limits the reads of a file that is rewritten continuously
 )
 
 // Contents are the bytes of a file that was read, with its metadata.
@@ -71,9 +69,8 @@ type Contents struct {
 // ReadFile reads the regular file at path into buf, which it grows if it must.
 // The error is an *Error.
 //
-// Contents.Bytes always shares buf's memory or what replaced it, so that a
-// caller can hand it in again for the next file. Next to an error it is empty,
-// but for TooLarge, where it is the first HeadSize bytes.
+// Contents.Bytes always uses buf or its larger replacement, so the caller can pass it in again for the next file. After an error it
+// is empty. The exception is TooLarge, for which it has the first HeadSize bytes.
 func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	c, err := r.readFile(path, buf)
 	for n := 1; n < maxReads && err == nil && r.isMidUpdate(path, c); n++ {
@@ -251,7 +248,7 @@ func (r *Reader) walkInRoot(path string) (*walk, error) {
 // the end of the file.
 func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64) ([]byte, error) {
 	limit := r.sizeLimit()
-	want := limit + 1 // the byte beyond tells a file that is too large
+	want := limit + 1 // one more byte shows that the file is too large
 	if size > limit {
 		want = min(HeadSize, limit)
 	}

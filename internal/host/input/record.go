@@ -21,8 +21,8 @@ type Tap interface {
 // Tap of a Reader of those files, it turns everything that was not recorded into a Gap. Paths are relative to the root.
 type Index struct {
 	Missing []string
-	// Whole are the directories that were listed, and the files that really are empty. Other
-	// empty files stand for one that was seen, but not read.
+	// Whole lists the directories that were listed, and the files that really are empty. Any other empty file is a placeholder for a
+	// file that was seen but not read.
 	Whole      []string
 	Unreadable map[string]Gap
 }
@@ -168,7 +168,7 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry,
 	entries, err := listAll(dir, f, maxEntries)
 	files := map[string]*archiveEntry{}
 	for _, listed := range entries {
-		kind := fs.ModeSymlink // has the Reader look it up
+		kind := fs.ModeSymlink // makes the Reader look up the entry's real type
 		if listed.Special {
 			kind = fs.ModeIrregular
 		} else {

@@ -32,7 +32,7 @@ func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
 	return fileInfoOf(path, l)
 }
 
-// Readlink returns the text of a symbolic link; "" if path is none, or cannot be read. A Tap has no links.
+// Readlink returns the target of a symbolic link. It returns "" if path is not a link or cannot be read, and always if r has a Tap.
 func (r *Reader) Readlink(path string) string {
 	if r.Tap != nil {
 		return ""

@@ -125,7 +125,7 @@ func (w *walk) linkTarget() (string, error) { return w.currentStep().linkTarget(
 // close closes all steps, including the root.
 func (w *walk) close() { w.backTo(0) }
 
-// rootError says that it is the root that fails, not the path.
+// rootError reports that the root directory itself cannot be opened.
 type rootError struct {
 	root string
 	err  error

@@ -110,7 +110,7 @@ func (l *launch) followMainCommand(main command) {
 		file := main.argv[0].File
 		l.addNotUnderstoodGap(file, notUnderstoodError(file, main.program()))
 		l.opaque = true
-		// What looks like the kubelet still tells where the state files are.
+		// A command that looks like the kubelet still shows where the state files are.
 		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.isFullyKnown() {
 			l.setArgs(inner.argv[1:])
 		}

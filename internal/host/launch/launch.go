@@ -1,16 +1,16 @@
 // Package launch finds out how a node starts its kubelet: which service, which binary, and
 // with which arguments.
 //
-// General rules come first: systemd units and OpenRC scripts, wrappers around the kubelet, and
-// the running process. A program that hides its kubelet is a row of launchers, and what
-// else sets a distribution apart is a row of distributions.
+// The general rules cover systemd units, OpenRC scripts, wrappers around the kubelet, and the running process. A program that starts
+// or embeds a kubelet, such as k3s, has an entry in the table launchers. Other differences between distributions are in the table
+// distributions.
 //
-// # What is promised
+// # Guarantees
 //
 //   - The result describes the next start. Where that cannot be worked out, it has a gap.
 //   - Nothing of the node is executed, and all I/O goes through [Host].
 //
-// # What is not
+// # Limits
 //
 //   - Of what runs before the kubelet, only the deletion of state files is taken into
 //     account. A generated configuration counts as it was last written.
@@ -51,11 +51,11 @@ type Host interface {
 type Result struct {
 	node.Layout
 	Binary, Version string
-	// Guessed is set if nothing on a running node says that Binary is the kubelet in use.
+	// Guessed is set if Binary was found at a usual path on a running node, and nothing confirms that the node uses it.
 	Guessed bool
 	// Hostname is the node's name, unless a flag overrides it.
 	Hostname string
-	// Gaps are of the parts Config and Release.
+	// Gaps lists what could not be worked out. Each gap has the part Config or Release.
 	Gaps gap.List
 }
 
@@ -199,7 +199,7 @@ func flagValue(args []string, name string) string {
 	return value
 }
 
-// errNoService is the gap of a node that must have a service for its kubelet, and shows none.
+// errNoService is the gap for a node that should have a service for its kubelet, but on which none was found.
 var errNoService = errors.New("no service that starts a kubelet was found")
 
 // presumeKubeadm is the fallback for a node without a kubelet's service or process: it takes the arguments from

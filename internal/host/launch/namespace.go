@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// This file tells the node's kubelet from those of nodes in its containers, as under kind. Only
-// root may read the links in /proc/PID/ns, so it relies on files that every user may read.
+// The code in this file distinguishes the node's own kubelet from the kubelets of nodes that run in its containers, as with kind.
+// Only root may read the links in /proc/PID/ns, so the code also uses files that every user may read.
 
 // nestedPID matches the status of a process that has an ID in a second PID namespace.
 var nestedPID = regexp.MustCompile(`(?m)^NSpid:\s+\d+[ \t]+\d+`)

@@ -15,12 +15,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// process is a kubelet that runs, or a program that has one inside.
+// process is a running kubelet, or a running program that embeds one.
 type process struct {
 	dir     string // /proc/PID
 	exe     string
 	argv    []string
-	service string // "": it is in none
+	service string // the systemd service that the process belongs to; empty if none
 	// embedded is set if the arguments are not those of a kubelet.
 	embedded bool
 	// inContainer is set if its paths may not be those of the host.
@@ -41,7 +41,7 @@ func findKubeletProcesses(h Host) (all []process) {
 			continue
 		}
 		dir := "/proc/" + pid
-		// Unlike cmdline, comm can be read of a process that hangs.
+		// Unlike cmdline, comm can be read even if the process hangs.
 		comm, err := h.Read(dir + "/comm")
 		name := strings.TrimSpace(string(comm))
 		if err != nil {

@@ -23,11 +23,10 @@ func startsRancher(c command) bool {
 	return (c.baseName() == "k3s" || c.baseName() == "rke2") && (c.hasArg("server") || c.hasArg("agent"))
 }
 
-// rancherDropIns are the releases in which they write their defaults to a drop-in, instead
-// of passing flags.
+// rancherDropIns are the releases in which k3s and RKE2 write their defaults to a drop-in, instead of passing flags.
 var rancherDropIns = kubelet.Span{From: "1.32"}
 
-// rancherCopies are the drop-ins to which they copy what these flags name.
+// rancherCopies maps a kubelet flag to the drop-in into which k3s and RKE2 copy the file or directory that the flag names.
 var rancherCopies = map[string]string{"config": "10-cli-config.conf", "config-dir": "20-cli-config-dir"}
 
 // rancherDefaults returns the name of the drop-in to which program, k3s or rke2, writes its defaults.

@@ -17,13 +17,13 @@ import (
 const kubeletService = "kubelet.service"
 
 var (
-	// mayLaunch are the services that are looked into first. They count if they start a kubelet.
+	// mayLaunch matches the names of the services that are examined first. Such a service is a candidate if it starts a kubelet.
 	mayLaunch = regexp.MustCompile(`kube|k3s|rke2|k0s`)
-	// mustLaunch are those that count even if they are not understood.
+	// mustLaunch matches the names of services that are candidates even if ckpt cannot see how they start a kubelet.
 	mustLaunch = regexp.MustCompile(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
 )
 
-// maxServices bounds the services that are looked into.
+// maxServices limits how many services are examined.
 const maxServices = 100
 
 // rank says how likely a service is to be the one that starts the kubelet: masked, installed, enabled or active. A node

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// MaxBinary is several times the size of any kubelet.
+// MaxBinary limits how much of a binary is scanned. It is several times the size of any kubelet.
 const MaxBinary = 1 << 30
 
 var (
@@ -97,8 +97,8 @@ func (l *launch) readBundledVersion(program, unpacked string) {
 var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt/bin/kubelet", "/usr/sbin/kubelet",
 	"/home/kubernetes/bin/kubelet"}
 
-// packagedKubelet is a line of dpkg -l or rpm -qa. kubeadm has people hold the package,
-// hence the h.
+// packagedKubelet matches the kubelet's line in the output of dpkg -l or rpm -qa. The status may be "hi", because kubeadm's
+// instructions put the package on hold.
 var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
 // findVersion looks for the kubelet's version if the service did not reveal it: in the running process p (which may be

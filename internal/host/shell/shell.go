@@ -1,7 +1,7 @@
 // Package shell lists the commands of a simple shell script without running it, such as
 // a wrapper that sources a file of variables and then executes the kubelet.
 //
-// # What is promised
+// # Guarantees
 //
 //   - Quotes, variables, "$@", assignments and sourced files are evaluated as sh does.
 //   - A value that only running the script would show contains [Unknown]. So does every
@@ -9,7 +9,7 @@
 //   - Text that may run as code, and is not listed as a command, is listed as skipped.
 //   - It does no I/O of its own, and its work is bounded.
 //
-// # What is not
+// # Limits
 //
 //   - Conditions are not evaluated: a command that may not run is marked Conditional.
 //   - Wildcards and braces are not expanded, and redirections are dropped.
@@ -26,8 +26,8 @@ import (
 // Unknown stands for a part of a word that is not known. No real argument can contain it.
 const Unknown = "\x00"
 
-// Doubt is an extra argument of each command after an unsupported construct. It keeps the command from counting as
-// fully known, and is no operand.
+// Doubt is added as an extra argument to each command after an unsupported construct. It keeps the command from counting as fully
+// known. It is not a real operand.
 const Doubt = Unknown + "doubt"
 
 // temporary stands for the output of mktemp. That is a new name, so the real directory does not matter.

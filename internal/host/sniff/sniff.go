@@ -1,6 +1,6 @@
 // Package sniff guesses the type of a file from its first bytes: an archive, a page of
 // HTML, zeros left by a power cut. The guess selects an archive reader, or tells the user
-// what a file is if it is no checkpoint. It validates nothing, does no I/O and never fails.
+// what a file is if it is not a checkpoint. It validates nothing, does no I/O and never fails.
 package sniff
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// Kind is what bytes look like. Its value says so in words that follow a file's name.
+// Kind is the guessed type of a file. Its value completes a sentence that starts with the file's name.
 type Kind string
 
 const (
@@ -49,7 +49,7 @@ func (k Kind) IsPacked() bool {
 	return slices.Contains([]Kind{Tar, Gzip, XZ, Zstd, Bzip2, Zip, OtherArchive, GzipAsText, GzipAfterText}, k)
 }
 
-// magics start files of their kind and no other; the first match decides.
+// magics lists the prefixes that identify a kind of file. The first match decides.
 var magics = []struct {
 	prefix string
 	kind   Kind
@@ -112,7 +112,7 @@ func Guess(b []byte) Kind {
 	return guessText(b[:min(len(b), 4096)])
 }
 
-// arrayStart tells a JSON array from a shell prompt or a log's time in brackets.
+// arrayStart matches the start of a JSON array, but not a shell prompt or a timestamp in brackets.
 var arrayStart = regexp.MustCompile(`^\[\s*([\[\]{"]|-?\d+\s*[,\]]|$)`)
 
 // guessText tells JSON, YAML, markup, other text and binary data apart by the start of a file. A NUL or an invalid
@@ -181,7 +181,7 @@ func looksLikeYAML(text []byte) bool {
 		}
 		line = bytes.TrimPrefix(line, []byte("- "))
 		key, value, found := bytes.Cut(line, []byte(":"))
-		// A second colon is no YAML, but common in what a shell complains of.
+		// A second colon is not valid YAML, but is common in the error messages of a shell.
 		return found && yamlKey.Match(key) && (len(value) == 0 || value[0] == ' ') && !bytes.Contains(value, []byte(": "))
 	}
 	return false

@@ -37,7 +37,7 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 		if !isText(name) || !isText(value) {
 			return nil, errNotText
 		}
-		if variableName.MatchString(name) { // "export X" is not
+		if variableName.MatchString(name) { // this skips "export X=…", as systemd does
 			vars[name] = value
 		}
 	}

@@ -15,7 +15,7 @@ type Files interface {
 	Read(path string) ([]byte, error)
 	// Names lists a directory in order, without hidden files; or returns ErrMissing.
 	Names(dir string) ([]string, error)
-	// Link returns the target of a symbolic link; "": path is none.
+	// Link returns the target of a symbolic link, or "" if path is not a link.
 	Link(path string) string
 }
 
@@ -78,7 +78,7 @@ func (u *Units) Enabled(service string) bool {
 	return false
 }
 
-// Service is what the files of a service say.
+// Service describes a service as its unit file, drop-ins and environment files define it.
 type Service struct {
 	Name string
 	File string // the unit file; "": there is none

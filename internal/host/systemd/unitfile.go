@@ -76,7 +76,7 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 	return settings, nil
 }
 
-// specifiers are the values of %n and its like. Those that are absent or empty are unknown.
+// specifiers maps the letter of a specifier, such as n for %n, to its value. An absent or empty value is unknown.
 type specifiers map[byte]string
 
 // newSpecifiers returns the values of %n, %H and the other specifiers for a system service that runs as root.
@@ -97,7 +97,7 @@ func newSpecifiers(unit, hostname string) specifiers {
 func (s specifiers) expand(text string) (string, error) {
 	var out []byte
 	for i := 0; i < len(text); i++ {
-		// "<5%,nodefs" and a final "%" are no specifiers.
+		// The % in "<5%,nodefs" and a final % do not start a specifier.
 		isSpecifier := text[i] == '%' && i+1 < len(text) && (text[i+1] == '%' || isAlphanumeric(text[i+1]))
 		if !isSpecifier {
 			out = append(out, text[i])

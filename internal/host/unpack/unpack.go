@@ -1,7 +1,7 @@
 // Package unpack reads the members of tar and zip archives, one after the other. Tar
 // archives may be compressed with gzip, xz, zstd or bzip2, and joined with cat.
 //
-// # What is promised
+// # Guarantees
 //
 //   - Nothing is written, and the format is recognised by content.
 //   - Memory is bounded whatever the headers ask for: see MaxWindow and MaxZipIndex.
@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	// ErrTrailing is returned for unreadable data behind an archive.
+	// ErrTrailing is returned for unreadable data after the end of an archive.
 	ErrTrailing = errors.New("the archive is followed by other data; concatenate only archives that are compressed the same way")
 	// ErrChecksum means that members which were already read may be wrong.
 	ErrChecksum = errors.New("invalid checksum")
@@ -125,8 +125,8 @@ func (t *tarReader) NextArchive() error {
 	}
 }
 
-// noEOFReader makes the end of the input an error. Package tar does not insist on the marker
-// at the end of an archive, but nothing else shows that one was cut between two files.
+// noEOFReader turns the end of the input into an error. Package tar accepts an archive without its end marker, but that marker is
+// the only way to notice an archive that was truncated between two files.
 type noEOFReader struct{ io.Reader }
 
 // Read reads from the wrapped reader, but turns io.EOF into io.ErrUnexpectedEOF.

@@ -79,7 +79,7 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 		if f.Flags&flagEncrypted != 0 {
 			return nil, errors.New("it is encrypted; unpack it first")
 		}
-		if f.CompressedSize64 > room { // which would multiply the work without limit
+		if f.CompressedSize64 > room { // overlapping members could multiply the work without limit
 			return nil, errors.New("its members overlap")
 		}
 		room -= f.CompressedSize64

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// choose returns those of a record's matches that count: the most telling one, and all further causes beside it.
+// choose selects the matches of a record to report: the most informative one, and any further causes that do not overlap it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, func(m match) bool { return !r.isSpeltRight(m) })
 	slices.SortStableFunc(all, func(a, b match) int {
@@ -25,7 +25,8 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 	return chosen
 }
 
-// counts reports whether a match means what the catalogue says, given who speaks and the record's other matches.
+// counts reports whether a match really has the meaning that the catalogue gives it. That depends on which program wrote the record,
+// and on the record's other matches.
 func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
 	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
 	switch {
@@ -33,7 +34,7 @@ func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
 		return false
 	case m.entry.Rank != message.Common, r.isOnly(m):
 		return true
-	case isAboutKubelet: // they are all about its configuration, but a state file can have the same faults
+	case isAboutKubelet: // these messages are about the configuration, but a state file can cause the same errors
 		return who == kubelet && (isFatal || m.effect == message.Ignores) && !r.has("restorestatefromcheckpoint")
 	}
 	return slices.ContainsFunc(all, func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common })
@@ -50,8 +51,9 @@ var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\
 
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
-// isSpeltRight reports whether a match is more than the same letters in other words. A wrapper has few words, so their
-// case counts too. A pod's status, such as OutOfmemory, must also stand where a status does.
+// isSpeltRight rejects a match that has the right letters only by accident, such as one that starts within a word. A message of rank
+// Wrapper has few words, so its letter case must match too. A pod's status, such as OutOfmemory, must also be in a place where
+// kubectl prints a status.
 func (r *record) isSpeltRight(m match) bool {
 	from, to := r.span(m, 0)
 	isWithinWord := from > 0 && isAlphanumeric(r.text[from-1])

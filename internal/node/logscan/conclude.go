@@ -30,7 +30,8 @@ func (s *scanner) conclude() {
 	}
 }
 
-// sorted returns the findings, the newest first. It starts from a fixed order, since times may order only some of them.
+// sorted returns the findings, the newest first. It sorts by line first, so that findings without comparable times still get a fixed
+// order.
 func (s *scanner) sorted() []*Finding {
 	all := slices.SortedFunc(maps.Values(s.findings), func(a, b *Finding) int {
 		return cmp.Or(b.Newest.Line-a.Newest.Line, cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Quote, b.Quote))
@@ -52,7 +53,7 @@ func (s *scanner) isResolved(f *Finding) bool {
 	return f.delaysStart() && !slices.ContainsFunc(f.Pods, waits) && slices.ContainsFunc(f.Pods, startedLast)
 }
 
-// ResolveBy resolves the findings whose pods have all started, by evidence from outside the log.
+// ResolveBy marks a finding as resolved if runs reports that all of its pods are running. It is for evidence from outside the log.
 func (r *Report) ResolveBy(runs func(pod string) bool) {
 	for _, f := range r.Findings {
 		waits := func(pod string) bool { return !runs(pod) }
@@ -101,7 +102,7 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 	return f.Newest.isNear(other.Newest)
 }
 
-// precision ranks a finding by how much it tells; higher is more.
+// precision ranks a finding by how informative it is. A higher number is more informative.
 func (f *Finding) precision() int {
 	_, hasError := f.Values[message.FreeText]
 	switch {

@@ -6,7 +6,7 @@ import (
 	"regexp"
 )
 
-// maxRecord is the length from which a record takes no more lines.
+// maxRecord is the length at which no more lines are added to a record.
 const maxRecord = 16 << 10
 
 // longValueStart is how klog begins a value of several lines. It indents them, and ends the value with " >".
@@ -26,7 +26,7 @@ var (
 	promptLine = regexp.MustCompile(`^(?:\[[^\]]*\] ?[$#]|\S*[$#❯]|\S+@\S+ \S+ [$#%]|PS \S+>) |^(?:\S+ +){0,5}kubectl +[-a-z]`)
 	// logLine matches the start of a line that continues no other, although it lacks klog's header.
 	logLine = regexp.MustCompile(`^(?:\S+: )?\{"|^[> ]*(?:time=|panic: |fatal error: |Error: |` + timePattern + `)`)
-	// faultlessLine matches kubectl's lines that have no error which could go on in the next line.
+	// faultlessLine matches the lines of kubectl that contain no error, and so cannot continue on the next line.
 	faultlessLine = regexp.MustCompile(podRowPattern + `|` + beforeEvent + `Normal +[A-Z]|^Events: +<none>`)
 	// moreFields matches the rest of a structured entry of klog that was wrapped between its quoted values.
 	moreFields = regexp.MustCompile(`^\s|^\S*(?:[="]|$| [\w.]+=)`)

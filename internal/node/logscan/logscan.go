@@ -1,12 +1,13 @@
-// Package logscan finds the messages of the catalogue in what people have at hand: the log of a kubelet or a DRA
-// driver, a pasted line, or what kubectl prints of pods and events.
+// Package logscan finds the known messages of package message (the catalogue) in a text. The text can be the log of a kubelet or a
+// DRA driver, a pasted line, or kubectl's output about pods and events.
 //
-// Lines become records, whatever their prefix, wrapping or export. A record has a message only if it has all of its
-// words, from a speaker who can mean them. What has happened since follows from times and hosts, never from the order
-// of lines. So a log that is mangled gives the answer of the clean one, or a less certain one.
+// The scanner first joins lines into records, and removes prefixes, line wrapping and export formats. A record matches a message
+// only if it contains all of the message's words, and comes from a program that can log that message. Whether a problem has been
+// resolved since is decided by times and hosts, never by the order of lines. A mangled log therefore gives the same answer as the
+// clean log, or a less certain one.
 //
-// It reads a stream in bounded memory, and in time in proportion to its length. All text that it returns comes from
-// the input, so it is untrusted and may have secrets.
+// The scanner reads a stream in bounded memory and linear time. All text that it returns comes from the input, so it is untrusted
+// and may contain secrets.
 package logscan
 
 import (
@@ -24,13 +25,13 @@ type Report struct {
 	Lines int
 	// IsLog is set if the text has a known message, or lines as a log or kubectl prints them.
 	IsLog bool
-	// NoEntries is set if journalctl says that it has none, and Cut if a line of an error lacks its end.
+	// NoEntries is set if journalctl printed "-- No entries --". Cut is set if the line of an error is truncated.
 	NoEntries, Cut bool
-	// Findings are the known messages, the newest first, and each once for a host.
+	// Findings are the known messages, the newest first. Each is listed once per host.
 	Findings []*Finding
 	// Harmless are the messages that only look like faults.
 	Harmless []*Finding
-	// Dropped is set if there were too many, so that older ones are missing.
+	// Dropped is set if there were too many findings, so that older ones were left out.
 	Dropped bool
 	// Unknown is the last failure of rank Unknown or Reasonless, unless the kubelet has started or failed since.
 	Unknown *Finding
@@ -50,7 +51,7 @@ type Finding struct {
 	Newest   Place
 	// Resolved is set if the kubelet, or the pods which it held up, are known to have started since.
 	Resolved bool
-	// Cut is set if its line is cut, and would say more if it were whole.
+	// Cut is set if the line is truncated, and the complete line would give more information.
 	Cut bool
 	// Unattributed is set if other programs use its words too, and the text does not say who wrote them.
 	Unattributed bool
@@ -82,16 +83,17 @@ func Read(in io.Reader) (*Report, error) {
 type scanner struct {
 	Report
 	subject subject
-	// findings are by what the repetitions of a message have in common.
+	// findings maps a key that all repetitions of a message share to its finding.
 	findings map[string]*Finding
-	// starts are those of pods by name, and of the kubelet under "". denials are by the kubelet's process and a pod's UID.
+	// starts records when each pod started, by name, and when the kubelet started, under "". denials records denied admissions, by
+	// the kubelet's process ID and the pod's UID.
 	starts, denials newest
 }
 
-// newest has the newest place of some events, by origin and name. It forgets all if there are too many.
+// newest records the latest place of some events, by origin and name. It is cleared if it grows too large.
 type newest map[string]Place
 
-// add returns the newest place so far.
+// add records an event at p, and returns the latest place of that event so far.
 func (n newest) add(name string, p Place) Place {
 	if len(n) >= maxTracked {
 		clear(n)
@@ -177,8 +179,8 @@ var (
 	podUID      = regexp.MustCompile(`\bpodUID"?[=:]"([0-9a-f-]{32,36})"`)
 )
 
-// classifyDenial tells a rejected pod from a resize that has to wait. A kubelet puts both through the same admission,
-// and only from 1.36 does its log say which it was. A rejection is final, while a resize is tried again.
+// classifyDenial distinguishes a rejected pod from a resize that has to wait. A kubelet sends both through the same admission, and
+// its log says which it was only from 1.36 on. A rejection is final, while a resize is retried, so a repeated denial means a resize.
 func (s *scanner) classifyDenial(r *record, f *Finding) {
 	isResize := resizeSign.Match(r.text)
 	isAmbiguous := !r.has("operationadd") && (r.has("podadmissiondenied") || r.has("predicatefailedonpod"))
@@ -234,7 +236,8 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	s.addFinding(f, "")
 }
 
-// addFinding records one occurrence of a message. A finding has the text of the newest that is not vague.
+// addFinding records one occurrence of a message. The finding keeps the text of the newest occurrence that is not vague, if there is
+// one.
 func (s *scanner) addFinding(seen Finding, pod string) {
 	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, seen.Newest.Host, seen.Entry.Say(seen.Values))
 	f := s.findings[key]

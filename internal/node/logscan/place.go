@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// Place is where and when a text has a message.
+// Place says where and when a message occurs in a text.
 type Place struct {
 	Line int
-	// Time is in the words of the log. It and Host are "" if the line has none.
+	// Time is the time as the log prints it. Time and Host are "" if the line does not have them.
 	Time, Host string
 
-	// at has the year 0 if the log gives none. Only the times of one origin show what has happened since: that is the
-	// host, or else the prefix without its times.
+	// at is the parsed time, with the year 0 if the log gives no year. Only times with the same origin can show what happened later.
+	// The origin is the host or, if that is unknown, the line's prefix without its times.
 	at     time.Time
 	origin string
 }
@@ -88,8 +88,8 @@ func parseAge(text string) time.Duration {
 	return time.Duration(days)*day + age
 }
 
-// since returns how long after other the place is, if their times tell. Times without a year tell only if they are
-// within a month, which may span New Year.
+// since returns how long after other the place is, and whether that is known. Times without a year can be compared only if they are
+// within a month of each other, which may span New Year.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
 	a, b := p.at, other.at
 	if a.IsZero() || b.IsZero() {

@@ -12,7 +12,7 @@ type record struct {
 	prefix []byte // see splitLine
 	text   []byte // without escapes, and with a newline between lines
 	skeleton
-	// level is klog's letter: I, W, E or F; 0 if the line has no header that tells.
+	// level is klog's letter for the severity: I, W, E or F. It is 0 if the line has no header with a severity.
 	level byte
 	// isCut is set if it ends within quotes or has the mark of a cut, and isAlone if it is the only line of the input.
 	isCut, isAlone bool

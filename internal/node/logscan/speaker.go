@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A speaker is who wrote a record, as far as the record shows.
+// A speaker is the program that wrote a record, as far as the record shows.
 type speaker int
 
 const (
@@ -32,7 +32,7 @@ var (
 	// The next two match text without its blanks, so that it may be wrapped. Case and punctuation count here: a
 	// runtime too says `failed to start container "manager"`.
 
-	// kubeletFatal matches what only a kubelet says, and only as it ends.
+	// kubeletFatal matches messages that only a kubelet logs, and only when it exits.
 	kubeletFatal = regexp.MustCompile(`Failedto(?:startContainerManager|startcAdvisor|initializeinternalmodules|registerCRIauthplugins)` +
 		`|[Ff]ailedto(?:run|parse|load|validate|merge|construct)[Kk]ubelet(?:[:"]|flag|config|dependencies)` +
 		`|frominitialflags-basedconfig|in-flightKubeletConfiguration|[Kk]ubeletexited:|^panic:.*kubernetes/(?:cmd/kubelet|pkg/kubelet\.\(\*Kubelet\))`)

@@ -60,7 +60,7 @@ func (r *record) read(m match) Finding {
 	return f
 }
 
-// fileSigns are the skeletons by which a record shows which state file it is about, the surest last.
+// fileSigns are the skeletons that show which state file a record is about. The most reliable sign comes last.
 var fileSigns = []struct{ letters, file string }{
 	{"getorcreateoncheckpoint", "dra_manager_state"},
 	{"memorymanager", "memory_manager_state"},
@@ -95,7 +95,7 @@ func (g gap) readWords(text string, values message.Values) {
 }
 
 var (
-	// word goes on after a line break if it then ends as a value does, with a quote, a comma or its line.
+	// word matches one value. It continues across a line break if the value then ends with a quote, a comma or the end of the line.
 	word = regexp.MustCompile(`^(?:[^\s"']+(?:\n[^\s"',]+)+["',]|[^\s"']+\n[\w-]+(?:\n|$)|[^\s"']*)`)
 	// emptyValue is an empty list of CPUs, but not the doubled quote of CSV.
 	emptyValue = regexp.MustCompile(`^[\s:]*""+(?:[^\w"]|$)`)

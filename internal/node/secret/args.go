@@ -19,7 +19,8 @@ var vocabulary = sync.OnceValue(func() Words { return WordsOf(append(config.Voca
 // shortFlags matches the kubelet's -h and -v with their values, which may share a dash.
 var shortFlags = regexp.MustCompile(`^-(h+(=(?i:[01tf]|true|false))?|h*v[= ]?\d*)$`)
 
-// Args masks a kubelet's arguments. exists reports whether the node has a path, which then is harmless however it looks.
+// Args masks a kubelet's arguments. exists reports whether a path exists on the node. Such a path is never masked, whatever it looks
+// like.
 func Args(args []string, exists func(path string) bool) []string {
 	masked := make([]string, len(args))
 	for _, f := range config.SplitFlags(args) {
@@ -45,8 +46,8 @@ func Args(args []string, exists func(path string) bool) []string {
 	return masked
 }
 
-// Line masks a kubelet's command line that a user has given. ckpt answers for the result as for the line itself, so
-// suggested commands can repeat it.
+// Line masks a kubelet's command line that a user has given. ckpt gives the same answer for the masked line as for the original, so
+// suggested commands can repeat the masked line.
 func Line(line string) string {
 	args, err := config.SplitShellWords(line)
 	if err != nil {
@@ -144,10 +145,10 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 
 func isPathOrSocket(text string) bool { return IsPath(strings.TrimPrefix(text, "unix://")) }
 
-// nearlyNumber is a number with a slip: a few letters in it, or a word after it.
+// nearlyNumber matches a number with a typing error: a few letters in it, or a word after it.
 var nearlyNumber = regexp.MustCompile(`^(\PL*\pL){0,3}\PL*$|^\PL*\d ?\pL{1,10}$`)
 
-// isNearlyScalar reports whether text is a number, a duration or a boolean, or a slip such as 512 MB, 11O or ture.
+// isNearlyScalar reports whether text is a number, a duration or a boolean, or a mistyped one such as 512 MB, 11O or ture.
 func isNearlyScalar(text string) bool {
 	const maxLength = 24
 	isNear := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= maxTypos }

@@ -8,7 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// opaque are the fields of which the kubelet stores whatever a plugin or a pod's author has put there.
+// opaque matches the names of the fields in which the kubelet stores arbitrary data from a plugin or a pod's author.
 const opaque = `(?i:AllocResp|podList|Data)`
 
 var (

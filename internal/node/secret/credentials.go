@@ -34,7 +34,8 @@ var announcements = []string{
 
 var (
 	announcement = regexp.MustCompile(`(?i)(?:` + strings.Join(announcements, "|") + `)` + openingQuote)
-	// spacedValue follows its key after nothing but a space. Its digit tells it from the next word of a sentence.
+	// spacedValue matches a value that is separated from its key only by a space. The value must contain a digit, which
+	// distinguishes it from the next word of a sentence.
 	spacedValue   = regexp.MustCompile(`(?i)(` + clearName + `\s+(?:is\s+)?)[^\s"'\\]*\d(?:[^\s"'\\]*\w)?`)
 	urlUser       = regexp.MustCompile(`://[^\s/@:]*(:[^\s@]*)?@`)
 	credentialKey = regexp.MustCompile(`(?i)` + credentialName + `$`)

@@ -16,7 +16,7 @@ const (
 	maxPath = 4096
 	// maxShortID is the length up to which letters and digits may mix in a name, as in k8s or GA102GL.
 	maxShortID = 7
-	// maxTypos is how many letters a slip of the finger changes.
+	// maxTypos is how many letters may differ in a mistyped word.
 	maxTypos = 2
 )
 
@@ -67,8 +67,8 @@ var (
 	spelling = sync.OnceValue(func() string { return strings.ToLower(strings.Join(config.Vocabulary(), " ")) })
 )
 
-// hasRandomCase reports whether a long word changes its case as camel case does, but its parts do not sound like words:
-// few runs of three letters in them occur in the names of the kubelet's settings, and it is no misspelling of one.
+// hasRandomCase reports whether a long word in mixed case looks generated, not like a name in camel case. That is so if few of its
+// three-letter sequences occur in the names of the kubelet's settings, and it is not a misspelling of such a name.
 func hasRandomCase(word string) bool {
 	const minLetters, minParts, lettersPerKnownRun = 10, 3, 5
 	parts := hump.FindAllString(word, -1)
@@ -122,5 +122,6 @@ func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 // can be a part of a value.
 func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
 
-// IsHostName reports whether text can be the name of a node. No command takes such a name for an option.
+// IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
+// option.
 func IsHostName(text string) bool { return hostName().MatchString(text) }

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// This file tells what a kubelet has written in a state file from all other text, such as unknown fields or a pasted
-// terminal. A damaged file cannot be parsed, so it is cut at its quotes, and each piece is judged by its neighbours.
+// The code in this file separates what a kubelet has written in a state file from all other text, such as unknown fields or pasted
+// terminal output. A damaged file cannot be parsed. So the file is split at its quotes, and each piece is judged by its neighbours.
 
-// The fields of state files, by what their strings hold. Those of other fields are numbers.
+// The fields of state files, grouped by what their strings contain. The strings of all other fields contain numbers.
 var (
 	objectFields = WordsOf(`PodUID PodUIDs ContainerName ClaimUID ClaimName Namespace ClassName DriverName PoolName DeviceName
 		ShareID RequestNames name request`)

@@ -1,11 +1,12 @@
 // Package secret decides which text from a node may be shown, and masks the rest.
 //
-// Nothing can tell a secret by its looks, so this package knows only what is harmless at each place: numbers, names and
-// paths. Other packages say what a place holds: config does for flags and fields, and kubepod for the fields of a pod.
+// A secret cannot be recognised by its appearance. So this package works the other way round: it knows what is harmless in each
+// place, such as numbers, names and paths, and masks everything else. Other packages say what a place should contain: config does
+// for flags and fields, and kubepod for the fields of a pod.
 //
-// Flags and configuration are masked as they are read, so that a node and its archive get the same answer. A kubelet
-// treats the result as it does the original. State files are masked when they leave their node; answers show their keys
-// and values, except for what pods and plugins have put there.
+// Flags and configuration are masked as they are read, so that a node and its archive get the same answer. A kubelet would treat the
+// masked text the same way as the original. State files are masked only when they leave their node. Answers show their keys and
+// values, except for data from pods and plugins.
 package secret
 
 import (
@@ -26,7 +27,7 @@ func HasMask(text string) bool {
 	return strings.Contains(text, "***") || strings.Contains(text, redacted)
 }
 
-// Path returns a path as far as it is one, and masks the rest.
+// Path returns text if it is a path. Otherwise it masks the text, and keeps only a leading path that is followed by a space.
 func Path(text string) string {
 	if IsPath(text) {
 		return text

@@ -16,8 +16,8 @@ import (
 // written. A valid file gets new checksums. A corrupt one stays corrupt. If its original can be found before ctx ends, it
 // gets the checksums of the masked original, so that the damage can still be diagnosed.
 //
-// A file that is not what its name says is masked whole. Only an intact state file of another kind is masked as what it
-// is, so that the answer can still name the mix-up.
+// A file whose content does not fit its name is masked completely. The exception is an intact state file of another kind. It is
+// masked as a file of that kind, so that the answer can still point out the wrong name.
 func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	options := kubelet.Options{FileName: name}
 	before := kubelet.Judge(blob, options)
@@ -43,7 +43,7 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	return signed
 }
 
-// Unsigned masks a state file for an answer about its checksums, which it leaves as they are.
+// Unsigned masks a state file without updating its checksums. It is for answers about those checksums.
 func Unsigned(name string, blob []byte) []byte {
 	v := kubelet.Judge(blob, kubelet.Options{FileName: name})
 	if v.Kind == kubelet.CPU || v.Kind == kubelet.Memory { // which have nothing of pods or plugins
@@ -109,7 +109,7 @@ func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
 
 // stateMask masks one state file, and keeps its length. Equal words get equal masks, and others get different ones.
 type stateMask struct {
-	vouched Words // by a valid checksum; the IDs of devices have no other rule
+	vouched Words // words that a valid checksum covers; the only way to recognise unusual device IDs
 	isWhole bool
 	masks   map[string]string
 }

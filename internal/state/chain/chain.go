@@ -1,5 +1,4 @@
-// Package chain implements migrate.Version. It is apart so that package checkpoint can use
-// more of it than is public.
+// Package chain implements migrate.Version. It is a separate package so that package checkpoint can use parts that are not public.
 package chain
 
 import (
@@ -20,7 +19,7 @@ type Document struct {
 	JSON    []byte
 }
 
-// A Version is a type and all that came before it. It is comparable.
+// A Version is the type T with its version name, and the chain of all earlier versions. It is comparable.
 type Version[T any] struct {
 	name        string
 	checksummed bool
@@ -28,14 +27,14 @@ type Version[T any] struct {
 	older       *older[T]
 }
 
-// older is the version before one of T, as T sees it.
+// older links a version of type T to the versions before it. Its functions convert from and to T.
 type older[T any] struct {
 	links  []Link
 	decode func(Document) (T, error)
 	encode func(T, *roundtrip.Cache) (Document, error)
 }
 
-// A Link is what can be asked of one version without knowing its type.
+// A Link describes one version of a chain, independently of its Go type.
 type Link struct {
 	Name        string
 	Checksummed bool                    // it has a checksum of its JSON within it
@@ -63,7 +62,7 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 		}
 		value, err = up(old)
 		if errors.Is(err, checksum.ErrCorruptCheckpoint) && d.Version == before.Name() {
-			// Up verifies a checksum, which may be of the nil maps that Decode has filled.
+			// up may verify a checksum that was computed with nil maps, which Decode has made empty. Try again without that.
 			if old, derr := before.unmarshal(d.JSON); derr == nil {
 				value, err = up(old)
 			}
@@ -155,8 +154,8 @@ type Caches struct{ newest, older *roundtrip.Cache }
 // NewCaches returns empty caches. The zero Caches remember nothing.
 func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} }
 
-// Encode returns the documents of a value, the newest first, and the given number of copies of what
-// that one decodes to. The documents are valid until the caches are used again.
+// Encode returns the documents of a value, the newest first. It also returns the requested number of independent copies of the
+// value, as decoded from the newest document. The documents are valid until the caches are used again.
 func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, backs []T, err error) {
 	if v.older == nil || v.older.encode == nil {
 		newest, backs, err := v.marshal(value, caches.newest, copies)
@@ -179,7 +178,7 @@ func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Doc
 		}
 		return d, backs, v.wrapError(err)
 	}
-	// Nil maps have to stay nil, and the checksum shows that the value comes back.
+	// Nil maps must stay nil here. Instead of comparing values, the version's own checksum shows that nothing is lost.
 	d.JSON, err = json.Marshal(value)
 	if err != nil {
 		return d, nil, v.wrapError(err)

@@ -15,9 +15,9 @@ const (
 // A Cache remembers the entries of a value's outermost maps, so that only those that have changed are
 // encoded and checked again. It serves one type and one goroutine at a time. Its zero value is empty.
 //
-// An entry is a piece of JSON and a private copy of what that decodes to. An element that is identical
-// to the copy therefore comes back from that JSON, whichever file or Update it is from. That holds only
-// if the JSON depends on the element alone, so a map with any other marshaler is always encoded whole.
+// An entry is a piece of JSON and a private copy of its decoded value. If a map element is identical to that copy, the JSON can be
+// reused, whichever file or Update it came from. This is valid only if the JSON depends on nothing but the element. A map that uses
+// a marshaler outside pureMarshalers is therefore always encoded whole.
 type Cache struct {
 	maps map[string]*entries // by the names of the members that lead to the map
 }
@@ -57,12 +57,12 @@ func marshalCopies(value reflect.Value, backs []reflect.Value) ([]byte, error) {
 type largeMap struct {
 	plan    *plan
 	value   reflect.Value
-	fields  []int    // the way to it in the Go value
-	members []string // and in the JSON
+	fields  []int    // the field indexes that lead to the map in the Go value
+	members []string // the member names that lead to the map in the JSON
 }
 
-// marshal encodes a skeleton of the value, in which each large map has a single entry. That shows that
-// the rest comes back, the maps themselves too, and where they are in the JSON. Then it puts them in.
+// marshal first encodes a skeleton of the value, in which each large map has only one entry. That checks everything outside the
+// entries, and shows where each map is in the JSON. It then inserts the JSON of all entries there.
 func (c *Cache) marshal(value reflect.Value, backs []reflect.Value) ([]byte, error) {
 	known, next := c.maps, map[string]*entries{}
 	c.maps = nil // an error or a panic can leave the entries half updated
@@ -184,7 +184,7 @@ type entry struct {
 	round   int           // the last in which the map had the key
 }
 
-// update makes the entries those of the map m. It puts their decoded values into each map of decoded.
+// update brings the cached entries in line with the map m. It adds each entry's decoded value to every map in decoded.
 func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) error {
 	e.round++
 	known := len(e.sorted)
@@ -219,8 +219,8 @@ func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) erro
 	return nil
 }
 
-// encode makes the entry that of an element, and puts its decoded value into each map of decoded. It
-// encodes a whole map, as encoding/json treats an element of a map differently from a variable.
+// encode encodes one map element and stores the result in e. It adds the decoded value to every map in decoded. It encodes a whole
+// map with one entry, because encoding/json treats a map element differently from a variable.
 func (e *entry) encode(p *plan, key, element reflect.Value, decoded []reflect.Value) error {
 	backs := make([]reflect.Value, max(len(decoded), 1))
 	for i := range backs {
@@ -249,7 +249,7 @@ func (e *entries) dropRemoved() {
 	})
 }
 
-// join returns the JSON of the map between two texts.
+// join returns before, the JSON of the map, and after, as one text.
 func (e *entries) join(before, after []byte) []byte {
 	data := append(append(e.buffer[:0], before...), '{')
 	for _, next := range e.sorted {

@@ -8,7 +8,8 @@ import (
 
 var stringSlice = reflect.TypeFor[[]string]() // so common that it is worth avoiding reflection for
 
-// cloneOrDecode takes the results of marshal, and makes dst a second value that shares nothing with back.
+// cloneOrDecode sets dst to an independent copy of back, the decoded value of data. If back cannot be copied safely, it decodes data
+// again.
 func cloneOrDecode(dst, back reflect.Value, data []byte) error {
 	p := planOf(back.Type())
 	if cloneDecoded(p, dst, back) {
@@ -21,15 +22,15 @@ func cloneOrDecode(dst, back reflect.Value, data []byte) error {
 	return err
 }
 
-// cloneDecoded copies a decoded value, so that dst is what decoding it again would give. It reports
-// false if only decoding can tell: an UnmarshalJSON has left a reference that may be shared on purpose.
+// cloneDecoded copies a decoded value, so that dst equals the result of decoding it again. It returns false if it cannot guarantee
+// that, because an UnmarshalJSON method has stored a reference that may be shared on purpose.
 func cloneDecoded(p *plan, dst, src reflect.Value) bool {
 	dst.Set(src)
 	return p.flat || unshare(p, dst, src, false)
 }
 
-// unshare replaces the references in dst, a shallow copy of src. Within a type that decodes itself,
-// which is custom, it replaces only bytes and empty maps.
+// unshare turns dst, a shallow copy of src, into a deep copy, and reports whether it could. custom is set inside a type that decodes
+// itself. There, only byte slices and empty maps can be copied.
 func unshare(p *plan, dst, src reflect.Value, custom bool) bool {
 	custom = custom || p.unmarshals
 	switch src.Kind() {
@@ -109,8 +110,8 @@ func unshareEntries(p *plan, dst, src reflect.Value) bool {
 	return true
 }
 
-// identical reports whether v is the same as a result of cloneDecoded, which has no cycle. Only nil
-// and empty maps may differ, and with storedOnly the fields that JSON skips.
+// identical reports whether v is the same as clone, a result of cloneDecoded, which has no cycles. Nil and empty maps count as the
+// same. With storedOnly, fields that JSON skips are ignored.
 func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	switch v.Kind() {
 	case reflect.String:

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// A comparer finds where a decoded value differs from the one that was encoded. Nil and empty
-// are the same to it. Its reasons quote no values, which may be secrets.
+// A comparer finds where a decoded value differs from the value that was encoded. It treats nil and empty as equal. Its reasons
+// never quote values, because those may be secrets. In its methods, was is the original and is the decoded value.
 type comparer struct {
 	seen    visits
 	private bool // within a struct that has nothing but unexported fields
@@ -65,8 +65,8 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 	return changedByJSON()
 }
 
-// compareFields takes unexported fields beside stored ones for caches. Without stored ones they
-// are the data, as in a cpuset.CPUSet.
+// compareFields compares two structs. If a struct has stored fields, its unexported fields are assumed to be caches and are ignored.
+// If it has none, as in a cpuset.CPUSet, the unexported fields are the data and are compared.
 func (c comparer) compareFields(p *plan, was, is reflect.Value) *loss {
 	if p.lostMethods && hasHiddenData(p, was) && !hasHiddenData(p, is) {
 		return &loss{reason: fmt.Sprintf("%v lacks the JSON methods of the type from which it is defined; use that type, or embed it", p.typ)}
@@ -131,8 +131,8 @@ func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
 	return nil
 }
 
-// compareDynamic is for the content of an interface, which comes back in JSON's own types. That is
-// good enough for what they can hold: an int as a float64, a []string as a []any.
+// compareDynamic compares the content of an interface, which is decoded into JSON's generic types. A change of type is accepted if
+// the value is kept: an int may become a float64, and a []string a []any.
 func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 	if was.Kind() == reflect.Interface {
 		was = was.Elem()

@@ -11,8 +11,11 @@ import (
 // maxDepth leaves room for the file's own object within the 10,000 levels that encoding/json reads.
 const maxDepth = 9_990
 
-// copyValue copies what JSON stores of src to dst, with empty maps for nil ones. Unless all types
-// on the way are exact, dst shares the rest with src, as methods such as IsZero may need it.
+// copyValue copies the parts of src that JSON stores to dst, and replaces nil maps with empty ones. It returns a loss if JSON cannot
+// represent a part.
+//
+// exact is true while all enclosing types are exact (see plan). Otherwise dst also gets a shallow copy of the parts that are not
+// stored, because methods such as IsZero may need them.
 func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	depth++
 	if depth > maxDepth {
@@ -44,7 +47,7 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		}
 		dst.Set(src)
 	case reflect.Interface:
-		if !src.IsNil() { // only for the checks
+		if !src.IsNil() { // the copy is discarded; this only looks for a loss
 			t := src.Elem().Type()
 			return copyValue(planOf(t), reflect.New(t).Elem(), src.Elem(), depth, false)
 		}
@@ -71,7 +74,8 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	return nil
 }
 
-// staysShared reports whether copyValue leaves the inside of a value alone: it encodes itself, or is out of reach.
+// staysShared reports whether copyValue keeps a shallow copy of a value instead of descending into it. That is the case if the value
+// encodes itself, or if dst cannot be set.
 func staysShared(p *plan, dst, src reflect.Value) bool {
 	switch src.Kind() {
 	case reflect.Map:
@@ -82,7 +86,7 @@ func staysShared(p *plan, dst, src reflect.Value) bool {
 	return p.marshals
 }
 
-// copyTime goes through the text, which drops the monotonic clock and the name of the zone.
+// copyTime copies a time through its text form, as JSON would. That drops the monotonic clock and the name of the zone.
 func copyTime(dst, src reflect.Value) *loss {
 	to, from := dst.Addr().Interface().(*time.Time), src.Addr().Interface().(*time.Time)
 	text, err := from.AppendText(make([]byte, 0, len(time.RFC3339Nano)))
@@ -92,6 +96,7 @@ func copyTime(dst, src reflect.Value) *loss {
 	return nil
 }
 
+// copyFields is copyValue for a struct.
 func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]
@@ -111,6 +116,7 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	return nil
 }
 
+// copyElements is copyValue for a slice or an array.
 func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	if src.Kind() == reflect.Slice && !src.IsNil() {
 		dst.SetZero()
@@ -129,6 +135,8 @@ func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss 
 	return nil
 }
 
+// copyEntries is copyValue for a map. It sets dst to a new map with a copy of each element. It returns a loss for a
+// string key that is not UTF-8, because JSON would change that key.
 func copyEntries(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
 	// The loop reuses these variables, so that it does not allocate for each entry.

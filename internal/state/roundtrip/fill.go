@@ -2,9 +2,9 @@ package roundtrip
 
 import "reflect"
 
-// Fill makes the nil maps in a decoded value, and the value itself if it is a nil pointer, so
-// that a program can write to them. Other pointers may be nil on purpose. It also empties each
-// json.RawMessage that is null, as that is how an empty one is written.
+// Fill replaces the nil maps in a decoded value with empty ones, so that a program can write to them. If the value itself is a nil
+// pointer, Fill allocates it. Other pointers may be nil on purpose, and stay nil. Fill also empties each json.RawMessage that
+// contains null, because an empty one is written as null.
 func Fill[T any](value *T) {
 	v := reflect.ValueOf(value).Elem()
 	allocate(v)
@@ -17,7 +17,7 @@ func allocate(v reflect.Value) {
 	}
 }
 
-// fill reports whether it has changed v itself, as opposed to what v points to.
+// fill does the work of Fill. It reports whether it has changed v itself, as opposed to what v points to.
 func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() {
 		return fillOwn(p, v)
@@ -58,7 +58,8 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	return changed
 }
 
-// fillOwn follows no reference: a field that is not stored may point to somebody else's objects.
+// fillOwn replaces the nil maps in v and in its struct fields with empty ones. It follows no references, because a field that is not
+// stored may point to objects that the state does not own.
 func fillOwn(p *plan, v reflect.Value) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() && v.CanSet() {
 		v.Set(reflect.MakeMap(p.typ))

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// pureMarshalers are the types whose JSON methods are known to depend on the value alone. Any other
-// may also depend on a key, a clock or a setting. They go by name, so that no program has to link them.
+// pureMarshalers are the types whose JSON methods are known to depend only on the value. The methods of other types may also depend
+// on a key, a clock or a setting. The types are listed by name, so that programs need not link their packages.
 var pureMarshalers = map[string][]string{
 	"time":                                 {"Time"},
 	"net":                                  {"IP"},
@@ -21,8 +21,8 @@ var pureMarshalers = map[string][]string{
 	"k8s.io/apimachinery/pkg/util/intstr":  {"IntOrString"},
 }
 
-// callsUnknownMethod reports whether encoding/json may call a method of a type that is not in
-// pureMarshalers. It cannot see into an interface, but only plain JSON values come back from one.
+// callsUnknownMethod reports whether encoding/json may call a method of a type that is not in pureMarshalers. It cannot see the
+// content of an interface. That is safe, because an interface is decoded into plain JSON values only.
 func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	if p == nil || p.exact || seen[p] || isPureMarshaler(p.typ) {
 		return false
@@ -44,12 +44,12 @@ func hasUnknownIsZero(t reflect.Type) bool {
 	return !isPureMarshaler(t) && implements[interface{ IsZero() bool }](reflect.PointerTo(t))
 }
 
-// compareMarshalers is for types that encode themselves. Only they know which of their unexported
-// fields matter, so the decoded value must encode as the original does, and be Equal to it or,
-// without that method, have the same exported fields.
+// compareMarshalers compares values of a type that encodes itself. Only the type knows which of its unexported fields matter. So the
+// decoded value must have the same encoding as the original. It must also be equal by the type's Equal method or, if there is none,
+// have the same exported fields.
 func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	if t, ok := was.Addr().Interface().(*time.Time); ok && t.Equal(is.Interface().(time.Time)) {
-		return nil // common, and much faster so
+		return nil // a fast path for a common case
 	}
 	if reflect.DeepEqual(was.Addr().Interface(), is.Addr().Interface()) {
 		return nil
@@ -121,8 +121,8 @@ func isReformatted(v reflect.Value) bool {
 	return err == nil && string(raw) != jsonOf(reflect.ValueOf(json.RawMessage(raw)))
 }
 
-// encodingVaries reports whether v has several encodings, as a set has that is written in map order.
-// Two entries change places in only one iteration of eight.
+// encodingVaries reports whether v has several encodings, like a set that is written in map order. It needs many attempts, because a
+// map with two entries reverses their order in only one iteration of eight.
 func encodingVaries(v reflect.Value, first string) bool {
 	for range 200 {
 		if jsonOf(v) != first {

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Dropped returns the members of a JSON text that do not survive being decoded as a T and encoded
-// again. Their paths begin with root. A null is not missed.
+// Dropped returns the paths of the members that a JSON text loses when it is decoded as a T and encoded again. Each path begins with
+// root. A member whose value is null does not count as lost.
 func Dropped[T any](root string, data []byte) ([]string, error) {
 	var value T
 	if err := json.Unmarshal(data, &value); err != nil {
@@ -107,7 +107,7 @@ func (d differ) diffTrees(p *plan, path string, was, is any) (lost []string) {
 			if !ok {
 				now, ok = folded[strings.ToLower(name)]
 			}
-			// A known field may omit its zero. In an unknown one it can be data, such as NUMA node 0.
+			// A known field may be omitted because it is zero. In an unknown field, zero can be data, such as NUMA node 0.
 			if member := p.member(name); ok {
 				lost = append(lost, d.diffTrees(member, path+"."+name, was[name], now)...)
 			} else if was[name] != nil && (member == nil || !isZero(was[name])) {

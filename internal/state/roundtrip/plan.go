@@ -12,17 +12,17 @@ import (
 	"time"
 )
 
-// A plan is what encoding/json does with a type.
+// A plan describes how encoding/json treats a type.
 type plan struct {
 	typ       reflect.Type
 	key, elem *plan
 	fields    []field
 
-	marshals   bool // by a method of its own
-	unmarshals bool // likewise
-	exact      bool // copyValue gives what encoding and decoding would; in doubt false
-	needsFill  bool // it may have maps or raw messages; in doubt true
-	flat       bool // an assignment copies it: it refers to nothing that can change
+	marshals   bool // the type has its own method for encoding
+	unmarshals bool // the type has its own method for decoding
+	exact      bool // copyValue gives the same result as encoding and decoding; false if in doubt
+	needsFill  bool // the type may contain maps or raw messages; true if in doubt
+	flat       bool // an assignment makes an independent copy
 	hasData    bool // a struct with a field that is meant to be stored
 	// lostMethods marks a struct that is defined from another package's type, and so lacks the JSON
 	// methods that stored its hidden fields: type Memory resource.Quantity.

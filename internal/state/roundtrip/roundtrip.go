@@ -1,8 +1,8 @@
-// Package roundtrip encodes Go values as JSON and checks that they come back.
+// Package roundtrip encodes Go values as JSON, and checks that decoding the JSON gives the same value.
 //
-// Decoding costs twice as much as encoding. So a value of an exact type, one whose decoding
-// follows from the type alone, is copied instead. Any other is decoded and compared. With a
-// [Cache], that is done only for the entries of maps that have changed.
+// Decoding takes twice as long as encoding, so the package avoids it where it can. A type is called exact if the result of decoding
+// follows from the type alone. A value of an exact type is copied instead of decoded. Any other value is decoded and compared. With
+// a [Cache], only the map entries that have changed are checked.
 package roundtrip
 
 import (
@@ -12,16 +12,15 @@ import (
 	"reflect"
 )
 
-// Marshal returns the JSON of a value, and what decoding it and [Fill] would give. It fails,
-// naming the field, if that is not the value. Nil maps are written as empty ones. Nothing that
-// value points to is changed.
+// Marshal returns the JSON of a value, and the value that decoding and [Fill] would give. If that differs from the original, Marshal
+// fails and names the field. Nil maps are written as empty ones. The original is not changed.
 func Marshal[T any](value *T) (data []byte, back T, err error) {
 	data, err = marshal(reflect.ValueOf(value).Elem(), reflect.ValueOf(&back).Elem())
 	return data, back, err
 }
 
-// marshal prefers the JSON of the decoded value, which the next call would get. It differs where
-// decoding changes the notation: a resource.Quantity of "100000000" comes back as "100M".
+// marshal encodes value, and sets back to the decoded result. If decoding changes the notation, it returns the JSON of the decoded
+// value, which is what the next call would write. For example, a resource.Quantity of "100000000" becomes "100M".
 func marshal(value, back reflect.Value) ([]byte, error) {
 	data, err := marshalAsIs(value, back)
 	if err != nil || planOf(back.Type()).exact {
@@ -74,7 +73,7 @@ func readBack(data []byte, into reflect.Value) error {
 	return nil
 }
 
-// A loss is a part of a value that would not come back.
+// A loss is an error for a part of a value that encoding and decoding would change.
 type loss struct {
 	path, reason string
 	cause        error // of encoding/json or a marshaler, if any
@@ -87,9 +86,12 @@ const (
 	tooDeep = "it contains itself, or is nested too deeply"
 )
 
-func (l *loss) Error() string { return "value" + l.path + " cannot be stored without loss: " + l.reason }
+func (l *loss) Error() string {
+	return "value" + l.path + " cannot be stored without loss: " + l.reason
+}
 
-// under prepends a step to the path, which is thus built only after a failure.
+// under prepends a step to the path. The path is built this way, from the inside out, so that it costs nothing unless there is a
+// loss.
 func (l *loss) under(step string) *loss {
 	const longest = 300
 	l.path = step + l.path

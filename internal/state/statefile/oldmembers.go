@@ -20,8 +20,8 @@ import (
 // exportMember lists the members of the export, and has their checksum.
 const exportMember = "exported"
 
-// guardValue fits no Go type but an interface: a string, number, map or struct cannot take a list,
-// and no typed list can take both elements.
+// guardValue can be decoded into no Go type except an interface. A string, number, map or struct does not accept a list, and no
+// typed list accepts both elements.
 const guardValue = `["moved by a newer release",0]`
 
 // An Export is the part of a file that the old program reads.
@@ -122,9 +122,9 @@ func takeGuards(members object) (names []string) {
 	return names
 }
 
-// rewrittenByOldProgram tells a change of the export from damage to it. Most old programs drop the
-// members that they do not know. One that keeps them, in a map, sorts the versions to the end, which
-// damage does not do.
+// rewrittenByOldProgram distinguishes a file that the old program has rewritten from a damaged one. Most old programs drop the
+// members that they do not know. A program that keeps them in a map writes them in sorted order, which moves the versions after the
+// member "exported". Damage does not do that.
 func rewrittenByOldProgram(text []byte, f File) bool {
 	untouched := f.Export.Intact && !f.Damaged && len(f.Others) == 0
 	if untouched || len(f.Versions) == 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
-// EnvelopeMember holds all of a State1 file but its legacy part.
+// EnvelopeMember is the JSON member that contains everything in a State1 file except the legacy part.
 const EnvelopeMember = "ckpt"
 
 type envelope struct {

@@ -15,10 +15,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/chain"
 )
 
-// The members of a file that are no versions.
+// The members of a file that are not versions.
 const (
-	sumMember  = "checksum"  // of the oldest version, for programs of the kubelet's package
-	sumsMember = "checksums" // of all; only a State writes it
+	sumMember  = "checksum"  // the checksum of the oldest version, for programs that use the kubelet's package
+	sumsMember = "checksums" // the checksums of all versions; only a State writes this member
 )
 
 func parseState2(text []byte, members object, checksummed []string) File {
@@ -41,7 +41,7 @@ func parseState2(text []byte, members object, checksummed []string) File {
 	return f
 }
 
-// splitMembers tells the versions from the other members, and verifies them.
+// splitMembers separates the versions from the other members, and verifies them.
 func splitMembers(members object, checksummed []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
@@ -50,7 +50,7 @@ func splitMembers(members object, checksummed []string) File {
 	var sums []checksum.Checksum
 	_ = json.Unmarshal(members[sumMember], &first)
 	_ = json.Unmarshal(members[sumsMember], &sums)
-	// The export may have taken that name, and versions with their own checksum need no other.
+	// The member "checksum" is optional if the export may use that name, or if the versions have their own checksums.
 	optional := export != nil || (members[sumsMember] == nil && len(checksummed) > 0)
 	if members[sumMember] != nil || !optional {
 		sums = append(sums, first)
@@ -60,8 +60,8 @@ func splitMembers(members object, checksummed []string) File {
 	return f
 }
 
-// verifyVersions compares the versions with the checksums. Each is of a version and its name,
-// so it does not matter which of them is whose.
+// verifyVersions compares the versions with the checksums. A checksum covers both the JSON and the name of its version, so the order
+// of the checksums does not matter.
 func verifyVersions(members object, sums []checksum.Checksum, checksummed []string) File {
 	var f File
 	matched := map[checksum.Checksum]bool{}
@@ -91,7 +91,7 @@ func verifyVersions(members object, sums []checksum.Checksum, checksummed []stri
 	return f
 }
 
-const head = 64 // what the checksums take at most
+const head = 64 // the checksums are within this many bytes of the start of a file
 
 var (
 	memberStart = regexp.MustCompile(`"(v[1-9][a-z0-9]*)":`)
@@ -102,8 +102,8 @@ var (
 	signed      = regexp.MustCompile(`^\s*\{\s*"` + sumMember + `"`)
 )
 
-// salvage finds the versions in a text whose structure is damaged: one changed quotation
-// mark, or a name that became another, must not cost them all.
+// salvage finds the versions in a text whose structure is damaged. One changed quotation mark or member name must not make all
+// versions unreadable.
 func salvage(text []byte) File {
 	const most = 16 // members of that form
 	sums := firstNumbers(text)
@@ -145,7 +145,7 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 			return true
 		}
 	}
-	// A program of the kubelet's package has a checksum that matches too, but no list of them.
+	// A program that uses the kubelet's package also writes a matching checksum, but no list of checksums.
 	sums, _, _ := bytes.Cut(text[:min(head, len(text))], []byte(`"v`))
 	first := number.Find(sums)
 	hasList := bytes.Contains(sums, []byte(`"`+sumsMember+`"`)) || (first != nil && bytes.Count(sums, first) > 1)
@@ -186,8 +186,8 @@ func Newest(file []byte, docs []chain.Document) []byte {
 // buffers saves sumOf from allocating the size of the file.
 var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// sumOf is the checksum that programs of the kubelet's package give a file with this
-// version only: that of its JSON, in which the checksum is 0.
+// sumOf returns the checksum that a program using the kubelet's package would store for a file with only this version. It covers the
+// JSON of that file, with 0 as the checksum.
 func sumOf(d chain.Document) checksum.Checksum {
 	text := buffers.Get().(*bytes.Buffer)
 	defer buffers.Put(text)

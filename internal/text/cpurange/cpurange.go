@@ -1,7 +1,8 @@
 // Package cpurange reads a list of CPUs as a kubelet prints it, "0-3,8", without allocating.
 package cpurange
 
-// Each yields the ranges of a list in rising order. It stops, and reports false, where a set would be printed otherwise.
+// Each calls yield for each range of a list, in ascending order. It stops and returns false if the text is not exactly how a kubelet
+// would print that set of CPUs.
 func Each[T string | []byte](text T, yield func(from, to int)) bool {
 	if len(text) == 0 {
 		return true
@@ -20,7 +21,7 @@ func Each[T string | []byte](text T, yield func(from, to int)) bool {
 			return false
 		}
 		yield(from, to)
-		next = to + 2 // adjacent ranges are one
+		next = to + 2 // a kubelet would have merged adjacent ranges
 		i = end
 		if i == len(text) {
 			return true
@@ -42,7 +43,8 @@ func printedNumber[T string | []byte](text T, i int) (n, end int) {
 
 const huge = 10_000_000
 
-// Number reads the digits from i on. A number above ten million comes out as that.
+// Number parses the digits that start at index i, and returns their value and the index after them. The value is capped at ten
+// million.
 func Number[T string | []byte](text T, i int) (n, end int) {
 	for ; i < len(text) && text[i]-'0' < 10; i++ {
 		n = min(n*10+int(text[i]-'0'), huge)

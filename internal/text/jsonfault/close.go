@@ -2,7 +2,8 @@ package jsonfault
 
 import "slices"
 
-// CloseTruncated returns the valid JSON that a text begins with, without the truncated value.
+// CloseTruncated turns truncated JSON into valid JSON. It drops the incomplete value at the end, and closes the open brackets. It
+// returns nil if the brackets do not match.
 func CloseTruncated(text []byte) []byte {
 	var open []byte // the brackets that have to be closed; each change of it also moves the cut
 	cut, quoted, escaped := 0, false, false
@@ -20,7 +21,7 @@ func CloseTruncated(text []byte) []byte {
 		case c == ',':
 			cut = i
 		case c == '{', c == '[':
-			open = append(open, c+2) // the closing bracket
+			open = append(open, c+2) // in ASCII, the closing bracket is two places after the opening one
 			cut = i + 1
 		case c == '}', c == ']':
 			if len(open) == 0 || open[len(open)-1] != c {

@@ -1,6 +1,6 @@
-// Package jsonfault says why bytes are not one JSON value, in the terms of what may
-// have happened to a file: it is empty, was cut off, has NUL bytes of a power cut, or
-// something behind its end. What is JSON is up to encoding/json.
+// Package jsonfault explains why some bytes are not a single JSON value, in terms of what may have happened to the file. The file
+// may be empty or truncated, contain NUL bytes from a power cut, or have data after its end. encoding/json decides what is valid
+// JSON.
 package jsonfault
 
 import (
@@ -14,7 +14,7 @@ import (
 // Reason is the kind of a fault.
 type Reason string
 
-// The reasons, the first that fits.
+// The reasons. The first one that applies is reported.
 const (
 	Empty     Reason = "empty"     // no byte, or white space only
 	NUL       Reason = "nul-bytes" // a NUL where the text stops making sense, or nothing else
@@ -32,7 +32,7 @@ type Fault struct {
 	Err    error // what encoding/json of Go 1.26 says
 }
 
-// Find returns why blob is no JSON value, or nil if it is one.
+// Find returns why blob is not a JSON value, or nil if it is one.
 func Find(blob []byte) *Fault {
 	if json.Valid(blob) {
 		return nil

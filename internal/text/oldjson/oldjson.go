@@ -1,9 +1,8 @@
 // Package oldjson decodes JSON as Go 1.26 does, whichever Go builds the program.
 //
-// Go 1.27 accepts the same documents, but words its errors differently, reports other
-// offsets, and fills in other parts of a value before it fails. Kubelets up to 1.37 are
-// built with the old decoder, so use this package wherever more of an error counts than
-// that there is one.
+// Go 1.27 accepts the same documents, but words its errors differently, reports other offsets, and fills in other parts of a value
+// before it fails. Kubelets up to 1.37 are built with the old decoder. Use this package wherever the text, the offset or the partial
+// result of an error matters.
 package oldjson
 
 import (

@@ -7,11 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// JSON returns a JSON text in which all that is not visible is escaped as JSON
-// escapes it, so that it means the same and is fit for a terminal. Line breaks
-// and tabs between values stay; within strings JSON has none.
+// JSON makes a JSON text safe for a terminal without changing its meaning. It replaces each invisible character with a JSON escape.
+// Line breaks and tabs stay, because in JSON they occur only between values.
 //
-// What is fit already is returned as it is.
+// A text that is already safe is returned unchanged.
 func JSON(text []byte) []byte {
 	i := 0
 	for i < len(text) && plainASCII(text[i]) {
@@ -39,8 +38,8 @@ func JSON(text []byte) []byte {
 
 func plainASCII(c byte) bool { return (' ' <= c && c < 0x7f) || c == '\n' || c == '\t' }
 
-// JSONWriter passes on what is written to it through JSON. Each Write must be
-// whole characters, as those of a json.Encoder are.
+// JSONWriter returns a writer that applies [JSON] to its input and writes the result to w. Each Write must contain whole characters,
+// as those of a json.Encoder do.
 func JSONWriter(w io.Writer) io.Writer { return jsonWriter{w} }
 
 type jsonWriter struct{ w io.Writer }

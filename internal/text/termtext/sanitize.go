@@ -1,11 +1,8 @@
-// Package termtext makes text of unknown origin fit for a terminal, and
-// measures it for tables.
+// Package termtext makes untrusted text safe to print on a terminal, and measures its width for tables.
 //
-// Names and values in a checkpoint file come from whoever could write a pod or
-// the file. Printed raw, they could move the cursor, recolour what follows,
-// retitle the window, swap the order of letters, or look like another name.
-// After Sanitize only what can be seen is left, and each thing that could not
-// is shown as an escape in the manner of Go:
+// Anybody who can create a pod or write a checkpoint file controls names and values in that file. Printed raw, they could move the
+// cursor, change colours, retitle the window, reorder letters, or imitate another name. Sanitize leaves only visible characters, and
+// shows everything else as a Go-style escape:
 //
 //	control characters, DEL       \x1b  \x00  \n is \x0a
 //	bytes that are not UTF-8      \xff
@@ -29,7 +26,7 @@ import (
 	"unicode/utf8"
 )
 
-// Sanitize escapes all in s that is not visible. Plain text is returned as is.
+// Sanitize escapes every character in s that is not visible. Plain text is returned unchanged.
 func Sanitize(s string) string { return sanitize(s, "") }
 
 // SanitizeLines is Sanitize for text of several lines: "\n" and "\t" stay.

@@ -2,7 +2,7 @@ package termtext
 
 import "strings"
 
-// ShellWord quotes text, if it must be, so that a shell takes it for one word.
+// ShellWord quotes text if necessary, so that a shell reads it as one word.
 func ShellWord(text string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=,:@%+"
 	if text != "" && strings.Trim(text, plain) == "" {

@@ -1,7 +1,7 @@
 package words
 
-// Distance counts the letters to insert, delete or replace, and neighbours to swap, that
-// make b of a.
+// Distance returns the number of edits that turn a into b. An edit inserts, deletes or replaces one byte, or swaps two adjacent
+// bytes.
 func Distance(a, b string) int {
 	var before, last []int
 	row := make([]int, len(b)+1)

@@ -16,7 +16,7 @@ import (
 const (
 	// MaxDepth bounds the nesting of a document that [ReadAll] reads.
 	MaxDepth = 100
-	// maxDuplicates bounds those that are listed for one document.
+	// maxDuplicates limits how many duplicate keys are listed for one document.
 	maxDuplicates = 100
 )
 

@@ -1,5 +1,5 @@
-// Package yamldoc reads YAML and JSON in time and memory that are in proportion to their size. All YAML goes through
-// it, because the library bounds the nodes that aliases stand for, but not their bytes.
+// Package yamldoc reads YAML and JSON using time and memory proportional to the size of the text. All YAML must go through this
+// package, because the YAML library limits how many nodes aliases can expand to, but not how many bytes.
 package yamldoc
 
 import (
@@ -23,10 +23,10 @@ const (
 	smallSize = 1 << 10
 )
 
-// ErrTooLarge is about a limit of this package, which Kubernetes does not have.
+// ErrTooLarge reports that a document's aliases exceed the limits of this package. Kubernetes itself has no such limit.
 var ErrTooLarge = fmt.Errorf("its YAML aliases expand beyond the limit of %d times the size of the file, or %d MiB", maxGrowth, MaxExpanded>>20)
 
-// IsJSON reports whether text starts with "{", which is how Kubernetes tells JSON from YAML.
+// IsJSON reports whether text starts with "{", which is how Kubernetes distinguishes JSON from YAML.
 func IsJSON(text []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) }
 
 // ToJSON converts text as a kubelet does, with the same errors: JSON is returned unchecked, and of YAML only the
@@ -66,7 +66,7 @@ type node struct {
 	decode func(into any) error // nil for null
 }
 
-// UnmarshalYAML puts the decoding off.
+// UnmarshalYAML saves the decode function, so that decoding can happen later.
 func (n *node) UnmarshalYAML(decode func(any) error) error {
 	n.decode = decode
 	return nil
