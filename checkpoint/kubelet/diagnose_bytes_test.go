@@ -104,6 +104,9 @@ func TestDiagnoseBytes(t *testing.T) {
 				wrong = append(wrong, fmt.Sprintf("byte %d %s from %q to %q (was %q): %+v", i, path, old[i], blob[i], was, got))
 			}
 		}
+		if edits == 0 {
+			t.Errorf("%s: no edit was made", name)
+		}
 		all, found, first = all+edits, found+paths, first+olds
 		t.Logf("%-60s %4d edits, path found %6.2f %%, old value first %6.2f %%, %v each", name, edits, percent(paths, edits), percent(olds, edits), (took / time.Duration(max(edits, 1))).Round(time.Microsecond))
 		for i, w := range wrong {

@@ -267,7 +267,9 @@ func measure[D any](t *testing.T, golden string, edits []anEdit[D], n int) {
 		}
 		t.Logf("%-40s %-40s %5d edits, first %6.2f %%, mean %v, longest %v%s", golden, kind.kind, made, percent(first, made),
 			(took / time.Duration(max(made, 1))).Round(time.Microsecond), longest.Round(time.Millisecond), example)
-		if made > 0 && percent(first, made) < 80 {
+		if made == 0 {
+			t.Errorf("%s, %s: no edit was made", golden, kind.kind)
+		} else if percent(first, made) < 80 {
 			t.Errorf("%s, %s: old value first in %d of %d", golden, kind.kind, first, made)
 		}
 	}
@@ -278,8 +280,8 @@ func TestDiagnoseEdits(t *testing.T) {
 	n := effort.Times(2)
 	measure(t, "cpu/1.29/static-3pods.json", cpuEdits, n)
 	measure(t, "memory/1.29/static-2numa-hugepages.json", memoryEdits, n)
-	measure(t, "cpu/1.29/static-110pods.json", cpuEdits, n/20)
-	measure(t, "memory/1.29/static-110pods.json", memoryEdits, n/20)
+	measure(t, "cpu/1.29/static-110pods.json", cpuEdits, max(1, n/20))
+	measure(t, "memory/1.29/static-110pods.json", memoryEdits, max(1, n/20))
 }
 
 // A wrong sum that nobody's edit explains must not be called certain.
@@ -345,6 +347,9 @@ func TestDiagnoseTruncated(t *testing.T) {
 			}
 		}
 	}
+	if cuts == 0 {
+		t.Error("no file was cut")
+	}
 	t.Logf("%d cuts", cuts)
 }
 
@@ -367,6 +372,9 @@ func TestDiagnoseSplices(t *testing.T) {
 				t.Errorf("%s over %s: %+v", a.File, b.File, got)
 			}
 		}
+	}
+	if splices == 0 {
+		t.Error("no files were spliced")
 	}
 	t.Logf("%d splices", splices)
 }

@@ -101,8 +101,8 @@ var readGoldenIndex = sync.OnceValues(func() (all []golden, err error) {
 func goldens(t testing.TB) []golden {
 	t.Helper()
 	all, err := readGoldenIndex()
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(all) == 0 {
+		t.Fatalf("%d goldens, %v", len(all), err)
 	}
 	return all
 }

@@ -48,8 +48,8 @@ func TestRollbacks(t *testing.T) {
 			}
 		}
 	}
-	if n == 0 {
-		t.Error("no recorded answers")
+	if n < effort.Every(11) {
+		t.Error("no recorded answer was compared")
 	}
 }
 
