@@ -33,7 +33,10 @@ func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]b
 
 // intact reports whether the content is what a kubelet wrote.
 func (v *Verdict) intact() bool {
-	return !v.has(finding.WrongKind) && v.Content != nil && (v.State != StateCorrupt || v.has(finding.KubeletsFault("")))
+	if v.has(finding.WrongKind) || v.Content == nil {
+		return false
+	}
+	return v.State != StateCorrupt || v.has(finding.KubeletsFault(""))
 }
 
 // conversionGoal is the kubelet that a file is converted for.
@@ -107,7 +110,10 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	lost = slices.Concat(lost, k.Lost(k.Canonical(content), says), a.Lost)
 	losses := func() []format.Loss { return format.Losses(k.Kind, said, lost, r, &node) }
 	_, gaps := k.Approximate(said, from, to)
-	return conversion{blob, k.Name() + "/" + to.Name, says, back, a, lost, losses, gaps}, nil
+	return conversion{
+		blob: blob, format: k.Name() + "/" + to.Name, content: says, back: back,
+		answer: a, lost: lost, losses: losses, gaps: gaps,
+	}, nil
 }
 
 // convertTo converts to the format id, unless that is empty. Without a release, it takes the

@@ -29,7 +29,8 @@ func JudgeDirectory(o Options) Verdict {
 func (k typed[S]) withDirectory(o *Options) []Answer {
 	q := o.question("")
 	all := []Answer{}
-	for _, a := range format.Unreadable(k.Kind, &q, func(path string) error { return fmt.Errorf("read %s: is a directory", path) }) {
+	readError := func(path string) error { return fmt.Errorf("read %s: is a directory", path) }
+	for _, a := range format.Unreadable(k.Kind, &q, readError) {
 		all = append(all, answerOf(k.Name(), a))
 	}
 	return all

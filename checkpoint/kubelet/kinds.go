@@ -141,7 +141,8 @@ func kindOfContent(blob []byte) kind {
 		for _, in := range []names{outer, inner} {
 			for _, k := range kinds {
 				for _, mark := range k.Marks() {
-					if len(mark) > 1 == several && in.hasAll(mark) {
+					hasSeveralNames := len(mark) > 1
+					if hasSeveralNames == several && in.hasAll(mark) {
 						return k
 					}
 				}
@@ -165,7 +166,12 @@ func (n names) hasAll(mark []string) bool {
 	if len(mark) == 1 {
 		return n[strings.ToLower(mark[0])]
 	}
-	return !slices.ContainsFunc(mark, func(name string) bool { return !n[name] })
+	for _, name := range mark {
+		if !n[name] {
+			return false
+		}
+	}
+	return true
 }
 
 // memberNames returns the names in an object, and in the document that it may have in

@@ -23,7 +23,8 @@ func (kinds knownFiles) Read(blob []byte) (all []diagnosis.Version) {
 	var others []diagnosis.Version
 	for _, k := range kinds {
 		likely, less := k.open(blob).Layouts()
-		all, others = append(all, likely...), append(others, less...)
+		all = append(all, likely...)
+		others = append(others, less...)
 	}
 	return append(all, others...)
 }

@@ -32,9 +32,10 @@ func (k typed[S]) encode(content any, version string, gates map[string]bool) (bl
 		return nil, fmt.Errorf("the %T is nil", content)
 	}
 	r, v, err := k.writer(version, gates)
-	if err == nil {
-		blob, err = v.Encode(st)
+	if err != nil {
+		return nil, err
 	}
+	blob, err = v.Encode(st)
 	if err != nil {
 		return nil, err
 	}

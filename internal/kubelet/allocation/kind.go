@@ -134,9 +134,15 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 
 // withoutNils returns pods without anything nil.
 func withoutNils[V any](pods map[string]map[string]V) map[string]map[string]V {
-	return collections.EmptyIfNil(mapPods(pods, func(containers map[string]V) (map[string]V, bool) {
-		return collections.EmptyIfNil(containers), containers == nil
-	}))
+	if pods == nil {
+		return map[string]map[string]V{}
+	}
+	return mapPods(pods, func(containers map[string]V) (_ map[string]V, changed bool) {
+		if containers == nil {
+			return map[string]V{}, true
+		}
+		return containers, false
+	})
 }
 
 // mapPods returns pods with what change changes: pods itself, that may be large,
@@ -221,13 +227,23 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	case len(s.Pods) > 0 && (to.Name == "v3" || to.Name == "v4"):
 		return &State{Pods: s.Pods}, nil
 	case from.Name == "v2" && (to.Name == "v3" || to.Name == "v4"):
-		return &State{Pods: collections.MapValues(s.Containers, func(containers map[string]Requirements) Pod { return Pod{ContainerResources: containers} })}, nil
+		return &State{Pods: collections.MapValues(s.Containers, podWithContainers)}, nil
 	case len(s.Pods) > 0 && to.Name == "v2":
-		return &State{Containers: collections.MapValues(s.Pods, func(p Pod) map[string]Requirements { return p.ContainerResources })}, nil
+		return &State{Containers: collections.MapValues(s.Pods, containerResources)}, nil
 	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0:
 		return nil, fmt.Errorf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)
 	}
 	return &State{}, nil
+}
+
+func podWithContainers(containers map[string]Requirements) Pod {
+	return Pod{ContainerResources: containers}
+}
+
+func containerResources(p Pod) map[string]Requirements { return p.ContainerResources }
+
+func containerRequests(p Pod) map[string]List {
+	return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 }
 
 // Approximate carries the requests of containers from or to v1, which has no limits.
@@ -236,15 +252,13 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 	case (from == versionV1) == (to == versionV1):
 		return nil, nil
 	case to == versionV1:
-		return &State{Lists: collections.MapValues(s.ByPod(), func(p Pod) map[string]List {
-			return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
-		})}, nil
+		return &State{Lists: collections.MapValues(s.ByPod(), containerRequests)}, nil
 	case len(s.Lists) > 0:
 		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 records the requests of containers but not their limits; " +
 			"a kubelet that reads allocated/" + to.Name + " takes both from the file"}}
 	}
 	if to == versionV2 {
-		return &State{Containers: collections.MapValues(s.ByPod(), func(p Pod) map[string]Requirements { return p.ContainerResources })}, gaps
+		return &State{Containers: collections.MapValues(s.ByPod(), containerResources)}, gaps
 	}
 	return &State{Pods: s.ByPod()}, gaps
 }

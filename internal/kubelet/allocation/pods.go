@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/kubepod"
+	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
@@ -27,7 +27,9 @@ func podOf(object *kubepod.Object) Pod {
 		if dir.Text("Medium") != inMemory || limit.Sign() == 0 {
 			continue
 		}
-		p.EmptyDirVolumeLimits = collections.EmptyIfNil(p.EmptyDirVolumeLimits)
+		if p.EmptyDirVolumeLimits == nil {
+			p.EmptyDirVolumeLimits = map[string]*quantity.Quantity{}
+		}
 		p.EmptyDirVolumeLimits[v.Text("Name")] = &limit
 	}
 	return p

@@ -3,7 +3,6 @@ package allocation
 import (
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -20,11 +19,12 @@ const longestAmount = 64
 // size of the machine's words.
 func (d *v1) Others(yield func(any, string) bool) {
 	spellings := map[string][]quantity.Hashed{} // as written → as it may have been
-	quantities, nulls := 1, 0
+	quantities := 1
+	hasNullList := false
 	for _, containers := range d.AllocationEntries {
 		for _, list := range containers {
 			if list == nil {
-				nulls = 1
+				hasNullList = true
 			}
 			for _, q := range list {
 				quantities++
@@ -38,7 +38,7 @@ func (d *v1) Others(yield func(any, string) bool) {
 			}
 		}
 	}
-	if !d.yieldRespelled(spellings, nulls, quantities, yield) {
+	if !d.yieldRespelled(spellings, hasNullList, quantities, yield) {
 		return
 	}
 	for _, all := range spellings {
@@ -46,16 +46,20 @@ func (d *v1) Others(yield func(any, string) bool) {
 			all[i] = all[i].On32Bits()
 		}
 	}
-	d.yieldRespelled(spellings, nulls, quantities, yield)
+	d.yieldRespelled(spellings, hasNullList, quantities, yield)
 }
 
 // yieldRespelled yields the combinations of spellings, as many as maxRespelled allows for a document with that many
 // quantities. It reports whether yield wants more.
-func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, nulls, quantities int, yield func(any, string) bool) bool {
+func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, hasNullList bool, quantities int, yield func(any, string) bool) bool {
 	texts := sorted.Keys(spellings)
-	choice := make([]int, len(texts))
+	choice := make([]int, len(texts)) // for each text, the index of its spelling
+	emptiesToTry := []bool{false}
+	if hasNullList {
+		emptiesToTry = append(emptiesToTry, true)
+	}
 	for range max(maxRespelled/quantities, 1) {
-		for _, empties := range []bool{false, true}[:1+nulls] {
+		for _, empties := range emptiesToTry {
 			c := *d
 			c.AllocationEntries = respell(d.AllocationEntries, spellings, texts, choice, empties)
 			if !yield(&c, explainSpellings(texts, choice)) {
@@ -69,6 +73,7 @@ func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, nulls, quant
 				return false
 			}
 		}
+		// Go to the next combination, as an odometer does.
 		i := 0
 		for ; i < len(texts); i++ {
 			choice[i]++
@@ -100,12 +105,17 @@ func respell(entries map[string]map[string]hashedList, spellings map[string][]qu
 	for i, text := range texts {
 		chosen[text] = spellings[text][choice[i]]
 	}
-	out := collections.EmptyIfNil(convertLists[hashedList](entries, func(q quantity.Hashed) quantity.Hashed { return chosen[q.String()] }))
+	out := convertLists[hashedList](entries, func(q quantity.Hashed) quantity.Hashed { return chosen[q.String()] })
+	if out == nil {
+		return map[string]map[string]hashedList{}
+	}
 	for pod, containers := range out {
-		out[pod] = collections.EmptyIfNil(containers)
+		if containers == nil {
+			out[pod] = map[string]hashedList{}
+		}
 		for name, list := range containers {
-			if empties {
-				containers[name] = collections.EmptyIfNil(list)
+			if empties && list == nil {
+				containers[name] = hashedList{}
 			}
 		}
 	}

@@ -56,17 +56,20 @@ func (s *State) layout() *layout {
 // ByPod returns the resources of each pod by its UID. What 1.31 and before wrote
 // down were requests.
 func (s State) ByPod() map[string]Pod {
-	pods := collections.EmptyIfNil(maps.Clone(s.Pods))
+	pods := make(map[string]Pod, len(s.Pods))
+	maps.Copy(pods, s.Pods)
 	for uid, containers := range s.Containers {
 		pods[uid] = Pod{ContainerResources: maps.Clone(containers)}
 	}
 	for uid, containers := range s.Lists {
-		pods[uid] = Pod{ContainerResources: collections.EmptyIfNil(collections.MapValues(containers, requestsOnly))}
+		resources := make(map[string]Requirements, len(containers))
+		for name, requests := range containers {
+			resources[name] = Requirements{Requests: requests}
+		}
+		pods[uid] = Pod{ContainerResources: resources}
 	}
 	return pods
 }
-
-func requestsOnly(list List) Requirements { return Requirements{Requests: list} }
 
 // Pod is what is allocated to one pod.
 type Pod struct {

@@ -1,8 +1,6 @@
 package allocation
 
 import (
-	"cmp"
-
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
@@ -41,21 +39,27 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	var failed error
-	d.AllocationEntries = collections.EmptyIfNil(convertLists[hashedList](s.Lists, func(q quantity.Quantity) quantity.Hashed {
+	var firstErr error
+	toHashed := func(q quantity.Quantity) quantity.Hashed {
 		h, err := quantity.ParseHashed(q.String())
-		failed = cmp.Or(failed, err)
+		if firstErr == nil {
+			firstErr = err
+		}
 		return h
-	}))
-	d.ResizeStatusEntries = collections.EmptyIfNil(collections.MapValues(s.ResizeStatus, func(status string) resizeStatus { return resizeStatus(status) }))
-	return failed
+	}
+	d.AllocationEntries = collections.EmptyIfNil(convertLists[hashedList](s.Lists, toHashed))
+	d.ResizeStatusEntries = make(map[string]resizeStatus, len(s.ResizeStatus))
+	for pod, status := range s.ResizeStatus {
+		d.ResizeStatusEntries[pod] = resizeStatus(status)
+	}
+	return firstErr
 }
 
 // convertLists converts each amount. What is nil stays nil, which a checksum tells from empty.
 func convertLists[To ~map[quantity.Resource]B, From ~map[quantity.Resource]A, A, B any](
 	pods map[string]map[string]From, convert func(A) B,
 ) map[string]map[string]To {
-	return collections.MapValues(pods, func(containers map[string]From) map[string]To {
-		return collections.MapValues(containers, func(list From) To { return collections.MapValues(list, convert) })
-	})
+	convertList := func(list From) To { return collections.MapValues(list, convert) }
+	convertPod := func(containers map[string]From) map[string]To { return collections.MapValues(containers, convertList) }
+	return collections.MapValues(pods, convertPod)
 }

@@ -131,7 +131,8 @@ func (c *checker) check(s *State) {
 	for _, id := range sorted.Keys(s.Containers) {
 		hold("container "+id, "container "+id, format.Join("entries", id), s.Containers[id], overlap)
 	}
-	if ok && defaults.IsEmpty() && len(s.Entries)+len(s.Containers) > 0 && s.PolicyName == "static" {
+	hasAssignments := len(s.Entries)+len(s.Containers) > 0
+	if ok && defaults.IsEmpty() && hasAssignments && s.PolicyName == "static" {
 		c.report(finding.DefaultEmpty.At("defaultCpuSet"))
 	}
 	c.reportOverlaps(defaults)

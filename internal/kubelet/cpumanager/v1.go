@@ -28,6 +28,8 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Containers)
+	d.PolicyName = s.PolicyName
+	d.DefaultCPUSet = s.DefaultCPUSet
+	d.Entries = collections.EmptyIfNil(s.Containers)
 	return nil
 }

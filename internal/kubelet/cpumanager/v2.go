@@ -29,6 +29,8 @@ func (d *v2) Content() *State {
 }
 
 func (d *v2) Write(s *State) error {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Entries)
+	d.PolicyName = s.PolicyName
+	d.DefaultCPUSet = s.DefaultCPUSet
+	d.Entries = collections.EmptyIfNil(s.Entries)
 	return nil
 }

@@ -38,7 +38,9 @@ func (d *v3) Content() *State {
 }
 
 func (d *v3) Write(s *State) (err error) {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, collections.EmptyIfNil(s.Entries)
+	d.PolicyName = s.PolicyName
+	d.DefaultCPUSet = s.DefaultCPUSet
+	d.Entries = collections.EmptyIfNil(s.Entries)
 	d.PodEntries, err = podSetsOf(s.PodEntries)
 	return err
 }

@@ -54,18 +54,29 @@ func (d *v4) Write(s *State) error {
 
 func (d *v4Data) content() *State {
 	return &State{
-		PolicyName: d.PolicyName, DefaultCPUSet: d.DefaultCPUSet, Entries: d.Entries, PodEntries: d.PodEntries.lists(),
-		Baselines: collections.MapValues(d.Baselines, func(containers map[string]baseline) map[string]string {
-			return collections.MapValues(containers, func(b baseline) string { return b.Baseline })
-		}),
+		PolicyName:    d.PolicyName,
+		DefaultCPUSet: d.DefaultCPUSet,
+		Entries:       d.Entries,
+		PodEntries:    d.PodEntries.lists(),
+		Baselines:     collections.MapValues(d.Baselines, listsOfBaselines),
 	}
 }
 
+// listsOfBaselines returns the baseline cpusets of one pod's containers as plain strings.
+func listsOfBaselines(containers map[string]baseline) map[string]string {
+	return collections.MapValues(containers, func(b baseline) string { return b.Baseline })
+}
+
+// baselinesOfLists is the reverse of listsOfBaselines.
+func baselinesOfLists(containers map[string]string) map[string]baseline {
+	return collections.MapValues(containers, func(list string) baseline { return baseline{list} })
+}
+
 func (d *v4Data) write(s *State) (err error) {
-	d.PolicyName, d.DefaultCPUSet, d.Entries = s.PolicyName, s.DefaultCPUSet, s.Entries
-	d.Baselines = collections.MapValues(s.Baselines, func(containers map[string]string) map[string]baseline {
-		return collections.MapValues(containers, func(list string) baseline { return baseline{list} })
-	})
+	d.PolicyName = s.PolicyName
+	d.DefaultCPUSet = s.DefaultCPUSet
+	d.Entries = s.Entries
+	d.Baselines = collections.MapValues(s.Baselines, baselinesOfLists)
 	d.PodEntries, err = podSetsOf(s.PodEntries)
 	return err
 }

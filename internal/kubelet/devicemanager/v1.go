@@ -53,14 +53,26 @@ func (d *v1) OwnDump() (string, error) {
 }
 
 func (d *v1) Content() *State {
-	return &State{collections.MapSlice(d.Data.PodDeviceEntries, func(e v1Entry) Entry {
-		return Entry{e.PodUID, e.ContainerName, e.ResourceName, PerNUMA{0: e.DeviceIDs}, e.AllocResp}
-	}), d.Data.RegisteredDevices}
+	return &State{
+		PodDeviceEntries:  collections.MapSlice(d.Data.PodDeviceEntries, v1Entry.toEntry),
+		RegisteredDevices: d.Data.RegisteredDevices,
+	}
 }
 
 func (d *v1) Write(s *State) error {
-	d.Data = v1Data{collections.MapSlice(s.PodDeviceEntries, func(e Entry) v1Entry {
-		return v1Entry{e.PodUID, e.ContainerName, e.ResourceName, e.IDs(), e.AllocResp}
-	}), s.RegisteredDevices}
+	d.Data = v1Data{
+		PodDeviceEntries:  collections.MapSlice(s.PodDeviceEntries, Entry.toV1),
+		RegisteredDevices: s.RegisteredDevices,
+	}
 	return nil
+}
+
+// toEntry puts all devices on NUMA node 0, as the kubelet does when it reads a v1 file.
+func (e v1Entry) toEntry() Entry {
+	return Entry{e.PodUID, e.ContainerName, e.ResourceName, PerNUMA{0: e.DeviceIDs}, e.AllocResp}
+}
+
+// toV1 drops the NUMA nodes of the devices.
+func (e Entry) toV1() v1Entry {
+	return v1Entry{e.PodUID, e.ContainerName, e.ResourceName, e.IDs(), e.AllocResp}
 }

@@ -60,7 +60,9 @@ func runsOf(set *big.Int) iter.Seq2[int, int] {
 			return cpu
 		}
 		for !isEmpty(edges) {
-			if !yield(takeEdge(), takeEdge()-1) {
+			first := takeEdge()
+			last := takeEdge() - 1
+			if !yield(first, last) {
 				return
 			}
 		}

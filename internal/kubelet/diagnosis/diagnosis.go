@@ -222,22 +222,24 @@ func (e *explainer) confidence() Confidence {
 }
 
 // propose takes a file for what this one was if its checksums match.
-func (e *explainer) propose(was []byte, words, because string) bool {
+func (e *explainer) propose(was []byte, description, evidence string) bool {
 	if len(was) == 0 || bytes.Equal(was, e.blob) || e.stopped() {
 		return false
 	}
 	e.tried++
-	decides, all := e.core.Good(was)
-	if !decides {
+	decidingSumMatches, allSumsMatch := e.core.Good(was)
+	if !decidingSumMatches {
 		return false
 	}
-	x := e.explainDifferences(was, words)
-	if !all {
-		was, x.BothHalves = e.bothHalves(was)
+	x := e.explainDifferences(was, description)
+	x.Was = was
+	if !allSumsMatch {
+		x.Was, x.BothHalves = e.bothHalves(was)
 	}
-	x.Was, x.Tried, x.Confidence = was, e.tried, e.confidence()
-	if because != "" {
-		x.Evidence = append(x.Evidence, because)
+	x.Tried = e.tried
+	x.Confidence = e.confidence()
+	if evidence != "" {
+		x.Evidence = append(x.Evidence, evidence)
 	}
 	e.found = append(e.found, x)
 	return true

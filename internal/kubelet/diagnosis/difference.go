@@ -122,7 +122,9 @@ func (c *comparison) entries() (list []difference) {
 	}
 	for _, d := range c.list {
 		n := cmp.Or(d.was, d.now)
-		if (d.was != nil && d.now != nil) || n.Key || n.Element || len(n.Parts) == 0 || !n.Parts[0].Key {
+		inBothFiles := d.was != nil && d.now != nil
+		isMapField := !n.Key && !n.Element && len(n.Parts) > 0 && n.Parts[0].Key
+		if inBothFiles || !isMapField {
 			list = append(list, d)
 			continue
 		}
@@ -187,27 +189,39 @@ func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 // describe says what sort of a change these differences are, and how many bytes of
 // the value come before it.
 func (x *Explanation) describe(list []difference) (skip int) {
+	allAdded, allMissing, allNullOrEmpty := true, true, true
+	for _, d := range list {
+		if d.was != nil {
+			allAdded = false
+		}
+		if d.now != nil {
+			allMissing = false
+		}
+		if d.was == nil || d.now == nil || !isNullOrEmpty(d.was) || !isNullOrEmpty(d.now) {
+			allNullOrEmpty = false
+		}
+	}
 	first := list[0]
 	x.Kind = KindPair
 	switch {
 	case len(list) == 2 && first.isRenamed(list[1]):
-		x.Kind, x.Path, x.Old, x.New = KindKey, list[1].now.Path(), first.was.Written, list[1].now.Written
+		x.Kind = KindKey
+		x.Path = list[1].now.Path()
+		x.Old, x.New = first.was.Written, list[1].now.Written
 		return 0
 	case len(list) == 2 && first.isExchanged(list[1]):
 		x.Kind = KindSwapped
-	case !slices.ContainsFunc(list, func(d difference) bool { return d.was != nil }):
+	case allAdded:
 		x.Kind = KindAdded
 		if n := first.now; len(list) == 1 && !n.Key && !n.Element && isNullOrEmpty(n) {
 			x.Kind = KindNull
 		}
-	case !slices.ContainsFunc(list, func(d difference) bool { return d.now != nil }):
+	case allMissing:
 		x.Kind = KindMissing
 		if n := first.was; !n.Key && !n.Element {
 			x.Kind = KindNull
 		}
-	case !slices.ContainsFunc(list, func(d difference) bool {
-		return d.was == nil || d.now == nil || !isNullOrEmpty(d.was) || !isNullOrEmpty(d.now)
-	}):
+	case allNullOrEmpty:
 		x.Kind = KindNull
 	case len(list) == 1:
 		x.Kind = KindValue
@@ -312,14 +326,18 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	from, to, end := differingRange(was, now)
 	x.Offset, x.Length = int64(from), int64(end-from)
 	size, secret := len(was), false
-	a, b := 0, 0
+	a, b := 0, 0 // the smallest name or value of the original that contains the changed bytes
 	eachPlace(was, v, func(n *node, isName bool, first, last int) {
 		switch {
 		case first > from || to > last || last-first > size:
 		case !isName && n.Name == v.Data && n.Up != nil && n.Up.Up == nil:
 			x.Path = v.Data
 		case isName || (len(n.Parts) == 0 && n.Kind != '{' && n.Kind != '['):
-			x.Kind, x.Path, size, a, b, secret = KindValue, n.Path(), last-first, first, last, !isName && isSecret(n)
+			x.Kind = KindValue
+			x.Path = n.Path()
+			a, b = first, last
+			size = last - first
+			secret = !isName && isSecret(n)
 			if isName {
 				x.Kind = KindKey
 			}
@@ -334,7 +352,9 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	}
 	switch {
 	case bytes.IndexByte(now[from:end], 0) >= 0:
-		x.Kind, x.Path, x.Text = KindTruncated, v.Data, fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
+		x.Kind = KindTruncated
+		x.Path = v.Data
+		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
 	case secret:
 		x.Kind = KindByte
 	case x.Kind != "":

@@ -35,7 +35,10 @@ func (e *explainer) explainTrailingData([]Version) {
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
 		return // perhaps a second file, which pasted has not looked for
 	}
-	if n == 0 || n == len(e.blob) || !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes matches") {
+	if n == 0 || n == len(e.blob) {
+		return
+	}
+	if !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes matches") {
 		return
 	}
 	x := &e.found[0]
@@ -96,8 +99,11 @@ func (e *explainer) fieldNames(versions []Version) {
 						continue
 					}
 					left--
-					if left < 0 || e.stopped() || e.propose(p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name))), "",
-						fmt.Sprintf("no kubelet knows a field %q here", n.Name)) {
+					if left < 0 || e.stopped() {
+						return
+					}
+					renamed := p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name)))
+					if e.propose(renamed, "", fmt.Sprintf("no kubelet knows a field %q here", n.Name)) {
 						return
 					}
 				}
@@ -148,8 +154,11 @@ func (e *explainer) explainRespelling(versions []Version) {
 				if json.Unmarshal(p.Text, doc.Interface()) != nil {
 					continue
 				}
-				if text, err := json.Marshal(doc.Interface()); err == nil &&
-					e.propose(p.file(text), "", "the checksum matches when the JSON is formatted as a kubelet writes it") {
+				text, err := json.Marshal(doc.Interface())
+				if err != nil {
+					continue
+				}
+				if e.propose(p.file(text), "", "the checksum matches when the JSON is formatted as a kubelet writes it") {
 					return
 				}
 			}

@@ -58,7 +58,9 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 			extras = append(extras, h.data[n.Start:n.To])
 		}
 	}
-	h.whole, h.extras, h.isData = strings.Join(whole, ","), strings.Join(extras, ","), inner.Complete()
+	h.whole = strings.Join(whole, ",")
+	h.extras = strings.Join(extras, ",")
+	h.isData = inner.Complete()
 	return h, true
 }
 

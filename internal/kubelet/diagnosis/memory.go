@@ -58,7 +58,8 @@ func (s *search) memorySums() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
 		t := &tables[i]
-		total, system, allocatable, reserved, free := number(t.total), number(t.system), number(t.allocatable), number(t.reserved), number(t.free)
+		total, system, allocatable := number(t.total), number(t.system), number(t.allocatable)
+		reserved, free := number(t.reserved), number(t.free)
 		var huge, held, count uint64
 		for _, o := range tables {
 			if o.node == t.node && t.resource == "memory" && strings.HasPrefix(o.resource, "hugepages-") {
@@ -75,9 +76,16 @@ func (s *search) memorySums() {
 				}
 			}
 		}
-		list := []change{numberChange(t.total, allocatable+system+huge), numberChange(t.system, total-allocatable-huge), numberChange(t.allocatable, total-system-huge),
-			numberChange(t.allocatable, free+reserved), numberChange(t.free, allocatable-reserved), numberChange(t.reserved, allocatable-free), numberChange(t.reserved, held),
-			numberChange(t.assignments, count)}
+		list := []change{
+			numberChange(t.total, allocatable+system+huge),
+			numberChange(t.system, total-allocatable-huge),
+			numberChange(t.allocatable, total-system-huge),
+			numberChange(t.allocatable, free+reserved),
+			numberChange(t.free, allocatable-reserved),
+			numberChange(t.reserved, allocatable-free),
+			numberChange(t.reserved, held),
+			numberChange(t.assignments, count),
+		}
 		for _, b := range blocks {
 			if b.belongsTo(t) {
 				list = append(list, numberChange(b.size, reserved-held+number(b.size)), numberChange(b.size, allocatable-free-held+number(b.size)))

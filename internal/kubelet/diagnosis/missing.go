@@ -131,6 +131,15 @@ func (a amounts) subtract(blocks []block) bool {
 	return true
 }
 
+func (a amounts) areAllZero() bool {
+	for _, n := range a {
+		if n > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 func (a amounts) add(blocks []block) {
 	for _, b := range blocks {
 		if len(b.nodes) == 1 {
@@ -195,7 +204,7 @@ func (s *search) lostMemory(rest amounts) (pods []string) {
 	var names, texts []string
 	var add func(first int)
 	add = func(first int) {
-		if len(names) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(rest)), func(n uint64) bool { return n > 0 }) {
+		if len(names) > 0 && rest.areAllZero() {
 			pods = append(pods, podOf(names, texts))
 			return
 		}

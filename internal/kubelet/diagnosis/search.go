@@ -162,22 +162,24 @@ func (s *search) tryOldValue(p *place, old string) {
 		return
 	}
 	s.tried++
-	if p.plain && !p.isName && (s.doc.isDump || p.Kind != '"' || fastsum.IsPlain(old)) {
-		if !s.text.Replace(p.from, p.to, old) {
-			return
-		}
-	} else if !p.isName {
-		if text, ok := s.doc.spell(p.node, old); !ok || !s.text.Replace(p.From, p.To, text) {
-			return
-		}
-	} else {
+	if s.matchesWith(p, old) {
+		s.recordOldValue(p, old)
+	}
+}
+
+// matchesWith reports whether the checksum matches with old as the name or value at p.
+func (s *search) matchesWith(p *place, old string) bool {
+	if p.isName {
 		var ok bool
 		s.buffer, ok = s.doc.rename(s.buffer[:0], p.node, old)
-		if !ok || !s.text.Fits(s.buffer...) {
-			return
-		}
+		return ok && s.text.Fits(s.buffer...)
 	}
-	s.recordOldValue(p, old)
+	isLiteral := p.plain && (s.doc.isDump || p.Kind != '"' || fastsum.IsPlain(old))
+	if isLiteral {
+		return s.text.Replace(p.from, p.to, old)
+	}
+	text, ok := s.doc.spell(p.node, old)
+	return ok && s.text.Replace(p.From, p.To, text)
 }
 
 // recordOldValue takes an old value that gives the checksum.

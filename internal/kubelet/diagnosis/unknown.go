@@ -106,8 +106,11 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		x.Whole = append(x.Whole, entriesOf(innerDocument(v, decodePrefix(e.blob[data.From+1:data.To])).Top())...)
 	}
 	entries := fmt.Sprintf("%d entries are", len(x.Whole))
-	if n := len(x.Whole); n < 2 {
-		entries = []string{"no entry is", "1 entry is"}[n]
+	switch len(x.Whole) {
+	case 0:
+		entries = "no entry is"
+	case 1:
+		entries = "1 entry is"
 	}
 	x.Text = fmt.Sprintf("the file is truncated at byte %d; %s still complete", t.End, entries)
 	switch {
@@ -119,7 +122,8 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		x.Kind, x.Confidence = KindByte, Possible
 		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", t.End, entries)
 	case fileEnd.Match(e.blob):
-		x.Kind, x.Confidence, x.Offset, x.Length = KindByte, Possible, int64(len(e.blob)), 0
+		x.Kind, x.Confidence = KindByte, Possible
+		x.Offset, x.Length = int64(len(e.blob)), 0
 		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete", t.End, entries)
 	}
 	// The legacy half of a file that breaks off in its data half is a file by itself.

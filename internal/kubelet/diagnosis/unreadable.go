@@ -130,7 +130,7 @@ func (e *explainer) explainSyntaxError([]Version) {
 		e.tried++
 		return json.Valid(was) && e.propose(was, "", "")
 	}
-	any := func(i int) bool { // letter stood there
+	tryAnyLetter := func(i int) bool {
 		for c := range len(letters) {
 			if try(i, i+1, letters[c:c+1]) {
 				return true
@@ -141,7 +141,7 @@ func (e *explainer) explainSyntaxError([]Version) {
 	// A string whose closing quotation mark is gone goes on to the next one. In a
 	// document within a string, one that lost its backslash ends it too early.
 	from, end := lastString(e.blob, at)
-	if try(end-1, end, `\`) || try(end, end, `\`) || any(from-1) {
+	if try(end-1, end, `\`) || try(end, end, `\`) || tryAnyLetter(from-1) {
 		return
 	}
 	follows := func(i int) bool { return i < len(e.blob) && strings.IndexByte(",:}] \t\r\n", e.blob[i]) >= 0 }
@@ -161,7 +161,7 @@ func (e *explainer) explainSyntaxError([]Version) {
 	}
 	// A wrong bracket is noticed only later.
 	for _, n := range slices.Backward(jsontree.Parse(e.blob, nil).Nodes) {
-		if !n.Whole && (n.Kind == '{' || n.Kind == '[') && any(n.From) {
+		if !n.Whole && (n.Kind == '{' || n.Kind == '[') && tryAnyLetter(n.From) {
 			return
 		}
 	}

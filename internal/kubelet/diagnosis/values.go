@@ -87,8 +87,12 @@ func (s *search) tryWithoutEntries() {
 func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
 	s.eachPlace(s.tryUsualValues, count, numa)
-	for _, n := range s.doc.Nodes { // lists of NUMA nodes are short
-		for set := 1; set < 1<<8 && !s.stopped() && (n.Name == "cells" || n.Name == "numaAffinity"); set++ {
+	for _, n := range s.doc.Nodes {
+		if n.Name != "cells" && n.Name != "numaAffinity" {
+			continue
+		}
+		// Lists of NUMA nodes are short, so try every subset of the nodes 0 to 7.
+		for set := 1; set < 1<<8 && !s.stopped(); set++ {
 			var list []string
 			for i := range 8 {
 				if set>>i&1 == 1 {

@@ -88,10 +88,23 @@ func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 }
 
 func (d *classicDoc[H]) Content() *State {
-	return &State{Claims: collections.MapSlice(d.Entries, func(c classicClaim[H]) ClassicClaim {
-		return ClassicClaim{c.DriverName, c.ClassName, string(c.ClaimUID), c.ClaimName, c.Namespace,
-			c.PodUIDs, collections.MapSlice(c.ResourceHandles, H.plain), c.CDIDevices}
-	})}
+	if d.Entries == nil {
+		return &State{}
+	}
+	claims := make([]ClassicClaim, 0, len(d.Entries))
+	for _, c := range d.Entries {
+		claims = append(claims, ClassicClaim{
+			DriverName:      c.DriverName,
+			ClassName:       c.ClassName,
+			ClaimUID:        string(c.ClaimUID),
+			ClaimName:       c.ClaimName,
+			Namespace:       c.Namespace,
+			PodUIDs:         c.PodUIDs,
+			ResourceHandles: collections.MapSlice(c.ResourceHandles, H.plain),
+			CDIDevices:      c.CDIDevices,
+		})
+	}
+	return &State{Claims: claims}
 }
 
 func (d *classicDoc[H]) Write(s *State) error {

@@ -24,10 +24,11 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 // Approximate carries over what 1.30 and 1.31 both record: the pods of a claim, its drivers,
 // and their CDI IDs.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
+	fromV3, toV3 := from.Name == versionV3.Name, to.Name == versionV3.Name
 	switch {
-	case (from.Name == versionV3.Name) == (to.Name == versionV3.Name):
+	case fromV3 == toV3:
 		return nil, nil
-	case from.Name == versionV3.Name:
+	case fromV3:
 		return &State{Claims: collections.MapSlice(s.ClaimInfoStateList, Claim.toClassic)}, nil
 	case len(s.Claims) > 0:
 		gaps = []format.Loss{{Path: "Devices", Reason: "dra/" + from.Name + " names the CDI devices of claims but not the pools, devices and requests behind them"}}
@@ -64,7 +65,9 @@ func (c Claim) toClassic() ClassicClaim {
 		}
 		for _, d := range c.DriverState[driver].Devices {
 			if len(d.CDIDeviceIDs) > 0 {
-				out.CDIDevices = collections.EmptyIfNil(out.CDIDevices)
+				if out.CDIDevices == nil {
+					out.CDIDevices = map[string][]string{}
+				}
 				out.CDIDevices[driver] = append(out.CDIDevices[driver], d.CDIDeviceIDs...)
 			}
 		}

@@ -2,6 +2,7 @@ package dra
 
 import (
 	"hash/crc32"
+	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checksum"
@@ -118,27 +119,49 @@ func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
 func (d *v3[D]) Content() *State {
-	return &State{ClaimInfoStateList: collections.MapSlice(format.As[v3Data[driver137]](d.claims).ClaimInfoStateList, func(c v3Claim[driver137]) Claim {
-		return Claim{string(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, collections.MapValues(c.DriverState, func(d driver137) DriverState {
-			return DriverState{collections.MapSlice(d.Devices, func(d device135) Device {
-				return Device{d.PoolName, d.DeviceName, (*string)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
-			}), collections.MapSlice(d.SkipNodeOperations, func(op skip) string { return string(op) })}
-		})}
-	})}
+	newest := format.As[v3Data[driver137]](d.claims)
+	return &State{ClaimInfoStateList: collections.MapSlice(newest.ClaimInfoStateList, loadClaim)}
+}
+
+func loadClaim(c v3Claim[driver137]) Claim {
+	drivers := collections.MapValues(c.DriverState, loadDriver)
+	return Claim{string(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, drivers}
+}
+
+func loadDriver(d driver137) DriverState {
+	return DriverState{
+		Devices:            collections.MapSlice(d.Devices, loadDevice),
+		SkipNodeOperations: collections.MapSlice(d.SkipNodeOperations, func(op skip) string { return string(op) }),
+	}
+}
+
+func loadDevice(d device135) Device {
+	return Device{d.PoolName, d.DeviceName, (*string)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
 }
 
 func (d *v3[D]) Write(s *State) error {
-	d.claims = format.As[v3Data[D]](v3Data[driver137]{
-		typeMeta{"DRACheckpoint", "checkpoint.dra.kubelet.k8s.io/v1"},
-		collections.MapSlice(s.ClaimInfoStateList, func(c Claim) v3Claim[driver137] {
-			return v3Claim[driver137]{uid(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, collections.MapValues(c.DriverState, func(s DriverState) driver137 {
-				return driver137{collections.MapSlice(s.Devices, func(d Device) device135 {
-					return device135{d.PoolName, d.DeviceName, (*uid)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
-				}), collections.MapSlice(s.SkipNodeOperations, func(op string) skip { return skip(op) })}
-			})}
-		}),
-	})
+	newest := v3Data[driver137]{
+		typeMeta:           typeMeta{"DRACheckpoint", "checkpoint.dra.kubelet.k8s.io/v1"},
+		ClaimInfoStateList: collections.MapSlice(s.ClaimInfoStateList, storeClaim),
+	}
+	d.claims = format.As[v3Data[D]](newest)
 	return nil
+}
+
+func storeClaim(c Claim) v3Claim[driver137] {
+	drivers := collections.MapValues(c.DriverState, storeDriver)
+	return v3Claim[driver137]{uid(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, drivers}
+}
+
+func storeDriver(d DriverState) driver137 {
+	return driver137{
+		Devices:            collections.MapSlice(d.Devices, storeDevice),
+		SkipNodeOperations: collections.MapSlice(d.SkipNodeOperations, func(op string) skip { return skip(op) }),
+	}
+}
+
+func storeDevice(d Device) device135 {
+	return device135{d.PoolName, d.DeviceName, (*uid)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
 }
 
 // isKnownTo reports whether k knows all that s says of devices.
@@ -159,16 +182,18 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 func (s *State) asKnownTo(k release.Kubelet) *State {
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {
-		out.ClaimInfoStateList[i].DriverState = collections.MapValues(c.DriverState, func(d DriverState) DriverState {
-			d.SkipNodeOperations = nil // since 1.37
+		drivers := maps.Clone(c.DriverState)
+		for name, driver := range drivers {
+			driver.SkipNodeOperations = nil // since 1.37
 			if k.Release < 35 {
-				d.Devices = collections.MapSlice(d.Devices, func(d Device) Device {
-					d.ShareID = nil
-					return d
-				})
+				driver.Devices = slices.Clone(driver.Devices)
+				for j := range driver.Devices {
+					driver.Devices[j].ShareID = nil
+				}
 			}
-			return d
-		})
+			drivers[name] = driver
+		}
+		out.ClaimInfoStateList[i].DriverState = drivers
 	}
 	return out
 }

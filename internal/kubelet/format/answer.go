@@ -61,7 +61,8 @@ func (j *judging[S]) answer() {
 	for _, k := range Kubelets(j.kind, j.Question) {
 		g := generationOf(generations, k)
 		a := restored(g, g.Since, k.Gates)
-		if a.Outcome == Refused && a.worded && g.Since < newWords && newWords <= k.Release {
+		hasNewerDecoder := g.Since < newWords && newWords <= k.Release
+		if a.Outcome == Refused && a.worded && hasNewerDecoder {
 			a = restored(g, newWords, k.Gates)
 		}
 		j.Kubelets = append(j.Kubelets, Answer[S]{k, a})
@@ -84,42 +85,49 @@ func Kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 
 // Unreadable returns what each kubelet does that cannot read the file: it ends with
 // the error, of the path where it looks for it.
-func Unreadable[S any](kind Kind[S], q *Question, err func(path string) error) (all []Answer[S]) {
+func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) error) (answers []Answer[S]) {
 	for _, k := range Kubelets(kind, q) {
-		a := &Restored[S]{}
-		a.setOutcome(kind, nil, err(path(kind, k, &q.Node)), k, &q.Node)
-		all = append(all, Answer[S]{k, a})
+		err := readError(path(kind, k, &q.Node))
+		refusal := &Restored[S]{}
+		refusal.setOutcome(kind, nil, err, k, &q.Node)
+		answers = append(answers, Answer[S]{Kubelet: k, Restored: refusal})
 	}
-	return all
+	return answers
 }
 
 // restore fills in what the code of a generation makes of the file.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Restored[S]) {
-	held, err := j.runAttempts(g, k, a)
-	a.setOutcome(j.kind, held, err, k, &j.Node)
-	if held == nil || full == nil {
+	restored, err := j.runAttempts(g, k, a)
+	a.setOutcome(j.kind, restored, err, k, &j.Node)
+	if restored == nil || full == nil {
 		return
 	}
-	a.Lost = j.kind.Lost(full, held)
+	a.Lost = j.kind.Lost(full, restored)
 	if len(a.Lost) == 0 {
+		// The kubelet restores everything, so its state has the same faults as the file.
 		a.Stops = whatStopsKubelet(j.kind, j.faults)
 		return
 	}
+	// The kubelet ignores a part of the file. The rest may contradict itself, or leave resources unassigned.
 	a.Outcome = Lossy
-	a.Stops = whatStopsKubelet(j.kind, Faults(j.kind, held))
+	a.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
 	if a.Stops == "" {
-		a.Stops, a.Frees = j.kind.Without(j.Content, held)
+		a.Stops, a.Frees = j.kind.Without(j.Content, restored)
 	}
 }
 
 // whatStopsKubelet says what keeps a kubelet from starting with content that has these
 // faults; "" if nothing does.
 func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
-	i := slices.IndexFunc(faults, func(f finding.Finding) bool { return f.Severity == finding.Error })
-	if i < 0 || !kind.Strict() {
+	if !kind.Strict() {
 		return ""
 	}
-	return faults[i].Message
+	for _, f := range faults {
+		if f.Severity == finding.Error {
+			return f.Message
+		}
+	}
+	return ""
 }
 
 // Restore returns what a kubelet makes of content that it has read.
@@ -191,7 +199,8 @@ func (j *judging[S]) restoreAttempt(g *Generation[S], try *Attempt[S], k release
 		a.worded = true
 		return nil, &InnerError{kubeletErrorText(r.errorOf(k), try.names())}
 	}
-	canonical, node := r.asWritten() == content, j.Node
+	canonical := r.asWritten() == content
+	node := j.Node
 	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content)) // of the half that this kubelet reads
 	if try.Migrate != nil {
 		left, _ := j.asVersion(g.Attempts[0].Version).decodedContent()

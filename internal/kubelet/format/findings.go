@@ -223,7 +223,8 @@ func (j *judging[S]) findIgnored() {
 		j.report(finding.Ignores.At(a.Lost[0], a.Release, ignored))
 		return
 	}
-	who, row := "kubelet "+a.Release.String(), finding.IgnoresAndStops
+	who := "kubelet " + a.Release.String()
+	row := finding.IgnoresAndStops
 	if a.Frees != "" {
 		row = finding.IgnoresAndFrees
 	}

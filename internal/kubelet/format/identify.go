@@ -81,8 +81,11 @@ func (f *File[S]) searchIdentity() identity[S] {
 
 // bestFit returns the first of the readings that know the most of the file.
 func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
-	if len(all) < 2 {
-		return append(all, nil)[0]
+	switch len(all) {
+	case 0:
+		return nil
+	case 1:
+		return all[0]
 	}
 	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.countUnknown(a), f.countUnknown(b)) })
 }

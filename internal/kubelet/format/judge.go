@@ -129,9 +129,12 @@ func (j *judging[S]) state() State {
 	if j.OtherKind != "" {
 		return Other
 	}
-	// Who was asked: kubelets that try the version, kubelets that at least try its
-	// older half, and what came of it.
-	own, half, passed, unsigned := len(j.Kubelets) == 0, false, false, false
+	var (
+		own      = len(j.Kubelets) == 0 // a selected kubelet tries the file's version, or none is selected
+		half     bool                   // a selected kubelet tries the version of the file's legacy half
+		passed   bool                   // a selected kubelet reads the file
+		unsigned bool                   // a selected kubelet reads the file without checking a checksum
+	)
 	generations := j.kind.Generations()
 	for _, a := range j.Kubelets {
 		for _, try := range generationOf(generations, a.Kubelet).Attempts {

@@ -35,12 +35,14 @@ func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kube
 		}
 		return set
 	}
-	unexplained, reasons := dropped(target), map[string]string{}
+	unexplained := dropped(target)
+	reasons := map[string]string{}
 	for _, k := range Kubelets(kind, &Question{}) {
 		if k.Release < target.Release || len(unexplained) == 0 {
 			continue
 		}
-		reason, still := fmt.Sprintf("only kubelet %s and later keep it", k.Release), dropped(k)
+		still := dropped(k)
+		reason := fmt.Sprintf("only kubelet %s and later keep it", k.Release)
 		if k.Release == target.Release {
 			reason = fmt.Sprintf("kubelet %s keeps it only with %s", k.Release, strings.Join(k.Gates.Names(), " and "))
 		}

@@ -43,7 +43,8 @@ func lostPaths(full, held reflect.Value) []string {
 	case full.Kind() == reflect.Map:
 		return lostEntries(full, held)
 	case full.Kind() == reflect.Struct:
-		if !slices.ContainsFunc(jsonfields.ByName(held.Type()), func(m jsonfields.Field) bool { return !omits(held, m) }) {
+		isWritten := func(m jsonfields.Field) bool { return !omits(held, m) }
+		if !slices.ContainsFunc(jsonfields.ByName(held.Type()), isWritten) {
 			return missing
 		}
 		return lostMembers(full, held)

@@ -15,12 +15,13 @@ func copyMembers(into, from reflect.Value, differs func(name string, said reflec
 		if to == nil {
 			continue
 		}
-		switch said := from.FieldByIndex(m.Index); {
+		said, target := from.FieldByIndex(m.Index), into.FieldByIndex(to.Index)
+		switch {
 		case said.Kind() == reflect.Map && said.Len() == 0 && !said.IsNil():
 		case m.Type == to.Type:
-			into.FieldByIndex(to.Index).Set(said)
-		case said.CanUint() && into.FieldByIndex(to.Index).CanUint() && !into.FieldByIndex(to.Index).OverflowUint(said.Uint()):
-			into.FieldByIndex(to.Index).SetUint(said.Uint())
+			target.Set(said)
+		case said.CanUint() && target.CanUint() && !target.OverflowUint(said.Uint()):
+			target.SetUint(said.Uint())
 		default:
 			differs(m.Name, said)
 		}

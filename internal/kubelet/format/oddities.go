@@ -73,7 +73,9 @@ func (w *walker) members(t reflect.Type, path string) {
 	for w.err == nil && w.in.PeekKind() != '}' {
 		var key string
 		json.Unmarshal(w.read(path), &key) // a name is a string
-		at, slot, elem := Join(path, key), key, reflect.Type(nil)
+		at := Join(path, key)
+		slot := key // the field or map key that receives the value
+		var elem reflect.Type
 		switch t.Kind() {
 		case reflect.Map:
 			elem = t.Elem()

@@ -58,7 +58,9 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 			value = hidden(value, hide)
 		}
 		dst = appendValue(dst, value, hide)
-		if says := string(dst[before:]); f.shape == plain && (says == `""` || says == "0" || says == "false" || says == "{}" || says == "null") {
+		text := string(dst[before:])
+		isZero := text == `""` || text == "0" || text == "false" || text == "{}" || text == "null"
+		if f.shape == plain && isZero {
 			dst = dst[:start]
 			continue
 		}

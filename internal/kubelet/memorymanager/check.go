@@ -24,7 +24,9 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	if s.PolicyName == "" {
 		report(finding.NoPolicy.At("policyName"))
 	}
-	if found := report; s.PolicyName == "None" && !s.hasNullTable() {
+	if s.PolicyName == "None" && !s.hasNullTable() {
+		// The policy None does not check the content, so its faults are only warnings.
+		found := report
 		report = func(f finding.Finding) {
 			f.Severity, f.Hint = finding.Warning, finding.NotRead
 			found(f)
@@ -191,17 +193,22 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 		}
 		fresh[id] = empty
 	}
-	whole := true
+	allAssigned := true
 	for _, pod := range sorted.Keys(s.Entries) {
 		if held := s.PodEntries[pod].MemoryBlocks; len(held) > 0 {
-			whole = fresh.assignBlocks(held, format.Join("podEntries", pod), report) && whole
+			if !fresh.assignBlocks(held, format.Join("podEntries", pod), report) {
+				allAssigned = false
+			}
 			continue // the containers' blocks are parts of the pod's
 		}
 		for _, name := range sorted.Keys(s.Entries[pod]) {
-			whole = fresh.assignBlocks(s.Entries[pod][name], format.Join(format.Join("entries", pod), name), report) && whole
+			path := format.Join(format.Join("entries", pod), name)
+			if !fresh.assignBlocks(s.Entries[pod][name], path, report) {
+				allAssigned = false
+			}
 		}
 	}
-	if !whole {
+	if !allAssigned {
 		return
 	}
 	var differences []finding.Finding

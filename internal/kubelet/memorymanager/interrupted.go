@@ -35,9 +35,11 @@ func (s *State) isBetweenWrites(booked Nodes) bool {
 				return false
 			}
 		}
-		reuses := len(by.reserved) == 0
-		return len(by.reserved) <= by.assignments && by.assignments <= len(s.MachineState[by.node].MemoryMap) &&
-			(!reuses || booked[by.node].NumberOfAssignments > 0)
+		// A container has one block for each resource. It reserves nothing new only if it reuses another's memory.
+		fitsOneContainer := len(by.reserved) <= by.assignments && by.assignments <= len(s.MachineState[by.node].MemoryMap)
+		reservesMemory := len(by.reserved) > 0
+		canReuseMemory := booked[by.node].NumberOfAssignments > 0
+		return fitsOneContainer && (reservesMemory || canReuseMemory)
 	case by.assignments == 0: // of an init container, whose memory the next one takes over
 		for _, containers := range s.Entries {
 			if len(containers) > 1 && by.isCoveredBy(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {

@@ -31,6 +31,8 @@ func (d *v1) Content() *State {
 }
 
 func (d *v1) Write(s *State) error {
-	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, collections.EmptyIfNil(s.MachineState), collections.EmptyIfNil(s.Entries)
+	d.PolicyName = s.PolicyName
+	d.MachineState = collections.EmptyIfNil(s.MachineState)
+	d.Entries = collections.EmptyIfNil(s.Entries)
 	return nil
 }

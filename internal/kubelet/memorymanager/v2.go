@@ -33,7 +33,9 @@ func (d *v2) Content() *State {
 }
 
 func (d *v2) Write(s *State) error {
-	d.PolicyName, d.MachineState, d.Entries = s.PolicyName, collections.EmptyIfNil(s.MachineState), collections.EmptyIfNil(s.Entries)
+	d.PolicyName = s.PolicyName
+	d.MachineState = collections.EmptyIfNil(s.MachineState)
+	d.Entries = collections.EmptyIfNil(s.Entries)
 	d.PodEntries = collections.EmptyIfNil(s.PodEntries)
 	return nil
 }

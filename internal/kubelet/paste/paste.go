@@ -63,18 +63,22 @@ func Find(blob []byte) *Text {
 			break
 		}
 		start := at + match[0]
-		object, length, made := objectAt(text[start:], text[at+bytes.LastIndexByte(text[at:start], '\n')+1:start])
+		lineStart := at + bytes.LastIndexByte(text[at:start], '\n') + 1
+		object, length, made := objectAt(text[start:], text[lineStart:start])
 		if object == nil {
 			t.Incomplete = t.Incomplete || member.Match(text[start:])
 			if t.Incomplete && t.Files == nil {
 				return nil // with one wrong bracket, the end of a file looks like a file
 			}
-			at, budget = start+1, budget-len(text[start:])
+			at = start + 1
+			budget -= len(text[start:])
 			continue
 		}
 		at = start + length
 		if hasChecksum(object) {
-			t.Files, around, end = append(t.Files, object), append(around, text[end:start]), at
+			t.Files = append(t.Files, object)
+			around = append(around, text[end:start])
+			end = at
 			t.edits.add(made)
 		}
 	}
@@ -176,9 +180,11 @@ func (t *Text) Cause() string {
 	it := "the JSON"
 	switch n := len(t.Files); {
 	case n > 1 && t.Ambiguous():
-		parts, it = append(parts, fmt.Sprintf("the file contains %d state files in a row", n)), "them"
+		parts = append(parts, fmt.Sprintf("the file contains %d state files in a row", n))
+		it = "them"
 	case n > 1:
-		parts, it = append(parts, fmt.Sprintf("the file contains the same state %d times", n)), "the copies"
+		parts = append(parts, fmt.Sprintf("the file contains the same state %d times", n))
+		it = "the copies"
 	}
 	if t.fenced {
 		parts = append(parts, "a Markdown code fence surrounds "+it)

@@ -13,6 +13,10 @@ import (
 // fileStart matches how the files of all kinds begin, which tells them from other JSON in a paste.
 var fileStart = regexp.MustCompile(`\{[\s>]*["“](?:policyName|[dD]ata|version|allocationEntries)["”]\s*:`)
 
+// checksumNameEnd is the common end of "checksum", "Checksum" and "dataChecksum", one of which is the last field of
+// every state file.
+const checksumNameEnd = `hecksum"`
+
 // dataString matches the start of a file whose content is a JSON document within a string.
 var dataString = regexp.MustCompile(`^\{\s*"([dD]ata)"\s*:\s*"`)
 
@@ -37,9 +41,9 @@ func Readable(blob []byte) []byte {
 		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
 	}
 	isElided := bytes.HasPrefix(s.rest, []byte("..."))
-	hasEnd := isClosed || bytes.Contains(s.rest, []byte(`hecksum"`))
-	if hasEnd && !isElided { // it is damaged in another way
-		return nil
+	hasEnd := isClosed || bytes.Contains(s.rest, []byte(checksumNameEnd))
+	if hasEnd && !isElided {
+		return nil // the file is not truncated, but damaged in another way
 	}
 	if m := dataString.FindSubmatch(s.out); m != nil {
 		var inner string
