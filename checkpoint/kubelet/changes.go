@@ -18,10 +18,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Changes returns where two contents of the same type (see [Verdict.Content])
-// differ in meaning, by path. CPU sets and amounts are compared by value, lists
-// of nodes, devices and names without regard to their order. Null and empty
-// are the same. A value that is only in one of them is "" in the other.
+// Changes returns the paths at which two contents of the same type (see [Verdict.Content]) differ in meaning.
+//
+// Cpusets and quantities are compared by value. The order of lists of NUMA nodes, devices and names is ignored.
+// Null and empty values are equal. If only one content has a value, the other side of the change is "".
 func Changes(old, new any) []Change {
 	var list changeList
 	list.compare("", reflect.ValueOf(old), reflect.ValueOf(new))
@@ -113,8 +113,7 @@ func jsonTexts(v reflect.Value) (list []string) {
 	return list
 }
 
-// elementsByID returns the elements of a list of structs by what tells them apart, or by
-// their places.
+// elementsByID returns the elements of a list of structs by their Identity, or by their index if they have none.
 func elementsByID(v reflect.Value) map[string]reflect.Value {
 	out := map[string]reflect.Value{}
 	for i := range v.Len() {

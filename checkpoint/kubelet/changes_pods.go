@@ -10,8 +10,8 @@ import (
 
 const hidden = "********"
 
-// podChanges returns where pods that are in both files differ, beside their resources. What
-// may be secret is hidden.
+// podChanges compares the whole pod objects that are in both files, except for their resources. It masks values
+// that may be secret.
 func podChanges(old, new *AllocatedState) (list []Change) {
 	if old == nil || new == nil || old.Objects(hidden) == nil || new.Objects(hidden) == nil {
 		return nil
@@ -36,7 +36,7 @@ func podChanges(old, new *AllocatedState) (list []Change) {
 	return list
 }
 
-// podTree returns pods as JSON, by UID, and in them what has a name by that.
+// podTree returns the pods as decoded JSON, by UID, in the form that byName gives them.
 func podTree(s *AllocatedState, hide string) map[string]any {
 	pods := map[string]any{}
 	for _, text := range s.Objects(hide) {
@@ -51,6 +51,8 @@ func podTree(s *AllocatedState, hide string) map[string]any {
 	return pods
 }
 
+// byName turns each list of named objects in tree into a map by name, so that their order does not matter. It also
+// removes all "resources" members, which are compared elsewhere.
 func byName(tree any) any {
 	switch t := tree.(type) {
 	case map[string]any:

@@ -11,10 +11,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// Convert returns the very bytes that a kubelet of another release, with the given
-// gates on, writes for what a file says. It fails if that kubelet would learn less from
-// them than the file says, and for a file that is not as it was written: a good checksum
-// over broken content would hide that. It ignores o.Releases and o.Gates.
+// Convert returns the exact bytes that a kubelet of another release, with the given gates, writes for the content
+// of a file. It ignores o.Releases and o.Gates.
+//
+// Convert fails if that kubelet would lose part of the content. It also fails for a corrupt or damaged file,
+// because a new checksum would hide the damage.
 func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]byte, error) {
 	o.Releases, o.Gates = nil, nil
 	v := Judge(blob, o)
@@ -80,7 +81,7 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	if err != nil {
 		return c, err
 	}
-	// What is lost on the way is what the way back does not return.
+	// Convert back, to find what the conversion has lost.
 	back, err := relayout(content, to, from)
 	if err != nil {
 		return c, err
@@ -116,8 +117,9 @@ func (k typed[S]) convert(v *Verdict, goal conversionGoal, o *Options) (c conver
 	}, nil
 }
 
-// convertTo converts to the format id, unless that is empty. Without a release, it takes the
-// newest that writes the format and, without gates, those that lose least.
+// convertTo converts a file for goal, and checks that the result has the format id, unless id is empty. If goal
+// has no release, it uses the newest release that writes the format. If goal has no gates either, it uses the
+// setting that loses least.
 func convertTo(v *Verdict, id string, goal conversionGoal, o *Options) (c conversion, err error) {
 	if err := CheckGates(goal.release, goal.gates); err != nil {
 		return c, err

@@ -14,8 +14,8 @@ import (
 // well under a second for the file of a full node.
 type DiagnoseOptions struct {
 	Options
-	// Hints are names that the node's other files hold. Only with them can a
-	// removed entry be named.
+	// Hints are the names of pods and containers in the node's other files. Diagnose needs them to name a removed
+	// entry.
 	Hints Hints
 	// Deep tries every CPU range and amount even in a large file. That is slow, and more
 	// likely to find a match by chance.
@@ -64,8 +64,8 @@ type Confidence = diagnosis.Confidence
 //	Containers []string
 type Hints = diagnosis.Hints
 
-// Confidence: Certain is what chance would explain in one of 100,000 files, Likely
-// in one of 1,000.
+// Levels of confidence. A Certain explanation matches by chance in at most 1 of 100,000 files, and a Likely one in at
+// most 1 of 1,000. Every other explanation is only Possible.
 const (
 	Certain  = diagnosis.Certain
 	Likely   = diagnosis.Likely
@@ -91,11 +91,10 @@ const (
 	KindUnknown    = diagnosis.KindUnknown
 )
 
-// Diagnose says what may have happened to a file that is not as a kubelet wrote it,
-// the best explanation first. For a good file there are none, and where nothing is
-// found there is one of KindUnknown.
+// Diagnose returns what may have happened to a corrupt or damaged file, the best explanation first. It returns
+// nothing for a valid file, and one explanation of KindUnknown if it finds no cause.
 //
-// It is as pure as [Judge]. When ctx ends it stops and says what it has.
+// Like [Judge], it does no I/O. If ctx ends, it returns what it has found so far.
 func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation {
 	v := Judge(blob, o.Options)
 	if x, sound := v.explainIntact(); sound {
@@ -105,7 +104,7 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 	if k := kindNamed(v.Kind); k != nil {
 		all = knownFiles{k}
 		if v.Kind == Allocated && o.kind() == "" {
-			all = append(all, kindNamed(DRA)) // nothing but the document within it tells them apart
+			all = append(all, kindNamed(DRA)) // only the embedded JSON distinguishes these two kinds
 		}
 	}
 	found := diagnosis.Explain(ctx, all, blob, o.Hints, diagnosis.Options{Deep: o.Deep, Progress: o.Progress})
@@ -115,8 +114,8 @@ func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation
 	return found
 }
 
-// explainIntact explains a file in which nothing was changed, though not every kubelet
-// takes it.
+// explainIntact handles the files that need no search, such as an intact file of another kind or release. It
+// returns false if a search is needed.
 func (v *Verdict) explainIntact() ([]Explanation, bool) {
 	x := Explanation{Kind: KindVersion, Offset: -1, Confidence: Certain}
 	for _, f := range v.Findings {

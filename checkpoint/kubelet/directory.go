@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// JudgeDirectory is Judge for a directory that lies in the place of a file, as a
-// container runtime leaves one that was told to mount a file before it was there.
+// JudgeDirectory returns the verdict for a path that is a directory instead of a state file. A container runtime
+// creates such a directory when it is asked to mount a file that does not exist yet.
 func JudgeDirectory(o Options) Verdict {
 	v := Verdict{Kind: Unknown, State: StateUnreadable, Checksums: []Checksum{}, Kubelets: []Answer{}, Findings: []Finding{}}
 	k := kindNamed(o.kind())

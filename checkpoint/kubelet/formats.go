@@ -78,9 +78,8 @@ type Text struct {
 	Stored   uint64 `json:"stored"`
 }
 
-// Texts returns what is hashed of a file when it is read as the format id
-// ("cpu/v2") or, if id is empty, as the format that the file is found to have. The
-// first text is the one that decides.
+// Texts returns the texts that the checksums of a file cover, when it is read as the format id, such as "cpu/v2".
+// If id is empty, the format is detected. The first text belongs to the checksum that the newest kubelet checks.
 func Texts(blob []byte, id string, o Options) ([]Text, error) {
 	if d := format.SyntaxDamage(blob); d != nil {
 		return nil, fmt.Errorf("the file cannot be decoded (%s): %s", d.Reason, d.Error)

@@ -2,8 +2,8 @@ package kubelet
 
 import "github.com/kubeckpt/ckpt/internal/sorted"
 
-// HintsOf returns the names of pods and containers in the contents of files
-// (see [Verdict.Content]): the other files of a node name the same pods.
+// HintsOf collects the pod UIDs and container names in the contents of files (see [Verdict.Content]). Pass it a
+// node's other files, to help [Diagnose] name a removed entry.
 func HintsOf(contents ...any) Hints {
 	pods, names := map[string]bool{}, map[string]bool{}
 	for _, content := range contents {

@@ -1,17 +1,17 @@
 // Package kubelet reads the checkpoint files in which a kubelet keeps the CPUs, memory,
-// devices, claims and resources of its pods, and says what each release makes of them.
+// devices, claims and resources of its pods, and says how each release treats them.
 //
 // Most programs need only one of [ReadCPU], [ReadMemory], [ReadDevices], [ReadDRA] and
-// [ReadAllocated], which return what a file of any version says.
+// [ReadAllocated], which return the content of a file of any version.
 //
-// [Judge] answers for a file: which version it is, whether its checksum matches, what
+// [Judge] returns a verdict on a file: which version it is, whether its checksum matches, what
 // the kubelet of each release does with it, and what is wrong in it. [Diagnose] says what
 // may have happened to a damaged one, and [Encode] writes one.
 //
 // The functions do no I/O and accept any bytes. The same bytes and options give the same
 // answer, unless a context ends a search early. Tests compare the answers with real kubelets.
-// They say nothing of a file's node: package preflight checks whether its machine and
-// configuration fit.
+// The answers are about the file alone. Package preflight checks whether a file fits its node's
+// machine and configuration.
 package kubelet
 
 import (
@@ -28,8 +28,8 @@ import (
 // with it, and what is wrong with it.
 func Judge(blob []byte, o Options) Verdict { return Open(blob).Judge(o) }
 
-// Opened is a file that is judged more than once: what was found out for one answer
-// counts for the next. It is not for concurrent use.
+// Opened is a file that can be judged several times without being decoded again. It is not safe for concurrent
+// use.
 type Opened struct {
 	blob []byte
 	as   map[kind]file
@@ -37,7 +37,7 @@ type Opened struct {
 	pasted *pasted
 }
 
-// Open returns a file to judge. Its bytes must not change any more.
+// Open prepares a file for judging. The caller must not modify blob afterwards.
 func Open(blob []byte) *Opened { return &Opened{blob: blob, as: map[kind]file{}} }
 
 // Judge answers as [Judge] does.
@@ -71,9 +71,9 @@ func (f *Opened) judge(o Options) Verdict {
 	return f.asKind(k).judge(&o, "")
 }
 
-// isOfAnotherProgram reports whether a file only resembles the kind that its members suggest. It takes
-// two things, so that neither damage in one place nor a newer kubelet's field is enough: the file
-// does not fit the kind's fields, and it has none of its signs.
+// isOfAnotherProgram reports whether a file only resembles kind k. That is so if the file does not fit the kind's
+// fields, and also contains none of its Signs. Both are required, so that a damaged file or a newer kubelet's file
+// is not mistaken for another program's.
 func (f *Opened) isOfAnotherProgram(k kind, v Verdict) bool {
 	fitsFields := v.State != StateDamaged && !v.has(finding.UnknownField)
 	if fitsFields || f.asKind(k).Good() {
@@ -93,14 +93,14 @@ func (f *Opened) asKind(k kind) file {
 	return f.as[k]
 }
 
-// AsWritten reports whether a file is, to the letter, what a kubelet writes, under a
-// checksum that matches. Its objects are sorted then, and no member is there twice.
+// AsWritten reports whether a file is byte for byte what a kubelet writes, and its checksum matches. In such a
+// file, map keys are sorted and no key occurs twice.
 func AsWritten(blob []byte, kind Kind) bool {
 	k := kindNamed(kind)
 	return k != nil && k.open(blob).AsWritten()
 }
 
-// notACheckpoint is the verdict on what is no checkpoint file.
+// notACheckpoint returns the verdict for a file that is not a kubelet checkpoint.
 func notACheckpoint(blob []byte) Verdict {
 	v := Verdict{Kind: Unknown, State: StateOther, Checksums: []Checksum{}, Kubelets: []Answer{}}
 	found := finding.NotACheckpoint.At("")
@@ -145,7 +145,7 @@ func answerOf[S any](kind string, k format.Answer[S]) Answer {
 	return a
 }
 
-// question is what o asks, in the engine's terms.
+// question translates o for package format. other is the file's real kind, if that is not the expected one.
 func (o *Options) question(other string) format.Question {
 	q := format.Question{Node: o.node(), OtherKind: other, Gates: o.Gates}
 	for _, name := range o.Releases {

@@ -36,8 +36,8 @@ type File struct {
 	fixed bool // --root-dir does not move it
 }
 
-// Path returns where a kubelet keeps the file that was started with this
-// --root-dir; empty: with none. The device manager does not look at it.
+// Path returns where a kubelet with the given --root-dir keeps the file. An empty rootDir means the default. The
+// device manager's file does not depend on --root-dir.
 func (f File) Path(rootDir string) string {
 	return format.FileName{Name: f.Name, Fixed: f.fixed}.Path(rootDir)
 }
@@ -59,7 +59,7 @@ var files = sync.OnceValue(func() (all []File) {
 	return all
 })
 
-// kinds are all that are known. To know another one, add its line.
+// kinds lists all known kinds of file. A new kind needs one line here.
 var kinds = []kind{
 	typed[cpumanager.State]{cpumanager.Kind{}},
 	typed[memorymanager.State]{memorymanager.Kind{}},
@@ -115,9 +115,8 @@ func kindNamed(name Kind) kind {
 	return nil
 }
 
-// KindOfName finds the kind of a file from its name or path, as Judge does; it
-// is empty if the name does not tell. Names that merely contain a known one
-// ("node7-cpu_manager_state.bak") count.
+// KindOfName returns the kind of a file from its name or path, as Judge does, or "" if the name is not known. A
+// name that contains a known one also counts, such as "node7-cpu_manager_state.bak".
 func KindOfName(name string) Kind {
 	name = name[strings.LastIndexAny(name, `/\`)+1:]
 	for _, f := range files() {
@@ -128,8 +127,8 @@ func KindOfName(name string) Kind {
 	return ""
 }
 
-// kindOfContent finds the kind of a file that is just as a kubelet wrote it, and
-// guesses that of others from the members of the JSON.
+// kindOfContent detects the kind of a file from its bytes, or returns nil. The result is certain for a file that
+// is exactly as a kubelet wrote it. For other files, it is a guess from the names of the JSON members.
 func kindOfContent(blob []byte) kind {
 	for _, k := range kinds {
 		if k.open(blob).AsWritten() {
@@ -157,11 +156,10 @@ func kindOfContent(blob []byte) kind {
 	return nil
 }
 
-// names are those of the members of an object, as they are and in lower case.
+// names is the set of an object's member names, both as written and in lower case.
 type names map[string]bool
 
-// hasAll reports whether there are members of all names; of a single one, whatever
-// its case.
+// hasAll reports whether n contains every name in mark. A mark with a single name matches in any case.
 func (n names) hasAll(mark []string) bool {
 	if len(mark) == 1 {
 		return n[strings.ToLower(mark[0])]

@@ -2,12 +2,11 @@ package kubelet
 
 import "github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 
-// knownFiles is what a diagnosis needs of this package: the kinds that a file may
-// be of.
+// knownFiles lists the kinds that a damaged file may be. It implements [diagnosis.Core].
 type knownFiles []kind
 
-// Good reports whether a file is of one of these kinds, and has the checksum that
-// decides there, and whether all its checksums match.
+// Good reports whether blob is a file of one of the kinds whose deciding checksum matches, and whether all of its
+// checksums do.
 func (kinds knownFiles) Good(blob []byte) (decides, all bool) {
 	for _, k := range kinds {
 		if f := k.open(blob); f.Good() {
@@ -17,8 +16,7 @@ func (kinds knownFiles) Good(blob []byte) (decides, all bool) {
 	return false, false
 }
 
-// Read returns the versions that a file may be, with what their checksums cover
-// where it may have been written as one.
+// Read returns the file as each version of the kinds, the likely versions first.
 func (kinds knownFiles) Read(blob []byte) (all []diagnosis.Version) {
 	var others []diagnosis.Version
 	for _, k := range kinds {

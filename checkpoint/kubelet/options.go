@@ -11,8 +11,8 @@ type Options struct {
 	FileName string
 	// RootDir is the kubelet's --root-dir, for error texts; empty: its default.
 	RootDir string
-	// Releases to answer for, as in Release.Name ("1.35"); empty: all known
-	// ones. Unknown ones are not answered for.
+	// Releases to answer for, as in Release.Name ("1.35"). If it is empty, all known releases are used. Unknown
+	// releases are skipped.
 	Releases []string
 	// Gates that are set for those releases; nil: the defaults, and every
 	// other setting that changes the answer.

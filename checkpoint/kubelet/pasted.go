@@ -30,8 +30,8 @@ func findPasted(blob []byte) *pasted {
 	return &pasted{}
 }
 
-// judgePasted adds to the verdict on a damaged file that it was pasted, if it was. The kubelets
-// still answer for the bytes as they are.
+// judgePasted adds a finding to the verdict on a damaged file if the file looks pasted or saved by an editor. The
+// kubelets' answers are still about the unchanged bytes.
 func (f *Opened) judgePasted(v Verdict, o Options) Verdict {
 	if f.pasted == nil {
 		f.pasted = findPasted(f.blob)

@@ -9,19 +9,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// Reading says what a file was found to be by ReadCPU and the like.
+// Reading describes the file that [ReadCPU] or one of its siblings has read.
 type Reading struct {
 	Format string // "device/v1"
-	// State is StateOK, StateUnsigned (no sum protects the file, as in some that
-	// kubelets accept), or that of the error.
+	// State is StateOK, StateUnsigned for a file that some kubelets accept without a checksum, or the State of the
+	// returned error.
 	State State
-	// Findings are what Judge has to say of the file: good bytes can say what is
-	// impossible, such as a CPU that two containers have.
+	// Findings are those of [Judge]. Even an intact file can have some, such as a CPU that is assigned to two
+	// pods.
 	Findings []Finding
 }
 
-// ReadError says why a file is not read, or why what was read is not to be
-// trusted.
+// ReadError says why a file cannot be read, or why its content cannot be trusted.
 type ReadError struct {
 	Kind    Kind   // what was asked for
 	Format  string // what it is, if that is known
@@ -41,26 +40,26 @@ func (e *ReadError) Is(target error) bool {
 	return e.State == StateCorrupt && checksum.CorruptCheckpointError{}.Is(target)
 }
 
-// ReadCPU reads a cpu_manager_state of any version. So do the other functions
-// for the other files; what they have in common is said here.
+// ReadCPU reads a cpu_manager_state of any version. The rules below also apply to [ReadMemory], [ReadDevices],
+// [ReadDRA] and [ReadAllocated].
 //
-// They read what any known kubelet has written, and return it in one shape. If
-// the sum does not fit, the state is returned together with a *ReadError whose
-// State is StateCorrupt: who only displays it may go on, who acts on it should
-// not. After any other error the state is nil. A file without a sum, which some
-// kubelets accept, is no error; Reading.State is StateUnsigned. So are null and {}
-// for the files of the CPU, memory and DRA managers: a kubelet takes them for an
-// empty state, and so is what is returned. Who must tell "nothing" from "nothing
-// left" looks at Reading.State.
+// These functions read the files of every known kubelet, and return one type for all versions.
 //
-// A field that no known kubelet writes is not in what is returned; it is named in
-// Reading.Findings, as "unknown-field". If the sum fits, that is no error. If the sum
-// may cover the field, it cannot be checked: the state is returned together with a
-// *ReadError whose State is [StateUnverifiable], and which is no corruption error.
+// If the checksum does not match, they return the state together with a *ReadError whose State is StateCorrupt. A
+// program may display such a state, but should not act on it. After any other error, except the one for unknown
+// fields below, the state is nil.
 //
-// They are pure functions of the bytes, like Judge, and accept any input. A
-// kubelet may be about to replace the file that was read; it replaces it as a
-// whole, so that there is nothing to lock.
+// A file without a checksum is not an error if some kubelet accepts it. Reading.State is then StateUnsigned. That
+// includes the files null and {} of the CPU, memory and DRA managers, which give an empty state. Check
+// Reading.State to distinguish them from an empty state that a kubelet wrote.
+//
+// A field that no known kubelet writes is left out of the state, and reported in Reading.Findings as
+// "unknown-field". If the checksum matches, that is not an error. If the checksum may cover the field, it cannot
+// be checked. The state is then returned together with a *ReadError whose State is [StateUnverifiable], which is
+// not a corruption error.
+//
+// Like [Judge], the functions do no I/O and accept any input. The caller needs no lock to read the file, because
+// the kubelet replaces it atomically.
 func ReadCPU(blob []byte) (*CPUState, Reading, error) { return read[CPUState](CPU, blob) }
 
 // ReadMemory reads a memory_manager_state. See ReadCPU.
@@ -104,8 +103,8 @@ func read[T any](k Kind, blob []byte) (*T, Reading, error) {
 	return st, r, e
 }
 
-// firstProblem is the first error that was found, and that of the sum or the bytes
-// before those of the content.
+// firstProblem returns the message of the most important error: a checksum mismatch, a wrong kind, or else the
+// first error.
 func firstProblem(v *Verdict) string {
 	first := ""
 	for _, f := range v.Findings {

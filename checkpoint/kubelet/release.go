@@ -16,10 +16,10 @@ const (
 // Release is one minor release of the kubelet.
 type Release struct {
 	Name  string // "1.37"
-	Patch string // the patch release whose answers the tests hold
+	Patch string // the patch release that the answers were compared with
 }
 
-// Releases returns the releases whose reading is known, oldest first.
+// Releases returns the known releases, oldest first.
 func Releases() (all []Release) {
 	for _, r := range release.All() {
 		all = append(all, Release{r.String(), r.Patch})

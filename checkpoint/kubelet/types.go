@@ -40,7 +40,7 @@ type ContainerMemory = memorymanager.Containers
 // PodsMemory is a map[string]PodMemory, by pod UID.
 type PodsMemory = memorymanager.Pods
 
-// PodMemory is what a pod holds for its containers to share.
+// PodMemory is the memory that is assigned to a pod, for its containers to share.
 //
 //	MemoryBlocks []Block
 type PodMemory = memorymanager.Pod
@@ -70,7 +70,7 @@ type MemoryTable = memorymanager.Table
 //	Type         ResourceName // "memory", "hugepages-2Mi"
 //	Size         uint64       // bytes
 //
-//	func (Block) Identity() string // tells the blocks of a container apart
+//	func (Block) Identity() string // unique among the blocks of a container
 type Block = memorymanager.Block
 
 // DeviceState is the content of a kubelet_internal_checkpoint.
@@ -81,7 +81,7 @@ type Block = memorymanager.Block
 //	func (*DeviceState) Holders(yield func(pod, container string))
 type DeviceState = devicemanager.State
 
-// DeviceEntry has the devices of one resource that one container holds.
+// DeviceEntry lists the devices of one resource that are assigned to one container.
 //
 //	PodUID        string
 //	ContainerName string
@@ -90,7 +90,7 @@ type DeviceState = devicemanager.State
 //	AllocResp     []byte         // protobuf v1beta1.ContainerAllocateResponse
 //
 //	func (DeviceEntry) IDs() []string    // all devices, in the order of their NUMA nodes
-//	func (DeviceEntry) Identity() string // tells the entries of a file apart
+//	func (DeviceEntry) Identity() string // unique among the entries of a file
 type DeviceEntry = devicemanager.Entry
 
 // DevicesPerNUMA is a map[int64][]string of device IDs, by NUMA node; -1 is no affinity.
@@ -146,7 +146,7 @@ type ClaimHandle = dra.Handle
 //	RequestNames []string
 //	CDIDeviceIDs []string
 //
-//	func (ClaimDevice) Identity() string // tells the devices of a claim apart
+//	func (ClaimDevice) Identity() string // distinguishes the devices of a claim
 type ClaimDevice = dra.Device
 
 // DriverState is what one driver prepared for a [Claim].

@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// State says whether the bytes are as they were written. A file in StateOK may
-// still have findings of SeverityError: good bytes that say something impossible.
+// State says whether a file is still as it was written. A file in StateOK can still have findings of
+// SeverityError, because intact content can be inconsistent.
 type State = format.State
 
 // Severity orders findings. Only SeverityError makes a file bad.
@@ -17,7 +17,7 @@ type Severity = finding.Severity
 // Outcome is what one kubelet does with a file.
 type Outcome = format.Outcome
 
-// Finding is one thing worth saying of a file.
+// Finding is one problem or remark about a file.
 //
 //	Code     string   // stable
 //	Severity Severity
@@ -26,7 +26,7 @@ type Outcome = format.Outcome
 //	Hint     string   // for people
 type Finding = finding.Finding
 
-// Checksum is one sum that a file stores, beside what it should be.
+// Checksum is a checksum stored in a file, together with the computed value.
 //
 //	Field         string // JSON name of the stored sum
 //	Algorithm     string // "fnv32a-dump" or "crc32-ieee"
@@ -76,8 +76,8 @@ const (
 	Lossy    = format.Lossy // accepted, but part of the file is not in the restored state
 )
 
-// A Verdict is all that can be said of one file from its bytes alone. It is
-// plain data: the same bytes and options give the same Verdict.
+// A Verdict is the result of judging one file from its bytes alone. It is plain data: the same bytes and options
+// give the same Verdict.
 type Verdict struct {
 	Kind      Kind       `json:"kind"`
 	Format    string     `json:"format"` // "cpu/v2"; empty if none fits
@@ -105,34 +105,33 @@ type Answer struct {
 	Error   string          `json:"error"` // the text that this kubelet prints
 	Lost    []string        `json:"lost"`  // paths into the content that this kubelet ignores
 
-	// Read is the format that this kubelet took the file for.
+	// Read is the format that this kubelet read the file as.
 	Read string `json:"read,omitempty"`
-	// Panics: it does not return the error but crashes.
+	// Panics is set if the kubelet crashes instead of returning the error.
 	Panics bool `json:"panics,omitempty"`
-	// Random: which of several like errors it prints depends on map order.
+	// Random is set if the kubelet prints one of several errors, depending on the order in which it walks a map.
 	Random bool `json:"random,omitempty"`
-	// Measured: answers of this release were compared with those of a real kubelet. All
-	// known releases were.
+	// Measured is set if the answers for this release were compared with those of a real kubelet. That is true of
+	// all known releases.
 	Measured bool `json:"measured"`
 
-	// Stops says why this kubelet, although it reads the file, does not start with
-	// it, as far as the file alone tells; empty: nothing in it stops the kubelet.
+	// Stops says why this kubelet does not start although it can read the file. It is judged from the file alone,
+	// and is empty if nothing in the file stops the kubelet.
 	Stops string `json:"stops,omitempty"`
-	// Frees is what this kubelet gives to other pods, although pods have it by the
-	// file; empty: nothing.
+	// Frees names the resources that the file assigns to pods, but that this kubelet may give to other pods. It is
+	// empty if there are none.
 	Frees string `json:"frees,omitempty"`
 
-	state       any // what this kubelet holds then
+	state       any // the kubelet's state after reading the file
 	others      []string
 	otherPolicy bool
 }
 
-// State returns what this kubelet holds after it restored the file, in the
-// terms of Verdict.Content; nil if it refuses.
+// State returns this kubelet's state after it has restored the file, with the same type as Verdict.Content. It
+// returns nil if the kubelet refuses the file.
 func (a Answer) State() any { return a.state }
 
-// Others returns, if the answer is Random, the errors that map order may put in
-// the place of Error.
+// Others returns the errors that the kubelet may print instead of Error, if Random is set.
 func (a Answer) Others() []string { return a.others }
 
 // OtherPolicy reports whether this kubelet refuses the file only because it was written

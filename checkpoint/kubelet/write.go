@@ -7,10 +7,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Encode returns the file that a kubelet of a release, with the given gates on,
-// writes for the content of a file (see [Verdict.Content]), and reads again. It
-// fails for a release that writes none, and for content that the format of the
-// file has no place for.
+// Encode returns the file that a kubelet of the given release and gates writes for content (see
+// [Verdict.Content]). It checks that the same kubelet reads the result back.
+//
+// Encode fails if the release does not write this kind of file, or if its format cannot store all of the content.
 func Encode(content any, version string, gates map[string]bool) ([]byte, error) {
 	for _, k := range kinds {
 		if k.holds(content) {
@@ -20,7 +20,7 @@ func Encode(content any, version string, gates map[string]bool) ([]byte, error) 
 	return nil, fmt.Errorf("%T is not the content of a file", content)
 }
 
-// holds reports whether content is that of a file of this kind.
+// holds reports whether content has the type of this kind's content.
 func (typed[S]) holds(content any) bool {
 	_, is := content.(*S)
 	return is
@@ -49,7 +49,7 @@ func (k typed[S]) encode(content any, version string, gates map[string]bool) (bl
 	return blob, nil
 }
 
-// writer returns a kubelet, and what it writes.
+// writer returns the kubelet with the given release and gates, and the version that it writes.
 func (k typed[S]) writer(version string, gates map[string]bool) (release.Kubelet, *format.Version[S], error) {
 	rel, known := ParseRelease(version)
 	minor, _ := release.Parse(rel.Name)
@@ -61,7 +61,7 @@ func (k typed[S]) writer(version string, gates map[string]bool) (release.Kubelet
 	return r, v, nil
 }
 
-// readBack says what a kubelet makes of a file that it is made to write.
+// readBack returns the answer of kubelet r for a file that was encoded for it. It fails if r refuses the file.
 func (k typed[S]) readBack(blob []byte, r release.Kubelet, o Options) (Answer, error) {
 	o.Kind, o.Releases, o.Gates = Kind(k.Name()), []string{r.Release.String()}, r.Changed()
 	read := Judge(blob, o)
@@ -71,8 +71,7 @@ func (k typed[S]) readBack(blob []byte, r release.Kubelet, o Options) (Answer, e
 	return read.Kubelets[0], nil
 }
 
-// kubelets returns all that know the file, with each setting of the gates that
-// matter.
+// kubelets returns every kubelet that uses this kind of file, with each combination of the gates that affect it.
 func (k typed[S]) kubelets() []release.Kubelet { return format.Kubelets(k.Kind, &format.Question{}) }
 
 // example returns the format that a kubelet writes, and a file that uses every field it knows.

@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// isPlain reports whether text is a whole number with a usual suffix, which is
-// less than what decodes.
+// isPlain reports whether text is a whole number with a common suffix. Other valid quantities exist, but do not
+// take the fast path.
 func isPlain(text []byte) bool {
 	i := 0
 	for i < len(text) && text[i]-'0' < 10 {

@@ -25,8 +25,8 @@ type Kind struct{ format.Common[State] }
 // Name implements [format.Kind].
 func (Kind) Name() string { return "allocated" }
 
-// Files says that kubelets up to 1.32 have one file, and later ones two: what was
-// allocated, and what containers were told.
+// Files lists one file for kubelets up to 1.32, and two for later ones: the resources that were allocated, and
+// those that were applied to the containers.
 func (Kind) Files() []format.FileName {
 	return []format.FileName{
 		{Name: "pod_status_manager_state", Span: release.Span{From: 27, To: 32}},
@@ -96,8 +96,8 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete %s checkpoint file %q before restarting Kubelet", err, what, path)
 }
 
-// Restore drops what a kubelet does not know, and makes the maps that its
-// cache makes.
+// Restore drops the fields that kubelet k does not know, and replaces nil maps by empty ones where the kubelet's
+// cache does.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	if s.broken != nil && k.Release >= 38 {
 		return nil, s.broken
@@ -132,7 +132,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	return &held, nil
 }
 
-// withoutNils returns pods without anything nil.
+// withoutNils returns pods with each nil map replaced by an empty one. It does not modify pods.
 func withoutNils[V any](pods map[string]map[string]V) map[string]map[string]V {
 	if pods == nil {
 		return map[string]map[string]V{}
@@ -145,8 +145,8 @@ func withoutNils[V any](pods map[string]map[string]V) map[string]map[string]V {
 	})
 }
 
-// mapPods returns pods with what change changes: pods itself, that may be large,
-// if it changes nothing.
+// mapPods applies change to each pod. change returns the new value and whether it differs. The map can be large,
+// so mapPods copies it only if a value differs.
 func mapPods[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
 	var out map[string]V
 	for pod, v := range pods {
@@ -163,7 +163,7 @@ func mapPods[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
 	return out
 }
 
-// Lost compares what is written of the two.
+// Lost compares the two states in the form in which they are written to a file.
 func (Kind) Lost(full, held *State) []string { return format.Lost(full.layout(), held.layout()) }
 
 // Check looks for requests above their limits. That all quantities parse was
@@ -218,8 +218,8 @@ func (Kind) Example(k release.Kubelet) *State {
 	}}}
 }
 
-// Convert changes between containers alone, in v2, and more of a pod, in v3. No kubelet
-// turns v1, which has requests alone, into one of these.
+// Convert converts between v2, which records only containers, and v3 and v4, which also record pod-level
+// resources. v1 records no limits, so only an empty state can be converted from or to it.
 func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
 	switch {
 	case from.Name == to.Name:

@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// podOf returns what a pod of v4 says to older kubelets, in the way of podListToV1Entries.
+// podOf extracts from a whole pod of v4 the resources that older kubelets read. It follows the kubelet's
+// podListToV1Entries.
 func podOf(object *kubepod.Object) Pod {
 	p := Pod{ContainerResources: map[string]Requirements{}, object: object}
 	spec := object.Object("Spec")
@@ -53,8 +54,8 @@ func requirementsOf(r *kubepod.Object) (all Requirements) {
 	return all
 }
 
-// toV4 returns the pod of v4. Of one that an older kubelet has written, it is what 1.38
-// makes of it (migrateV1ToV2): its name is not known.
+// toV4 returns the whole pod that v4 stores. If p comes from an older file, it builds a pod without a name, as
+// migrateV1ToV2 of kubelet 1.38 does.
 func (p Pod) toV4(uid string) *kubepod.Object {
 	if p.object != nil {
 		return p.object
@@ -110,9 +111,9 @@ func (p Pod) Env(yield func(name, value string) bool) {
 	}
 }
 
-// Objects returns the pods as the API has them, sorted by UID: what a kubelet keeps from
-// 1.38 on. Hide stands for texts that may be secret, such as the values of environment
-// variables; if it is empty, they are shown.
+// Objects returns the whole pods that kubelets 1.38 and later store, as JSON and sorted by UID. It returns nil for
+// older files. If hide is not empty, it replaces texts that may be secret, such as the values of environment
+// variables.
 func (s *State) Objects(hide string) (pods []json.RawMessage) {
 	if !s.whole {
 		return nil

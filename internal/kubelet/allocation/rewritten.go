@@ -7,16 +7,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// maxRespelled bounds the work of v1.Others: quantities that it writes
-// into a document, over all documents.
+// maxRespelled limits the work of v1.Others. It is the total number of quantities in all documents that are tried.
 const maxRespelled = 20_000
 
-// longestAmount is longer than any amount of something.
+// longestAmount is a length that no realistic quantity exceeds.
 const longestAmount = 64
 
-// Others yields the documents with quantities as a pod may have spelled them. A Quantity remembers how it was spelled until it is written:
-// "0.5" and "500m" are the same amount in other fields, and so another hash. That also depends on the
-// size of the machine's words.
+// Others yields variants of d in which the quantities are spelled as a pod may have spelled them. "0.5" and "500m"
+// are written to the file in the same way, but have different fields in memory, and so different checksums. The
+// fields also differ on 32-bit machines.
 func (d *v1) Others(yield func(any, string) bool) {
 	spellings := map[string][]quantity.Hashed{} // as written → as it may have been
 	quantities := 1
@@ -30,7 +29,7 @@ func (d *v1) Others(yield func(any, string) bool) {
 				quantities++
 				text := q.String()
 				if len(text) > longestAmount {
-					return // nobody's, and slow to spell again and again
+					return // not a realistic quantity, and slow to format many times
 				}
 				if spellings[text] == nil {
 					spellings[text] = otherSpellings(q, text)

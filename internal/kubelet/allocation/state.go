@@ -19,13 +19,13 @@ type State struct {
 	Lists        map[string]map[string]List         // pod UID → container →
 	ResizeStatus map[string]string                  // pod UID →; up to 1.31
 
-	whole  bool           // Pods are such as 1.38 keeps
-	older  map[string]Pod // what older kubelets read instead
-	broken error          // with which 1.38 refuses the pods
+	whole  bool           // Pods has whole pod objects, as 1.38 stores them
+	older  map[string]Pod // the entries that older kubelets read instead
+	broken error          // the error of 1.38 if the list of pods does not decode
 }
 
-// Careful leaves out whole pods. If one is damaged, a password can stand where a name should,
-// and a kubelet would start containers with what is wrong.
+// Careful returns the state without the whole pod objects, for a file whose checksum does not match. In a damaged
+// pod object, a secret can appear in place of a name, and a kubelet could start containers with wrong values.
 func (s *State) Careful() *State {
 	if !s.whole {
 		return s
@@ -53,8 +53,8 @@ func (s *State) layout() *layout {
 	return &layout{Entries: collections.EmptyIfNil(s.Pods)}
 }
 
-// ByPod returns the resources of each pod by its UID. What 1.31 and before wrote
-// down were requests.
+// ByPod returns the resources of each pod by its UID, for a file of any version. Kubelets up to 1.31 recorded only
+// requests.
 func (s State) ByPod() map[string]Pod {
 	pods := make(map[string]Pod, len(s.Pods))
 	maps.Copy(pods, s.Pods)

@@ -55,7 +55,7 @@ func (d *v1) Write(s *State) error {
 	return firstErr
 }
 
-// convertLists converts each amount. What is nil stays nil, which a checksum tells from empty.
+// convertLists converts each quantity. Nil maps stay nil, because nil and empty maps have different checksums.
 func convertLists[To ~map[quantity.Resource]B, From ~map[quantity.Resource]A, A, B any](
 	pods map[string]map[string]From, convert func(A) B,
 ) map[string]map[string]To {

@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v3 is the envelope of v2 around another document, so that each reads the
-// other's file as an empty one. P is what a release knows of a pod.
+// v3 has the same outer JSON as v2, but different embedded JSON. So a kubelet that knows only one of them reads
+// the other as an empty file. P has the fields of a pod that a release knows.
 type v3[P any] struct {
 	Data     string            `json:"data"`
 	Checksum checksum.Checksum `json:"checksum"`

@@ -84,7 +84,7 @@ func (d *tagged) versionTagError(tag string) error {
 	return fmt.Errorf("%sunsupported checkpoint version %q: this kubelet reads legacy (unversioned) and %q checkpoints", wordsV3, d.Version, tagV4)
 }
 
-// untagged is v3 as a kubelet reads it that knows v4, too.
+// untagged is v3 as it is read by a kubelet that also knows v4.
 type untagged struct {
 	tagged
 	info v3Data[Pod]

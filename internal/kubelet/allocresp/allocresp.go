@@ -66,12 +66,12 @@ type Device struct {
 	Permissions   string `json:"Permissions"`
 }
 
-// ErrTooLarge is ours alone. A crafted map in the [Gogo] dialect can have the whole
-// message as the key of each entry, so that decoding it takes the square of its size.
+// ErrTooLarge is the only error that a kubelet does not have. In the [Gogo] dialect, each key of a crafted map can
+// span the whole message, so that decoding would take quadratic time and memory.
 var ErrTooLarge = errors.New("map entries overlap: decoding takes more than a megabyte beyond the message's size")
 
-// Decode reads a message as kubelets of the given dialect do. It fails in their
-// words where they do, and else only with [ErrTooLarge].
+// Decode reads a message as kubelets of the given dialect do, and returns the same errors. It can also return
+// [ErrTooLarge].
 func Decode(b []byte, dialect Dialect) (*Response, error) {
 	d := decoder{response: new(Response)}
 	if err := d.decode(b, dialect); err != nil {

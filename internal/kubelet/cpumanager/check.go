@@ -17,9 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// Check looks for CPUs that are given out more than once, or to nobody.
-// Containers of one pod may share CPUs, as init containers do with what runs
-// after them.
+// Check looks for CPUs that are assigned more than once, or not at all. Containers of one pod may share CPUs, as
+// an init container does with the containers that run after it.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	if s.PolicyName == "" {
 		report(finding.NoPolicy.At("policyName"))
@@ -30,9 +29,8 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// isConsistent reports whether each CPU up to the highest one belongs to one pod or to the
-// default set, in sets that are written as the kubelet writes them. Then there is
-// nothing to find, and it took one pass over the CPUs.
+// isConsistent is a fast test that there is nothing to report. It is true if every CPU up to the highest one
+// belongs to exactly one pod or to the default cpuset, and all sets are in the kubelet's own form.
 func (s *State) isConsistent() bool {
 	const everybody = 1 // the owner of the default set
 	var owner [8192]uint16
@@ -85,20 +83,20 @@ func (s *State) isConsistent() bool {
 	return owned == highest+1
 }
 
-// checker finds what is wrong.
+// checker reports the faults of a state that is not consistent.
 type checker struct {
 	report func(finding.Finding)
 	policy string
 	held   []holder
-	whole  bool // all sets that give CPUs away could be read
+	whole  bool // the default cpuset and all assigned cpusets are valid
 }
 
-// holder is who holds a CPU set.
+// holder is a container or pod with its assigned cpuset.
 type holder struct {
 	pod, path string
 	name      string // for messages: "container app of pod UID"
 	set       cpuset.CPUSet
-	overlap   finding.Row // if the default set has one of the CPUs, too
+	overlap   finding.Row // the finding to report if set overlaps with the default cpuset
 }
 
 func (c *checker) check(s *State) {
@@ -106,7 +104,7 @@ func (c *checker) check(s *State) {
 	c.whole = ok
 	overlap := finding.CPUInDefault
 	if s.PolicyName == "none" {
-		overlap = finding.CPUInDefaultHarmless // the policy that does not look
+		overlap = finding.CPUInDefaultHarmless // this policy does not check for overlaps
 	}
 	hold := func(pod, name, path, list string, overlap finding.Row) {
 		set, ok := c.parse(list, path)
@@ -176,9 +174,8 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 	}
 }
 
-// reportUnassigned reports the CPUs below the highest one that nobody has. A file alone
-// does not tell reserved CPUs, which strict-cpu-reservation keeps out of the
-// default set, or those that are offline, from CPUs whose entry is missing.
+// reportUnassigned reports the CPUs below the highest one that are in no set. They may be offline, reserved with
+// strict-cpu-reservation, or belong to a missing entry. The file alone does not show which.
 func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	known := defaults.Union(collections.MapSlice(c.held, func(h holder) cpuset.CPUSet { return h.set })...)
 	var gaps []string
@@ -197,17 +194,16 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	}
 	row := finding.CPUsUnassigned
 	if len(c.held) == 0 {
-		row = row.As(finding.Info) // as every file is while strict-cpu-reservation keeps some back
+		row = row.As(finding.Info) // normal for an idle node with strict-cpu-reservation
 	}
 	c.report(row.At("defaultCpuSet", words.CPUsAre(strings.Join(gaps, ","))))
 }
 
-// Strict is true: both policies look at what they restore.
+// Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
-// Without compares the CPUs that two states know. The static policy starts only if
-// it finds each CPU of the machine; but with nothing at all in its state, it takes
-// all of them for free.
+// Without describes the effect of the CPUs that are in full but not in held. The static policy does not start if a
+// CPU of the machine is unaccounted for. The exception is an empty state, in which it treats all CPUs as free.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	gone := full.allCPUs().Difference(held.allCPUs())
 	which := words.CPUs(gone.String())
@@ -220,7 +216,7 @@ func (Kind) Without(full, held *State) (stops, frees string) {
 	return which + " would be unassigned", ""
 }
 
-// allCPUs are all CPUs that the state knows, as far as its sets parse.
+// allCPUs returns the union of all valid cpusets in the state.
 func (s *State) allCPUs() cpuset.CPUSet {
 	all := []string{s.DefaultCPUSet}
 	for _, containers := range s.Entries {

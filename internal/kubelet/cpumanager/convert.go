@@ -7,10 +7,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// ContainersError is a container of which the id, or the pod, is not known:
-// cpu/v1 names containers by id, later versions by pod and name.
+// ContainersError says that a container cannot be identified during a conversion. cpu/v1 names containers by ID,
+// and later versions by pod and name.
 type ContainersError struct {
-	ID  string           // the id that is not known; empty: that of Ref is not
+	ID  string           // the unknown container ID; empty if the error is about Ref
 	Ref format.Container // the container whose id is not known
 	N   int              // containers that are known by that name: 0, or several
 }
@@ -25,9 +25,8 @@ func (e *ContainersError) Error() string {
 	return fmt.Sprintf("container %q of pod %q is not among the given running containers", e.Ref.Name, e.Ref.PodUID)
 }
 
-// Convert changes between v1, which names containers by id, and the rest. A
-// container that is not known is an error: its CPUs would belong to nobody, not
-// even to the shared pool.
+// Convert converts between v1, which names containers by ID, and the later versions. An unknown container is an
+// error, because its CPUs would end up in no set at all.
 func (Kind) Convert(s *State, from, to *format.Version[State], node *format.Node) (*State, error) {
 	switch {
 	case from == versionV1:

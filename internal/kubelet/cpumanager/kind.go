@@ -107,7 +107,7 @@ var types = &format.Types{
 	MaxWeight:   maxCPUs,
 }
 
-// Refused says what a kubelet lacks that refuses a file of container IDs.
+// Refused reports that a file with container IDs cannot be judged without the list of running containers.
 func (Kind) Refused(s *State, node *format.Node, report func(finding.Finding)) {
 	if s != nil && len(s.Containers) > 0 && len(node.Containers) == 0 {
 		report(finding.NeedsContainers.At("entries"))

@@ -30,7 +30,7 @@ func ParseList(list string) ([]int, error) {
 	return set.List(), nil
 }
 
-// isCanonical reports whether text is a list of CPUs as a set prints itself.
+// isCanonical reports whether text is a cpuset in exactly the form that the kubelet writes.
 func isCanonical[T string | []byte](text T) bool { return cpurange.Each(text, func(_, _ int) {}) }
 
 func dumpSet(dst, text []byte) ([]byte, bool) {
@@ -50,8 +50,7 @@ func dumpSet(dst, text []byte) ([]byte, bool) {
 	return append(dst, "]}"...), ok && room > 0
 }
 
-// TooLarge looks at every string that could be a list, also in a document within
-// a string.
+// TooLarge counts the CPUs in every string that could be a cpuset, including those in embedded JSON.
 func (Kind) TooLarge(blob []byte) string {
 	if countCPUsInJSON(blob, true) <= maxCPUs {
 		return ""
@@ -116,8 +115,8 @@ func countCPUs(list string) (total int) {
 	return total
 }
 
-// estimateCPUs returns no less than countCPUs, and more than maxCPUs where it is in doubt.
-// Most of what it sees are UIDs, which it leaves at the first letter.
+// estimateCPUs returns a quick upper bound of countCPUs. If in doubt, it returns more than maxCPUs. Most of its
+// inputs are UIDs, for which it stops at the first letter.
 func estimateCPUs(text []byte) (total int) {
 	for {
 		total++

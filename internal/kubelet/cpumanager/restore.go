@@ -45,8 +45,8 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return held, nil
 }
 
-// parse sets the CPU sets of held to those of s as k writes them, and returns the
-// baselines if k looks at them.
+// parse parses the cpusets of s as kubelet k does, and stores them in held in canonical form. It returns the
+// baselines if k uses them.
 func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error) {
 	parse, cpus := cpuset.Parse, "cpu"
 	switch {
@@ -80,7 +80,7 @@ func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error
 // sets are pod UID → container → CPU set.
 type sets = map[string]map[string]string
 
-// fault words that a list does not parse.
+// fault builds the kubelet's error for a cpuset that cannot be parsed.
 type fault func(list, container, pod string, err error) error
 
 func inPod(what string) fault {
@@ -93,8 +93,8 @@ func withID(list, id, _ string, err error) error {
 	return fmt.Errorf("could not parse cpuset %q for container id %q: %v", list, id, err)
 }
 
-// canonicalSets returns pods as a kubelet writes them that has parsed them: pods
-// itself, if it would write that.
+// canonicalSets returns pods with each cpuset parsed and formatted again. If all are already canonical, it returns
+// the same map.
 func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault fault) (sets, error) {
 	if areCanonical(pods) {
 		return pods, nil
@@ -150,8 +150,8 @@ func (Kind) Canonical(s *State) *State {
 
 type migration = func(read, left *State, node *format.Node) (*State, error)
 
-// resolveContainerIDs replaces container IDs by pods and names. Words begin the error if one
-// is not known.
+// resolveContainerIDs returns a migration that replaces container IDs by pod UIDs and container names. words is
+// the prefix of its error for an unknown ID.
 func resolveContainerIDs(words string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
 		if read.Containers == nil {
@@ -175,8 +175,8 @@ func resolveContainerIDs(words string) migration {
 	}
 }
 
-// keepPods is an oversight of 1.36: what the failed attempt has read of the pods
-// is still there after the next one.
+// keepPods reproduces a bug in 1.36: the pod entries that a failed attempt has decoded remain in the state after
+// the next attempt.
 func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	if left == nil || left.PodEntries == nil {
 		return read, nil

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// v3 adds CPUs that a pod holds for its containers to share.
+// v3 adds pod-level CPUs, which the containers of a pod share.
 type v3 struct {
 	PolicyName    string                       `json:"policyName"`
 	DefaultCPUSet string                       `json:"defaultCpuSet"`

@@ -23,7 +23,7 @@ type v4Data struct {
 	Baselines     map[string]map[string]baseline `json:"baselines,omitempty"`
 }
 
-// baseline is what a container held before it was resized.
+// baseline is the cpuset that a container had before it was resized.
 type baseline struct {
 	Baseline string `json:"baseline"`
 }

@@ -53,7 +53,7 @@ func (e *Entry) holder() string {
 	return fmt.Sprintf("container %s of pod %s", e.ContainerName, e.PodUID)
 }
 
-// Without counts the devices of entries that were dropped, which stops no kubelet.
+// Without counts the devices of the entries that the kubelet drops. Dropped entries never keep it from starting.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	n := full.countDevices() - held.countDevices()
 	switch n {

@@ -44,7 +44,7 @@ const document = "checkpoint.Data"
 var (
 	asV1 = format.Attempt[State]{Version: versionV1, Type: document, Sums: []string{data}}
 	asV2 = format.Attempt[State]{Version: versionV2, Type: document, Sums: []string{data}}
-	// oldV1 is v1 as kubelets sum it that know v2.
+	// oldV1 is v1 with the checksum that kubelets 1.20 to 1.30 compute.
 	oldV1 = format.Attempt[State]{Version: versionV1, Type: document, Sums: []string{dataV1}}
 )
 
@@ -81,7 +81,7 @@ var types = &format.Types{Names: checksum.Merge(
 // Refusal returns the kubelet's text.
 func (Kind) Refusal(err error, _ release.Kubelet, _ string) string { return err.Error() }
 
-// Dispensable is true.
+// Dispensable is true: the kubelet logs an error and starts without the file.
 func (Kind) Dispensable() bool { return true }
 
 // Restore drops the entries whose AllocResp does not decode: the device manager

@@ -8,7 +8,7 @@ type State struct {
 	RegisteredDevices map[string][]string `json:"RegisteredDevices"` // resource → device ids
 }
 
-// Entry is the devices of one resource that one container holds.
+// Entry lists the devices of one resource that are assigned to one container.
 type Entry struct {
 	PodUID        string
 	ContainerName string
@@ -38,5 +38,5 @@ func (s *State) Holders(yield func(pod, container string)) {
 	}
 }
 
-// Identity tells the entries of a file apart.
+// Identity returns a key that is unique among the entries of a file.
 func (e Entry) Identity() string { return e.PodUID + "/" + e.ContainerName + "/" + e.ResourceName }

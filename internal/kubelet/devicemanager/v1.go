@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v1 lists a container's device ids without their NUMA nodes. Of both versions
-// only Data is summed, and by value.
+// v1 lists a container's device IDs without their NUMA nodes. In both versions, the checksum covers only Data,
+// dumped as a value rather than through a pointer.
 type v1 struct {
 	Data     v1Data
 	Checksum checksum.Checksum
@@ -44,9 +44,8 @@ var versionV1 = format.Plain(format.About{
 	return &v1{Data: v1Data{PodDeviceEntries: []v1Entry{}, RegisteredDevices: map[string][]string{}}}
 })
 
-// OwnDump is the text that 1.20 to 1.30 hash. They turn their own type names into
-// the old ones by replacing them in the whole text, and so also where a pod or a
-// device is called like that.
+// OwnDump returns the text that kubelets 1.20 to 1.30 hash. They restore the old type name by replacing it in the
+// whole dump, which also changes any pod or device name that contains it.
 func (d *v1) OwnDump() (string, error) {
 	text, err := checksum.Dump(d.Data, types.Names)
 	return strings.ReplaceAll(text, "PodDevicesEntryV1", "PodDevicesEntry"), err

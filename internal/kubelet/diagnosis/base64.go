@@ -4,7 +4,7 @@ import (
 	"encoding/base64"
 )
 
-// oneOfBase64 tries other characters in four of a response.
+// oneOfBase64 tries every single-character change in one group of four base64 characters.
 func (s *search) oneOfBase64(p *place) {
 	now := []byte(p.Value)
 	var b [3]byte

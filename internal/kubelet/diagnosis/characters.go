@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 )
 
-// tryCharacters tries one character everywhere. Between the values, only a document
-// in JSON can have changed: a dump's own words are not in the file.
+// tryCharacters tries a single-character edit at every position. It tries the text between the values only if the
+// checksum covers JSON. In a dump, that text is not in the file and so cannot have been damaged.
 func (s *search) tryCharacters() {
 	s.eachPlace(s.oneCharacter)
 	s.eachPlace(s.tryMovedNames)
@@ -36,7 +36,8 @@ func (s *search) tryCharacters() {
 	gap(len(s.doc.Text))
 }
 
-// oneByte tries to change, lose, add and swap single bytes in front of end.
+// oneByte tries to insert a byte at i, and to change, remove or swap the character at i. It touches nothing from
+// end on, and calls hit for each edit that makes the checksum match.
 func (s *search) oneByte(i, end int, hit func(from, to int, by string)) {
 	if c, ok := s.text.OneByte(i, i); ok {
 		hit(i, i, string([]byte{c}))
@@ -44,7 +45,7 @@ func (s *search) oneByte(i, end int, hit func(from, to int, by string)) {
 	if i >= end {
 		return
 	}
-	_, size := utf8.DecodeRune(s.doc.Text[i:end]) // a byte that is no UTF-8 is read as U+FFFD, which has three
+	_, size := utf8.DecodeRune(s.doc.Text[i:end]) // invalid UTF-8 was decoded as U+FFFD, which has three bytes
 	if c, ok := s.text.OneByte(i, i+size); ok {
 		hit(i, i+size, string([]byte{c}))
 	}
@@ -58,8 +59,8 @@ func (s *search) oneByte(i, end int, hit func(from, to int, by string)) {
 	}
 }
 
-// oneCharacter tries to change, lose, add and swap single characters of a value,
-// or of a name whose entry stays where it is.
+// oneCharacter tries every single-character edit of the name or value at p. For names that move their entry to
+// another position in a sorted map, see tryMovedNames.
 func (s *search) oneCharacter(p *place) {
 	if p.kind == blob {
 		s.oneOfBase64(p)
@@ -69,7 +70,7 @@ func (s *search) oneCharacter(p *place) {
 	s.tried += (2*n+1)*uint64(len(p.kind.letters)) + 2*n
 	s.all += 256 * 2 * n
 	if !p.plain {
-		const long = 1000 // its text is hashed for each
+		const long = 1000 // each candidate is hashed in full
 		if len(p.currentValue()) < long {
 			s.trySingleEdits(p, p.currentValue(), len(p.currentValue()))
 		}
@@ -88,7 +89,7 @@ func (s *search) oneCharacter(p *place) {
 			i, there := s.doc.sortedPosition(p.Up, old)
 			keepsItsPlace := i == p.Index || i == p.Index+1
 			if there || !keepsItsPlace {
-				return // under this name it stood elsewhere
+				return // with the old name, the entry would have had another position
 			}
 		}
 		s.recordOldValue(p, old)
@@ -98,15 +99,15 @@ func (s *search) oneCharacter(p *place) {
 	}
 }
 
-// tryMovedNames tries other names, under which the entry stood elsewhere.
+// tryMovedNames tries single-character edits of a map key that would give its entry another position in the map.
 func (s *search) tryMovedNames(p *place) {
 	if p.isName && p.Key {
 		s.trySingleEdits(p, p.Name, s.sortPrefixLength(p))
 	}
 }
 
-// sortPrefixLength is how much of a name decides where its entry stands: what it has in
-// common with its neighbours, and one character more.
+// sortPrefixLength returns how many bytes of a map key decide its position: the prefix that it shares with a
+// neighbouring key, and one more byte.
 func (s *search) sortPrefixLength(p *place) (end int) {
 	all := p.Up.Parts
 	for _, i := range []int{p.Index - 1, p.Index + 1} {
@@ -118,8 +119,8 @@ func (s *search) sortPrefixLength(p *place) (end int) {
 	return min(end, len(p.Name))
 }
 
-// trySingleEdits tries in a place the value with one character before end put in, changed,
-// lost, or exchanged with the next.
+// trySingleEdits tries as the original of p every string that differs from value by one inserted, changed, removed
+// or swapped character. It edits only the positions up to end.
 func (s *search) trySingleEdits(p *place, value string, end int) {
 	for i := 0; i <= end && !s.stopped(); i++ {
 		before, after := value[:i], value[i:]

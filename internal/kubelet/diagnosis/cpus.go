@@ -7,13 +7,13 @@ import (
 	"strconv"
 )
 
-// cpuSets are the CPU sets of a document: who holds what.
+// cpuSets are all cpusets in a document. The set at places[i] is sets[i].
 type cpuSets struct {
 	places []*place
 	sets   []*big.Int
-	pool   int      // the shared pool among them; -1
-	once   *big.Int // CPUs that somebody holds
-	twice  *big.Int // CPUs that several hold
+	pool   int      // the index of the default cpuset, or -1
+	once   *big.Int // CPUs that are in at least one set
+	twice  *big.Int // CPUs that are in more than one set
 }
 
 func (s *search) cpuSets() *cpuSets {
@@ -37,7 +37,7 @@ func (s *search) cpuSets() *cpuSets {
 func (c *cpuSets) likelyCPUCounts() []int {
 	top := max(c.once.BitLen(), 1)
 	list := []int{top}
-	for i := range c.sets[:min(len(c.sets), 40)] { // a set that was changed may reach beyond it
+	for i := range c.sets[:min(len(c.sets), 40)] { // a damaged set may name CPUs that the machine lacks
 		rest := 0
 		for j, set := range c.sets {
 			if j != i {
@@ -60,8 +60,8 @@ func (c *cpuSets) likelyCPUCounts() []int {
 
 func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, formatCPUs(old)) }
 
-// cpuSums uses that each CPU of a machine is in one set: what is in none, or in
-// two, is where the file was changed.
+// cpuSums uses the fact that each CPU of a machine belongs to exactly one set. It tries the edits that put missing
+// CPUs back into a set, or remove CPUs that are in two sets.
 func (s *search) cpuSums() {
 	c := s.cpuSets()
 	if len(c.places) == 0 {
@@ -89,7 +89,7 @@ func (s *search) cpuSums() {
 	s.addedFromPool(c)
 }
 
-// addedFromPool tries that an entry was added, and its CPUs taken from the pool.
+// addedFromPool tests whether an entry was added to the file and its CPUs were removed from the default cpuset.
 func (s *search) addedFromPool(c *cpuSets) {
 	if c.pool < 0 {
 		return
@@ -106,7 +106,7 @@ func (s *search) addedFromPool(c *cpuSets) {
 	}
 }
 
-// cpusMoved tries that CPUs went from a container to the pool, or back.
+// cpusMoved tests whether CPUs were moved from a container to the default cpuset, or the other way.
 func (s *search) cpusMoved() {
 	c := s.cpuSets()
 	if c.pool < 0 {
@@ -134,12 +134,12 @@ func (s *search) cpusMoved() {
 	}
 }
 
-// likelySubsets returns parts of a set that are given out together: all of it, and up to
-// 16 neighbours, every other CPU, or both threads of cores.
+// likelySubsets returns the parts of a set that are likely to be assigned together. These are the whole set, runs
+// of up to 16 consecutive CPUs, runs of every second CPU, and runs together with their sibling threads.
 func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
 	const (
 		longest = 16
-		small   = 96 // CPUs; of larger sets, only the ends of runs are taken
+		small   = 96 // in a set with more CPUs, only the two ends of each run are tried
 		most    = 4000
 	)
 	if isEmpty(set) {
@@ -185,8 +185,8 @@ func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
 	return list
 }
 
-// otherCPUs makes each set of itself and another, changes single CPUs and single
-// numbers and, on small machines, tries every range.
+// otherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
+// removed, and with one number changed. On a small machine, it also tries every range.
 func (s *search) otherCPUs() {
 	const most = 400_000
 	c := s.cpuSets()
@@ -213,7 +213,7 @@ func (s *search) otherCPUs() {
 
 var digitRun = regexp.MustCompile(`[0-9]+`)
 
-// oneNumber puts another number in place of one in a list.
+// oneNumber tries the numbers from 0 to top+1 in place of each number in a cpuset.
 func (s *search) oneNumber(p *place, top int) {
 	for _, at := range digitRun.FindAllStringIndex(p.Value, -1) {
 		for n := 0; n <= top+1 && !s.stopped(); n++ {
@@ -222,7 +222,7 @@ func (s *search) oneNumber(p *place, top int) {
 	}
 }
 
-// tryRanges tries every range of n CPUs in each place.
+// tryRanges tries every range of CPUs below n as the original of each cpuset.
 func (s *search) tryRanges(n int) {
 	s.eachPlace(func(p *place) {
 		for from := 0; from < n && !s.stopped(); from++ {

@@ -28,7 +28,7 @@ func isCPUSet(list string) bool {
 	return ok
 }
 
-// cpuRange is the set of the CPUs from to to.
+// cpuRange returns the set of the CPUs between from and to, both included.
 func cpuRange(from, to int) *big.Int {
 	set := new(big.Int).Lsh(big.NewInt(1), uint(to-from+1))
 	return set.Lsh(set.Sub(set, big.NewInt(1)), uint(from))
@@ -48,7 +48,7 @@ func formatCPUs(set *big.Int) string {
 	return string(out)
 }
 
-// runsOf yields the first and the last CPU of each run.
+// runsOf yields the first and the last CPU of each run of consecutive CPUs.
 func runsOf(set *big.Int) iter.Seq2[int, int] {
 	return func(yield func(from, to int) bool) {
 		// An edge is the first CPU of a run, or the one after its last.

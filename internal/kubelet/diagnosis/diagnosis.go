@@ -7,7 +7,7 @@
 // covers. difference.go describes how the file differs from the original. An
 // [Explanation] has the original bytes for a repair, if they could be recovered.
 //
-// All that is known of kubelets comes from a [Core].
+// The package knows nothing about kubelets itself: a [Core] reads the files.
 package diagnosis
 
 import (
@@ -23,7 +23,8 @@ import (
 
 // Core knows how kubelets read files of one kind.
 type Core interface {
-	// Good reports whether the checksum that decides matches, and whether all do.
+	// Good reports whether the deciding checksum of a file matches, and whether all of its checksums do. In a file
+	// with two checksums, the deciding one is the one that the newest kubelet checks.
 	Good(blob []byte) (decides, all bool)
 	// Read returns the versions that a file may be, the likeliest first. There is at least one.
 	Read(blob []byte) []Version
@@ -32,7 +33,7 @@ type Core interface {
 // Version is a file as one on-disk version reads it.
 type Version = format.Layout
 
-// Sorts of explanations.
+// Kinds of explanations.
 const (
 	KindValue      = "value-changed"
 	KindByte       = "byte-changed"
@@ -55,16 +56,18 @@ const (
 type Confidence string
 
 const (
-	// Certain: of so few candidates that one fits by chance in 100,000 files, only
-	// this one does; or something beside the checksum says the same.
+	// Certain means that only this candidate matches, and that so few were tried that a match by chance occurs in
+	// at most 1 of 100,000 files. It is also used if other evidence confirms the candidate.
 	Certain Confidence = "certain"
-	// Likely: the only one, of so many that chance finds one in 1,000 files.
+	// Likely means that only this candidate matches, and that a match by chance occurs in at most 1 of 1,000
+	// files.
 	Likely Confidence = "likely"
-	// Possible: one of several, or of more.
+	// Possible means that several candidates match, or that so many were tried that the match may be chance.
 	Possible Confidence = "possible"
 )
 
 const (
+	// The most candidates that may be tried for each confidence: 2³² divided by 100,000 and by 1,000.
 	maxCertain = 42_950
 	maxLikely  = 4_295_000
 )
@@ -72,8 +75,8 @@ const (
 // Explanation is one thing that may have happened to a file.
 type Explanation struct {
 	Kind string `json:"kind"`
-	// Path of the value: entries["uid"]["container"]. What is in the document
-	// within a string begins with the string's name: data.entries…
+	// Path locates the value, as in entries["uid"]["container"]. A path into the JSON that is embedded in a string
+	// starts with the name of that string, as in data.entries.
 	Path string `json:"path"`
 	// Old is the value when the checksum was made and New the one in the file, as
 	// JSON text without quotes for strings.
@@ -81,28 +84,27 @@ type Explanation struct {
 	New string `json:"new"`
 
 	Confidence Confidence `json:"confidence"`
-	// Tried is how many other files would have been taken for an explanation as
-	// well, and Chance how likely one of them has the checksum by accident.
+	// Tried is the number of candidates that were tested. Chance is the probability that one of them matches the
+	// checksum by accident.
 	Tried  uint64  `json:"tried"`
 	Chance float64 `json:"chance"`
-	// Offset of the place in the file, in bytes; -1 if it has none. With
-	// KindTrailing, the length of the file that is whole.
+	// Offset is the position of the change in the file, in bytes, or -1 if it has none. For KindTrailing, it is
+	// the length of the intact file.
 	Offset int64 `json:"offset"`
-	// Length of the place; 0 if not known.
+	// Length is the number of changed bytes, or 0 if it is unknown.
 	Length int64  `json:"length"`
 	Text   string `json:"text"` // one sentence, without a full stop
 
 	// Also are the other changes that belong to this one.
 	Also []Change `json:"also,omitempty"`
-	// Evidence says what speaks for it beside the checksum.
+	// Evidence lists what supports the explanation besides the checksum.
 	Evidence []string `json:"evidence,omitempty"`
-	// Whole are the paths of the entries that a truncated file still has complete.
+	// Whole lists the paths of the entries that are still complete in a truncated file.
 	Whole []string `json:"whole,omitempty"`
 
-	// Was is the file without the damage; nil: that cannot be known.
+	// Was is the undamaged file, or nil if it cannot be recovered.
 	Was []byte `json:"-"`
-	// BothHalves: the legacy half had the same damage, and Was has it undone there
-	// as well.
+	// BothHalves is set if the legacy half had the same damage. Was has both halves repaired.
 	BothHalves bool `json:"-"`
 }
 
@@ -121,7 +123,7 @@ type explainer struct {
 	hints Hints
 	tried uint64
 	found []Explanation
-	trees map[reflect.Type]*jsontree.Tree // the file as documents of these types
+	trees map[reflect.Type]*jsontree.Tree // the file, parsed as each of these types
 
 	options Options
 }
@@ -147,9 +149,8 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 	return e.trees[t]
 }
 
-// Explain returns what may have happened to a file, the best explanation first;
-// none if it is good, and one of KindUnknown if nothing is found. When ctx ends, it
-// says what it has.
+// Explain returns what may have happened to a file, the best explanation first. It returns nothing for a valid
+// file, and one explanation of KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
 	decides, all := core.Good(blob)
@@ -157,7 +158,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 	switch {
 	case all:
 		e.halvesDiffer(versions, true)
-	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has none
+	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has no checksum
 	case decides:
 		e.explainByOtherHalf(versions)
 		if !e.done() {
@@ -210,7 +211,7 @@ func rank(e Explanation) int {
 	return slices.Index([]Confidence{Certain, Likely, Possible}, e.Confidence)
 }
 
-// confidence is that of the only one among those tried so far.
+// confidence returns how far a single match can be trusted, given the number of candidates tried so far.
 func (e *explainer) confidence() Confidence {
 	switch {
 	case e.tried <= maxCertain && !e.stopped():
@@ -221,7 +222,11 @@ func (e *explainer) confidence() Confidence {
 	return Possible
 }
 
-// propose takes a file for what this one was if its checksums match.
+// propose tests whether was is the undamaged file. If its deciding checksum matches, propose records an
+// explanation and returns true.
+//
+// description says what happened; if it is empty, the text is derived from the differences between the two files.
+// evidence, if not empty, is added to the explanation.
 func (e *explainer) propose(was []byte, description, evidence string) bool {
 	if len(was) == 0 || bytes.Equal(was, e.blob) || e.stopped() {
 		return false
@@ -267,8 +272,8 @@ func (e *explainer) search(v Version, i int) {
 	e.tried = s.tried
 }
 
-// confirmMatches undoes in the file what was found in the text, and reports whether that
-// gives files whose checksums match.
+// confirmMatches takes the matches that s found in the checksummed text, and undoes each in the file itself. It
+// reports whether that gave any file with a matching checksum.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
 	list, tried := s.found, s.tried
 	if len(list) == 0 {

@@ -10,19 +10,20 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 )
 
-// difference is a place where a file is not what it was: nil is what is missing.
+// difference is a value that differs between the original and the damaged file. A side is nil if that file lacks
+// the value.
 type difference struct{ was, now *node }
 
-// comparison is of two files.
+// comparison collects the differences between two files.
 type comparison struct {
 	v      Version
-	broken bool // one of them, or the document within it, cannot be read
+	broken bool // one of the files, or the JSON embedded in it, cannot be parsed
 	list   []difference
 }
 
 func (c *comparison) addDifference(was, now *node) { c.list = append(c.list, difference{was, now}) }
 
-// compare adds where two values differ in meaning.
+// compare records where two values differ in meaning.
 func (c *comparison) compare(was, now *node) {
 	sameKind := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
 	switch {
@@ -42,13 +43,13 @@ func (c *comparison) compare(was, now *node) {
 	}
 }
 
-// hasOneEntry reports whether n has one entry, which may be what was added or is missing.
+// hasOneEntry reports whether n is a map with exactly one entry.
 func hasOneEntry(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
 
 func (c *comparison) members(was, now *node) {
 	names := map[string]*node{}
 	for _, n := range now.Parts {
-		names[n.Written] = n // of twins, the last one counts
+		names[n.Written] = n // if a name occurs twice, the last one counts
 	}
 	var both []difference
 	for _, n := range was.Parts {
@@ -67,8 +68,8 @@ func (c *comparison) members(was, now *node) {
 	}
 }
 
-// comparePairs compares values that stand in the same places. Two that have what the other
-// had are not looked into.
+// comparePairs compares the two values of each pair. If exactly two values were swapped, it records them as they
+// are and does not compare their parts.
 func (c *comparison) comparePairs(list []difference) {
 	different := slices.DeleteFunc(list, func(d difference) bool { return d.was.Raw == d.now.Raw })
 	if len(different) == 2 && different[0].isExchanged(different[1]) {
@@ -84,8 +85,8 @@ func (d difference) isExchanged(other difference) bool {
 	return d.was != nil && d.now != nil && other.was != nil && other.now != nil && d.was.Raw == other.now.Raw && d.now.Raw == other.was.Raw
 }
 
-// elements takes lists of different lengths for one with elements put in or taken
-// out in one place, if that is all.
+// elements compares two lists. If their lengths differ only because elements were inserted or removed in one
+// place, it records those elements. Otherwise it records the whole lists.
 func (c *comparison) elements(was, now *node) {
 	x, y := was.Parts, now.Parts
 	if len(x) == len(y) {
@@ -114,8 +115,8 @@ func (c *comparison) elements(was, now *node) {
 	}
 }
 
-// entries returns the differences. A map that would be empty is left out of a file:
-// if one is missing, or too many, that is said of its entries.
+// entries returns the differences, with an added or missing map replaced by its entries. The kubelet leaves an
+// empty map out of the file, so such a map really means added or missing entries.
 func (c *comparison) entries() (list []difference) {
 	if len(c.list) == 2 && c.list[0].isRenamed(c.list[1]) {
 		return c.list
@@ -139,13 +140,12 @@ func (c *comparison) entries() (list []difference) {
 	return list
 }
 
-// isRenamed reports whether a member is missing, and other is the same under another
-// name.
+// isRenamed reports whether d is a missing member and other is the same value under a new name.
 func (d difference) isRenamed(other difference) bool {
 	return d.now == nil && other.was == nil && d.was.Raw == other.now.Raw && d.was.Up != nil && d.was.Up.Path() == other.now.Up.Path()
 }
 
-// textOf is the JSON of a value, strings without quotes.
+// textOf returns the JSON of a value, or the content of a string without its quotes.
 func textOf(n *node) string {
 	switch {
 	case n == nil:
@@ -160,8 +160,8 @@ func (d difference) change() Change {
 	return Change{cmp.Or(d.was, d.now).Path(), textOf(d.was), textOf(d.now)}
 }
 
-// explainDifferences says how the file differs from what it was. If nothing differs in
-// meaning, it is how it is written, which words say.
+// explainDifferences describes how the file differs from its original, was. If words is not empty, the files
+// differ only in their encoding, and words is the description.
 func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 	x := Explanation{Offset: -1, Text: words}
 	v := e.core.Read(was)[0]
@@ -186,8 +186,8 @@ func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 	return x
 }
 
-// describe says what sort of a change these differences are, and how many bytes of
-// the value come before it.
+// describe sets the kind, path and values of x from a list of differences. For a secret value, x shows only the
+// changed bytes, and skip is their offset within the value.
 func (x *Explanation) describe(list []difference) (skip int) {
 	allAdded, allMissing, allNullOrEmpty := true, true, true
 	for _, d := range list {
@@ -225,7 +225,7 @@ func (x *Explanation) describe(list []difference) (skip int) {
 		x.Kind = KindNull
 	case len(list) == 1:
 		x.Kind = KindValue
-	default: // what a container has is told before what is left for others
+	default: // name the change to a container before the change to the shared resources
 		slices.Reverse(list)
 		first = list[0]
 		if first.was == nil {
@@ -261,7 +261,7 @@ func (x *Explanation) describe(list []difference) (skip int) {
 	return 0
 }
 
-// differingRange returns where two texts differ: bytes from to to of a, and from to end of b.
+// differingRange strips the common prefix and suffix of two texts. What remains is a[from:to] and b[from:end].
 func differingRange[T string | []byte](a, b T) (from, to, end int) {
 	for from < len(a) && from < len(b) && a[from] == b[from] {
 		from++
@@ -273,8 +273,8 @@ func differingRange[T string | []byte](a, b T) (from, to, end int) {
 	return from, to, end
 }
 
-// eachPlace yields the names and values of a file, and of the document within it,
-// with their places in the file, without quotation marks.
+// eachPlace calls yield for each name and value of a file, including those of its embedded JSON. The offsets are
+// positions in the file, and exclude quotation marks.
 func eachPlace(blob []byte, v Version, yield func(n *node, isName bool, from, to int)) {
 	each := func(t *jsontree.Tree, inFile func(int) int) {
 		for _, n := range t.Nodes {
@@ -296,7 +296,7 @@ func eachPlace(blob []byte, v Version, yield func(n *node, isName bool, from, to
 	}
 }
 
-// quotedOffsets returns where each byte of a text stands in it as a JSON string.
+// quotedOffsets returns for each character of text its offset after text is escaped as a JSON string.
 func quotedOffsets(text string) []int {
 	list, at := make([]int, len(text)+1), 0
 	for i, r := range text {
@@ -307,7 +307,7 @@ func quotedOffsets(text string) []int {
 	return list
 }
 
-// locate finds the place in the file.
+// locate sets the offset and length of x to the position of x.Path in the file.
 func (x *Explanation) locate(blob []byte, v Version, skip int) {
 	eachPlace(blob, v, func(n *node, isName bool, from, to int) {
 		if isName != (x.Kind == KindKey) || x.Offset >= 0 || n.Path() != x.Path {
@@ -320,8 +320,8 @@ func (x *Explanation) locate(blob []byte, v Version, skip int) {
 	})
 }
 
-// pinpoint explains a file that does not decode by the one stretch of bytes that is
-// not as it was.
+// pinpoint explains a file that cannot be parsed, from the one range of bytes in which it differs from the
+// original.
 func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	from, to, end := differingRange(was, now)
 	x.Offset, x.Length = int64(from), int64(end-from)

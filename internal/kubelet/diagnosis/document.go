@@ -18,20 +18,20 @@ import (
 
 type node = jsontree.Node
 
-// document is a text that says where each value stands: a file, or what its
-// checksum covers. What is wrong is found in the one and undone in the other, by
-// the same edits.
+// document is a text together with the position of each value in it. The text is either JSON or a dump, which is
+// the printed Go value that most checksums cover. The search finds a change in the checksummed text, and then
+// undoes the same change in the file.
 type document struct {
 	*jsontree.Tree
 	isDump bool
 	text   string                // of a dump
-	names  checksum.Names        // of Go types in a dump
+	names  checksum.Names        // the printed names of Go types in a dump
 	own    map[reflect.Type]bool // types that a dump spells in another way than a file
-	dumps  map[dumpKey]string    // of values that were asked for
+	dumps  map[dumpKey]string    // a cache for the method dump
 }
 
-// dumpDocument is the text that the checksum of v is taken over. In the file, v is the
-// member under; the file itself if that is empty.
+// dumpDocument returns the dump of v as a document. under is the member of the file that contains v, or empty if v
+// is the whole file.
 func dumpDocument(v any, names checksum.Names, under string) (*document, error) {
 	text, root, err := checksum.DumpParts(v, names)
 	d := &document{Tree: &jsontree.Tree{Text: []byte(text)}, isDump: true, text: text, names: names,
@@ -95,8 +95,7 @@ func (d *document) add(n *node, part *checksum.Part) {
 	}
 }
 
-// addGroups makes an element of each three bytes, which are four characters of
-// base64 in a file.
+// addGroups adds a node for each group of three bytes, which corresponds to four base64 characters in the file.
 func (d *document) addGroups(n *node, b []byte) {
 	at := n.From + 1
 	for some := range slices.Chunk(b, 3) {
@@ -111,7 +110,7 @@ func (d *document) addGroups(n *node, b []byte) {
 
 func isBase64Group(n *node) bool { return n.Element && n.Up.Type == reflect.TypeFor[[]byte]() }
 
-// dumpBytes are bytes as a dump has them.
+// dumpBytes formats bytes as a dump does: decimal numbers with spaces between them.
 func dumpBytes(b []byte) string { return string(appendNumbers(nil, b)) }
 
 func appendNumbers(out, b []byte) []byte {
@@ -124,13 +123,13 @@ func appendNumbers(out, b []byte) []byte {
 	return out
 }
 
-// nothing, in a file and in a dump.
+// How null, an empty list and an empty map are written in a file and in a dump.
 var (
 	jsonNothing   = []string{"null", "[]", "{}"}
 	dumpedNothing = []string{"<nil>", "[]", "map[]"}
 )
 
-// valueOf returns a value that is a string in a file and something else in a dump.
+// valueOf returns the JSON string of a value that a dump prints in another form, such as a cpuset or a quantity.
 func valueOf(v reflect.Value) (string, bool) {
 	switch x := v.Interface().(type) {
 	case cpuset.CPUSet:
@@ -143,12 +142,12 @@ func valueOf(v reflect.Value) (string, bool) {
 	return "", false
 }
 
-// isVerbatim reports whether the value of n stands in the text as it is.
+// isVerbatim reports whether the value of n appears literally in the document's text.
 func (d *document) isVerbatim(n *node) bool {
 	return !d.isDump || (!isBase64Group(n) && !d.own[n.Type])
 }
 
-// spell returns how a value, a string decoded, stands in the text in place of n.
+// spell returns the text that the document would have at n if n had the given value.
 func (d *document) spell(n *node, value string) (string, bool) {
 	switch {
 	case d.isDump && isBase64Group(n):
@@ -170,7 +169,7 @@ func (d *document) spellJSON(t reflect.Type, value string) (string, bool) {
 	return d.dump(dumpKey{t, value, false})
 }
 
-// dumpKey is a value as JSON, or a string.
+// dumpKey identifies a value of type t, given as JSON or as the content of a string.
 type dumpKey struct {
 	t        reflect.Type
 	value    string
@@ -212,13 +211,13 @@ func (k dumpKey) decoded() (any, bool) {
 	return v.Elem().Interface(), err == nil
 }
 
-// change says what a place was before.
+// change is one suspected edit of the file, with what is needed to undo it.
 type change struct {
 	what what
 	at   *node
 	old  string
 	name string // of a missing entry
-	with *node  // that at was exchanged with; it stands behind it
+	with *node  // the node that at was swapped with; it comes after at
 }
 
 func pieceChange(from, to int, old string) change {
@@ -228,18 +227,18 @@ func pieceChange(from, to int, old string) change {
 type what byte
 
 const (
-	value        what = iota // it was old
-	asJSON                   // it was old, which is JSON
-	name                     // it was called old
-	added                    // it was not there
-	missing                  // it had an entry name, which is old as JSON
-	swapped                  // it held what another holds
-	swappedNames             // it had the name of another
-	piece                    // old stood in place of the bytes from at.From to at.To
+	value        what = iota // the value was old
+	asJSON                   // the value was the JSON text old
+	name                     // the name was old
+	added                    // the entry did not exist
+	missing                  // the map had an entry called name, with the JSON value old
+	swapped                  // the values of at and with were swapped
+	swappedNames             // the names of at and with were swapped
+	piece                    // the bytes from at.From to at.To were old
 )
 
-// undoEdits appends what undoes the changes, in the order of the text. It reports false if
-// nothing can.
+// undoEdits appends the text edits that undo the changes, and sorts the list by position. It returns false if a
+// change cannot be undone.
 func (d *document) undoEdits(list []sumsearch.Edit, changes ...change) (_ []sumsearch.Edit, ok bool) {
 	for _, c := range changes {
 		list, ok = d.appendUndoEdits(list, c)
@@ -278,7 +277,7 @@ func exchange(list []sumsearch.Edit, a, b, c, d int) []sumsearch.Edit {
 	return append(list, sumsearch.Edit{From: a, To: b, Copy: [2]int{c, d}}, sumsearch.Edit{From: c, To: d, Copy: [2]int{a, b}})
 }
 
-// rename gives an entry its old name, under which it may have stood elsewhere.
+// rename appends the edits that give an entry its old name. In a sorted map, they also move the entry.
 func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsearch.Edit, bool) {
 	spelled := d.spellName(old)
 	here := sumsearch.Edit{From: n.Start, To: n.NameEnd, New: spelled}
@@ -306,7 +305,7 @@ func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsear
 	return append(list, away, sumsearch.Edit{From: at, To: at, New: d.separator() + spelled, Copy: rest}), true
 }
 
-// insert puts an entry where its name belongs.
+// insert appends the edit that puts a missing entry back at its sorted position.
 func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	n := c.at
 	text, ok := d.spellJSON(n.Type.Elem(), c.old)
@@ -346,7 +345,7 @@ func (d *document) sortedPosition(n *node, name string) (int, bool) {
 	return slices.BinarySearchFunc(n.Parts, name, func(p *node, name string) int { return d.compare(n, p.Name, name) })
 }
 
-// compare orders names. A dump orders numbers as such, and a file as texts.
+// compare orders two keys of the map n. A dump sorts numeric keys by value, while JSON sorts them as text.
 func (d *document) compare(n *node, a, b string) int {
 	if d.isDump && isNumbered(n) {
 		x, _ := strconv.Atoi(a)
@@ -361,7 +360,7 @@ func isNumbered(n *node) bool {
 	return n.Type != nil && n.Type.Kind() == reflect.Map && n.Type.Key().ConvertibleTo(reflect.TypeFor[int]())
 }
 
-// span is the text of the entries first to last, with one separator.
+// span returns the range of text that covers the entries from first to last, and one adjacent separator.
 func span(first, last *node) (from, to int) {
 	all := first.Up.Parts
 	i, j := first.Index, last.Index

@@ -2,14 +2,14 @@ package diagnosis
 
 import "reflect"
 
-// field says what a field holds: the names of entries, from the outside in, and
-// the values.
+// field describes a field of a state file: the kinds of its map keys, from the outermost map inwards, and the kind
+// of its values.
 type field struct {
 	names []*Kind
 	value *Kind
 }
 
-// NOTE: a new field of a kubelet's file gets a row here. Without one, it holds text.
+// NOTE: a new field of a kubelet's file gets a row here. A field without a row is treated as free text.
 var fields = map[string]field{
 	"policyName":           {value: policy},
 	"defaultCpuSet":        {value: cpus},
@@ -46,11 +46,11 @@ var fields = map[string]field{
 	"EmptyDirVolumeLimits": {names: []*Kind{named}, value: size},
 }
 
-// isSecret reports whether a value holds the environment of containers.
+// isSecret reports whether a value can contain the environment variables of containers.
 func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList" }
 
-// kindsOf returns what the name and the value of n are; nil: nothing that
-// another could stand for.
+// kindsOf returns the kinds of the name and of the value of n. A result is nil if the search should not try other
+// texts there.
 func kindsOf(n *node) (name, value *Kind) {
 	level := 0
 	at := n

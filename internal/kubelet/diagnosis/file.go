@@ -14,10 +14,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// fileRules propose what a file was as a whole. Each proposal is read anew.
+// fileRules propose originals for the file as a whole. Each proposal is decoded again to check it.
 //
-// NOTE: new damage to a whole file is a rule here or, if it is about characters that
-// no kubelet writes, an edit in package paste.
+// NOTE: a new kind of damage to a whole file gets a rule here. If it is about characters that no kubelet writes,
+// add it to package paste instead.
 var fileRules = []func(*explainer, []Version){
 	(*explainer).explainPasted, // before explainTrailingData, which would take the first of two files
 	(*explainer).explainTrailingData,
@@ -29,11 +29,11 @@ var fileRules = []func(*explainer, []Version){
 	(*explainer).explainSyntaxError,
 }
 
-// explainTrailingData looks for a whole file in front of the end.
+// explainTrailingData tests whether the file starts with a complete, valid file that other bytes follow.
 func (e *explainer) explainTrailingData([]Version) {
 	n := int(jsonfault.FirstObject(e.blob))
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
-		return // perhaps a second file, which pasted has not looked for
+		return // this may be a second state file, in an input too large for explainPasted
 	}
 	if n == 0 || n == len(e.blob) {
 		return
@@ -53,10 +53,11 @@ func (e *explainer) explainTrailingData([]Version) {
 	}
 }
 
-// decodeBudget is how often a file of this size may be read anew.
+// decodeBudget returns how many candidates a rule may decode. Larger files get fewer.
 func (e *explainer) decodeBudget() int { return 30_000_000 / (len(e.blob) + 1000) }
 
-// part is a file, or the document within it, and what puts the whole together.
+// part is either the file or the JSON embedded in it. file returns the complete file with text in place of the
+// part.
 type part struct {
 	*jsontree.Tree
 	file func(text []byte) []byte
@@ -72,11 +73,12 @@ func (e *explainer) parts(v Version) []part {
 	return list
 }
 
-// fieldNames tries the names of fields that are not there in place of those that
-// nobody knows: what stands under them is not covered by the checksum.
+// fieldNames tests whether the name of a field was damaged. In place of each unknown name, it tries the known
+// fields that the object lacks. The search in the checksummed text cannot find this, because the decoder drops
+// unknown fields.
 func (e *explainer) fieldNames(versions []Version) {
 	left := e.decodeBudget()
-	known := map[string]bool{} // by another version
+	known := map[string]bool{} // the field names of all versions
 	for _, v := range versions {
 		for _, t := range append([]reflect.Type{v.Type}, v.Within...) {
 			for _, f := range jsonfields.Of(t) {
@@ -112,14 +114,13 @@ func (e *explainer) fieldNames(versions []Version) {
 	}
 }
 
-// commonEndsLength counts the letters that two names have in common at their ends.
+// commonEndsLength returns the total length of the common prefix and the common suffix of two names.
 func commonEndsLength(a, b string) int {
 	from, to, _ := differingRange(a, b)
 	return from + len(a) - to
 }
 
-// explainChecksumDigit looks whether the content is right, and one digit of the stored
-// checksum is not.
+// explainChecksumDigit tests whether the content is intact and one digit of the stored checksum was changed.
 func (e *explainer) explainChecksumDigit(versions []Version) {
 	for _, v := range versions {
 		n := e.tree(v.Type).Top().Part(v.Fields[0])
@@ -145,7 +146,7 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 	}
 }
 
-// explainRespelling writes a document within a string as kubelets write it.
+// explainRespelling tests whether the embedded JSON was only reformatted, by encoding it again as a kubelet does.
 func (e *explainer) explainRespelling(versions []Version) {
 	for _, v := range versions {
 		for _, p := range e.parts(v)[1:] {

@@ -11,11 +11,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// A kubelet writes both halves of a file from one state: the members that older
-// kubelets read, and the same members and more in a string. The half that is whole
-// thus says what the other was.
+// Since 1.37, the CPU and memory files contain the state twice. The legacy half is the top-level members, which older
+// kubelets read. The data half is a string with the same members, and possibly more, as JSON. The kubelet writes both
+// from one state, so an intact half shows what the other one was.
 
-// twoHalves are the parts of such a file, as they stand in it.
+// twoHalves are the parts of such a file, as text.
 type twoHalves struct {
 	v             Version
 	members       string // of the legacy half: "policyName":"static",…
@@ -30,7 +30,7 @@ var (
 	behindDataSum = regexp.MustCompile(`"dataChecksum"\s*:\s*([0-9]{1,10})\s*}\s*$`)
 )
 
-// halvesOf takes a file apart, which need not decode.
+// halvesOf splits a file into its halves. The file may be invalid JSON. It returns false if v has no halves.
 func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	if v.Data == "" || len(v.Fields) != 2 {
 		return h, false
@@ -89,8 +89,7 @@ func (h *twoHalves) file() []byte {
 	return []byte("{" + h.members + `,"` + h.v.Fields[1] + `":` + h.sum + `,"` + h.v.Data + `":` + jsontree.Quote(h.data) + `,"` + h.v.Fields[0] + `":` + h.dataSum + "}")
 }
 
-// explainByOtherHalf writes one half anew from the other, if the checksums say that this is
-// what it was.
+// explainByOtherHalf rebuilds each half from the other, and proposes the result if its checksums match.
 func (e *explainer) explainByOtherHalf(versions []Version) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
@@ -122,8 +121,9 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 	}
 }
 
-// halvesDiffer reports halves that say different things: nothing tells which of them
-// was changed. Newer kubelets read the data half.
+// halvesDiffer records an explanation if the two halves have different content. The file does not show which one
+// was changed, so the data half, which newer kubelets read, is taken as the original. all says whether both
+// checksums match.
 func (e *explainer) halvesDiffer(versions []Version, all bool) {
 	because := "only the copy for newer kubelets has a matching checksum"
 	if all {
@@ -150,7 +150,7 @@ func joinMembers(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
-// proposeIfAllSumsMatch is propose for what must have all checksums right.
+// proposeIfAllSumsMatch is like propose, but requires every checksum of was to match.
 func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
 	if _, all := e.core.Good(was); !all {
 		e.tried++
@@ -159,7 +159,8 @@ func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
 	return e.propose(was, "", because)
 }
 
-// proposeResealed tries the checksum that one half should have.
+// proposeResealed recomputes one checksum and proposes the result. i is 0 for the data half, and 1 for the legacy
+// half.
 func (e *explainer) proposeResealed(h twoHalves, i int, because string) bool {
 	for _, v := range e.core.Read(h.file()) {
 		if v.Type != h.v.Type || i >= len(v.Sums) {
@@ -176,8 +177,8 @@ func (e *explainer) proposeResealed(h twoHalves, i int, because string) bool {
 	return false
 }
 
-// bothHalves returns a file whose data half is right with the legacy half that
-// belongs to it, if that has the stored checksum; else the file.
+// bothHalves rebuilds the legacy half of a file from its intact data half. It returns the result if that matches
+// the stored legacy checksum, and otherwise the unchanged file and false.
 func (e *explainer) bothHalves(blob []byte) (whole []byte, ok bool) {
 	for _, v := range e.core.Read(blob) {
 		if h, ok := halvesOf(blob, v); ok && h.isData {

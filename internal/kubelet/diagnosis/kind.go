@@ -11,13 +11,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// Kind is what a value is for. It says which others may have stood in its place.
+// Kind is a type of value, such as a UID or a cpuset. It determines which originals the search tries.
 type Kind struct {
-	letters string            // that it is made of
-	valid   func(string) bool // a kubelet may have written it
+	letters string            // the characters that a value can contain
+	valid   func(string) bool // whether a kubelet can have written a value
 	words   []string          // usual values
 	usual   func(value string, yield func(string))
-	free    bool // any text: nothing tells a wrong one
+	free    bool // any text is valid, so a damaged value does not stand out
 }
 
 const (

@@ -16,7 +16,7 @@ type table struct {
 	total, system, allocatable, reserved, free *node
 }
 
-// block is what a container or pod holds.
+// block is one block of memory that is assigned to a container or pod.
 type block struct {
 	size     *node
 	resource string
@@ -53,7 +53,8 @@ func numberChange(n *node, old uint64) change {
 	return change{what: value, at: n, old: strconv.FormatUint(old, 10)}
 }
 
-// memorySums uses what must add up within a table, and between tables and blocks.
+// memorySums uses the sums that must hold within a memory table, and between a table and its blocks. For each
+// number, it tries the value that the other numbers imply.
 func (s *search) memorySums() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
@@ -105,7 +106,8 @@ func (s *search) memorySums() {
 	}
 }
 
-// memoryMoved tries that a block was changed together with what its node has left.
+// memoryMoved tests whether the size of a block was changed together with the reserved and free memory of its NUMA
+// node.
 func (s *search) memoryMoved() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
@@ -140,7 +142,7 @@ const (
 	gib = 1 << 30
 )
 
-// usualAmounts are amounts of memory that people ask for.
+// usualAmounts returns round amounts of memory, as people write them in a pod.
 var usualAmounts = sync.OnceValue(func() (list []string) {
 	seen := map[uint64]bool{}
 	add := func(n uint64) {
@@ -161,7 +163,8 @@ var usualAmounts = sync.OnceValue(func() (list []string) {
 	return list
 })
 
-// nearAmount yields those, and what a slip makes of one.
+// nearAmount yields likely originals of an amount: the value in another unit, a few pages more or less, with two
+// digits swapped, and all of usualAmounts.
 func nearAmount(value string, yield func(string)) {
 	n, _ := strconv.ParseUint(value, 10, 64)
 	for _, by := range []uint64{2, 4, 8, 10, 1000, 1024, 1e6, mib} {
@@ -184,7 +187,7 @@ func nearAmount(value string, yield func(string)) {
 	}
 }
 
-// tryMultiples tries those of a MiB and of a million bytes.
+// tryMultiples tries multiples of 1 MiB and of 1 MB as the original of each amount.
 func (s *search) tryMultiples() {
 	const most = 1 << 16
 	s.eachPlace(func(p *place) {

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Hints are names that a missing entry may have had: those in the node's other files.
+// Hints are names that a missing entry may have had. They come from the node's other files.
 type Hints struct {
 	PodUIDs    []string
 	Containers []string
@@ -28,8 +28,8 @@ func (h *Hints) of(k *Kind) []string {
 	return nil
 }
 
-// tryMissingPods puts pods that the hints name where they would stand, with what nobody
-// holds though somebody should.
+// tryMissingPods tests whether the entry of a pod was removed. For each pod in the hints, it tries entries that
+// contain the CPUs or memory that the file assigns to nobody.
 func (s *search) tryMissingPods() {
 	if len(s.hints.PodUIDs) == 0 {
 		return
@@ -53,7 +53,7 @@ func (s *search) tryMissingPods() {
 	}
 }
 
-// podOf spells a pod: what each of its containers holds, as JSON.
+// podOf returns the JSON of a pod's entry, in which the container names[i] has the JSON value held[i].
 func podOf(names, held []string) string {
 	var list []string
 	for i, name := range names {
@@ -62,11 +62,11 @@ func podOf(names, held []string) string {
 	return "{" + strings.Join(list, ",") + "}"
 }
 
-// leftOver returns the CPUs that nobody holds, up to the highest one.
+// leftOver returns the CPUs below the highest known CPU that are in no set.
 func (c *cpuSets) leftOver() *big.Int { return subtract(cpuRange(0, c.once.BitLen()-1), c.once) }
 
-// lostCPUs returns pods that hold, in up to four containers, the CPUs that nobody
-// else does.
+// lostCPUs returns candidates for a removed pod, as JSON. Each divides the unassigned CPUs among up to four
+// containers.
 func (s *search) lostCPUs() (pods []string) {
 	const (
 		most    = 20_000
@@ -111,11 +111,11 @@ func (s *search) lostCPUs() (pods []string) {
 // pool is the memory of one type on one NUMA node.
 type pool struct{ node, resource string }
 
-// amounts of memory.
+// amounts are bytes of memory, by NUMA node and resource.
 type amounts map[pool]uint64
 
-// subtract subtracts what a container holds, if all of it is there. How blocks of
-// several nodes are shared is not in the file.
+// subtract subtracts the blocks of one container from a. If they do not all fit, it leaves a unchanged and returns
+// false. It skips blocks that span several NUMA nodes, because the file does not record how they are divided.
 func (a amounts) subtract(blocks []block) bool {
 	for i, b := range blocks {
 		if len(b.nodes) != 1 {
@@ -148,8 +148,8 @@ func (a amounts) add(blocks []block) {
 	}
 }
 
-// leftOver is what the tables have reserved, and no container holds. Where there are
-// blocks of several nodes, nobody knows.
+// leftOver returns the memory that the tables count as reserved, but that no block accounts for. It leaves out
+// NUMA nodes with a block that spans several nodes, because the amount is unknown there.
 func leftOver(tables []table, blocks []block) amounts {
 	rest := amounts{}
 	for _, t := range tables {
@@ -167,14 +167,14 @@ func leftOver(tables []table, blocks []block) amounts {
 	return rest
 }
 
-// lostMemory returns pods like those of the file, and pods whose containers hold
-// together the rest, which is reserved for nobody.
+// lostMemory returns candidates for a removed pod, as JSON: copies of the file's other pods, and pods whose
+// containers add up to rest, the memory that no block accounts for.
 func (s *search) lostMemory(rest amounts) (pods []string) {
 	const most = 5000
 	if len(rest) == 0 {
 		return nil
 	}
-	lists := map[string][]block{} // that a container may hold, by their JSON
+	lists := map[string][]block{} // candidates for the blocks of one container, by their JSON
 	file := s.doc.Tree
 	if s.doc.isDump {
 		file = s.file
@@ -226,8 +226,8 @@ func (s *search) lostMemory(rest amounts) (pods []string) {
 	return pods
 }
 
-// blocks are the amounts as one container holds them; none if they are of several
-// nodes.
+// blocks returns the amounts as the blocks of one container, both as JSON and as a list. It returns nothing if
+// they are on several NUMA nodes.
 func (a amounts) blocks() (doc string, list []block) {
 	type jsonBlock struct {
 		Nodes []int  `json:"numaAffinity"`

@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// explainPasted explains a file that went through a terminal, a web page or an editor. It says what
-// the file was only if there is one state in it, and its checksum matches.
+// explainPasted explains a file that looks as if it went through a terminal, a web page or an editor. It recovers
+// the original only if the input contains one state and its checksum matches.
 func (e *explainer) explainPasted([]Version) {
 	t := paste.Find(e.blob)
 	if t == nil {

@@ -14,26 +14,27 @@ type search struct {
 	ctx   context.Context
 	doc   *document // what the checksum covers
 	text  *sumsearch.Text
-	file  *jsontree.Tree // as the values stand in the file
+	file  *jsontree.Tree // the file itself
 	hints Hints
 	deep  bool
 
-	tried uint64 // changes that a kubelet's file could have
-	all   uint64 // and others
-	// found gives the checksum. Odd is what no kubelet was seen to write.
+	tried uint64 // the number of plausible candidates that were tested
+	all   uint64 // the number of other candidates, such as arbitrary bytes
+	// Both list changes that make the checksum match. Those in found have a plausible original. Those in odd have
+	// an original that no kubelet is known to write.
 	found, odd [][]change
 
 	places []place
-	values map[*Kind][]string // that the document has
+	values map[*Kind][]string // the values in the document, by kind
 	buffer []sumsearch.Edit
 }
 
-// place is a name or a value that another may have stood for.
+// place is a name or a value in the document that may have been changed.
 type place struct {
 	*node
 	kind   *Kind
 	isName bool
-	// Plain: the value stands in the text as it is, from from to to.
+	// plain is set if the value appears literally in the text, at [from:to].
 	plain    bool
 	from, to int
 }
@@ -45,10 +46,10 @@ func (p *place) currentValue() string {
 	return p.Value
 }
 
-// rules are sorts of changes. They are asked in turn, until one explains the
-// checksum: the fewer changes were tried, the surer is what is found.
+// rules are the kinds of change that the search tries. They run in order until one explains the checksum. Rules
+// with few candidates come first, because a match among few is less likely to be chance.
 //
-// NOTE: new damage is a rule here or, if it is about one value, a row in kind.go.
+// NOTE: a new kind of damage gets a rule here. If it concerns a single value, add a row in kind.go instead.
 var rules = []func(*search){
 	(*search).trySuspicious,
 	(*search).tryNullAndEmpty,
@@ -105,7 +106,7 @@ func (s *search) prepare() {
 
 func (s *search) stopped() bool { return s.ctx.Err() != nil }
 
-// eachPlace calls f for all places of these kinds; without any, for all.
+// eachPlace calls f for each place of the given kinds, or for every place if no kind is given.
 func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 	for i := range s.places {
 		if s.stopped() {
@@ -117,7 +118,7 @@ func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 	}
 }
 
-// try takes what gives the checksum, if all these changes are undone.
+// try records the changes as a match if undoing all of them gives the stored checksum.
 func (s *search) try(changes ...change) {
 	s.tried++
 	var ok bool
@@ -127,8 +128,8 @@ func (s *search) try(changes ...change) {
 	}
 }
 
-// tryWith returns try for many changes, each of them together with the same others,
-// which stand in front of it.
+// tryWith returns a function that tries one change together with others. The others must come earlier in the text,
+// so that their part of the checksum is computed only once.
 func (s *search) tryWith(others ...change) func(change) {
 	edits, ok := s.doc.undoEdits(nil, others...)
 	if !ok {
@@ -156,7 +157,7 @@ func (s *search) recordMatch(likely bool, changes ...change) {
 	}
 }
 
-// tryOldValue tries that something else stood in a place.
+// tryOldValue tests whether old is the original name or value at p, and records it if so.
 func (s *search) tryOldValue(p *place, old string) {
 	if p.plain && old == p.currentValue() { // an amount has several forms
 		return
@@ -182,7 +183,7 @@ func (s *search) matchesWith(p *place, old string) bool {
 	return ok && s.text.Replace(p.From, p.To, text)
 }
 
-// recordOldValue takes an old value that gives the checksum.
+// recordOldValue records that the checksum matches with old as the name or value at p.
 func (s *search) recordOldValue(p *place, old string) {
 	c := change{what: value, at: p.node, old: old}
 	if p.isName {
@@ -191,7 +192,7 @@ func (s *search) recordOldValue(p *place, old string) {
 	s.recordMatch(p.kind.fits(old), c)
 }
 
-// groupBySchema returns the values that ask says yes to, by what they are for.
+// groupBySchema returns the nodes for which ask is true, grouped by their path without map keys and list indexes.
 func (s *search) groupBySchema(ask func(*node) bool) (list [][]*node) {
 	number := map[string]int{}
 	for _, n := range s.doc.Nodes {

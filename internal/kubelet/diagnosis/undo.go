@@ -10,7 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// newSearch prepares the text that a checksum covers; nil if it has the checksum.
+// newSearch prepares a search in the text that a checksum covers. It returns nil if the checksum already matches,
+// or if the text cannot be built.
 func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree) *search {
 	s := &search{ctx: e.ctx, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: file}
 	algorithm, head := sumsearch.FNV1a, ""
@@ -35,14 +36,14 @@ func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree
 	return s
 }
 
-// innerDocument is the document in the string of a file.
+// innerDocument parses the JSON that a file embeds in a string.
 func innerDocument(v Version, text string) *document {
 	d := &document{Tree: jsontree.Parse([]byte(text), v.Within[0])}
 	d.Top().Name = v.Data
 	return d
 }
 
-// dataString returns the string in a file that has a document, or nil.
+// dataString returns the string in which a file embeds JSON, or nil.
 func dataString(v Version, file *jsontree.Tree) *node {
 	if data := file.Top().Part(v.Data); v.Data != "" && data != nil && data.Kind == '"' {
 		return data
@@ -50,7 +51,7 @@ func dataString(v Version, file *jsontree.Tree) *node {
 	return nil
 }
 
-// undo returns the file without the changes; nil if it has no place for them.
+// undo returns the file with the changes undone, or nil if they cannot be applied to the file.
 func (s *search) undo(v Version, changes []change) []byte {
 	if !s.doc.isDump {
 		text := s.doc.undo(changes)
@@ -72,7 +73,7 @@ func (s *search) undo(v Version, changes []change) []byte {
 	return file.undo(inFile)
 }
 
-// locate returns a change that was found in a dump as one of the file d.
+// locate translates a change that was found in a dump into the same change of the file d.
 func (d *document) locate(c change) (change, bool) {
 	at := c.at
 	if isBase64Group(at) {
@@ -112,7 +113,8 @@ func (c *change) json() string {
 	return c.old
 }
 
-// leftOut puts back a field that is not in the file, where kubelets write it.
+// leftOut returns the change that puts back a field that is missing from the file, at the position where kubelets
+// write it.
 func (d *document) leftOut(c change) (change, bool) {
 	if c.at.Up == nil || c.at.Key || c.at.Element || c.what == added || c.what == name {
 		return c, false
@@ -134,7 +136,7 @@ func (d *document) leftOut(c change) (change, bool) {
 	return pieceChange(end, end, ","+member), true
 }
 
-// undo returns the text without the changes; nil if nothing can undo them, or if they overlap.
+// undo returns the text with the changes undone. It returns nil if a change cannot be undone, or if two overlap.
 func (d *document) undo(changes []change) []byte {
 	edits, ok := d.undoEdits(nil, changes...)
 	if !ok {

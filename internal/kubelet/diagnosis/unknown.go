@@ -19,7 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// explainUnknown says what can be said of a file that nothing explains.
+// explainUnknown describes the damage of a file whose original was not found.
 func (e *explainer) explainUnknown(versions []Version) {
 	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
 	switch fault := jsonfault.Find(e.blob); {
@@ -48,7 +48,8 @@ func (e *explainer) explainUnknown(versions []Version) {
 	e.found = append(e.found, x)
 }
 
-// noChecksum says what the checksum would be of the content as it is.
+// noChecksum explains a file without a checksum. The only original that it can offer is the current content with a
+// computed checksum.
 func (e *explainer) noChecksum(v Version) {
 	sum := strconv.FormatUint(v.Sums[0].Computed, 10)
 	x := Explanation{Kind: KindValue, Path: v.Fields[0], Old: sum, Confidence: Possible, Tried: e.tried, Offset: -1,
@@ -61,12 +62,12 @@ func (e *explainer) noChecksum(v Version) {
 		x.Was = replaced(e.blob, end, end, ","+jsontree.Quote(v.Fields[0])+":"+sum)
 	}
 	if decides, _ := e.core.Good(x.Was); !decides {
-		x.Was = nil // the document that it covers cannot be read either
+		x.Was = nil // the embedded JSON cannot be read either
 	}
 	e.found = append(e.found, x)
 }
 
-// entryMissing looks for what nobody holds though somebody should.
+// entryMissing reports CPUs or reserved memory that no entry accounts for, since they suggest a removed entry.
 func (e *explainer) entryMissing(v Version) {
 	s := e.newSearch(v, v.Sums[0], e.tree(v.Type))
 	if s == nil {
@@ -88,10 +89,11 @@ func (e *explainer) entryMissing(v Version) {
 	}
 }
 
-// fileEnd is how kubelets' files end, whatever is wrong before.
+// fileEnd matches the end of a complete state file.
 var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 
-// explainTruncation lists what a file has that ends, or breaks, before its end.
+// explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
+// complete before that point.
 func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
 	v, t := closestVersion(e.blob, versions)
 	if fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 {
@@ -99,7 +101,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	}
 	endsInObject := t.Top().Kind == '{' && t.End >= len(e.blob)
 	if fault.Reason != jsonfault.NUL && len(t.Nodes) == 1 && !endsInObject {
-		return // nothing of it is of a kubelet's file
+		return // no part of it looks like a state file
 	}
 	x := Explanation{Kind: KindTruncated, Confidence: Certain, Offset: int64(t.End), Length: int64(len(e.blob) - t.End), Whole: entriesOf(t.Top())}
 	if data := dataString(v, t); data != nil {
@@ -140,7 +142,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	e.found = append(e.found, x)
 }
 
-// closestVersion reads a broken file as the version that knows the most of it.
+// closestVersion parses a broken file as each version, and returns the version that recognises the most fields.
 func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontree.Tree) {
 	most := -1 << 30
 	for _, v := range versions {
@@ -162,8 +164,7 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 	return best, tree
 }
 
-// entriesOf lists the entries that are whole: what the maps and lists of a document
-// hold.
+// entriesOf returns the paths of the complete entries in the top-level maps and lists of a document.
 func entriesOf(top *node) (paths []string) {
 	for _, n := range top.Parts {
 		if n.Name == "Data" && n.Up.Up == nil {
@@ -178,12 +179,12 @@ func entriesOf(top *node) (paths []string) {
 	return paths
 }
 
-// decodePrefix decodes a string that breaks off, up to where it does.
+// decodePrefix decodes as much as possible of a truncated JSON string.
 func decodePrefix(raw []byte) string {
 	if i := bytes.IndexByte(raw, 0); i >= 0 {
 		raw = raw[:i]
 	}
-	for cut := len(raw); cut > max(0, len(raw)-8); cut-- { // not half an escape
+	for cut := len(raw); cut > max(0, len(raw)-8); cut-- { // drop an incomplete escape sequence
 		if text, ok := jsontree.Decode(raw[:cut]); ok {
 			return text
 		}

@@ -14,10 +14,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// What cannot be read has no checksum to search with. Here it is made readable first.
+// The search needs the text that the checksum covers, and that text exists only if the file decodes. The rules here
+// make the file decodable first.
 
-// explainUndecodable puts something that can be read in place of a value or name that
-// cannot, and then looks for what it was in that place alone.
+// explainUndecodable explains valid JSON with a name or value that cannot be decoded. It puts a placeholder there,
+// and then searches for the original at that place only.
 func (e *explainer) explainUndecodable(versions []Version) {
 	if !json.Valid(e.blob) {
 		return
@@ -47,7 +48,7 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	}
 }
 
-// isDecodable reports whether a value can be decoded into its type, or else what can.
+// isDecodable reports whether the value of n can be decoded into its type. If not, standIn is a value that can.
 func isDecodable(n *node) (standIn string, ok bool) {
 	if n.Type == nil || len(n.Parts) > 0 || n.Kind == 'n' || n.Unknown {
 		return "", true
@@ -66,8 +67,7 @@ func isDecodable(n *node) (standIn string, ok bool) {
 	return "", true
 }
 
-// searchWithPlaceholder looks for what one value was, or a name, in a file in which something
-// readable stands in its place.
+// searchWithPlaceholder searches for the original name or value of n. blob is the file with a placeholder at n.
 func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	v := e.core.Read(blob)[0]
 	if len(v.Sums) == 0 {
@@ -100,7 +100,7 @@ func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	}
 }
 
-// tryNear tries in a place what is one character from now.
+// tryNear tries as the original of p the text now, its single-character edits, and common values.
 func (s *search) tryNear(p *place, now string) {
 	const long = 2000
 	if len(now) < long {
@@ -110,7 +110,7 @@ func (s *search) tryNear(p *place, now string) {
 	s.tryCommonValuesAt(p)
 }
 
-// explainSyntaxError tries other bytes where the JSON breaks off, and in the string before.
+// explainSyntaxError tries single-byte edits at a JSON syntax error and in the string before it.
 func (e *explainer) explainSyntaxError([]Version) {
 	const (
 		letters = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
@@ -154,7 +154,7 @@ func (e *explainer) explainSyntaxError([]Version) {
 		}
 	}
 	if f := jsonfault.Find(e.blob); f == nil || f.Reason == jsonfault.Truncated {
-		if e.blob[len(e.blob)-1] != ',' { // behind one, another half is lost
+		if e.blob[len(e.blob)-1] != ',' { // after a comma, more than the closing brace is missing
 			try(len(e.blob)-1, len(e.blob), "}")
 		}
 		return
@@ -177,8 +177,8 @@ func (e *explainer) explainSyntaxError([]Version) {
 	}
 }
 
-// lastString returns where the last string that begins before byte at begins and
-// ends, without its quotation marks.
+// lastString returns the range of the last JSON string that starts before the offset at, without its quotation
+// marks.
 func lastString(blob []byte, at int) (from, end int) {
 	for i := 0; i < min(at, len(blob)); i++ {
 		if blob[i] != '"' {

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// tryAllValues tries all that can have stood in one place.
+// tryAllValues tries every candidate for the original of one place.
 func (s *search) tryAllValues(p *place) {
 	s.oneCharacter(p)
 	s.tryMovedNames(p)
@@ -18,8 +18,8 @@ func (s *search) tryUsualValues(p *place) {
 	}
 }
 
-// trySuspicious looks alone at what no kubelet can have written, and at policies,
-// which are few and often changed.
+// trySuspicious searches only the values that no kubelet can have written, and the policy name. A policy has few
+// possible values and is often edited.
 func (s *search) trySuspicious() {
 	const most = 40
 	n := 0
@@ -34,7 +34,8 @@ func (s *search) trySuspicious() {
 	})
 }
 
-// tryNullAndEmpty tries null, [] and {} in place of each other: one, all of a sort, all.
+// tryNullAndEmpty tries null, [] and {} in place of each other. It tries each value alone, all values of the same
+// field together, and all values in the file together.
 func (s *search) tryNullAndEmpty() {
 	for _, old := range jsonNothing {
 		var all []change
@@ -59,7 +60,7 @@ func (s *search) tryNullAndEmpty() {
 	}
 }
 
-// tryWithoutEntries tries the document without one entry, and without several in a row.
+// tryWithoutEntries tests whether entries were added, by removing each entry and each run of consecutive entries.
 func (s *search) tryWithoutEntries() {
 	const longest = 64
 	for _, up := range s.doc.Nodes {
@@ -82,8 +83,8 @@ func (s *search) tryWithoutEntries() {
 	}
 }
 
-// tryCommonValues tries in each place the words of its kind, what other places have, and
-// other letters.
+// tryCommonValues tries at each place the usual values of its kind, the values of other places, and upper and
+// lower case.
 func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
 	s.eachPlace(s.tryUsualValues, count, numa)
@@ -115,7 +116,7 @@ func (s *search) tryCommonValuesAt(p *place) {
 	}
 }
 
-// tryCommonAmounts tries those that people ask for, and what a slip makes of one.
+// tryCommonAmounts tries round amounts of memory, and typing mistakes, as the original of each amount.
 func (s *search) tryCommonAmounts() {
 	n := 0
 	s.eachPlace(func(p *place) {
@@ -127,8 +128,8 @@ func (s *search) tryCommonAmounts() {
 	}
 }
 
-// trySwaps tries each two values of a sort in each other's place, be it all that
-// two pods hold, and each two names.
+// trySwaps tests whether two values of the same field, or two map keys, were swapped. A value can be the whole
+// entry of a pod.
 func (s *search) trySwaps() {
 	const most = 4_000_000 // pairs
 	left := most
@@ -152,7 +153,7 @@ func (s *search) trySwap(x, y *node) {
 	if x.To <= y.From && x.Raw != y.Raw {
 		s.try(change{what: swapped, at: x, with: y})
 	}
-	if x.Key && !s.doc.isDump && x.To <= y.Start && x.Name != y.Name { // a dump has them in order
+	if x.Key && !s.doc.isDump && x.To <= y.Start && x.Name != y.Name { // a dump sorts its keys
 		s.try(change{what: swappedNames, at: x, with: y})
 	}
 }

@@ -70,8 +70,8 @@ func classicVersion[H handle](a format.About) *format.Version[State] {
 	})
 }
 
-// OwnDump omits the resource handles, and takes the version for "v1" whatever
-// the file says.
+// OwnDump returns the dump from before claims had resource handles. It always uses the version "v1", whatever the
+// file says.
 func (d *classicDoc[H]) OwnDump() (string, error) {
 	all := &bareDoc{Version: "v1", Entries: bareClaims{}}
 	for _, c := range d.Entries {
@@ -116,7 +116,7 @@ func (d *classicDoc[H]) Write(s *State) error {
 	return nil
 }
 
-// handleOf returns the handle that plain is.
+// handleOf converts a Handle to the handle type of one release.
 func handleOf[H handle](plain Handle) (h H) {
 	switch h := any(&h).(type) {
 	case *v1Handle:

@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Convert changes nothing between versions that keep the same of a claim. Those of 1.30
-// and before have other things than later ones, and no kubelet turns one into the other.
+// Convert returns s unchanged if both versions record the same facts about a claim. The versions up to 1.30 and
+// the later ones do not, so only an empty state can be converted between them.
 func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
 	converted, _ := k.Approximate(s, from, to)
 	switch {

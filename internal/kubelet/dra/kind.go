@@ -67,8 +67,7 @@ var types = &format.Types{Names: checksum.Merge(
 	classicNames, v3Names,
 )}
 
-// Refusal returns the kubelet's text. It has no words around an error in the
-// claims themselves.
+// Refusal returns the kubelet's text. The kubelet adds no prefix to an error in the embedded JSON.
 func (Kind) Refusal(err error, _ release.Kubelet, _ string) string {
 	var inner *format.InnerError
 	if errors.As(err, &inner) {
@@ -77,7 +76,7 @@ func (Kind) Refusal(err error, _ release.Kubelet, _ string) string {
 	return "failed to get checkpoint dra_manager_state: " + err.Error()
 }
 
-// Restore drops what a kubelet does not know of a device.
+// Restore drops the fields of devices and drivers that kubelet k does not know.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	if s.isKnownTo(k) {
 		return s, nil
@@ -85,7 +84,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	return s.asKnownTo(k), nil
 }
 
-// Check looks for claims that are listed twice or held by nobody.
+// Check looks for claims that are listed twice, that no pod uses, or that list a device several times.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	first := make(map[string]int, len(s.Claims)+len(s.ClaimInfoStateList))
 	one := func(list string, i int, uid, namespace, name string, pods int) {

@@ -49,7 +49,7 @@ type Claim struct {
 // NameSet is a set of names, such as pod UIDs.
 type NameSet map[string]Member
 
-// Member is the nothing that a set stores beside a name.
+// Member is the empty value of a NameSet.
 type Member struct{}
 
 // DriverState is what one driver allocated for a claim.
@@ -95,13 +95,13 @@ func (s *State) Holders(yield func(pod, container string)) {
 	}
 }
 
-// Identity tells the claims of a file apart.
+// Identity returns the claim's UID, which is unique within a file.
 func (c Claim) Identity() string { return c.ClaimUID }
 
-// Identity tells the claims of a file apart.
+// Identity returns the claim's UID, which is unique within a file.
 func (c ClassicClaim) Identity() string { return c.ClaimUID }
 
-// Identity tells the devices of a claim apart.
+// Identity returns a key that distinguishes the devices of a claim.
 func (d Device) Identity() string {
 	return d.PoolName + "/" + d.DeviceName + "/" + fmt.Sprint(d.RequestNames)
 }

@@ -90,7 +90,8 @@ func v3NamesOf[D any]() checksum.Names {
 	)
 }
 
-// v3Empty is what a kubelet reads over, so that a file without members passes.
+// v3Empty is the default of Data before the kubelet decodes a file. Because of it, a file without members is
+// accepted as empty.
 const v3Empty = `{"kind":"DRACheckpoint","apiVersion":"checkpoint.dra.kubelet.k8s.io/v1","ClaimInfoStateList":null}`
 
 var (
@@ -115,7 +116,7 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 
 func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 
-// Sure reports whether there are claims: no other version has a string.
+// Sure reports whether the file sets Data to a string, which no other version does.
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
 func (d *v3[D]) Content() *State {
@@ -164,7 +165,7 @@ func storeDevice(d Device) device135 {
 	return device135{d.PoolName, d.DeviceName, (*uid)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
 }
 
-// isKnownTo reports whether k knows all that s says of devices.
+// isKnownTo reports whether kubelet k knows every field that is set in s.
 func (s *State) isKnownTo(k release.Kubelet) bool {
 	for _, c := range s.ClaimInfoStateList {
 		for _, d := range c.DriverState {
@@ -178,7 +179,7 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 	return true
 }
 
-// asKnownTo returns s with what k knows of each device.
+// asKnownTo returns a copy of s without the fields that kubelet k does not know.
 func (s *State) asKnownTo(k release.Kubelet) *State {
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {

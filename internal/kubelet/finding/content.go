@@ -1,6 +1,6 @@
 package finding
 
-// NoPolicy is about the files of managers that have one.
+// NoPolicy is for a CPU or memory manager file without a policy name.
 var NoPolicy = Row{"policy-missing", Error, "the file has no policy name, so no kubelet starts with it", Fix}
 
 // CPUs.
@@ -18,10 +18,10 @@ var (
 		"if these CPUs are neither reserved nor offline, a running pod may still use them; run ckpt fix on the node, which rebuilds missing entries from the containers"}
 )
 
-// notRestored is what comes of a file that contradicts itself.
+// notRestored is the hint for a file that contradicts itself.
 const notRestored = "no kubelet starts with this file; " + Fix
 
-// NotRead is said of all that is wrong with memory if the policy does not look at it.
+// NotRead is the hint for faults in a memory file whose policy is None. That policy does not check the content.
 const NotRead = "the kubelet still starts, because the policy None does not check this"
 
 // Memory.
@@ -40,7 +40,7 @@ var (
 	WrongAssignmentCount = Row{"machine-state", Error, "the number of assignments of NUMA node %d is %d, but the pods' entries add up to %d",
 		notRestored}
 	WrongGroup = Row{"machine-state", Error, "the file lists NUMA node %d %s, but the pods' entries put it %s", notRestored}
-	// Interrupted is a change that the kubelet has made by half.
+	// Interrupted is for a file that looks as it does between the kubelet's two writes for one container.
 	Interrupted = Row{"interrupted-change", Error,
 		"the NUMA nodes do not match the pods' entries, possibly because the kubelet was killed between two writes of this file",
 		"run ckpt fix on the node; such a write is for a container that has not started yet or has already ended"}

@@ -1,6 +1,6 @@
 package finding
 
-// Fix is what an operator can do about a file that no kubelet reads.
+// Fix is the advice for a file that no kubelet can read.
 const Fix = "run ckpt fix on the node, which repairs the file or names the pods that a repair would affect"
 
 // A file that does not decode.
@@ -23,11 +23,12 @@ var (
 	Comment = NotJSON.Hinting("JSON does not allow comments; run ckpt fix")
 	Comma   = NotJSON.Hinting("there is a comma before the closing bracket; run ckpt fix")
 	Quotes  = NotJSON.Hinting("JSON strings need plain double quotes; correct a copy of the file, and verify the copy")
-	// Pasted stands beside the finding that says where decoding stopped.
+	// Pasted is reported in addition to the finding that says where decoding stopped.
 	Pasted = Row{"pasted", Error, "the file may have been pasted or saved by an editor: %s",
 		"copy the original file again with cp or scp, or run ckpt fix; ckpt explain shows the content"}
 	PastedBeyondFix = Pasted.Hinting("copy the original file with cp or scp; ckpt explain shows the content of this copy")
-	// Compressed stands beside that finding too. Its hint depends on the file's name, and is added later.
+	// Compressed is also reported in addition to that finding. The caller adds a hint, which depends on the file's
+	// name.
 	Compressed = Row{"compressed", Info, "the file is compressed with %s", ""}
 	// Trailing is for a file of which only the first bytes are one JSON object.
 	Trailing = Row{"trailing-data", Error, "a complete JSON object is followed by %d more bytes (byte %d of %d)",
@@ -71,7 +72,7 @@ var (
 		"the file may be intact, but known kubelets treat it as corrupt"}
 )
 
-// KubeletsFault is the row for a file that the kubelets of some releases write and do not read.
+// KubeletsFault returns the row for a file that the given releases write, but cannot read back because of a bug.
 func KubeletsFault(releases string) Row {
 	return Row{"written-unreadable", Error, "the file is exactly as the kubelet wrote it, but no kubelet can read it: %s",
 		"this is a bug in kubelet " + releases + ", and the file is not damaged; run ckpt fix"}
@@ -102,7 +103,7 @@ const fixFirst = "before you start this kubelet, run ckpt fix with --kubelet, an
 var NeedsNode = Row{"needs-node", Info, "%s cannot be checked with this file alone",
 	"run sudo ckpt verify on the node, with the same flags and without the file"}
 
-// What encoding/json reads without a word.
+// Irregularities that encoding/json accepts without an error.
 var (
 	UnknownField = Row{"unknown-field", Warning, "no kubelet that reads this format knows the field %q", "the kubelet ignores the field, and drops it when it next writes the file"}
 	KeyCase      = Row{"key-case", Warning, "the field %q is spelled %q", "no kubelet uses this spelling, so the file was likely edited"}
@@ -112,7 +113,7 @@ var (
 		"the kubelet reads these bytes as U+FFFD; look for damage on the disk or an edit in another encoding"}
 )
 
-// More stands for findings that are not listed.
+// Counts of the findings that were left out because there are too many.
 var (
 	MoreOddities = Row{"more-findings", Info, "%d more findings about the JSON are not listed", ""}
 	More         = Row{"more-findings", Info, "%d more findings with the code %s are not listed", ""}

@@ -4,7 +4,7 @@ package finding
 
 import "fmt"
 
-// Severity orders findings. Only Error makes a file bad.
+// Severity says how serious a finding is. Only Error makes a file bad.
 type Severity string
 
 // The severities.
@@ -14,7 +14,7 @@ const (
 	Info    Severity = "info"
 )
 
-// Rank is 0 for the worst.
+// Rank returns a number for sorting. The most serious severity has rank 0.
 func (s Severity) Rank() int {
 	switch s {
 	case Error:
@@ -25,8 +25,8 @@ func (s Severity) Rank() int {
 	return 2
 }
 
-// Finding is one thing worth saying of a file. Code is stable; Message and Hint
-// are for people.
+// Finding is one problem or remark about a file. Code is stable. Message and Hint are for people, and may be
+// reworded.
 type Finding struct {
 	Code     string   `json:"code"`
 	Severity Severity `json:"severity"`
@@ -35,19 +35,19 @@ type Finding struct {
 	Hint     string   `json:"hint"`
 }
 
-// WorstFirst compares findings by their severity.
+// WorstFirst compares findings so that the most serious one sorts first.
 func WorstFirst(a, b Finding) int { return a.Severity.Rank() - b.Severity.Rank() }
 
-// Row is a row of the table. Rows with the same code are one finding in
-// different words. docs/findings.md explains each code.
+// Row is the template of a finding. Several rows can have the same code, if one finding needs different words in
+// different cases. docs/findings.md explains each code.
 type Row struct {
 	Code     string
 	Severity Severity
-	Message  string // a format; its arguments are those of At
+	Message  string // a format for fmt.Sprintf, which At fills in
 	Hint     string
 }
 
-// At returns the finding at a path into the file.
+// At returns the finding for a path in the file. The arguments fill in the row's message.
 func (r Row) At(path string, args ...any) Finding {
 	return Finding{r.Code, r.Severity, path, fmt.Sprintf(r.Message, args...), r.Hint}
 }

@@ -30,7 +30,7 @@ var (
 		"see the driver's log; if the driver has started without its claims, " + prepareAgain}
 )
 
-// What only a DRA driver shows.
+// Faults that are found only in a DRA driver's own files and sockets.
 var (
 	ClaimDropped = Row{"claim-dropped", Warning,
 		"DRA driver %s has prepared claim %s, which is missing from %s: its pods cannot restart a container, and %s never released",
@@ -41,6 +41,6 @@ var (
 		"configure the driver with the kubelet's --root-dir"}
 )
 
-// Mismatches are all findings of an assignment that does not match the node.
+// Mismatches lists all findings about an assignment that does not match the node.
 var Mismatches = []Row{OtherCPUs, Intruder, OtherNUMANodes, NoAssignment, OtherSize, NoDeviceFile, DeviceNotRegistered,
 	DriverGone, CDIUnresolvable, ClaimForgotten, DriverCheckpointCorrupt, ClaimDropped, DriverUnwatched}

@@ -1,9 +1,10 @@
 package finding
 
-// What keeps a kubelet from starting on a node, or costs pods something when it
-// starts. Most quote the kubelet, and what to do depends on the node, so that the
-// package preflight words both. An error that only some of the kubelets asked for have
-// is a warning.
+// Findings about a kubelet's start on a node: why it does not start, or what running pods lose when it does.
+//
+// Many rows have only "%s" and no hint. Their message quotes the kubelet, and their advice depends on the node, so
+// the code that assesses the node supplies both. An error becomes a warning if it affects only some of the
+// selected kubelets.
 var (
 	ConfigRefused  = Row{"config-refused", Error, "%s", ""}
 	ConfigUnfit    = Row{"config-unfit", Error, "%s", ""}

@@ -17,25 +17,24 @@ type Answer[S any] struct {
 	*Restored[S]
 }
 
-// Restored is what a generation of kubelets makes of the file.
+// Restored is the result of one generation of kubelets reading the file.
 type Restored[S any] struct {
 	Outcome Outcome
 	Error   string   // what the kubelet logs
-	Others  []string // errors that map order may put in its place
+	Others  []string // other errors that it may log instead, depending on map order
 	Crashes bool     // it does not return the error but panics
-	// OtherPolicy: it refuses the file only as that was written under another policy.
+	// OtherPolicy is set if the kubelet refuses the file only because it was written under another policy.
 	OtherPolicy bool
 	Lost        []string // paths into the content that it ignores
-	// Stops says why it does not start although it reads the file, and Frees what it
-	// gives to other pods although pods have it by the file, as far as the file
-	// alone tells.
+	// Stops says why the kubelet does not start although it reads the file. Frees names the assigned resources
+	// that it may give to other pods. Both are judged from the file alone.
 	Stops, Frees string
 
-	Read *Version[S] // what it took the file for; nil: no attempt passed
-	Held *S          // what it holds then
+	Read *Version[S] // the version that it read the file as; nil if every attempt failed
+	Held *S          // its state after reading the file
 
 	unsigned bool // it passed without a checksum
-	worded   bool // Error has words of encoding/json
+	worded   bool // Error quotes encoding/json, whose wording depends on the Go version
 }
 
 // answer fills in what each kubelet does.
@@ -69,7 +68,7 @@ func (j *judging[S]) answer() {
 	}
 }
 
-// Kubelets returns those that q asks for and that know the file, the oldest release first.
+// Kubelets returns the kubelets that q selects and that use this kind of file, the oldest release first.
 func Kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 	for _, r := range release.All() {
 		switch {
@@ -83,8 +82,8 @@ func Kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 	return slices.DeleteFunc(all, func(k release.Kubelet) bool { return WrittenBy(kind, k) == nil })
 }
 
-// Unreadable returns what each kubelet does that cannot read the file: it ends with
-// the error, of the path where it looks for it.
+// Unreadable returns the answer of each selected kubelet for a file that cannot be opened or read: all refuse it.
+// readError returns the operating system's error for the path at which a kubelet expects the file.
 func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) error) (answers []Answer[S]) {
 	for _, k := range Kubelets(kind, q) {
 		err := readError(path(kind, k, &q.Node))
@@ -95,7 +94,8 @@ func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) er
 	return answers
 }
 
-// restore fills in what the code of a generation makes of the file.
+// restore simulates a kubelet of generation g reading the file, and stores the result in a. full is the file's
+// whole content, or nil if it does not decode.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Restored[S]) {
 	restored, err := j.runAttempts(g, k, a)
 	a.setOutcome(j.kind, restored, err, k, &j.Node)
@@ -116,8 +116,7 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Re
 	}
 }
 
-// whatStopsKubelet says what keeps a kubelet from starting with content that has these
-// faults; "" if nothing does.
+// whatStopsKubelet returns the message of the first fault that keeps a kubelet from starting, or "" if none does.
 func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
 	if !kind.Strict() {
 		return ""
@@ -130,7 +129,7 @@ func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
 	return ""
 }
 
-// Restore returns what a kubelet makes of content that it has read.
+// Restore returns the result of kubelet k restoring content that is already decoded.
 func Restore[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) *Restored[S] {
 	held, err := kind.Restore(content, false, k, node)
 	a := &Restored[S]{}
@@ -138,7 +137,7 @@ func Restore[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) *Re
 	return a
 }
 
-// setOutcome fills in how a start ends that restores held, or stops over err.
+// setOutcome records that the kubelet accepts the file and has the state held or, if err is not nil, refuses it.
 func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kubelet, node *Node) {
 	if err == nil {
 		a.Outcome, a.Held = Accepted, held
@@ -162,7 +161,8 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	}
 }
 
-// runAttempts runs the attempts of a generation.
+// runAttempts tries the versions that a generation knows, in the kubelet's order. It returns the state restored by
+// the first attempt that passes, or the kubelet's error.
 func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restored[S]) (*S, error) {
 	var err error
 	for i := range g.Attempts {

@@ -2,8 +2,8 @@ package format
 
 import "encoding/json"
 
-// Holders yields each pod and container of a map of both; a pod without containers
-// with none.
+// Holders calls yield for each container in a map of pods to containers. It also calls yield once for each pod,
+// with an empty container name.
 func Holders[M ~map[string]map[string]V, V any](pods M, yield func(pod, container string)) {
 	for pod, containers := range pods {
 		yield(pod, "")
@@ -13,7 +13,7 @@ func Holders[M ~map[string]map[string]V, V any](pods M, yield func(pod, containe
 	}
 }
 
-// As returns the content of a document as another release has it, by its JSON.
+// As converts a document to the Go type of another release, by encoding it as JSON and decoding it again.
 func As[To, From any](from From) (to To) {
 	if same, ok := any(from).(To); ok {
 		return same

@@ -27,7 +27,7 @@ const (
 	DamageTooLarge  = "cpu-count"
 )
 
-// SyntaxDamage returns why blob is no JSON value, or nil if it is one.
+// SyntaxDamage returns why blob is not valid JSON, or nil if it is.
 func SyntaxDamage(blob []byte) *Damage {
 	f := jsonfault.Find(blob)
 	if f == nil {
@@ -36,7 +36,7 @@ func SyntaxDamage(blob []byte) *Damage {
 	return &Damage{string(f.Reason), f.Offset, f.Err.Error()}
 }
 
-// typeDamage is the damage of JSON that r's version does not fit.
+// typeDamage describes valid JSON whose types do not fit r's version.
 func (r *reading[S]) typeDamage() *Damage {
 	d := &Damage{Reason: DamageType, Error: kubeletErrorText(r.err, r.typeNames())}
 	var te *json.UnmarshalTypeError
@@ -69,7 +69,7 @@ func (d *Damage) Finding(blob []byte) finding.Finding {
 	return syntaxRow(blob, at).At("", d.Error, at, size)
 }
 
-// syntaxRow tells the edits that people make.
+// syntaxRow returns the row for a syntax error at offset. It recognises common mistakes of editing by hand.
 func syntaxRow(blob []byte, offset int64) finding.Row {
 	if offset >= int64(len(blob)) {
 		return finding.NotJSON

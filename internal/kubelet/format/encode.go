@@ -2,8 +2,8 @@ package format
 
 import "encoding/json"
 
-// Encode returns the file that a kubelet writes for content as v, under checksums
-// that it accepts when it reads the file back.
+// Encode returns the file that a kubelet writes for content in version v. The checksums are those that the kubelet
+// computes when it reads the file back.
 func (v *Version[S]) Encode(content *S) ([]byte, error) {
 	doc := v.New()
 	if err := doc.Write(content); err != nil {
@@ -21,8 +21,8 @@ func (v *Version[S]) Encode(content *S) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// What is read back can be another document: an empty list that is left out
-	// becomes none.
+	// Compute the checksums from the decoded file, which can differ from doc. For example, an omitted empty list
+	// is read back as nil.
 	doc = v.New()
 	if err := json.Unmarshal(blob, doc); err != nil {
 		return nil, err

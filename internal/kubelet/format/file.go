@@ -8,22 +8,22 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-// File is what is known so far of the bytes of one file, as a kind of file. Each
-// version decodes it at most once. It is not for concurrent use.
+// File is the bytes of one file, read as one kind. It caches what it learns, so that each version decodes the
+// bytes at most once. It is not safe for concurrent use.
 type File[S any] struct {
 	kind     Kind[S]
 	blob     []byte
 	readings map[*Version[S]]*reading[S]
 	scanner  fastsum.Scanner
 	identity *identity[S]
-	checked  *S                // content that has the faults
-	faults   []finding.Finding // within it
+	checked  *S                // the content that Kind.Check last ran on
+	faults   []finding.Finding // the findings of that check
 
 	// exact is set if the file is byte for byte what a kubelet writes in some version.
 	exact    *reading[S]
-	compared bool // whether there is one is known
-	// older is the part of an exact file in halves that older versions know, and
-	// repeated its beginning, with which the string in the file should begin, too.
+	compared bool // the search for an exact version has run
+	// For an exact file with two halves, older is the legacy half as a file of its own, and repeated is the text
+	// that the data half is expected to start with. For other files, older is the whole file.
 	older    []byte
 	repeated string
 }
@@ -33,16 +33,15 @@ func Open[S any](k Kind[S], blob []byte) *File[S] {
 	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, older: blob}
 }
 
-// OpenPlainly is Open without the short cuts for files that are just as a kubelet
-// wrote them. Tests hold both ways together.
+// OpenPlainly is like Open, but turns off the fast path for exact files. Tests check that both give the same
+// results.
 func OpenPlainly[S any](k Kind[S], blob []byte) *File[S] {
 	f := Open(k, blob)
 	f.compared = true
 	return f
 }
 
-// AsWritten returns whether the file is just as a kubelet wrote it: spelled so to
-// the letter, under a good checksum.
+// AsWritten reports whether the file is byte for byte what a kubelet writes, and its checksum matches.
 func (f *File[S]) AsWritten() bool {
 	if !f.compared {
 		f.findExact()
@@ -70,7 +69,7 @@ func (f *File[S]) findExact() {
 	}
 }
 
-// scan returns the file as v if it is spelled so to the letter, or nil.
+// scan returns the file as v if it is exactly what a kubelet writes in that version, or nil.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	if !v.Scan(&f.scanner, f.older) {
 		return nil
@@ -106,7 +105,7 @@ func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 		if r := f.scan(v); r != nil {
 			return r
 		}
-		// What is right in it for a release is right for those before, too.
+		// If the file decodes for a newer release, it also decodes for the older ones.
 		for _, newer := range f.kind.Versions() {
 			if slices.Contains(newer.older, v) {
 				if r := f.asVersion(newer); r.err == nil && r.exactWithin() != nil {

@@ -29,8 +29,8 @@ func (j *judging[S]) collectFindings() {
 	slices.SortStableFunc(j.Findings, finding.WorstFirst)
 }
 
-// Faults returns what the kind's own checks find in content: the first findings of
-// each sort.
+// Faults returns the findings of the kind's own checks on content. It returns a limited number for each code, and
+// counts the rest.
 func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 	const limit = 20
 	count := map[string]int{}
@@ -72,7 +72,8 @@ func (j *judging[S]) findInSums() {
 	}
 }
 
-// findMismatch reports a checksum that does not match, and whether that proves nothing.
+// findMismatch reports a checksum that does not match. If an unknown field may be the reason, it also reports that
+// the checksum cannot be verified.
 func (j *judging[S]) findMismatch(c Checksum) {
 	path := j.newFieldInChecksum()
 	if path == "" {
@@ -83,9 +84,9 @@ func (j *judging[S]) findMismatch(c Checksum) {
 	j.report(finding.Unverifiable.At(path))
 }
 
-// newFieldInChecksum returns the path of an unknown field that its writer would have included
-// in the checksum, or "". Such a sum covers the field's Go name and type, which the file does not
-// tell. A sum over a text can be checked whatever the text holds.
+// newFieldInChecksum returns the path of an unknown field that the file's writer would have included in the
+// checksum, or "". Such a checksum cannot be verified, because a dump contains the field's Go name and type, and
+// the file does not. A checksum over a string can always be verified.
 func (j *judging[S]) newFieldInChecksum() string {
 	sum := &j.Version.Sums[0]
 	coversText := len(sum.Names) == 0
@@ -104,8 +105,8 @@ func (j *judging[S]) newFieldInChecksum() string {
 	return ""
 }
 
-// reportKubeletBug recognises a file that is just as a kubelet wrote it, though no
-// kubelet can read it back.
+// reportKubeletBug checks whether the checksum fails because of a known kubelet bug, in which the kubelet writes a
+// file that it cannot read back. If so, it adds a finding and returns true.
 func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	doc, ok := j.is.document.(Rewritten)
 	if !ok {
@@ -122,7 +123,7 @@ func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	return found
 }
 
-// findInHalves compares the older half of a file with the half that decides.
+// findInHalves checks the legacy half of a file: its checksum, and whether it agrees with the data half.
 func (j *judging[S]) findInHalves(legacy Checksum) {
 	switch {
 	case legacy.Stored == 0:
@@ -154,7 +155,7 @@ func (j *judging[S]) halvesDiffer() (paths []string) {
 	return paths
 }
 
-// findOddities reports what encoding/json passes over.
+// findOddities reports irregularities that encoding/json accepts silently, such as unknown or duplicate keys.
 func (j *judging[S]) findOddities() {
 	if j.is == j.exact {
 		return
@@ -171,7 +172,7 @@ func (j *judging[S]) findOddities() {
 
 // findInAnswers says what the kubelets' answers mean for the operator.
 func (j *judging[S]) findInAnswers() {
-	whole := false // good bytes, which the kubelets could read
+	whole := false // the file is intact, and in a format that the selected kubelets read
 	switch writes := j.Version != nil && j.hasWriter(j.Version); {
 	case j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK:
 		j.findRefusals() // a damaged legacy half is only a warning, but these kubelets read it
@@ -197,8 +198,8 @@ func (j *judging[S]) findInAnswers() {
 	}
 }
 
-// findIgnored reports what a kubelet that was asked for by name ignores: of several
-// the first that comes to harm by that, or else the first.
+// findIgnored reports the data that an explicitly selected kubelet ignores. If there are several such kubelets, it
+// reports the first one for which that does harm, or else the first one.
 func (j *judging[S]) findIgnored() {
 	var a *Answer[S]
 	for i := range j.Kubelets {
@@ -219,7 +220,7 @@ func (j *judging[S]) findIgnored() {
 	if more := len(a.Lost) - 3; more > 0 {
 		ignored += fmt.Sprintf(" and %d more", more)
 	}
-	if a.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // what stops all is said once
+	if a.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // a fault that stops every kubelet has its own finding
 		j.report(finding.Ignores.At(a.Lost[0], a.Release, ignored))
 		return
 	}
@@ -239,10 +240,10 @@ func (j *judging[S]) findIgnored() {
 	}
 }
 
-// harmless: the kubelet starts, and running pods keep what they have.
+// harmless reports whether the kubelet starts, and running pods keep their assignments.
 func (a *Answer[S]) harmless() bool { return a.Stops == "" && a.Frees == "" }
 
-// gateFor is a feature gate with which the kubelet of a comes to no harm.
+// gateFor returns a feature gate with which a's release reads the file without harm, or "".
 func (j *judging[S]) gateFor(a *Answer[S]) string {
 	for i := range j.Kubelets {
 		b := &j.Kubelets[i]
@@ -253,18 +254,18 @@ func (j *judging[S]) gateFor(a *Answer[S]) string {
 	return ""
 }
 
-// anyRefused ignores 1.13, unless nothing else was asked for.
+// anyRefused reports whether a selected kubelet refuses the file. Release 1.13 counts only if it is the only one
+// selected.
 func (j *judging[S]) anyRefused() bool {
 	return slices.ContainsFunc(j.Kubelets, func(a Answer[S]) bool {
 		return a.Outcome == Refused && (a.Release != ancient || len(j.Kubelets) == 1)
 	})
 }
 
-// ancient is the release whose answer is not worth a finding of its own.
+// ancient is release 1.13, which is too old for its refusal to need a finding.
 const ancient = 13
 
-// findRefusals reports a refusal of a good file: by all the kubelets asked for,
-// or by one that was asked for by name.
+// findRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does.
 func (j *judging[S]) findRefusals() {
 	refused, crash := 0, false
 	var first *Answer[S]

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// damage returns why the file is not to be decoded at all.
+// damage returns why the file cannot or must not be decoded, or nil.
 func (f *File[S]) damage() *Damage {
 	if d := SyntaxDamage(f.blob); d != nil {
 		return d
@@ -24,13 +24,13 @@ func (f *File[S]) Good() bool {
 // identity is what a file was found to be.
 type identity[S any] struct {
 	is   *reading[S] // nil: nothing fits
-	name string      // the type's, under which the checksum is taken
+	name string      // the Go type name that the checksum is computed with
 	good bool        // the checksum matches
 }
 
-// identify finds the version that the file claims to be; or one whose checksum
-// matches; or one that decodes. Of several, it is the one that knows the most of
-// the file.
+// identify finds the file's version. It prefers the version that the file clearly claims to be, then one whose
+// checksum matches, and then one that merely decodes. Among equals, it chooses the one with the fewest unknown
+// fields.
 func (f *File[S]) identify() *identity[S] {
 	if f.identity == nil {
 		id := f.searchIdentity()
@@ -79,7 +79,7 @@ func (f *File[S]) searchIdentity() identity[S] {
 	return identity[S]{is: best, name: best.version.Sums[0].AllNames()[0]}
 }
 
-// bestFit returns the first of the readings that know the most of the file.
+// bestFit returns the first of the readings with the fewest unknown fields, or nil if there are none.
 func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
 	switch len(all) {
 	case 0:
@@ -90,7 +90,8 @@ func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
 	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.countUnknown(a), f.countUnknown(b)) })
 }
 
-// checksums returns the checksums of the file as r, the first under a name.
+// checksums returns the stored and computed checksums of r. The deciding one is computed with the Go type name
+// given.
 func (f *File[S]) checksums(r *reading[S], name string) (all []Checksum) {
 	for i := range r.version.Sums {
 		s := &r.version.Sums[i]

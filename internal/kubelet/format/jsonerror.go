@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// newWords is the first release that is built with Go 1.27. Its encoding/json accepts
-// what older ones accept, and words its errors in another way.
+// newWords is the first release that is built with Go 1.27. Its encoding/json accepts the same input as before,
+// but has different error messages.
 const newWords release.Minor = 38
 
 // newTypeError marks an error of the new decoder. In a program built with Go 1.27, the

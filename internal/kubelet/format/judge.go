@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// State says whether the bytes are as they were written. A file in state OK may
-// still have findings that are errors: good bytes that say something impossible.
+// State says whether a file is still as it was written. A file in state OK can still have findings that are
+// errors, because intact content can be inconsistent.
 type State string
 
 // The states of a file.
@@ -31,31 +31,31 @@ const (
 	Lossy    Outcome = "lossy" // accepted, but part of the file is not in the restored state
 )
 
-// Question is what a file is judged for.
+// Question selects the kubelets and the node that a file is judged for.
 type Question struct {
 	Node
 	// Releases to answer for; empty: all known ones.
 	Releases []release.Minor
-	// Gates that those kubelets' configuration sets; nil: every setting that changes the
-	// answer.
+	// Gates are the feature gates set in the kubelets' configuration. If it is nil, every setting that changes the
+	// answer is tried.
 	Gates map[string]bool
-	// OtherKind is another kind of which the file is a good one; empty: none.
+	// OtherKind is set if the file is a valid file of another kind, and names that kind.
 	OtherKind string
 }
 
-// Verdict is all that is said of one file.
+// Verdict is the result of judging one file.
 type Verdict[S any] struct {
 	Version   *Version[S] // nil: it fits none
 	State     State
 	Damage    *Damage // why it does not decode
-	Policy    string  // that the file names
+	Policy    string  // the policy that the file names
 	Checksums []Checksum
 	Content   *S // nil: nothing decodes
 	Kubelets  []Answer[S]
 	Findings  []finding.Finding
 }
 
-// Checksum is one that a file stores, beside what it should be.
+// Checksum is a checksum stored in a file, together with the computed value.
 type Checksum struct {
 	Field         string `json:"field"`     // JSON name of the stored sum
 	Algorithm     string `json:"algorithm"` // "fnv32a-dump" or "crc32-ieee"
@@ -66,7 +66,7 @@ type Checksum struct {
 	Authoritative bool   `json:"authoritative"` // decides for the newest kubelet that reads the version
 }
 
-// judging is a verdict in the making.
+// judging is the state of one call of Judge.
 type judging[S any] struct {
 	*File[S]
 	*Question
@@ -100,8 +100,8 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	return j.Verdict
 }
 
-// careful is a content that must not be believed as a whole if the checksum speaks against
-// it. Careful returns what may be shown and kept.
+// careful is implemented by content that is unsafe to show or keep in full if its checksum does not match. Careful
+// returns the safe part.
 type careful[S any] interface{ Careful() *S }
 
 // findVersion fills in which version the file is, and what it says.
@@ -121,7 +121,7 @@ func (j *judging[S]) findVersion() {
 	j.Checksums = j.checksums(j.is, j.name)
 }
 
-// state condenses the verdict.
+// state sums up the verdict as a State.
 func (j *judging[S]) state() State {
 	if j.Damage != nil {
 		return Damaged

@@ -1,9 +1,18 @@
-// Package format judges checkpoint files of any kind: which on-disk version a
-// file is, whether its checksum matches, and what each kubelet does with it.
+// Package format judges checkpoint files of any kind. It finds the on-disk version of a file, checks its checksum,
+// and works out what each kubelet does with it. [Open] reads a file, and [File.Judge] returns the verdict.
 //
-// It knows no kind. A [Kind] says what its versions look like and which of them a
-// kubelet tries, in which order; everything else happens here, once for all.
-// [Open] reads a file, [File.Judge] answers for it.
+// The package knows nothing about any particular kind of file. A [Kind] describes its versions, and the order in which
+// each kubelet tries them.
+//
+// The package uses these terms:
+//
+//   - The content of a file is its decoded state, in one Go type for all versions.
+//   - A dump is the printed form of a Go value. Most checksums are computed over a dump.
+//   - A generation is a range of releases that read a kind of file with the same code.
+//   - A file is exact if it is byte for byte the JSON that a kubelet writes. Exact files take a fast path.
+//   - Some versions contain the state twice. The legacy half is for older kubelets. The data half is JSON in a string,
+//     for newer ones. Messages call them the copies for older and for newer kubelets.
+//   - The deciding checksum is the one that the newest reader of a version checks.
 package format
 
 import (
@@ -14,39 +23,37 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Kind is one kind of checkpoint file, whose content is an S. Content is shared
-// between versions and answers: no method changes it.
+// Kind is one kind of checkpoint file. S is the type of its content. Content is shared between versions and
+// answers, so no method may modify it.
 type Kind[S any] interface {
-	// Name is that in "cpu/v2".
+	// Name is the first part of a format ID, such as "cpu" in "cpu/v2".
 	Name() string
 	// Files lists the names under which kubelets keep it.
 	Files() []FileName
-	// Versions lists the on-disk versions, the likeliest first: of those that fit
-	// a file equally well, the first is named.
+	// Versions lists the on-disk versions, the likeliest first. If several fit a file equally well, the first one
+	// is reported.
 	Versions() []*Version[S]
 	// Generations lists how kubelets have read the file, the oldest first.
 	Generations() []Generation[S]
-	// Marks are sets of members, each of which tells the kind. A single one tells
-	// more than several.
+	// Marks lists sets of JSON member names. A file with all members of one set is likely of this kind. A set with
+	// a single name is stronger evidence than a set with several.
 	Marks() [][]string
-	// Signs are texts of which a file of this kind has at least one. They tell it from the
+	// Signs lists texts of which every file of this kind contains at least one. They distinguish it from the
 	// checkpoints of other programs, which often have the same Marks.
 	Signs() []string
 
-	// Restore returns what a kubelet holds after it has read content from the
-	// file, or why it refuses it. canonical: content is already as a kubelet writes it.
+	// Restore returns the state of kubelet k after it has read content, or the error with which it refuses it.
+	// canonical is true if content is already in the form that a kubelet writes.
 	Restore(content *S, canonical bool, k release.Kubelet, node *Node) (*S, error)
-	// Refusal is the text that a kubelet logs when it stops over err, and has the
-	// file at path.
+	// Refusal returns the text that kubelet k logs when it refuses the file at path because of err.
 	Refusal(err error, k release.Kubelet, path string) string
 	// Check reports what is wrong with the content of a file.
 	Check(content *S, report func(finding.Finding))
 	// Example returns content that uses every field that a kubelet knows. Pods and
 	// containers are ExamplePod and its "app".
 	Example(k release.Kubelet) *S
-	// Convert changes content for another version of the file, for which no
-	// kubelet may have code. It fails if the other version has a place for what
-	// content does not say and a kubelet would act on.
+	// Convert adapts content to another version of the file, even if no kubelet has code for that. It fails if the
+	// other version needs information that content lacks.
 	Convert(content *S, from, to *Version[S], node *Node) (*S, error)
 
 	// A kind that embeds Common needs the following only where it differs from it.
@@ -55,35 +62,31 @@ type Kind[S any] interface {
 	// refuses unless the file is empty. It lists what a kubelet will miss in the result.
 	// For other versions it returns nil.
 	Approximate(content *S, from, to *Version[S]) (*S, []Loss)
-	// Gates are those that change how a kubelet reads the file.
+	// Gates returns the feature gates that change how a kubelet reads the file.
 	Gates() release.Gates
 	// Policy returns the policy that content names.
 	Policy(content *S) string
-	// Canonical returns content as a kubelet would write it; content itself, if
-	// it would write it so.
+	// Canonical returns content in the form that a kubelet writes. If it is already in that form, it returns the
+	// same pointer.
 	Canonical(content *S) *S
-	// Lost returns the paths at which full says something that held does not.
+	// Lost returns the paths of the data in full that is missing from held, or different there.
 	Lost(full, held *S) []string
-	// ToWrite returns what a file should say for a kubelet that restores content as
-	// held.
+	// ToWrite returns the content to write for a kubelet whose state is held after it has restored content.
 	ToWrite(content, held *S) *S
-	// Strict says that a kubelet does not start with content in which Check finds
-	// an error.
+	// Strict reports whether an error found by Check keeps the kubelet from starting.
 	Strict() bool
-	// Without says what follows, beside what Check finds, for a kubelet that holds no
-	// more than held of full: what stops it, or what it gives to other pods.
+	// Without describes the effect on a kubelet that restores only held, a part of full. stops is why it does not
+	// start, and frees is what it may give to other pods. Faults that Check finds are not repeated.
 	Without(full, held *S) (stops, frees string)
-	// Dispensable says that a kubelet which refuses the file logs that, and starts as
-	// if there were none.
+	// Dispensable reports whether a kubelet that refuses the file only logs an error, and starts without the file.
 	Dispensable() bool
-	// Refused reports what follows if a kubelet refuses the file. Content is nil
-	// if the file is not as it was written.
+	// Refused reports further findings for a file that a kubelet refuses. content is nil if the file is damaged.
 	Refused(content *S, node *Node, report func(finding.Finding))
-	// TooLarge returns why the file is not to be decoded; empty: it is.
+	// TooLarge returns why decoding the file would need too much memory, or "" if it is safe to decode.
 	TooLarge(blob []byte) string
 }
 
-// Common has methods for a kind without a policy and with one way to write a
+// Common has the default methods of a [Kind]. They suit a kind that has no policy, and only one way to write each
 // value.
 type Common[S any] struct{}
 
@@ -117,12 +120,11 @@ func (Common[S]) Dispensable() bool { return false }
 // Refused reports nothing.
 func (Common[S]) Refused(*S, *Node, func(finding.Finding)) {}
 
-// TooLarge returns nothing: what a file means is no larger than the file.
+// TooLarge returns "": the decoded content is not much larger than the file.
 func (Common[S]) TooLarge([]byte) string { return "" }
 
-// Generation is a run of releases, up to the next generation, that read a kind of
-// file with the same code. Restore and Refusal are asked for the first of them,
-// so one answer is right for all.
+// Generation is a range of releases that read a kind of file with the same code. It ends where the next generation
+// starts. Restore and Refusal are called only for its first release, and the result applies to all.
 type Generation[S any] struct {
 	Since release.Minor
 	Gate  release.Gates // this code runs only with this gate on
@@ -139,10 +141,10 @@ type Attempt[S any] struct {
 	Version *Version[S]
 	Type    string   // the release's own name of the document's Go type
 	Sums    []string // type names under which the checksum is accepted; none for text
-	// ZeroPasses: a checksum that is 0 or absent is not compared.
+	// ZeroPasses is set if the kubelet skips the check when the stored checksum is 0 or absent.
 	ZeroPasses bool
-	// Migrate turns what was read into what a newer version would say. The first
-	// attempt, which failed, has left its half-filled content. Nil: no change.
+	// Migrate, if not nil, converts the content that was read to the newer version. left is the partly decoded
+	// content of the first attempt, which failed.
 	Migrate func(read, left *S, node *Node) (*S, error)
 }
 
@@ -158,8 +160,7 @@ type FileName struct {
 	Fixed bool // --root-dir does not move it
 }
 
-// Path returns where a kubelet keeps the file that was started with this
-// --root-dir; empty: with none.
+// Path returns where a kubelet with the given --root-dir keeps the file. An empty rootDir means the default.
 func (f FileName) Path(rootDir string) string {
 	if rootDir == "" || f.Fixed {
 		rootDir = "/var/lib/kubelet"
@@ -167,9 +168,9 @@ func (f FileName) Path(rootDir string) string {
 	return strings.TrimSuffix(rootDir, "/") + "/" + f.Name
 }
 
-// Node is what a kubelet knows beside the file.
+// Node is what a kubelet knows besides the file.
 type Node struct {
-	File       string               // under which the file was found
+	File       string               // the name under which the file was found
 	RootDir    string               // the kubelet's --root-dir; empty: its default
 	Policy     string               // the configured one; empty: the file's
 	Containers map[string]Container // by container ID, as the runtime lists them

@@ -18,8 +18,8 @@ type Loss struct {
 	Reason string `json:"reason"`
 }
 
-// Losses explains the paths of content that target loses. It names the gate or the later
-// release that would keep one.
+// Losses returns a reason for each of the paths in content that the kubelet target loses. If a feature gate or a
+// later release would keep the data, the reason names it.
 func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kubelet, node *Node) (losses []Loss) {
 	if len(paths) == 0 {
 		return nil
@@ -74,7 +74,8 @@ func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, e
 // quotedKey is a step of a path into a map.
 var quotedKey = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]?`)
 
-// Contradiction is the loss of a value in the legacy half. It rewrites a path a["b"].c as a.b.c.
+// Contradiction returns the loss of a value that differs between the two halves of a file. It rewrites a path such
+// as a["b"].c as a.b.c.
 func Contradiction(path, legacy, data string) Loss {
 	dotted := quotedKey.ReplaceAllStringFunc(path, func(step string) string {
 		key, _ := strconv.Unquote(strings.Trim(step, "[]"))

@@ -13,10 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// Lost returns the paths at which full, a pointer to the content of a file, says
-// something that held does not, as encoding/json writes them. Nulls and what is
-// empty say nothing; of an entry that is missing as a whole, only its own path is named. What both
-// share, as most of a restored state is shared with the file's, costs nothing.
+// Lost returns the JSON paths of the data in full that is missing from held, or different there. Null and empty
+// values do not count as data. For an entry that is missing entirely, only its own path is returned. Maps and
+// slices that both share are skipped, which makes the usual case fast.
 func Lost[S any](full, held *S) []string {
 	paths := lostMembers(reflect.ValueOf(full).Elem(), reflect.ValueOf(held).Elem())
 	for i := range paths {
@@ -25,9 +24,10 @@ func Lost[S any](full, held *S) []string {
 	return paths
 }
 
+// missing is the result for a value that is lost entirely: one empty relative path.
 var missing = []string{""}
 
-// lostPaths returns paths that begin with the separator of their first part.
+// lostPaths is Lost for any two values. The paths are relative, and start with "." or "[".
 func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {
@@ -102,7 +102,7 @@ func lostElements(full, held reflect.Value) (all []string) {
 	return all
 }
 
-// appendSubpaths appends the paths of a part to all.
+// appendSubpaths appends each path in lost to all, with the prefix part.
 func appendSubpaths(part string, lost, all []string) []string {
 	for _, path := range lost {
 		all = append(all, part+path)
@@ -110,7 +110,7 @@ func appendSubpaths(part string, lost, all []string) []string {
 	return all
 }
 
-// hasContent reports whether a resolved value says anything.
+// hasContent reports whether v contains any data other than null and empty values. v must come from resolve.
 func hasContent(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Slice:
@@ -130,8 +130,7 @@ func hasContent(v reflect.Value) bool {
 	return v.IsValid()
 }
 
-// resolve follows pointers and interfaces; the result is invalid where null is
-// written.
+// resolve follows pointers and interfaces. It returns the zero Value for anything that is encoded as null.
 func resolve(v reflect.Value) reflect.Value {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:

@@ -6,9 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// copyMembers sets the members of the struct into to what the struct from says. What
-// from does not say stays as it is. Of a member that has another type there,
-// it calls differs.
+// copyMembers copies each JSON member of the struct from to the member of the same name in the struct into. It
+// skips empty maps, which the file may not have set. If the two members have incompatible types, it calls differs
+// instead.
 func copyMembers(into, from reflect.Value, differs func(name string, said reflect.Value)) {
 	for _, m := range jsonfields.ByName(from.Type()) {
 		to := jsonfields.Find(into.Type(), m.Name)

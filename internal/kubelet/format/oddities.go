@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// walker reads a valid JSON text beside the Go type it decodes to, and reports what
-// encoding/json passes over in silence.
+// walker reads valid JSON alongside the Go type that it decodes into. It reports what encoding/json accepts
+// silently: unknown fields, wrong case, duplicate keys and invalid UTF-8.
 type walker struct {
 	in          *jsontext.Decoder
 	err         error                 // ends the walk
@@ -58,7 +58,7 @@ func (w *walker) value(t reflect.Type, path string) {
 
 func (w *walker) skipBracket() { _, w.err = w.in.ReadToken() }
 
-// read returns a name, or a value whose structure nothing is known of, as it stands.
+// read returns the raw text of the next name or value, and checks only that it is valid UTF-8.
 func (w *walker) read(path string) (raw []byte) {
 	raw, w.err = w.in.ReadValue()
 	if !utf8.Valid(raw) {
@@ -114,7 +114,7 @@ func (w *walker) noteUnknown(t reflect.Type, path string, keys []string, present
 	}
 }
 
-// isMisspelling reports whether damage to a character or two can have made key of name.
+// isMisspelling reports whether key may be name with a few damaged characters.
 func isMisspelling(key, name string) bool {
 	const maxEdits = 3 // an invalid byte is decoded as three
 	return len(key) <= len(name)+maxEdits && words.Distance(key, name) <= maxEdits
@@ -138,7 +138,7 @@ func (w *walker) structuralType(t reflect.Type) reflect.Type {
 	return nil
 }
 
-// oddities reads the file as r does: the file, and the document within it.
+// oddities walks the file as r's version, and then its embedded JSON, if any. It returns a walker for each.
 func (f *File[S]) oddities(r *reading[S]) (all []*walker) {
 	walk := func(text []byte, t reflect.Type, path string) {
 		in := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))

@@ -15,13 +15,14 @@ type reading[S any] struct {
 	file    *File[S]
 	version *Version[S]
 	stored  uint64            // the checksum that decides
-	sums    map[string]uint64 // what it should be, by the name of the type
-	legacy  *legacySum        // that of the older half; nil: not known yet
-	spelled bool              // to the letter as the version writes it, but for what older versions do not see
+	sums    map[string]uint64 // the computed checksum, by Go type name
+	legacy  *legacySum        // the checksum of the legacy half; nil until it is needed
+	spelled bool              // the file, or its legacy half, is exact for this version
 
 	document Document[S] // nil until somebody needs it; half-filled if err is set
 	err      error
-	// blank: the file sets no checksum, and that of the empty document is taken.
+	// blank is set if the file has no checksum, so that the kubelet keeps the default checksum of an empty
+	// document.
 	blank bool
 
 	content   *S
@@ -61,8 +62,8 @@ func (r *reading[S]) decode() {
 	}
 }
 
-// decodeInner decodes the string of a file in halves. If it says again what the
-// older half says, that is taken over.
+// decodeInner decodes the data half of a file with two halves. If the data half starts with the same text as the
+// legacy half, it copies those members and decodes only the rest.
 func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	text, into := doc.Inner()
 	if r.file.exact != r {
@@ -76,9 +77,8 @@ func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact fills r.document with what another reading of the same file says, which
-// is exact, so that it need not be decoded again. It reports false if only
-// decoding tells.
+// copyFromExact fills r.document from an exact reading of the same file, to avoid decoding it again. It returns
+// false if the result is uncertain, so that the caller must decode the file.
 func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	exact.decode()
 	known := true
@@ -96,8 +96,8 @@ func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	return known
 }
 
-// decodedContent returns what the file says as r's version, of a half-filled document
-// what there is of it.
+// decodedContent returns the file's content as r's version. If decoding failed halfway, it returns the part that
+// was decoded.
 func (r *reading[S]) decodedContent() (*S, error) {
 	if r.content != nil || r.badInner != nil {
 		return r.content, r.badInner
@@ -129,8 +129,8 @@ func (r *reading[S]) decodeWithin(doc InString[S]) error {
 	return oldjson.Unmarshal([]byte(*text), into)
 }
 
-// exactWithin returns what the string in r's document says, if an exact reading has
-// the same string; else nil.
+// exactWithin returns the decoded embedded JSON of the file's exact reading, if r has the same embedded JSON.
+// Otherwise it returns nil.
 func (r *reading[S]) exactWithin() any {
 	doc, ok := r.document.(InString[S])
 	exact := r.file.exact
@@ -147,7 +147,7 @@ func (r *reading[S]) exactWithin() any {
 	return nil
 }
 
-// asWritten returns the meaning as a kubelet would write it.
+// asWritten returns the content in the form that a kubelet writes.
 func (r *reading[S]) asWritten() *S {
 	if r.canonical == nil {
 		r.canonical = r.file.kind.Canonical(r.content)
@@ -155,7 +155,7 @@ func (r *reading[S]) asWritten() *S {
 	return r.canonical
 }
 
-// versionTagError returns why the file is not of r's version by what it says of itself.
+// versionTagError returns an error if the file has a version field that names another version than r's.
 func (r *reading[S]) versionTagError() error {
 	if !r.version.tagged {
 		return nil
@@ -192,7 +192,7 @@ func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 	return "", false
 }
 
-// sum returns what the checksum should be under the name of a type.
+// sum returns the deciding checksum, computed with the given Go type name.
 func (r *reading[S]) sum(name string) uint64 {
 	sum, known := r.sums[name]
 	if !known {
@@ -226,8 +226,8 @@ func (r *reading[S]) goodName() string {
 	return name
 }
 
-// hasValidChecksum reports whether the file has a good checksum. A stored 0 is none:
-// some kubelets take it for "no checksum".
+// hasValidChecksum reports whether the deciding checksum matches. A stored 0 never counts, because some kubelets
+// treat it as no checksum.
 func (r *reading[S]) hasValidChecksum() bool {
 	if r.stored == 0 || r.blank {
 		return false
@@ -236,10 +236,10 @@ func (r *reading[S]) hasValidChecksum() bool {
 	return ok
 }
 
-// isCertain reports whether the file is certainly of r's version, right or wrong.
+// isCertain reports whether the file is certainly of r's version, whether or not its checksum matches.
 func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
-		return r.version.legacy != nil // it is spelled so
+		return r.version.legacy != nil // only an exact file is not decoded yet
 	}
 	switch doc := r.document.(type) {
 	case Halves[S]:

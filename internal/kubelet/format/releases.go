@@ -32,8 +32,8 @@ func WrittenBy[S any](kind Kind[S], k release.Kubelet) *Version[S] {
 	return nil
 }
 
-// Readers words the releases that try to read v, and those that do not compare its
-// checksum if it is 0.
+// Readers returns the release ranges that try to read v, as text. unchecked are those that skip the check if the
+// stored checksum is 0.
 func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
 	whoTries := func(onlyUnchecked bool) []string {
 		isAttempt := func(a Attempt[S]) bool { return a.Version.Name == v.Name && (a.ZeroPasses || !onlyUnchecked) }
@@ -42,13 +42,14 @@ func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
 	return whoTries(false), whoTries(true)
 }
 
-// Writers words the releases that write v: "1.18–1.36".
+// Writers returns the release ranges that write v, as text such as "1.18–1.36".
 func Writers[S any](k Kind[S], v *Version[S]) []string {
 	return describeGenerations(k.Generations(), false, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
-// describeGenerations names the generations that do something, adjacent ones as one. Strictly,
-// a release that does it only without a gate is named so.
+// describeGenerations returns the release ranges of the generations for which does is true, and merges adjacent
+// ranges. A range that needs a feature gate gets "with GATE". If strictly is set, a range that needs a gate to be
+// off gets "without GATE".
 func describeGenerations[S any](all []Generation[S], strictly bool, does func(*Generation[S]) bool) []string {
 	words := []string{}
 	var open *release.Span

@@ -15,9 +15,9 @@ import (
 // Document is a file decoded as one version: a pointer to a struct with the
 // members of the JSON.
 type Document[S any] interface {
-	// Content returns what the document says.
+	// Content returns the state that the document contains.
 	Content() *S
-	// Write makes the document say content. It ignores what has no place in it.
+	// Write fills the document from content. It ignores data that this version cannot store.
 	Write(content *S) error
 }
 
@@ -28,39 +28,36 @@ type InString[S any] interface {
 	Inner() (text *string, into any)
 }
 
-// Halves is a Document that says everything twice: in the members of an older
-// version, for older kubelets, and as JSON in a string, which decides.
+// Halves is a Document that contains the state twice: as the members of an older version, for older kubelets, and
+// as JSON in a string, for newer ones.
 type Halves[S any] interface {
 	InString[S]
 	// Legacy returns the embedded document of the older version.
 	Legacy() Document[S]
 }
 
-// Dumper is a Document of which some kubelets take the checksum over a text of
-// their own: under Sum.Own.
+// Dumper is a Document for which some kubelets compute the checksum over a special dump. Sum.Own is the type name
+// of that dump.
 type Dumper interface{ OwnDump() (string, error) }
 
-// Rewritten is a Document that stands for several in the memory of the kubelet
-// which wrote it: they have the same JSON and other checksums.
+// Rewritten is a Document whose JSON can come from several different Go values, which have different checksums. A
+// kubelet that wrote one of the others cannot read its own file.
 type Rewritten interface {
-	// Others yields them, each with the reason.
+	// Others yields those other values, each with a description of the difference.
 	Others(yield func(document any, why string) bool)
 }
 
-// Sure is a Document that can tell, half-filled as it may be, that the file is of
-// its version, whatever else fits.
+// Sure is a Document that can recognise its own version for certain, even if it is only partly decoded.
 type Sure interface{ Sure() bool }
 
 // Tagged is a Document that names its version in the file.
 type Tagged interface {
-	// Foreign returns why a kubelet does not take the file for this version, good as
-	// its checksum may be; nil: it does.
+	// Foreign returns the kubelet's error if the file names another version, and otherwise nil.
 	Foreign() error
 }
 
-// Types says how kubelets print the Go types in the documents of a kind, and how
-// those are written that decode themselves. Fields that describe one document
-// are not set.
+// Types describes the Go types of a kind's documents: how kubelets print their names, and how types with custom
+// JSON methods are written. The fields that describe a single document are left unset.
 type Types = fastsum.Document
 
 // About describes a version for people.
@@ -74,36 +71,37 @@ type About struct {
 // Sum is a stored checksum and what it covers.
 type Sum struct {
 	Field string // the member that holds it
-	// Member is what it covers: a text or a struct; empty: the document.
+	// Member is the string or struct that the checksum covers. If it is empty, the checksum covers the whole
+	// document.
 	Member string
 	CRC    bool // CRC-32 of a text, not FNV of a dump
-	// Names are the Go types that the dump may begin with, as some kubelet prints
-	// them. The first is written. A text has none.
+	// Names are the Go type names that kubelets print at the start of the dump. The first is used for writing. A
+	// checksum over a string has none.
 	Names []string
-	Own   string // one more, under which a Dumper makes the text
+	Own   string // the type name of a Dumper's special dump, if there is one
 }
 
 // Version is one on-disk version.
 type Version[S any] struct {
 	About
-	// New returns an empty document with the maps that the kubelet's constructor
-	// makes, since a checksum tells nil from empty.
+	// New returns an empty document with the same maps as the kubelet's constructor makes. That matters because
+	// nil and empty maps have different checksums.
 	New func() Document[S]
 	// Sums are the stored checksums. The first decides.
 	Sums []Sum
-	// Prefilled: New sets a good checksum, so that a file without one passes as an
-	// empty one.
+	// Prefilled is set if New stores a valid checksum. A file with neither data nor checksum is then accepted as
+	// empty.
 	Prefilled bool
 
 	types  *Types
 	typ    reflect.Type  // the struct that New makes
 	tells  bool          // the document can be sure that a file is of this version
 	tagged bool          // the file names its version
-	legacy *Version[S]   // that the file is in as well; nil: none
+	legacy *Version[S]   // the version of the legacy half, or nil
 	older  []*Version[S] // what earlier releases know of the document in the string
 	plan   func() *fastsum.Plan
 
-	// What a kubelet puts before an error in the file, and in the document in its string.
+	// The kubelet's prefixes for an error in the file, and for an error in its embedded JSON.
 	outerWords, innerWords string
 }
 
@@ -113,17 +111,17 @@ func Plain[S any](a About, t *Types, s Sum, fresh func() Document[S]) *Version[S
 	return v.initialized()
 }
 
-// Within returns a version that has its content in a string, which a kubelet
-// decodes after it has compared the checksum. Words precede an error there. The
-// older versions are the same, as releases know it that have fewer members.
+// Within returns a version whose content is JSON embedded in a string. The kubelet decodes that string after it
+// has checked the checksum, and words is the prefix of its error. older lists the variants of this version in
+// earlier releases, which know fewer members.
 func Within[S any](a About, t *Types, s Sum, words string, fresh func() InString[S], older ...*Version[S]) *Version[S] {
 	v := &Version[S]{About: a, Sums: []Sum{s}, types: t, innerWords: words, older: older}
 	v.New = func() Document[S] { return fresh() }
 	return v.initialized()
 }
 
-// InHalves returns a version in two halves, the older of which is legacy.
-// Manager is what the kubelet's errors call the owner, "cpu manager".
+// InHalves returns a version with two halves, of which the legacy half has the version legacy. manager is the
+// owner's name in the kubelet's errors, such as "cpu manager".
 func InHalves[S any](a About, legacy *Version[S], manager string, fresh func() Halves[S]) *Version[S] {
 	old := legacy.Sums[0]
 	old.Names, old.Own = old.Names[:1], ""
@@ -145,7 +143,7 @@ func (v *Version[S]) initialized() *Version[S] {
 	return v
 }
 
-// compile says how a file of the version is spelled.
+// compile builds the plan with which package fastsum scans exact files of this version.
 func (v *Version[S]) compile() *fastsum.Plan {
 	t, doc := *v.types, v.New()
 	t.Fresh = doc
@@ -176,8 +174,8 @@ func (v *Version[S]) compile() *fastsum.Plan {
 	return plan
 }
 
-// Scan compares a file with the spelling of v, which takes a fraction of the time
-// of decoding it and yields the checksums, too.
+// Scan reports whether blob is an exact file of version v. If so, s has its checksums. This is much faster than
+// decoding.
 func (v *Version[S]) Scan(s *fastsum.Scanner, blob []byte) bool { return s.Run(v.plan(), blob) }
 
 // field returns the field of a document for a member of its JSON.
@@ -185,12 +183,12 @@ func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 	return reflect.ValueOf(doc).Elem().FieldByIndex(jsonfields.Find(v.typ, name).Index)
 }
 
-// storedChecksum returns the checksum of a document that decides.
+// storedChecksum returns the deciding checksum that doc stores.
 func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
 	return v.field(doc, v.Sums[0].Field).Uint()
 }
 
-// Covers returns what a checksum of a document covers.
+// Covers returns the value that the i-th checksum of doc is computed over.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	if i > 0 {
 		return v.legacy.Covers(0, doc.(Halves[S]).Legacy())
@@ -205,13 +203,13 @@ func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	return without
 }
 
-// A Text is what a checksum covers, under the name of a type.
+// A Text is the text that a checksum covers, for one Go type name.
 type Text struct {
 	Field, TypeName, Text string
 	Sum, Stored           uint64
 }
 
-// text takes the i-th checksum of a document, under the name of a type.
+// text computes the i-th checksum of doc with the given Go type name, and returns it with the text that it covers.
 func (v *Version[S]) text(i int, doc Document[S], name string) (t Text, err error) {
 	s := &v.Sums[i]
 	t = Text{Field: s.Field, TypeName: name, Stored: v.field(doc, s.Field).Uint()}
@@ -227,8 +225,7 @@ func (v *Version[S]) text(i int, doc Document[S], name string) (t Text, err erro
 	return t, err
 }
 
-// dumpNames returns the names of Go types in the dump of what a checksum covers, whose
-// own type has this name.
+// dumpNames returns the printed type names for a dump of covers, with name as the name of its own type.
 func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 	t := reflect.TypeOf(covers)
 	if t.Kind() == reflect.Pointer {
@@ -237,7 +234,7 @@ func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 	return checksum.Merge(v.types.Names, checksum.Names{t: name})
 }
 
-// seal stores the checksums of a document, under the first of their names.
+// seal computes the checksums of doc and stores them in it.
 func (v *Version[S]) seal(doc Document[S]) error {
 	for i := range v.Sums {
 		t, err := v.text(i, doc, v.Sums[i].AllNames()[0])
@@ -267,7 +264,7 @@ func (s *Sum) hash(text string) uint64 {
 	return uint64(h.Sum32())
 }
 
-// AllNames are those under which some kubelet takes the checksum.
+// AllNames returns every Go type name that some kubelet computes the checksum with.
 func (s *Sum) AllNames() []string {
 	if s.Own != "" {
 		return append(slices.Clip(s.Names), s.Own)
@@ -275,7 +272,7 @@ func (s *Sum) AllNames() []string {
 	return orTextName(s.Names)
 }
 
-// orTextName returns the names of a dumped type or, since a text has none, that of a string.
+// orTextName returns names, or the name "string" if there are none, as for a checksum over a string.
 func orTextName(names []string) []string {
 	if names == nil {
 		return textNames

@@ -10,16 +10,16 @@ import (
 // Layout is a file as one version reads it.
 type Layout struct {
 	Type reflect.Type // of the document
-	// Data is the member that holds another document in a string, and Within are
-	// the types of that, the newest first. Empty: there is none.
+	// Data is the member that embeds JSON in a string, or empty if there is none. Within lists the Go types of
+	// that JSON, the newest first.
 	Data   string
 	Within []reflect.Type
 	Fields []string  // members that hold checksums, the one that decides first
-	Sums   []Covered // by Fields; none unless the file may have been written so
+	Sums   []Covered // one for each of Fields; nil unless the version is likely
 }
 
-// Layouts returns the versions that a file may have been written as: the one
-// that it is taken for, and those that know as much of it; and all others.
+// Layouts returns the file as each version of its kind. likely has the identified version and those that fit
+// equally well. others has the rest.
 func (f *File[S]) Layouts() (likely, others []Layout) {
 	var is *reading[S]
 	if f.damage() == nil {
@@ -40,7 +40,7 @@ func (f *File[S]) Layouts() (likely, others []Layout) {
 	return likely, others
 }
 
-// fitsAsWell reports whether nothing in the file tells v from the version that it is taken for.
+// fitsAsWell reports whether v fits the file as well as is, its identified version.
 func (f *File[S]) fitsAsWell(v *Version[S], is *reading[S]) bool {
 	r := f.asVersion(v)
 	return r.err == nil && f.hasWriter(v) && !is.version.tells && !v.tells && f.countUnknown(r) == f.countUnknown(is)
@@ -71,8 +71,7 @@ func (f *File[S]) AllGood() bool {
 	return old.stored == old.computed
 }
 
-// Types returns the types of the document, and of those within a string of it: the
-// newest first.
+// Types returns the Go type of the document, and the types of its embedded JSON, the newest first.
 func (v *Version[S]) Types() (document reflect.Type, within []reflect.Type) {
 	for _, like := range append([]*Version[S]{v}, v.older...) {
 		if in, ok := like.New().(InString[S]); ok {
@@ -92,7 +91,8 @@ type Covered struct {
 	Member           string         // that has what it covers; empty: the document
 }
 
-// Covered returns what the checksums of the file as v cover, if it decodes so.
+// Covered returns the checksums of the file as version v, with the values that they cover. It returns nil if the
+// file does not decode as v.
 func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	r := f.asVersion(v)
 	r.decode()
@@ -111,7 +111,7 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	return all
 }
 
-// As returns what the file says as v.
+// As returns the content of the file, read as version v.
 func (f *File[S]) As(v *Version[S]) (*S, error) {
 	r := f.asVersion(v)
 	if r.err != nil {
@@ -120,7 +120,8 @@ func (f *File[S]) As(v *Version[S]) (*S, error) {
 	return r.decodedContent()
 }
 
-// Texts returns what is hashed of the file as v; if that is nil, as what it is.
+// Texts returns the texts that the checksums cover when the file is read as v. If v is nil, it uses the identified
+// version.
 func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	if v == nil {
 		r := f.identify().is

@@ -13,7 +13,7 @@ type Crash string
 
 func (c Crash) Error() string { return string(c) }
 
-// OneOf are errors of which the kubelet reports one, by map order.
+// OneOf is a list of errors of which the kubelet reports only one, depending on the order in which it walks a map.
 type OneOf []error
 
 func (e OneOf) Error() string { return e[0].Error() }
@@ -26,8 +26,7 @@ func (e OneOf) Err() error {
 	return e
 }
 
-// OtherPolicy is the error of a file that was written under another policy than the
-// kubelet's, which is all that the kubelet has against it.
+// OtherPolicy is the error for a file that the kubelet refuses only because it was written under another policy.
 type OtherPolicy string
 
 func (e OtherPolicy) Error() string { return string(e) }
@@ -38,13 +37,13 @@ type InnerError struct{ Text string }
 
 func (e *InnerError) Error() string { return e.Text }
 
-// staged is an error under the words that a kubelet puts before it.
+// staged is an error with the prefix that a kubelet adds to it.
 type staged struct {
 	words string
 	err   error
 }
 
-// withWords returns nil for nil.
+// withWords adds the prefix words to err. It returns nil if err is nil.
 func withWords(words string, err error) error {
 	if err == nil {
 		return nil

@@ -1,6 +1,5 @@
-// Package jsontree says where each value of a JSON text stands, beside the Go type
-// that the text is decoded into. The text may be broken: what comes before the
-// break is read.
+// Package jsontree parses JSON into a tree that records the position of each value in the text, and the Go type
+// that it decodes into. If the text is broken, the tree has everything before the error.
 package jsontree
 
 import (
@@ -49,7 +48,7 @@ const (
 	maxDepth = 100
 )
 
-// Parse reads a text that is decoded into t; nil: nothing is known of it.
+// Parse parses text, whose Go type is t. t may be nil if the type is unknown.
 func Parse(text []byte, t reflect.Type) *Tree {
 	p := &parser{Tree: &Tree{Text: text}, text: string(text)}
 	top := &Node{Type: t}
@@ -61,7 +60,7 @@ func Parse(text []byte, t reflect.Type) *Tree {
 // Complete reports whether the text is one whole value.
 func (t *Tree) Complete() bool { return len(t.Nodes) > 0 && t.Nodes[0].Whole && t.End == len(t.Text) }
 
-// Top is the document, without parts if there is none.
+// Top returns the root node. If the text has no value, it returns an empty node.
 func (t *Tree) Top() *Node {
 	if len(t.Nodes) == 0 {
 		return &Node{}
@@ -85,7 +84,7 @@ func (n *Node) Add(m *Node) {
 	n.Parts = append(n.Parts, m)
 }
 
-// Path is how people name the place: entries["uid"]["app"].
+// Path returns the location of n in a readable form, such as entries["uid"]["app"].
 func (n *Node) Path() string {
 	switch {
 	case n.Up == nil:
@@ -101,8 +100,8 @@ func (n *Node) Path() string {
 	return n.Name
 }
 
-// Find returns the value of t that stands where n stands in another tree, or nil. Of
-// twins, it is the last one that has such a value.
+// Find returns the node of t that has the same path as n, a node of another tree, or nil. If duplicate keys give
+// several such nodes, it returns the last.
 func (t *Tree) Find(n *Node) *Node {
 	if all := t.find(n); len(all) > 0 {
 		return all[len(all)-1]
@@ -273,7 +272,7 @@ func Unquote(raw []byte) string {
 	return s
 }
 
-// Decode is Unquote, and reports whether a kubelet could do so.
+// Decode is like Unquote, but also reports whether raw is valid.
 func Decode(raw []byte) (string, bool) {
 	plain := utf8.Valid(raw)
 	for _, c := range raw {

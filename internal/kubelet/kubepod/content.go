@@ -7,11 +7,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/gogo"
 )
 
-// identifying are the text fields that say who has what. Any other text of a pod may be
-// anything: the value of a variable, an argument, an annotation, the header of a probe.
+// identifying lists the text fields that identify pods and resources. Any other text in a pod may be secret, such
+// as the value of a variable, an argument or an annotation.
 var identifying = []string{"Name", "Namespace", "UID", "Medium", "Request", "ResourceName", "RestartPolicy", "QOSClass"}
 
-// Content is what a part of an encoded PodList holds.
+// Content classifies a text in an encoded PodList.
 type Content int
 
 const (

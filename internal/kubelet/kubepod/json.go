@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// JSON returns o as kubectl shows it, without members that say nothing. Hide, if it is not
-// empty, stands for free text that is neither a name nor a constant.
+// JSON returns o as kubectl shows it, without empty members. If hide is not empty, it replaces free text that is
+// neither a name nor a constant.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
 func (o *Object) append(dst []byte, hide string) []byte {
@@ -69,7 +69,8 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	return dst
 }
 
-// hidden returns what stands for a text, or a list of them. A map keeps its keys.
+// hidden returns the replacement for a text or a list of texts. In a map, it replaces the values and keeps the
+// keys.
 func hidden(value any, hide string) any {
 	texts, isMap := value.(map[string]any)
 	switch {

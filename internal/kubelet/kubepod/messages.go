@@ -32,14 +32,14 @@ type field struct {
 	json   string // "-": its members are those of the message around it
 	shape  shape
 	typ    string   // of the value, or of the elements: string, amount, bool, int32, int64 or a message
-	of     *message // nil: typ is none
+	of     *message // the message that typ names, or nil
 }
 
 // shape says how often a field has a value.
 type shape string
 
 const (
-	plain    shape = ""     // one, and none is the zero value
+	plain    shape = ""     // one value; an absent field has the zero value
 	pointer  shape = "*"    // one or none
 	repeated shape = "[]"   //
 	mapping  shape = "map:" // by a string

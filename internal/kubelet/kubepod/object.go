@@ -47,10 +47,11 @@ func (o *Object) Amounts(name string) map[quantity.Resource]quantity.Quantity {
 	return all
 }
 
-// Amount returns the amount that a Quantity is.
+// Amount returns the value of an object of type Quantity.
 func (o *Object) Amount() quantity.Quantity { q, _ := o.get("String_").(quantity.Quantity); return q }
 
-// Time returns the time that a Timestamp is, in whole seconds; zero: none.
+// Time returns the value of an object of type Timestamp, in whole seconds. It returns the zero time if there is
+// none.
 func (o *Object) Time() time.Time {
 	seconds, ok := o.get("Seconds").(int64)
 	if !ok {
@@ -59,7 +60,7 @@ func (o *Object) Time() time.Time {
 	return time.Unix(seconds, 0).UTC()
 }
 
-// NewPod returns a pod that says nothing.
+// NewPod returns an empty pod.
 func NewPod() *Object { return (&Object{of: podList()}).Append("Items") }
 
 // memberNamed returns the member of a field, which it adds if there is none yet. The field
@@ -107,5 +108,5 @@ func (o *Object) SetAmounts(name string, amounts map[quantity.Resource]quantity.
 	m.value = entries
 }
 
-// SetAmount sets the amount that a Quantity is.
+// SetAmount sets the value of an object of type Quantity.
 func (o *Object) SetAmount(q quantity.Quantity) { o.memberNamed("String_").set(q) }

@@ -18,8 +18,8 @@ type member struct {
 	value any // string, bool, int64, quantity.Quantity or *Object, and []any or map[string]any of them
 }
 
-// ErrTooLarge is ours alone. A kubelet runs out of memory over a list of millions of empty
-// pods, which is short.
+// ErrTooLarge is the only error that a kubelet does not have. A small input can describe millions of empty pods,
+// and a kubelet would run out of memory decoding it.
 var ErrTooLarge = errors.New("the list of pods is too large")
 
 const maxMembers = 2_000_000 // 110 pods have some 20,000

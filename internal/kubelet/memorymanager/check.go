@@ -103,9 +103,8 @@ type group struct {
 	name quantity.Resource
 }
 
-// isConsistent reports whether each block lies on all nodes of one group, and the blocks
-// of each group come to what the machine state says. Then there is nothing to
-// find, in whatever order the blocks were taken.
+// isConsistent is a fast test that there is nothing to report. It is true if each block spans exactly one group of
+// NUMA nodes, and the blocks of each group add up to the numbers in the machine state.
 func (s *State) isConsistent() bool {
 	assignments := make(map[int]int, len(s.MachineState))
 	reserved := make(map[group]uint64, 2*len(s.MachineState))
@@ -125,7 +124,7 @@ func (s *State) isConsistent() bool {
 			g := group{b.NUMAAffinity[0], b.Type}
 			reserved[g] += b.Size
 			if reserved[g] < b.Size {
-				return false // more than can be counted
+				return false // the sum overflows
 			}
 		}
 		return true
@@ -176,8 +175,8 @@ func isRising(list []int) bool {
 	return true
 }
 
-// checkAssignments takes all blocks from a machine on which nothing is taken,
-// as the static policy does at its start, and compares.
+// checkAssignments assigns all blocks on an empty machine, as the static policy does when it starts. It then
+// reports where the result differs from the file's machine state.
 func (s *State) checkAssignments(report func(finding.Finding)) {
 	fresh := make(Nodes, len(s.MachineState))
 	for id, node := range s.MachineState {
@@ -221,7 +220,8 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	}
 }
 
-// assignBlocks assigns blocks, each from the nodes of its affinity in turn.
+// assignBlocks reserves the memory of each block on its NUMA nodes, filling one node after the other. It reports a
+// finding and returns false if a block cannot be placed.
 func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding.Finding)) bool {
 	for i, b := range blocks {
 		at := fmt.Sprintf("%s[%d]", path, i)
@@ -252,9 +252,9 @@ func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding
 	return true
 }
 
-// compare compares what the file says with what the blocks lead to. Within a
-// group of nodes the kubelet itself compares only sums since 1.32, because which
-// node of the group gave how much depends on the order of the pods.
+// compare reports where the file's nodes differ from want, which was computed from the blocks. Within a group of
+// NUMA nodes it compares only the sums, as the kubelet does since 1.32. The share of each node depends on the
+// order of the pods.
 func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 	seen := map[int]bool{}
 	for _, id := range sorted.Keys(nodes) {

@@ -8,13 +8,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// When a container gets memory of its own, or gives it back, the kubelet writes the
-// file twice: once with what is free, once with who has what. In between, the file
-// contradicts itself, and a kubelet that is killed just then does not start with it
-// again.
+// The kubelet writes the file twice when it assigns or releases the memory of a container: once for the machine state,
+// and once for the entries. Between the two writes, the file contradicts itself. A kubelet that is killed at that
+// moment does not start again.
 
-// imbalance is by how much the machine state counts more than the blocks of all pods
-// lead to, on one group of NUMA nodes.
+// imbalance is the difference between the machine state and the blocks of all pods, on one group of NUMA nodes.
+// Its numbers are positive if the machine state counts more.
 type imbalance struct {
 	node        int // the first of the group
 	group       []int
@@ -22,14 +21,14 @@ type imbalance struct {
 	reserved    map[quantity.Resource]int64
 }
 
-// isBetweenWrites reports whether the machine state differs from booked, which the blocks
-// of all pods lead to, as it does between two writes.
+// isBetweenWrites reports whether the machine state differs from booked in a way that occurs between the two
+// writes. booked is the machine state computed from the blocks of all pods.
 func (s *State) isBetweenWrites(booked Nodes) bool {
 	by, ok := s.imbalance(booked)
 	switch {
 	case !ok:
 		return false
-	case by.assignments > 0: // of a container that is not listed yet, or no more
+	case by.assignments > 0: // a container is counted, but is not listed yet or no longer listed
 		for _, size := range by.reserved {
 			if size < 0 {
 				return false
@@ -40,7 +39,7 @@ func (s *State) isBetweenWrites(booked Nodes) bool {
 		reservesMemory := len(by.reserved) > 0
 		canReuseMemory := booked[by.node].NumberOfAssignments > 0
 		return fitsOneContainer && (reservesMemory || canReuseMemory)
-	case by.assignments == 0: // of an init container, whose memory the next one takes over
+	case by.assignments == 0: // a container is taking over the memory of an init container
 		for _, containers := range s.Entries {
 			if len(containers) > 1 && by.isCoveredBy(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {
 				return true
@@ -48,7 +47,7 @@ func (s *State) isBetweenWrites(booked Nodes) bool {
 		}
 		return false
 	}
-	for pod, held := range s.PodEntries { // of a pod, which is listed first
+	for pod, held := range s.PodEntries { // a pod is listed, but not counted yet
 		if len(s.Entries[pod]) > 0 && len(held.MemoryBlocks) == -by.assignments && by.isCoveredBy(held.MemoryBlocks, 1) {
 			return true
 		}
@@ -56,7 +55,8 @@ func (s *State) isBetweenWrites(booked Nodes) bool {
 	return false
 }
 
-// isCoveredBy reports whether blocks are at least so many times what is not counted.
+// isCoveredBy reports whether the machine state counts too little, and the blocks on the group add up to at least
+// times the missing amount.
 func (by *imbalance) isCoveredBy(blocks []Block, times int64) bool {
 	held := map[quantity.Resource]int64{}
 	for _, b := range blocks {
@@ -72,7 +72,8 @@ func (by *imbalance) isCoveredBy(blocks []Block, times int64) bool {
 	return true
 }
 
-// imbalance compares the nodes. It reports false if more than one group differs.
+// imbalance returns the difference between the machine state and booked. ok is true only if exactly one group of
+// NUMA nodes differs.
 func (s *State) imbalance(booked Nodes) (by imbalance, ok bool) {
 	var differing []int
 	seen := map[int]bool{}

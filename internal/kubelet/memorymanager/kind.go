@@ -81,7 +81,7 @@ var types = &format.Types{Names: checksum.Merge(
 	checksum.Name[v1](asV1), // within v3
 )}
 
-// Strict is true: both policies look at what they restore.
+// Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
 // Convert changes nothing: all versions have the same content.

@@ -30,8 +30,7 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return &held, nil
 }
 
-// afterKubeletCopy returns s after a copy that the kubelet makes, which crashes over a null
-// table.
+// afterKubeletCopy simulates the kubelet's deep copy of the state, which panics if a memory table is null.
 func afterKubeletCopy(s, _ *State, _ *format.Node) (*State, error) {
 	if s.hasNullTable() {
 		return nil, format.Crash("panic: runtime error: invalid memory address or nil pointer dereference")
@@ -53,8 +52,8 @@ func (s *State) hasNullTable() bool {
 	return false
 }
 
-// keepPods is an oversight of 1.36: what the failed attempt has read of the pods
-// is still there after the next one.
+// keepPods reproduces a bug in 1.36: the pod entries that a failed attempt has decoded remain in the state after
+// the next attempt.
 func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	out := *read
 	if left != nil {
@@ -63,7 +62,7 @@ func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	return afterKubeletCopy(&out, nil, nil)
 }
 
-// Canonical returns s without anything nil, as the kubelet's cache holds it.
+// Canonical returns s with nil maps and lists replaced by empty ones, as in the kubelet's cache.
 func (Kind) Canonical(s *State) *State {
 	if s.hasNoNils() {
 		return s

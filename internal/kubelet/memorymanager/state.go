@@ -19,10 +19,10 @@ type State struct {
 // Containers is pod UID → container → blocks.
 type Containers map[string]map[string][]Block
 
-// Pods is pod UID → what the pod holds for its containers to share.
+// Pods has the pod-level memory of each pod, by pod UID.
 type Pods map[string]Pod
 
-// Pod is what a pod holds for its containers to share.
+// Pod is the memory that is assigned to a pod, for its containers to share.
 type Pod struct {
 	MemoryBlocks []Block `json:"memoryBlocks,omitempty"`
 }
@@ -58,7 +58,7 @@ type Block struct {
 // Holders yields the pods and containers in the file.
 func (s *State) Holders(yield func(pod, container string)) { format.Holders(s.Entries, yield) }
 
-// Identity tells the blocks of one container apart.
+// Identity returns a key that is unique among the blocks of one container.
 func (b Block) Identity() string {
 	return string(b.Type) + fmt.Sprint(slices.Sorted(slices.Values(b.NUMAAffinity)))
 }

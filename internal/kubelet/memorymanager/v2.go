@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// v2 adds blocks that a pod holds for its containers to share.
+// v2 adds pod-level memory, which the containers of a pod share.
 type v2 struct {
 	PolicyName   string            `json:"policyName"`
 	MachineState Nodes             `json:"machineState"`
@@ -40,9 +40,8 @@ func (d *v2) Write(s *State) error {
 	return nil
 }
 
-// Others yields the documents in which pods without blocks hold an empty list
-// instead of none: omitempty makes the two one in the file, and the checksum tells
-// them apart.
+// Others yields variants of d in which pods without blocks have an empty list instead of nil. Both give the same
+// JSON, but different checksums.
 func (d *v2) Others(yield func(any, string) bool) {
 	var without []string
 	for _, pod := range sorted.Keys(d.PodEntries) {

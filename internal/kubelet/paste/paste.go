@@ -21,7 +21,7 @@ import (
 type Text struct {
 	// Files are valid JSON, in the order in which they were found. There is at least one.
 	Files [][]byte
-	// Incomplete means that there is more JSON, which is broken or past the limits of the search.
+	// Incomplete is set if the input has more JSON, which is broken or beyond the limits of the search.
 	Incomplete bool
 
 	edits   edits
@@ -34,8 +34,8 @@ type Text struct {
 // MaxSize is the largest input that is searched. The search makes several copies of it.
 const MaxSize = 4 << 20
 
-// Limits of the search: how many objects are looked at, and how many bytes may be scanned in
-// vain beyond the length of the input.
+// Limits of the search: the number of objects that it looks at, and the number of bytes that it may scan again
+// after failed attempts.
 const maxObjects, maxRescan = 5000, 16 << 20
 
 // opening is a brace that may start an object with members: not an empty one, not one within a
@@ -94,7 +94,7 @@ func Find(blob []byte) *Text {
 }
 
 var (
-	// member tells broken JSON from a brace in a shell command.
+	// member distinguishes broken JSON from a brace in a shell command.
 	member = regexp.MustCompile(`^\{\s*"\w+"\s*:`)
 	// olderEnd is what remains of a longer file that was overwritten in place.
 	olderEnd = regexp.MustCompile(`(^|[\d"}\]]\s*)\}$`)
@@ -163,8 +163,8 @@ func (t *Text) Ambiguous() bool {
 	return t.Incomplete || slices.ContainsFunc(t.Files, func(f []byte) bool { return !bytes.Equal(f, t.Files[0]) })
 }
 
-// Evident reports whether one damaged byte cannot look like this. Otherwise only a matching
-// checksum shows that the file was pasted.
+// Evident reports whether the signs of pasting or editing are too many to come from one damaged byte. If they are
+// not, only a matching checksum can confirm them.
 func (t *Text) Evident() bool {
 	total := 0
 	for _, n := range t.edits {
@@ -173,8 +173,8 @@ func (t *Text) Evident() bool {
 	return len(t.Files) > 1 || t.fenced || t.ahead || t.behind || total > 1 || t.edits[reencoded]+t.edits[marked] > 0
 }
 
-// Cause says what was done, in one sentence without a full stop. It quotes nothing of the
-// input, since a pasted terminal may show secrets.
+// Cause describes how the input differs from a plain state file, in one sentence without a full stop. It quotes
+// nothing from the input, because text from a terminal may contain secrets.
 func (t *Text) Cause() string {
 	var parts []string
 	it := "the JSON"

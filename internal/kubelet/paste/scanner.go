@@ -31,7 +31,7 @@ var editNames = [...]string{
 	requoted:  "plain double quotes were replaced by other quotation marks",
 }
 
-// edits counts how often each was done.
+// edits counts the occurrences of each kind of edit.
 type edits [len(editNames)]int
 
 func (e *edits) add(more edits) {
@@ -65,7 +65,7 @@ func (s *scanner) skip(prefix string) (found bool) {
 	return found
 }
 
-// object reports whether the closing brace was reached.
+// object copies the object at the start of s.rest to s.out. It reports whether it reached the closing brace.
 func (s *scanner) object() bool {
 	for depth := 0; len(s.rest) > 0; {
 		switch r := s.next(); {

@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// fileStart matches how the files of all kinds begin, which tells them from other JSON in a paste.
+// fileStart matches the start of any kind of state file, to find one among other JSON.
 var fileStart = regexp.MustCompile(`\{[\s>]*["“](?:policyName|[dD]ata|version|allocationEntries)["”]\s*:`)
 
 // checksumNameEnd is the common end of "checksum", "Checksum" and "dataChecksum", one of which is the last field of
@@ -20,8 +20,8 @@ const checksumNameEnd = `hecksum"`
 // dataString matches the start of a file whose content is a JSON document within a string.
 var dataString = regexp.MustCompile(`^\{\s*"([dD]ata)"\s*:\s*"`)
 
-// Readable returns what there is of a state file that lacks its end, as valid JSON without the value that is cut
-// short. It returns nil if blob has no such file. No checksum vouches for the result.
+// Readable returns the surviving part of a truncated state file as valid JSON, without the value that was cut. It
+// returns nil if blob contains no truncated state file. No checksum protects the result.
 func Readable(blob []byte) []byte {
 	if len(blob) > MaxSize {
 		return nil
@@ -57,13 +57,13 @@ func Readable(blob []byte) []byte {
 // wrapData returns a file that has a document within the string called name.
 func wrapData(name string, document []byte) []byte {
 	quoted := jsontree.Quote(string(document))
-	if bytes.HasPrefix(document, []byte(`{"entries"`)) { // only a checksum beside it tells the kind of such a file
+	if bytes.HasPrefix(document, []byte(`{"entries"`)) { // such a file is recognised only if it has a checksum field
 		return fmt.Appendf(nil, `{%q:%s,"checksum":0}`, name, quoted)
 	}
 	return fmt.Appendf(nil, `{%q:%s}`, name, quoted)
 }
 
-// closeAfterValue closes truncated JSON, and keeps a string that is whole although nothing follows it.
+// closeAfterValue closes truncated JSON. If the text ends with a complete string, that string is kept.
 func closeAfterValue(text []byte) []byte {
 	text = bytes.TrimSpace(text)
 	if bytes.HasSuffix(text, []byte(`"`)) {

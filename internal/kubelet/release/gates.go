@@ -57,7 +57,7 @@ type Kubelet struct {
 // On reports whether a gate is on.
 func (k Kubelet) On(gate Gates) bool { return k.Gates&gate != 0 }
 
-// Changed returns the gates that are not as k's release has them by default.
+// Changed returns the gates whose setting differs from the default of k's release.
 func (k Kubelet) Changed() map[string]bool {
 	changed := map[string]bool{}
 	for _, g := range gates {
@@ -70,8 +70,7 @@ func (k Kubelet) Changed() map[string]bool {
 
 func (g *Gate) onIn(m Minor) bool { return g.On > 0 && g.On <= m }
 
-// Label is how tables name a kubelet: "1.37[PX]" has two gates that are not as by
-// default.
+// Label returns a short name for tables, such as "1.37[PX]". Each letter is a gate that differs from its default.
 func (k Kubelet) Label() string {
 	letters, changed := "", k.Changed()
 	for _, g := range gates {
@@ -85,8 +84,8 @@ func (k Kubelet) Label() string {
 	return k.Release.String() + "[" + letters + "]"
 }
 
-// Configured returns the kubelet of a release whose configuration sets gates. Gates
-// outside of keep their defaults.
+// Configured returns the kubelet of release m with the gate settings in set. Only the gates in of are taken from
+// set. All others keep their defaults.
 func Configured(m Minor, of Gates, set map[string]bool) Kubelet {
 	k := Kubelet{Release: m}
 	for _, g := range gates {
@@ -101,8 +100,8 @@ func Configured(m Minor, of Gates, set map[string]bool) Kubelet {
 	return k
 }
 
-// Settings returns the kubelet of a release with each setting of those gates, the
-// defaults first.
+// Settings returns a kubelet of release m for each combination of the gates in of. The default combination comes
+// first.
 func Settings(m Minor, of Gates) (all []Kubelet) {
 	usual := Configured(m, 0, nil).Gates
 	for _, g := range gates {

@@ -39,8 +39,7 @@ func PatchOf(version string) (patch int, ok bool) {
 // Release is one row of the table.
 type Release struct {
 	Minor
-	// Patch is the patch release whose own code gave the recorded answers that
-	// the tests hold.
+	// Patch is the patch release whose answers were recorded for the tests.
 	Patch string
 }
 
@@ -48,8 +47,7 @@ type Release struct {
 // their files as one of their neighbours does.
 func All() []Release { return known }
 
-// KnowUpTo forgets newer releases. Tests whose goldens tell of all releases use it, so that
-// a new one changes none of them.
+// KnowUpTo hides the releases after newest. Tests use it so that adding a release does not change their goldens.
 func KnowUpTo(newest Minor) {
 	known = slices.DeleteFunc(slices.Clone(table), func(r Release) bool { return r.Minor > newest })
 }

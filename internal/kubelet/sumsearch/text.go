@@ -1,6 +1,6 @@
 package sumsearch
 
-// A Text is a text beside the sum that it should have.
+// A Text is a text together with the checksum that it should have.
 type Text struct {
 	Bytes []byte // not to be changed
 
@@ -12,16 +12,15 @@ type Text struct {
 	span  int // bytes between two jumps
 }
 
-// Edit puts New, and then a copy of the bytes Copy[0] to Copy[1], in place of the
-// bytes From to To.
+// Edit replaces the bytes [From:To] of a text by New, followed by a copy of the text's bytes [Copy[0]:Copy[1]].
 type Edit struct {
 	From, To int
 	New      string
 	Copy     [2]int
 }
 
-// New prepares text, which is summed behind head, for questions. It takes eight
-// bytes of memory a byte.
+// New prepares a search in text. sum is the wanted checksum of head followed by text. The result needs eight bytes
+// of memory for each byte of text.
 func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 	t := &Text{Bytes: text, alg: alg, fwd: make([]uint32, len(text)+1), need: make([]uint32, len(text)+1)}
 	h := hashFrom(alg, alg.initialState(), head)

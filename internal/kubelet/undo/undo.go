@@ -14,8 +14,8 @@ import (
 type Fix struct {
 	// Explanations are what kubelet.Diagnose returned for this file.
 	Explanations []diagnosis.Explanation
-	// Apply is the number of the one to undo, from 1. With 0 there must be only one, which is
-	// certain, loses nothing and adds no error.
+	// Apply is the number of the explanation to undo, starting at 1. If it is 0, there must be exactly one
+	// explanation. That one must be certain, lose nothing and add no error.
 	Apply int
 	// Reseal undoes nothing, and stores the checksums of the content as it is.
 	Reseal bool
@@ -44,7 +44,7 @@ type Error struct {
 	Chosen           *diagnosis.Explanation // the one to undo; nil: none was chosen
 	Of               int                    // how many explanations there are
 	Lost             []int                  // the numbers of those that cannot be undone
-	Gone             []string               // what the result would not hold
+	Gone             []string               // what the result would lack
 	Faults           []finding.Finding      // what would be wrong with it
 	Release, Refusal string                 // a kubelet that refuses it, and its error
 }
