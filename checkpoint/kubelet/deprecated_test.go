@@ -178,7 +178,7 @@ func TestMigrateExplainsLosses(t *testing.T) {
 	}{
 		{podLevel, "1.35", "[{podEntries only kubelet 1.36 and later"},
 		{podLevel, "1.37", "[{podEntries kubelet 1.37 keeps it only with PodLevelResourceManagers}]"},
-		{legacy(`"2-5"`), "1.35", "[{entries.922acc1f-d886-5cc8-b44f-9ca08bae216a.app the legacy half"},
+		{legacy(`"2-5"`), "1.35", "[{entries.922acc1f-d886-5cc8-b44f-9ca08bae216a.app the copy for kubelets 1.36 and earlier has 2-5"},
 		{legacy(`"2,3"`), "1.35", "[]"},
 	} {
 		if m, err := Migrate(c.blob, Target{Release: c.release}, Options{}); err != nil || !strings.HasPrefix(fmt.Sprint(m.Losses), c.want) {

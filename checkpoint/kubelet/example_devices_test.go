@@ -41,6 +41,6 @@ func ExampleReadDevices() {
 	//   922acc1f-d886-5cc8-b44f-9ca08bae216a app [GPU-9 GPU-0 GPU-1 GPU-4]
 	// device/v1
 	//   922acc1f-d886-5cc8-b44f-9ca08bae216a app [GPU-0 GPU-1]
-	// cannot read the device/v2 file: the stored checksum is 1675636251, but the content gives 31225994
+	// cannot read the device/v2 file: the stored checksum is 1675636251, but the computed checksum is 31225994
 	//   may be shown: true
 }
