@@ -111,7 +111,7 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "setting another config", Make: withExtraArgs(""), Args: "--set config=/other"}, exitUsage, ""},
 		{fakenode.Situation{Title: "setting other drop-ins", Make: withExtraArgs(""), Args: "--set config-dir=/other"}, exitUsage, ""},
 		{fakenode.Situation{Title: "setting another root", Make: withExtraArgs(""), Args: "--set root-dir=/other"}, exitUsage, ""},
-		{fakenode.Situation{Title: "swapped file", Make: func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = n.Recorded("cpu/1.29/static-3pods") }}, exitBad, "a good cpu file"},
+		{fakenode.Situation{Title: "swapped file", Make: func(n *fakenode.Node) { n.Files[fakenode.MemoryFile] = n.Recorded("cpu/1.29/static-3pods") }}, exitBad, "a valid cpu file"},
 		{fakenode.Situation{Title: "rollback with claims", Make: withClaims("1.34", false), Args: "--kubelet 1.33"}, exitBad, turnOn},
 		{fakenode.Situation{Title: "rolled back with claims", Make: withClaims("1.33", true)}, exitBad, turnOn},
 		{fakenode.Situation{Title: "claims that may be stale", Make: withClaims("1.33", false)}, exitUndecided, "warning  the kubelet ignores the resource claims"},

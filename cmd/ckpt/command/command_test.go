@@ -65,9 +65,9 @@ func TestColour(t *testing.T) {
 func TestWidth(t *testing.T) {
 	for _, columns := range []int{60, 80, 200} {
 		_, out, _ := run(columns, map[string]string{"TERM": "dumb"}, "verify", goodFile, badFile)
-		limit := columns
 		for line := range strings.Lines(out) {
-			if n := len([]rune(strings.TrimRight(line, "\n"))); n > limit {
+			hasCommand := strings.HasPrefix(line, "  fix ") // which is never wrapped
+			if n := len([]rune(strings.TrimRight(line, "\n"))); n > columns && !hasCommand {
 				t.Errorf("%d columns: a line has %d: %s", columns, n, line)
 			}
 		}
@@ -78,7 +78,7 @@ func TestWidth(t *testing.T) {
 func TestWholeNames(t *testing.T) {
 	_, out, _ := run(0, nil, "verify", goodFile, badFile)
 	for _, name := range []string{goodFile, badFile} {
-		if !strings.Contains(out, name+":") {
+		if !strings.Contains(out, name+" is ") {
 			t.Errorf("%s is not in %s", name, out)
 		}
 	}
@@ -130,7 +130,7 @@ func TestWriteError(t *testing.T) {
 
 func TestRawDumpAvoidsTerminals(t *testing.T) {
 	code, out, errs := run(80, nil, "debug", "dump", "-o", "raw", goodFile)
-	if code != exitUsage || out != "" || !strings.Contains(errs, "not for a terminal") {
+	if code != exitUsage || out != "" || !strings.Contains(errs, "cannot be printed to a terminal") {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, out, errs)
 	}
 }
@@ -175,11 +175,15 @@ func TestManual(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	shown := regexp.MustCompile("(?m)(?:^sudo |(?:`|\\$ |-- |\\| )(?:sudo )?)ckpt ([^`|;#\\n]+)")
+	tableRow := regexp.MustCompile(`(?m)^\|.*`)
 	for _, file := range append(files, "../../../README.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
+		text = tableRow.ReplaceAllFunc(text, func(row []byte) []byte { // its bars are not pipes
+			return []byte(strings.ReplaceAll(string(row), "| ckpt ", "| "))
+		})
 		for _, m := range shown.FindAllStringSubmatch(string(text), -1) {
 			cmd, args, err := New(Env{}).Find(strings.Fields(m[1]))
 			if err == nil {
@@ -188,7 +192,8 @@ func TestManual(t *testing.T) {
 			if err == nil && cmd.HasSubCommands() && cmd.Flags().NArg() > 0 {
 				err = errors.New("no such command")
 			}
-			if err != nil && !errors.Is(err, pflag.ErrHelp) {
+			_, onlyNamesFlag := errors.AsType[*pflag.ValueRequiredError](err)
+			if err != nil && !errors.Is(err, pflag.ErrHelp) && !onlyNamesFlag {
 				t.Errorf("%s: ckpt %s: %v", file, m[1], err)
 			}
 		}

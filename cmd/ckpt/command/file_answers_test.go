@@ -160,7 +160,7 @@ func TestAdviceForFileWorks(t *testing.T) {
 func TestCausesInPlainWords(t *testing.T) {
 	for _, test := range []struct{ path, old, now, want string }{
 		{"cpu/1.29/static-3pods.json", `1663840581`, `"1663840581"`, "the value of checksum was put in quotes"},
-		{"cpu/1.37/static-3pods.json", `"checksum":1663840581`, `"checksum":0`, "lacks one of its two checksums, so kubelets 1.29–"},
+		{"memory/1.37/static-1numa-1pod.json", `"checksum":1792055876`, `"checksum":0`, "lacks one of its two checksums, so kubelets 1.29–"},
 		{"memory/1.29/static-1numa-1pod.json", `"free":`, `"free":1`, " of NUMA node 0 changed from "},
 	} {
 		good, err := os.ReadFile("../../../testdata/kubelets/" + test.path)
