@@ -56,7 +56,7 @@ func TestAdviceDoesNotStopStaticPodsInVain(t *testing.T) {
 	n, dir := pinnedControlPlane(t), t.TempDir()
 	n.Config["kubeReserved"] = map[string]string{"memory": "127Gi"}
 	n.Write(dir)
-	if _, out, _ := run(0, nil, "verify", dir); !strings.Contains(out, "reserve less") || strings.Contains(out, "move the manifest") {
+	if _, out, _ := run(0, nil, "verify", dir); !strings.Contains(out, "lower the reservations") || strings.Contains(out, "move the manifest") {
 		t.Errorf("the static pod does not fit the reservation, but the advice is:\n%s", out)
 	}
 }

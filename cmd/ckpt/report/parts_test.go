@@ -28,7 +28,7 @@ func TestLargeFiles(t *testing.T) {
 		if n := strings.Count(page, "-0000-0000-"); n < pods {
 			t.Errorf("%T: %d pods of %d", content, n, pods)
 		}
-		if !strings.Contains(page, "495 more of 3, which -o json lists") {
+		if !strings.Contains(page, "495 more with the code 3; -o json lists them") {
 			t.Errorf("%T: the page does not say how many findings are left out", content)
 		}
 		checkText(t, page, 0)
