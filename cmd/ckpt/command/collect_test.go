@@ -96,7 +96,7 @@ func TestCollectRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{
-		"does not overwrite":     {"collect", "--root", dir, archive},
+		"does not overwrite":  {"collect", "--root", dir, archive},
 		"there is no kubelet": {"collect", "--root", t.TempDir(), archive + "2"},
 		"to a terminal":       {"collect", "--root", dir, "-"},
 		"has format 99":       {"verify", newer},
