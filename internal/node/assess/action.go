@@ -191,9 +191,11 @@ func commandAction(kind Kind, command string, effect func(*node.Snapshot)) Actio
 	return Action{Kind: kind, Text: command, Run: command, effect: effect}
 }
 
+// onlineAction returns the command that brings offline CPUs online. If hyperthreading (SMT) is turned off, the command
+// turns that on instead, which is taken to bring back all offline CPUs.
 func onlineAction(snap *node.Snapshot, cpus []int) Action {
-	set := cpuset.New(cpus...)
-	command := "sudo chcpu -e " + set.String()
+	requested := cpuset.New(cpus...)
+	command := "sudo chcpu -e " + requested.String()
 	if snap.Machine.NoSMT { // one switch brings back the second thread of every core
 		cpus = slices.Concat(cpus, snap.Machine.Offline)
 		command = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
@@ -202,7 +204,7 @@ func onlineAction(snap *node.Snapshot, cpus []int) Action {
 		stillOffline := cpulist.New(cpus).Intersect(cpulist.New(n.Machine.Offline))
 		n.Machine = n.Machine.TurnOn(stillOffline)
 	})
-	a.CPUs = set
+	a.CPUs = requested
 	return a
 }
 
@@ -210,6 +212,7 @@ func onlineAction(snap *node.Snapshot, cpus []int) Action {
 // known effect, such as the final ckpt fix, change nothing. It returns nil if the start can then no longer be
 // simulated.
 func afterActions(s *Scenario, actions []Action) *Scenario {
+	// The effects of actions change the map of files, so the copy needs its own.
 	snap := withFiles(s.beforeDeletion(), startup.Files{})
 	maps.Copy(snap.Files, s.beforeDeletion().Files)
 	var edits []config.Edit
@@ -225,7 +228,7 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 		snap.Config = snap.Source.Config()
 	}
 	then := s.derived(withoutDeletedFiles(snap))
-	then.Plan = nil
+	then.Plan = nil // ckpt fix has to be planned again for the changed node
 	then.evicted = slices.ContainsFunc(actions, Action.evicts)
 	then.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })
 	return then.simulateStart()
@@ -234,21 +237,23 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 // instructionTexts returns the text of each action, without the alternatives. Actions that remove keys from the same
 // field share one text.
 func instructionTexts(actions []Action) (texts []string) {
-	keys, lines := map[string][]string{}, map[string]int{} // by their lead
+	// A lead is a text such as "in FILE under featureGates remove ". It gets a line at its first use, and its keys
+	// last.
+	keysByLead, lineByLead := map[string][]string{}, map[string]int{}
 	for _, a := range actions {
 		switch {
 		case a.Instead:
 		case a.key == "":
 			texts = append(texts, a.Text)
-		case keys[a.lead] == nil:
-			keys[a.lead], lines[a.lead] = []string{a.key}, len(texts)
+		case keysByLead[a.lead] == nil:
+			keysByLead[a.lead], lineByLead[a.lead] = []string{a.key}, len(texts)
 			texts = append(texts, a.lead)
 		default:
-			keys[a.lead] = append(keys[a.lead], a.key)
+			keysByLead[a.lead] = append(keysByLead[a.lead], a.key)
 		}
 	}
-	for lead, line := range lines {
-		texts[line] += words.And(keys[lead]...)
+	for lead, line := range lineByLead {
+		texts[line] += words.And(keysByLead[lead]...)
 	}
 	return texts
 }

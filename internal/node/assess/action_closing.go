@@ -39,7 +39,8 @@ func undoingActions(actions []Action) (undoing []Action) {
 	return inOrder(undoing)
 }
 
-// withoutRepeats returns the actions in the order in which they are taken, each of them once.
+// withoutRepeats returns the actions in the order in which they are taken, each of them once. A command that repeats an
+// earlier drain is left out too, even in a later phase. It sorts its argument in place.
 func withoutRepeats(actions []Action) (distinct []Action) {
 	for _, a := range inOrder(actions) {
 		isSame := func(earlier Action) bool {

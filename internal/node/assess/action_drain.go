@@ -60,20 +60,20 @@ func (ev evictor) drainEffect(uid string) inventory.DrainEffect {
 // that may be of a DaemonSet.
 func (ev evictor) drain() Action {
 	command := "kubectl drain " + nodeArgument(ev.Node) + " --ignore-daemonsets --delete-emptydir-data"
-	var bare []startup.Holder
+	var withoutController []startup.Holder
 	for _, pod := range ev.original().pods().Pods {
 		if pod.Controller() == inventory.NoController && pod.MayExist() {
-			bare = append(bare, startup.Holder{Pod: pod.UID})
+			withoutController = append(withoutController, startup.Holder{Pod: pod.UID})
 		}
 	}
-	if bare != nil {
+	if withoutController != nil {
 		command += " --force"
 	}
 	drain := commandAction(Drain, command, func(n *node.Snapshot) {
 		ev.removePods(n, func(uid string) bool { return ev.drainEffect(uid) == inventory.Evicts })
 	})
-	drain.Pods = ev.podsOf(bare)
-	drain.cost = costOfDeleting(ev.Node, bare)
+	drain.Pods = ev.podsOf(withoutController)
+	drain.cost = costOfDeleting(ev.Node, withoutController)
 	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeArgument(ev.Node), nil))
 	return drain
 }

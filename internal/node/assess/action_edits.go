@@ -52,6 +52,8 @@ func (ed editor) setText(field, value string) Action {
 	return ed.set(field, ed.Node.Source.Literal(field, value))
 }
 
+// remove returns the action that removes a field, or one key of it, from the file, flag or distribution setting that
+// sets it.
 func (ed editor) remove(field string) Action {
 	a, where := editAction(ed.Node, RemoveConfig, placeOf(ed.Node, field), field, "null")
 	switch group, key, nested := strings.Cut(field, "."); {
@@ -131,6 +133,8 @@ func lineAction(snap *node.Snapshot, arg, instruction string, change func(config
 	}}
 }
 
+// respellAction returns the action that gives a misspelt field the name that was probably meant. Its Field is the wrong
+// name, and its Value the right one.
 func respellAction(snap *node.Snapshot, m config.Misspelling) Action {
 	where, file := persistentLocation(snap, config.Place{File: m.File})
 	return Action{Kind: CorrectConfig, File: file, Field: m.Name, Value: m.Meant, Text: "in " + where + " change " + m.Name + " to " + m.Meant,
@@ -138,11 +142,12 @@ func respellAction(snap *node.Snapshot, m config.Misspelling) Action {
 }
 
 // settingActions returns the actions that make the user's --set changes in the node's configuration. It skips values
-// that the node already has, and fields that one of the other actions edits.
+// that the node already has, fields that one of the other actions edits, and a field that a later --set sets again. A
+// --set that names a flag is kept even if that flag is repeated.
 func (ed editor) settingActions(others []Action) (actions []Action) {
 	for i, setting := range ed.Settings {
 		field, value, _ := strings.Cut(setting, "=")
-		isFlag := strings.Contains(field, "-") && !strings.Contains(field, ".")
+		isFlag := strings.Contains(field, "-") && !strings.Contains(field, ".") // such as max-pods, not maxPods
 		setsSameField := func(a Action) bool {
 			asFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
 			return a.Field == field || asFlag
@@ -167,8 +172,9 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 // editsAskedField reports whether an action edits a field that a --set change is about.
 func (ed editor) editsAskedField(a Action) bool { return a.edit != nil && ed.asksAbout(a.Field) }
 
-// manualCorrection returns the action that asks the operator to correct the problem's field, argument or
-// configuration file, for which ckpt knows no right value.
+// manualCorrection returns the action that asks the operator to correct the problem's field, argument or configuration
+// file, for which ckpt knows no right value. If kubeadm's configuration file cannot be read, the action has kubeadm
+// write it again.
 func (ed editor) manualCorrection(p problem.Problem) Action {
 	place := placeOf(ed.Node, p.Field)
 	switch {

@@ -45,12 +45,13 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 // is useless to pods that need full ones.
 func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := unassignedCPUs(ed.Node)
-	kept := wanted.Intersection(free)
+	wantedAndFree := wanted.Intersection(free)
 	choices := []cpuset.CPUSet{ed.strictlyReservedCPUs()}
 	if !wanted.IsEmpty() && wanted.IsSubsetOf(free) {
 		choices = append(choices, wanted)
 	}
-	choices = append(choices, wholeCores(ed.Node, kept, kept.Size()), wholeCores(ed.Node, free, count), kept, wholeCores(ed.Node, free, 1))
+	choices = append(choices, wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size()), wholeCores(ed.Node, free, count))
+	choices = append(choices, wantedAndFree, wholeCores(ed.Node, free, 1))
 	choices = append(choices, cpuset.New(free.List()[:min(1, free.Size())]...))
 	for i, choice := range choices {
 		starvesSharedPods := free.IsSubsetOf(choice) && free.Size() > 1
@@ -102,7 +103,7 @@ func (ed editor) strictlyReservedCPUs() cpuset.CPUSet {
 
 // smallerReservations returns candidates that lower the largest CPU reservation, for a kubelet that picks the reserved
 // CPUs itself. The first lowers it by excessCPUs. The next halves that result, in whole CPUs, and the last reserves at
-// most one CPU.
+// most one CPU. Amounts that are not positive are left out.
 func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	field, amount := ed.largestReservation("cpu")
 	q, _ := quantity.Parse(amount) // zero if it is not set
@@ -110,9 +111,9 @@ func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	const oneCPU = 1000
 	lower := milli - int64(excessCPUs)*oneCPU
 	halved := lower / (2 * oneCPU) * oneCPU
-	for _, m := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
-		if m > 0 {
-			all = append(all, changing(ed.setText(field, quantity.New(m, true, quantity.DecimalSI).String())))
+	for _, milliCPUs := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
+		if milliCPUs > 0 {
+			all = append(all, changing(ed.setText(field, quantity.New(milliCPUs, true, quantity.DecimalSI).String())))
 		}
 	}
 	return all

@@ -69,7 +69,7 @@ func (ev evictor) deletePods(namespace string, pods []startup.Holder) Action {
 		switch ev.podBeforeActions(h.Pod).Controller() {
 		case inventory.NoController:
 			bare = append(bare, h)
-		case "":
+		case "": // it is not known whether the pod has a controller
 			risk = "a deleted pod comes back only if it has a controller"
 		}
 	}

@@ -63,7 +63,9 @@ type Answer struct {
 func AnswerFor(s *Scenario) Answer {
 	ch := newChecker(s)
 	a := Answer{Release: ch.Start.Release, Start: ch.Start, Gap: ch.evidence().gap(), scenario: s, found: ch.problems()}
-	if own := ch.Node.Kubelet.Minor(); own != "" && len(ch.Node.Releases) == 0 { // another release may have stood in
+	// If ckpt cannot simulate the node's release, it has simulated the nearest one. The answer still names the node's
+	// own.
+	if own := ch.Node.Kubelet.Minor(); own != "" && len(ch.Node.Releases) == 0 {
 		a.Release, a.Start.Release = own, own
 	}
 	switch {

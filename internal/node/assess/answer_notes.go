@@ -66,14 +66,14 @@ func (an answerer) restartNotes() (notes []string) {
 		return nil
 	}
 	out := an.simulateAdmission()
-	note := func(text string, pods []startup.Holder) {
+	noteIfAny := func(text string, pods []startup.Holder) {
 		if len(pods) > 0 {
 			notes = append(notes, text+namedPods(an.Node, pods))
 		}
 	}
-	note("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(out.Replaced))
+	noteIfAny("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(out.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
-		note("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
+		noteIfAny("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
 	}
 	const unrecorded = "the kubelet restarts containers with resizePolicy RestartContainer, because " + startup.ActuatedPods + " does not list them"
 	switch {
@@ -82,7 +82,7 @@ func (an answerer) restartNotes() (notes []string) {
 	case out.Restarts.PolicyUnknown != nil:
 		notes = append(notes, unrecorded)
 	default:
-		note(unrecorded+": ", holdersOf(out.Restarts.Resized))
+		noteIfAny(unrecorded+": ", holdersOf(out.Restarts.Resized))
 	}
 	return addOnce(notes, an.newBinaryNote(out.Replaced))
 }

@@ -64,7 +64,8 @@ func mainReason(a *Answer) string {
 	return joinHeadlines(reasons)
 }
 
-// goodSentence returns the first line of a good answer.
+// goodSentence returns the first line of a good answer. It says that running pods keep their assignments only if those
+// were compared with the containers.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
 	switch {

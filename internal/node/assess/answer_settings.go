@@ -7,7 +7,7 @@ import (
 )
 
 // uncheckedSettings returns the changed settings and feature gates that the simulation leaves out. There are none if
-// the kubelet does not even load its configuration.
+// the kubelet does not even load its configuration. A --set that repeats the node's own value is no change.
 func (an answerer) uncheckedSettings() []config.Unchecked {
 	n, release := an.Node, an.Start.Release
 	if len(an.Settings) == 0 && len(n.AskedGates) == 0 {

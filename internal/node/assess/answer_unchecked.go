@@ -50,7 +50,8 @@ func (an answerer) qualifyByOutage(a *Answer) {
 }
 
 // qualifyBySettings adds to the answer a those changes of --set and --gates that can stop the kubelet or pods in a way
-// that ckpt does not simulate. The answer can then no longer be good.
+// that ckpt does not simulate. The answer can then no longer be good. An answer about one file or one manager only gets
+// a note.
 func (an answerer) qualifyBySettings(a *Answer) {
 	byRisk := map[string][]string{}
 	var checks []string

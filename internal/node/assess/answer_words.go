@@ -49,6 +49,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	an.adviseOnSpecs(&w, a)
 	containersMatter := an.File == "" && an.hasStaticPolicy()
 	speaksOfPods := a.Gap == nil && !a.Stops
+	// Unreadable cgroups get a note if the answer would otherwise seem to vouch for the pods that the node has had.
 	if g := an.Node.Gaps.Find(gap.Cgroups); g != nil && containersMatter && speaksOfPods && (an.Node.HadPods || hasAssignments(an.Node)) {
 		w.Notes = append(w.Notes, uncheckedNote(g))
 	}
@@ -62,14 +63,14 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 // reasons, each is a cause.
 func wordBad(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
-	var stop, lose []string
+	var stopHeadlines, lossHeadlines []string
 	all := mergeGateProblems(a.Problems)
 	isSummedUp := len(mainReasons(a)) > 1
 	for _, p := range all {
 		if p.Stops {
-			stop = addOnce(stop, p.headline)
+			stopHeadlines = addOnce(stopHeadlines, p.headline)
 		} else {
-			lose = addOnce(lose, p.headline)
+			lossHeadlines = addOnce(lossHeadlines, p.headline)
 		}
 		if isSummedUp && p.Stops == a.Stops && !p.sumsUpDetails {
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
@@ -84,7 +85,7 @@ func wordBad(a *Answer) Wording {
 	if slices.ContainsFunc(a.Actions, func(do Action) bool { return do.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
-	w.Clauses = addOnce(slices.Clone(stop), lose...)
+	w.Clauses = addOnce(slices.Clone(stopHeadlines), lossHeadlines...)
 	if a.Gap != nil {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
@@ -121,6 +122,8 @@ func uncheckedNote(g *gap.Gap) string {
 func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Causes: []string{why}}
+	// Of the next steps below, each overrides the one before. Asking on the node cannot close a gap in ckpt's own
+	// model.
 	nodeShowsMore := (an.Copied && an.lacksLiveEvidence()) || !an.Node.Live
 	if nodeShowsMore && g.Part != gap.Model {
 		w.Next = an.command.verifyOnNode()

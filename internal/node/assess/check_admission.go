@@ -33,11 +33,11 @@ const (
 // find returns the pods that a starting kubelet rejects, moves or leaves unpinned when it
 // admits them, as one problem for each cause and certainty.
 func (ch readmissionCheck) find() (all []problem.Problem) {
-	rows := map[string]finding.Row{}
+	rowByCode := map[string]finding.Row{}
 	for _, loss := range ch.simulateAdmission().Losses {
 		p := problem.Problem{Uncertain: !loss.Certain}
 		row, pod := finding.PodRejected, startup.Holder{Pod: loss.Pod}
-		own := ch.pods().Pod(loss.Pod)
+		known := ch.pods().Pod(loss.Pod)
 		switch r := loss.Rejection; {
 		case loss.Replaced:
 			row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
@@ -48,7 +48,7 @@ func (ch readmissionCheck) find() (all []problem.Problem) {
 			row, p.Cause = finding.PodUnpinned, unpinned
 		case r == nil: // admitted, but with other pod-level assignments
 			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
-		case own.IsStatic() && own.AwaitsStart && r.Cause != admission.PluginLate:
+		case known.IsStatic() && known.AwaitsStart && r.Cause != admission.PluginLate:
 			pod.Why, p.Cause = r.String(), lockedOut
 		default:
 			pod.Why = r.String()
@@ -58,7 +58,7 @@ func (ch readmissionCheck) find() (all []problem.Problem) {
 			}
 		}
 		p.Code, p.Path = row.Code, cmp.Or(p.File, p.Field)
-		rows[row.Code] = row
+		rowByCode[row.Code] = row
 		i := slices.IndexFunc(all, func(o problem.Problem) bool { return o.Cause == p.Cause && o.Uncertain == p.Uncertain })
 		if i < 0 {
 			i = len(all)
@@ -66,8 +66,9 @@ func (ch readmissionCheck) find() (all []problem.Problem) {
 		}
 		all[i].Pods = append(all[i].Pods, pod)
 	}
+	// The message of a finding names all its pods, so it can be written only now.
 	for i, p := range all {
-		all[i].Finding = rows[p.Code].At(p.Path, strings.Join(rejectionMessages(ch.Node, p), "; "))
+		all[i].Finding = rowByCode[p.Code].At(p.Path, strings.Join(rejectionMessages(ch.Node, p), "; "))
 	}
 	return all
 }
@@ -111,6 +112,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
 		}
 	}
+	// The kubelet "stops" pods if any of them has started, and otherwise only "rejects" them.
 	verb := " reject "
 	if slices.ContainsFunc(stopped, func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).AwaitsStart }) {
 		verb = " stop "
@@ -140,6 +142,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
 	case admission.WholeCores:
 		d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
+		// That explanation applies only to a release with this check, and to a pod that already has CPUs.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		if admission.KeepsPartialCores(ch.Start.Release) || !hasCPUs {
 			d.cause = ""
@@ -148,9 +151,12 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
-// candidates returns the remedies for pods that a restarted kubelet rejects or moves. If a setting
-// rejects them, these are, in order: evict the pods, relax that setting, or accept the loss. Static pods that are
-// replaced are stopped beforehand, or else the loss is accepted. Any other cause gets the standard candidates.
+// candidates returns the remedies for pods that a restarted kubelet rejects or moves. If ckpt fix solves the problem,
+// they are the standard candidates. Otherwise they depend on the cause.
+//
+// If a setting rejects the pods, the remedies are, in order: evict the pods, relax that setting, or accept the loss.
+// Static pods that are replaced are stopped beforehand, or else the loss is accepted. If the node lacks room, pods are
+// evicted or the operator has to make room. Any other cause gets the standard candidates.
 func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 	if ch.plannedChange(p) != nil {
 		return ch.standardCandidates(p)

@@ -47,8 +47,8 @@ func mayHideFlags(n *node.Snapshot) bool {
 	})
 }
 
-// describe says that the command line has an invalid argument (p.Arg), or else an unknown flag
-// (p.Field).
+// describe says that the command line has an invalid argument (p.Arg) or a flag with a refused value (p.Was), or else
+// an unknown flag (p.Field).
 func (ch refusedArgumentCheck) describe(p problem.Problem) Problem {
 	if p.Arg != "" || p.Was != "" {
 		return Problem{headline: "its command line is not valid", cause: p.Text}
@@ -56,9 +56,11 @@ func (ch refusedArgumentCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: "flag " + p.Field + " is unknown"}
 }
 
-// candidates returns edits of the kubelet's command line. An invalid argument (p.Arg) is joined to
-// the boolean flag whose value it is, or else removed. An unknown flag (p.Field) is renamed if a known flag is similar, and
-// otherwise, or as the second choice, removed.
+// candidates returns edits of the kubelet's command line. A value in quotes loses them. An invalid argument (p.Arg) is
+// joined to the boolean flag whose value it is, or else removed. An unknown flag (p.Field) is renamed if a known flag
+// is similar, and otherwise, or as the second choice, removed.
+//
+// ckpt knows no right value for an argument that it tells the operator to "correct", so the simulation removes it.
 func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 	arg := cmp.Or(p.Arg, p.Field)
 	edit := func(instruction string, change func(config.Line) config.Line) Action {

@@ -65,7 +65,7 @@ func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 }
 
 // possibleDrivers returns the cgroup drivers that the kubelet may use, the likeliest first. A container runtime can
-// overrule the configuration, and only the cgroup of all pods shows whether it does.
+// overrule the configuration, and only the cgroup of all pods shows whether it does. The list may have a driver twice.
 func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
 	name, isFinal := ch.settings().CgroupDriver()
 	configured, observed := node.CgroupDriver(name), ch.Node.ReservedCgroups.Driver

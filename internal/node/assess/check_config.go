@@ -72,7 +72,8 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	return co.fieldFault(p)
 }
 
-// fieldFault is the part of faultOf for the value of one field.
+// fieldFault is the part of faultOf for the value of one field. p.Was is the refused value, if the kubelet names one,
+// and p.Is is what the machine has.
 func (co corrector) fieldFault(p problem.Problem) configFault {
 	switch {
 	// What is reserved for the system: nothing, too much, or CPUs that cannot be reserved.

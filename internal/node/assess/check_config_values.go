@@ -105,11 +105,12 @@ func correctAmount(refused string) string {
 	if m == nil {
 		return ""
 	}
-	unit := strings.ToUpper(m[2]) + strings.ToLower(m[3])
-	if unit == "K" {
+	number, prefix, binaryMark := m[1], m[2], m[3] // "1", "g" and "i" for "1 gib"
+	unit := strings.ToUpper(prefix) + strings.ToLower(binaryMark)
+	if unit == "K" { // a quantity has "Ki", but "k"
 		unit = "k"
 	}
-	return m[1] + unit
+	return number + unit
 }
 
 // reservedCPUsWithCgroup returns the wording and corrections for reservedSystemCPUs together with a reserved cgroup,

@@ -24,14 +24,14 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 	}
 	list := cpuset.New(p.CPUs...).String()
 	cpusAre := words.CPUsAre(list) + " "
-	unlisted := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
+	notInFile := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
 	switch p.Cause {
 	case problem.CPUsIgnored:
 		return ch.describeIgnoredPodCPUs(p)
 	case problem.CPUsNew:
 		if ch.Node.Gaps.Has(gap.Machine) { // only the configuration names these CPUs
-			unlisted.cause = "reservedSystemCPUs includes " + list
-			return unlisted
+			notInFile.cause = "reservedSystemCPUs includes " + list
+			return notInFile
 		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
 	case problem.CPUsOffline:
@@ -41,8 +41,9 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		}
 		return d
 	case problem.CPUsLost:
-		return unlisted
+		return notInFile
 	}
+	// For any other cause, the file lists CPUs that the kubelet no longer finds.
 	d := Problem{headline: cpusAre + "gone"}
 	if len(p.Pods) > 0 {
 		var held cpuset.CPUSet

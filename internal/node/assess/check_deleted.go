@@ -51,6 +51,8 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 	if certain {
 		verb, p.Cause = "deletes", problem.FileDeleted
 		p.Pods, _ = ch.filesBeforeDeletion().Holders(file)
+		// If the simulated start misses the file, that problem names the pods. findProblems drops it in favour of this
+		// one.
 		for _, missing := range ch.startProblems() {
 			if missing.Code == finding.FileMissing.Code && missing.File == file {
 				p.Pods, startNeedsFile = missing.Pods, true
@@ -58,10 +60,12 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 		}
 	}
 	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
+	// A broken file may have entries that cannot be read, and no running pods are seen that would show them.
 	mayHidePods := certain && ch.filesBeforeDeletion().IsBroken(file) && !ch.Node.Running.HasRunningPods() && ch.mayAssignIn(file)
 	hurtsPods := len(p.Pods) > 0 || mayHidePods
 	hurtsNow := hurtsPods && !ch.Node.Running.Idle()
 	p.Warning = !hurtsNow
+	// A deletion that waits for a file which no longer fits does not hurt at an ordinary restart.
 	canHurtLater := ch.mayAssignIn(file) && deletion.When != node.OnPolicyChange && deletion.When != node.IfUnfit
 	return p, hurtsNow || canHurtLater || startNeedsFile
 }

@@ -62,7 +62,7 @@ func gatesHeadline(gates []problem.Problem) string {
 	p, n := gates[0], len(gates)
 	subject := words.Plural(n, "feature gate ", "feature gates ") + words.And(names...)
 	switch p.Cause {
-	case problem.GateLocked:
+	case problem.GateLocked: // p.Was is the value that the configuration asks for
 		return subject + " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
 	case problem.GateLacks:
 		return subject + words.Plural(n, " needs ", " need ") + words.And(p.Gate.Needs...)

@@ -38,8 +38,8 @@ const slightChange = 256 << 20
 // are then listed as details, and more than two are left out.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	var phrases []string
-	nodes := map[string][]string{} // by phrase
-	slight, fewerHugepages := true, false
+	nodesByPhrase := map[string][]string{}
+	allSlight, fewerHugepages := true, false
 	for _, m := range p.Memory {
 		difference := max(m.Was, m.Is) - min(m.Was, m.Is)
 		direction := "less"
@@ -53,12 +53,12 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 			phrase = fmt.Sprintf("%d hugepages of %s, not %d as before", m.Is/pageSize, name, m.Was/pageSize)
 			fewerHugepages = fewerHugepages || m.Is < m.Was
 		}
-		slight = slight && difference < slightChange && m.Type == "memory"
+		allSlight = allSlight && difference < slightChange && m.Type == "memory"
 		phrases = addOnce(phrases, phrase)
-		nodes[phrase] = append(nodes[phrase], strconv.Itoa(m.Node))
+		nodesByPhrase[phrase] = append(nodesByPhrase[phrase], strconv.Itoa(m.Node))
 	}
 	for i, phrase := range phrases {
-		ids := nodes[phrase]
+		ids := nodesByPhrase[phrase]
 		phrases[i] = words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(ids...) + words.Plural(len(ids), " has ", " have ") + phrase
 	}
 	d := Problem{headline: words.And(phrases...)}
@@ -68,7 +68,7 @@ func describeChangedMemoryTotals(p problem.Problem) Problem {
 	switch {
 	case len(phrases) > 2:
 		d.details = nil
-	case slight:
+	case allSlight:
 		d.cause, d.general = "a reboot can change the amount of memory slightly, and the kubelet accepts no difference", true
 	case fewerHugepages && len(p.Pods) > 0:
 		d.note = "if the node gets these hugepages back, every pod keeps its memory"

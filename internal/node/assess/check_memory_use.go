@@ -113,10 +113,11 @@ func (e evidence) evictionGap() *gap.Gap {
 }
 
 // doubtAboutNodeMemory returns an error if the node's available memory may be below the threshold. /proc/meminfo gives
-// only a lower bound for what the kubelet takes to be available.
+// only a lower bound for what the kubelet takes to be available. If the free memory is unknown, there is a doubt only
+// if the threshold was raised. There is none about known free memory if the running kubelet applies the rule already.
 func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	n, threshold := e.Node, readableBytes(rule.threshold)
-	switch {
+	switch { // UnusedMemory is 0 if it is unknown
 	case n.UnusedMemory == 0 && rule.threshold > e.previousEvictionRule().threshold:
 		return fmt.Errorf("%s is %s, and the node's free memory is not known", rule.thresholdField, threshold)
 	case n.UnusedMemory == 0, n.UnusedMemory+rule.availableHugepages >= rule.threshold, e.isInForce(rule):

@@ -33,23 +33,23 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 		return ch.standardCandidates(p)
 	}
 	reserved := cpulist.Set(p.Is)
-	var others []candidate
+	var edits []candidate
 	switch {
 	case ch.hasReservedCgroup():
-		others = ch.edit.smallerReservations(len(p.CPUs))
-	case p.Better != "":
-		others = ch.edit.reservedCPUEdits(cpulist.Set(p.Better), reserved.Size())
+		edits = ch.edit.smallerReservations(len(p.CPUs))
+	case p.Better != "": // the CPUs that another release has probably reserved
+		edits = ch.edit.reservedCPUEdits(cpulist.Set(p.Better), reserved.Size())
 	case p.Field == "": // the kubelet picks them, so only their number is wanted
-		others = ch.edit.reservedCPUEdits(cpuset.New(), reserved.Size())
+		edits = ch.edit.reservedCPUEdits(cpuset.New(), reserved.Size())
 	default:
-		others = ch.edit.reservedCPUEdits(reserved, reserved.Size())
+		edits = ch.edit.reservedCPUEdits(reserved, reserved.Size())
 	}
-	for i := range others {
+	for i := range edits {
 		if p.Field != "" && len(p.CPUs) > 0 {
-			others[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
+			edits[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
 		}
 	}
-	return ch.standardCandidates(p, others...)
+	return ch.standardCandidates(p, edits...)
 }
 
 // releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
@@ -65,10 +65,11 @@ func isNewlyStrict(p problem.Problem) bool {
 	return len(p.CPUs) == 0 && !releaseReservesOtherFreeCPUs(p)
 }
 
-// reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state.
+// reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.Is are all reserved
+// CPUs, and p.CPUs those of them that the file's shared pool lacks.
 func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	n := cpulist.Set(p.Is).Size()
-	reserved, blocked := words.CPUs(p.Is), cpusPhrase(p.CPUs)
+	reserved, notShared := words.CPUs(p.Is), cpusPhrase(p.CPUs)
 	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
 	case releaseReservesOtherFreeCPUs(p):
@@ -76,9 +77,10 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	case isNewlyStrict(p):
 		return fmt.Sprintf("%s %s strictly reserved, and %s not before", reserved, words.Plural(n, "is", "are"), words.Plural(n, "was", "were"))
 	case len(p.Pods) == 0:
-		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s", blocked, words.Plural(len(p.CPUs), "is", "are"), p.File)
+		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",
+			notShared, words.Plural(len(p.CPUs), "is", "are"), p.File)
 	case p.Field != "":
-		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, blocked, podsUse)
+		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, notShared, podsUse)
 	}
-	return fmt.Sprintf("the reserved CPUs would include %s, which %s", blocked, podsUse)
+	return fmt.Sprintf("the reserved CPUs would include %s, which %s", notShared, podsUse)
 }

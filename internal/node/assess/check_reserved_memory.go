@@ -30,10 +30,12 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 		cause: "the total must equal kubeReserved + systemReserved + evictionHard", general: true}
 }
 
-// candidates returns edits that make reservedMemory add up to what kubeReserved, systemReserved and
-// evictionHard require. First comes the reservedMemory that memory_manager_state records, if it has the right total or
-// the configuration has none. Then come an adjusted reservedMemory, and an adjusted kubeReserved or systemReserved;
-// the side that has changed since the file was written is tried first.
+// candidates returns edits that make the total of reservedMemory (p.Was) equal what kubeReserved, systemReserved and
+// evictionHard require (p.Is). If one of those has a tiny amount such as 500m, the only edit is to make that 500Mi.
+//
+// Otherwise, first comes the reservedMemory that memory_manager_state records, if it has the right total, or if it has
+// a larger one and the configuration has none. Then come an adjusted reservedMemory, and an adjusted kubeReserved or
+// systemReserved; the side that has changed since the file was written is tried first.
 func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate) {
 	for field, amount := range sorted.All(ch.edit.reservationsOf(p.Resource)) {
 		bytes, _ := bytesOf(amount)
@@ -57,6 +59,7 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate)
 	if amount == "" && !ch.asksAbout(field) {
 		field, amount = "systemReserved."+p.Resource, cmp.Or(ch.settings().SystemReserved[p.Resource], "0")
 	}
+	// This one field can make up for the whole difference, provided that it does not fall below zero.
 	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= required {
 		adjust := changing(ch.edit.setText(field, formatAmount(part+total-required)))
 		// A lower reservation protects less. And whoever asks for another sum does not want it made up for in another

@@ -49,6 +49,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	if ch.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState && !isDirectory {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}
+	// The cause names the pods, unless the file is missing and ckpt fix can rebuild it.
 	podsHave := podsHave(ch.Node, p.Pods, assignments)
 	switch {
 	case p.Code == finding.EntryMissing.Code:

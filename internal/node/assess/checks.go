@@ -108,6 +108,7 @@ func (ch checker) findProblems() []problem.Problem {
 			found = append(found, p)
 		}
 	}
+	// Drop each problem that another one hides. The loop reads a copy, because DeleteFunc changes found.
 	for _, own := range slices.Clone(found) {
 		found = slices.DeleteFunc(found, func(other problem.Problem) bool { return hides(own, other) })
 	}

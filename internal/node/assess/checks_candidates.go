@@ -128,6 +128,7 @@ func (ch checker) plannedChange(p problem.Problem) *remedy.Change {
 	if freeing := findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) }); freeing != nil && p.File == "" {
 		c = freeing
 	}
+	// The same problem has the same code and file. Without a file, the cause has to tell problems apart.
 	remains := func(left problem.Problem) bool {
 		return left.Code == p.Code && left.File == p.File && (p.File != "" || left.Cause == p.Cause)
 	}
@@ -181,6 +182,7 @@ func (ch checker) fixAction(p problem.Problem) Action {
 	case own == "" && !ch.Planned && ch.Copied && ch.lacksLiveEvidence(): // a copy may lack the kubelet, which the node has
 	case len(ch.Node.Releases) > 0 && ch.Start.Release != own:
 		release = " --kubelet " + ch.command.versionAsked(ch.Start.Release)
+	// Only undoing the damage to a file works without knowing the release.
 	case own == "" && !(ch.Node.IsBroken(p.File) && ch.onlyRestores(p)):
 		release = " --kubelet RELEASE"
 	}

@@ -30,6 +30,7 @@ func (e evidence) admissionGap() *gap.Gap {
 	}
 	doubts := e.simulateAdmission().Unknown
 	first := doubts[0]
+	// alike are the pods that risk the same rejection as the first. A doubt without a pod is about the node as a whole.
 	alike, others := []string{first.Pod}, []string(nil)
 	for _, doubt := range doubts[1:] {
 		switch {

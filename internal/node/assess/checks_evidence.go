@@ -46,11 +46,11 @@ func (e evidence) missingEvidence() *gap.Gap {
 		return g
 	case g == nil && e.Start.Undecided != "":
 		return &gap.Gap{Part: gap.Model, Err: errors.New(e.Start.Undecided)}
-	case e.File != "" && !e.Start.Checked(e.File):
+	case e.File != "" && !e.Start.Checked(e.File): // the kubelet stops before it gets to the file
 		return &gap.Gap{Part: gap.Model, Err: errors.New("the kubelet's configuration has to be corrected first"), Next: e.command.verify()}
 	case e.Node.SOS && len(e.Node.Files) == 0:
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: e.command.verifyOnNode()}
-	case e.Node.Running.Idle():
+	case e.Node.Running.Idle(): // the remaining gaps are about running pods
 		return nil
 	case !aboutPinning:
 		return e.possibleDeletionGap()
@@ -161,6 +161,8 @@ func (e evidence) mayGetSpecs() bool {
 // specsMayAvoid reports whether giving --pods could spare a pod its loss by one of these changes.
 func (e evidence) specsMayAvoid(changes []remedy.Change) bool {
 	return e.mayGetSpecs() && slices.ContainsFunc(changes, func(c remedy.Change) bool {
+		// A spec has the resources that the files of allocated and actuated pods record, and names containers that do
+		// not run.
 		needsResources := c.File == startup.ActuatedPods || (c.File == startup.AllocatedPods && c.Rebuilds())
 		return slices.ContainsFunc(c.Loses, func(h startup.Holder) bool {
 			needsContainers := slices.Contains(c.Waiting, h.Pod) && !remedy.Frees(&c)
@@ -180,6 +182,7 @@ func lacksSpec(p *inventory.Pod) bool {
 // sparesRunningPods reports whether running pods are safe: no evidence is missing, and every problem or doubt is about
 // the admission of pods that have yet to start.
 func (e evidence) sparesRunningPods() bool {
+	// A doubt without a UID may be about any pod, so it counts as one about a running pod.
 	runs := func(uid string) bool { return uid == "" || !e.pods().Pod(uid).AwaitsStart }
 	for _, p := range decisiveProblems(e.problems()) {
 		if !isReadmission(p) || slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return runs(h.Pod) }) {

@@ -59,8 +59,8 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 // evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
 // find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
-	started := withoutDeletedFiles(withDerivedSettingsGap(snap, o))
-	q := started.Input
+	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o))
+	q := atStart.Input
 	q.Releases = releasesToSimulate(snap)
 	starts, err := startup.Start(q)
 	if err != nil {
@@ -70,19 +70,20 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	r.Mismatches = append(findMismatches(snap, o.File), findBadClaims(snap, o.File)...)
 	for _, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
-		s := &Scenario{Node: started, Start: start, Find: find, Options: o, Planned: planned,
+		s := &Scenario{Node: atStart, Start: start, Find: find, Options: o, Planned: planned,
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))
 	}
 	r.chooseMainAnswer()
 	if len(o.Settings) > 0 {
-		now := q
-		now.Config, now.Gaps = snap.Configured, snap.Gaps
-		r.Unchanged, err = startup.Start(now)
+		unchanged := q
+		unchanged.Config, unchanged.Gaps = snap.Configured, snap.Gaps
+		r.Unchanged, err = startup.Start(unchanged)
 		if err != nil {
 			return nil, err
 		}
 	}
+	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
 		r.buildReport(q, starts)
 	}
@@ -107,6 +108,7 @@ func (r *Result) chooseMainAnswer() {
 	}
 	if r.AnyRelease && !alike {
 		r.Main = dependsOnRelease(r.Main)
+		// A broken file is worth reporting whatever the release is. The newest answer that has one wins.
 		for i, a := range r.Answers {
 			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.IsBroken(p.File) }) {
 				r.Main = &r.Answers[i]

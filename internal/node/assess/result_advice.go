@@ -34,7 +34,8 @@ type Advice struct {
 func (r *Result) adviceFor(o *occurrence) Advice {
 	ad := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
 	a := o.answers[len(o.answers)-1]
-	actions := a.Actions // which also solve a problem that follows from another
+	// A problem without advice of its own, such as one that follows from another, gets the actions of the whole answer.
+	actions := a.Actions
 	for _, p := range a.Problems {
 		if p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == ad.Path {
 			hasOwnAdvice := len(p.Actions) > 0 || p.note != ""

@@ -43,7 +43,7 @@ func findBadClaims(snap *node.Snapshot, onlyFile string) (all []Mismatch) {
 		if p := pods().Pod(uid); p != nil {
 			return p.Presence == inventory.Gone
 		}
-		return pods().Complete
+		return pods().Complete // only a complete inventory proves that a pod which it lacks is gone
 	}
 	for _, fault := range dradriver.Faults(snap.Claims(), snap.ClaimEvidence, hasProcess) {
 		if fault.Kind == dradriver.Dropped { // only the kubelet knew its pods
@@ -80,6 +80,7 @@ func claimFinding(snap *node.Snapshot, f dradriver.Fault, uid string) kubelet.Fi
 	case dradriver.CheckpointCorrupt:
 		return finding.DriverCheckpointCorrupt.At(at, pod, f.Name, f.Driver)
 	}
+	// The remaining kind is CDIUnresolvable, which has at least one such device.
 	devices := f.Unresolvable()
 	first, row := devices[0], finding.CDIUnresolvable
 	why := "no CDI file defines " + first.ID

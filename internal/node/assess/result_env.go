@@ -24,18 +24,18 @@ func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	if state == nil {
 		return nil
 	}
-	what, secrets := "", []string(nil)
+	what, credentials := "", []string(nil)
 	for _, pod := range state.Pods {
 		for variable, value := range pod.Env {
 			what = "environment variables"
 			if value != "" && credentialName.MatchString(variable) {
 				namespace, name := pod.Name()
-				secrets = append(secrets, variable+" of "+path.Join(namespace, name))
+				credentials = append(credentials, variable+" of "+path.Join(namespace, name))
 			}
 		}
 	}
-	if secrets != nil {
-		what += " such as " + slices.Min(secrets)
+	if credentials != nil {
+		what += " such as " + slices.Min(credentials)
 	}
 	switch {
 	case what == "":

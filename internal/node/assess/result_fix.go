@@ -31,8 +31,9 @@ type Fix struct {
 	Planned bool
 }
 
-// PlanFix plans the changes to a node's state files. If evidence is missing, they only undo
-// damage that the files themselves prove.
+// PlanFix plans the changes to a node's state files. They only undo damage that the files themselves prove if evidence
+// is missing, or if the outcome is not bad and neither o.Boot nor o.AllowLoss asks for more. Without o.AllowLoss, the
+// plan also goes through [remedy.Plan.DropOptionalChanges].
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -51,7 +52,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
-		// If no pod is at risk, only the changes that the kubelet needs in order to start are made.
+		// At boot, or if no pod is at risk, only the changes that the kubelet needs in order to start are made.
 		err = plan.DropOptionalChanges(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
 	}
 	if err != nil {
@@ -78,6 +79,7 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	a := after.Main
 	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && len(f.unsolvedProblems()) == 0
 	if onlyAcceptedLosses {
+		// The new answer is good, and has no problems or actions. Only its wording still names the losses.
 		*a = Answer{Release: a.Release, Start: a.Start, Basis: a.Basis, Wording: a.Wording, scenario: a.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
@@ -93,7 +95,7 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 		delete(accepted, c.File)
 		switch {
 		case c.Lossy() && c.Unread:
-			accepted[c.File] = []startup.Holder{}
+			accepted[c.File] = []startup.Holder{} // not nil: a loss is accepted, but its pods are unknown
 		case c.Lossy():
 			accepted[c.File] = c.Loses
 		}
@@ -161,9 +163,9 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// NotesOnRefusal returns notes for a node whose advice is something other than ckpt fix. They are for an operator who
-// cannot follow that advice, and say what pods lose by the fix and which command accepts the loss. It returns nil
-// unless the fix lets the kubelet start.
+// NotesOnRefusal returns notes for a kubelet that does not start, if the advice is something other than ckpt fix
+// --allow-loss. They are for an operator who cannot follow that advice, and say what pods lose by the fix and which
+// command accepts the loss. It returns nil unless the fix lets the kubelet start, and costs pods something.
 func (f *Fix) NotesOnRefusal() (notes []string) {
 	advice := f.Before.Main
 	acceptsLoss := slices.ContainsFunc(advice.Actions, func(a Action) bool { return a.AllowLoss })

@@ -54,6 +54,7 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 	const cpu, memory = startup.CPUManagerState, startup.MemoryManagerState
 	who := fmt.Sprintf("container %s of %s", m.Container, podName(n, m.Pod))
+	// say builds the result. The message of each finding takes the container first, and then args.
 	say := func(file string, row finding.Row, args ...any) Mismatch {
 		return Mismatch{m, file, row.At(fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container), append([]any{who}, args...)...)}
 	}

@@ -57,41 +57,48 @@ func (r *Result) mergeProblems() (all []*occurrence) {
 	return all
 }
 
-// buildReport fills in the findings, advice, warnings and notes of r from its answers, and from the simulated starts of
-// the input q. If the node's release is unknown, a problem that stops only some releases counts as a warning.
+// buildReport fills in r.Report, r.Warnings and r.Notes, once the main answer is chosen. starts are the simulated
+// starts of the input q, one for each answer. A problem that several releases share gets one finding and one piece of
+// advice.
+//
+// A problem that stops the kubelet is an error. It is only a warning if the node's release is unknown and the kubelet
+// of the main answer is not known to fail, because the node may have a release without that problem.
 func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
-	stops := kubelet.SeverityError
+	severityOfStop := kubelet.SeverityError
 	if r.AnyRelease && !r.Main.Stops {
-		stops = kubelet.SeverityWarning
+		severityOfStop = kubelet.SeverityWarning
 	}
-	for _, o := range r.mergeProblems() {
-		advice, f := r.adviceFor(o), o.Finding
+	for _, occurred := range r.mergeProblems() {
+		advice, f := r.adviceFor(occurred), occurred.Finding
 		r.Advice = append(r.Advice, advice)
 		if f.Code == "" {
-			continue // the file's own findings have it
+			continue // the problem has no finding, because the checks of the file itself report it
 		}
-		if o.Stops {
-			f.Severity = stops
+		if occurred.Stops {
+			f.Severity = severityOfStop
 		}
-		if len(o.answers) < len(r.Answers) {
-			f.Message = "kubelet " + releaseRanges(o.releaseNames()) + ": " + f.Message
+		if onlySomeReleases := len(occurred.answers) < len(r.Answers); onlySomeReleases {
+			f.Message = "kubelet " + releaseRanges(occurred.releaseNames()) + ": " + f.Message
 		}
 		if advice.Do != "" {
 			f.Hint = advice.Do
 		}
-		// With a single release, the problem itself makes the outcome bad.
-		countsAsWarning := o.Warning || (r.Options.Strict && r.Outcome != Bad)
+		// A problem that is more than a warning normally makes the outcome bad, and the answer names it. If it has not,
+		// as when the release is unknown, --strict lists it among the warnings, which then make the outcome bad.
+		countsAsWarning := occurred.Warning || (r.Options.Strict && r.Outcome != Bad)
 		r.addFinding(f, countsAsWarning)
 	}
 	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
 		isInAnswer := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code })
 		r.addFinding(f, !isInAnswer)
 	}
+	// Add what the next release is announced to refuse. That needs one release to start from, and a known configuration.
 	if len(starts) == 1 && q.FilesOnlyGap() == nil {
 		r.Findings = append(r.Findings, q.AnnouncedRefusals(starts[0].Release)...)
 	}
 	r.reportMismatches()
+	// If a release has a problem at admission, list each pod that loses something there.
 	for _, a := range r.Answers {
 		if slices.ContainsFunc(a.found, isReadmission) {
 			for _, loss := range a.scenario.simulateAdmission().Losses {
@@ -99,7 +106,7 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 			}
 		}
 	}
-	r.reportUncertainty(stops)
+	r.reportUncertainty(severityOfStop)
 	r.reportSnapshot()
 }
 
@@ -112,23 +119,23 @@ func (r *Result) addFinding(f kubelet.Finding, printAsWarning bool) {
 	}
 }
 
-// reportUncertainty adds a finding for each reason why an answer is unknown. It adds another if a start depends on
-// chance, with the severity of a kubelet that does not start.
+// reportUncertainty adds a finding for each distinct gap in the answers, except for kubelets that fail in any case. It
+// adds another if a start depends on chance, with the severity of a kubelet that does not start.
 func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 	var random []string
-	unknown, hints := map[string][]string{}, map[string]string{} // by reason
+	releasesByReason, hintByReason := map[string][]string{}, map[string]string{}
 	for _, a := range r.Answers {
 		if a.Start.Random {
 			random = append(random, a.Release)
 		}
 		if a.Gap != nil && !a.Stops {
 			why := a.Gap.Err.Error()
-			unknown[why] = append(unknown[why], a.Release)
-			hints[why] = a.Next
+			releasesByReason[why] = append(releasesByReason[why], a.Release)
+			hintByReason[why] = a.Next
 		}
 	}
-	for why, releases := range sorted.All(unknown) {
-		r.addFinding(finding.Undecided.Hinting(hints[why]).At("", releaseRanges(releases), why), false)
+	for why, releases := range sorted.All(releasesByReason) {
+		r.addFinding(finding.Undecided.Hinting(hintByReason[why]).At("", releaseRanges(releases), why), false)
 	}
 	if random != nil {
 		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(random)), false)

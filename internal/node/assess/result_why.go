@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs.
+// WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs. It returns nil if
+// all containers have some, or if the pod has pod-level CPUs.
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
 	cpus := snap.CPUState()
@@ -25,27 +26,28 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	forWholePod := func(why string) []string {
 		return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
 	}
-	var asked kubelet.PodResources
+	var admitted kubelet.PodResources
+	// Lists is the format before 1.32. With that or without the file, admitted stays empty.
 	if st := snap.AllocatedState(); st != nil && st.Lists == nil {
-		asked = st.Pods[uid]
+		admitted = st.Pods[uid]
 	}
 	isThisPod := func(p running.Pod) bool { return p.UID == uid }
 	switch {
 	case len(cpus.Entries[uid]) > 0: // some containers have CPUs, so the reason lies with the others
 	case cpus.PolicyName != config.CPUPolicyStatic:
 		return forWholePod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
-	case !holdings.IsGuaranteed(asked):
-		return forWholePod("it is not Guaranteed, because " + whyNotGuaranteed(asked))
+	case !holdings.IsGuaranteed(admitted):
+		return forWholePod("it is not Guaranteed, because " + whyNotGuaranteed(admitted))
 	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, isThisPod):
 		return forWholePod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
-	case asked.PodLevelResources != nil:
+	case admitted.PodLevelResources != nil:
 		return forWholePod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
 	}
-	whole := wholeCPURequests(snap.Running, uid, asked)
-	if len(whole)+len(cpus.Entries[uid]) == 0 {
+	requestedCPUs := wholeCPURequests(snap.Running, uid, admitted)
+	if len(requestedCPUs)+len(cpus.Entries[uid]) == 0 {
 		return forWholePod("the reason is unknown, since its requests were not found")
 	}
-	for name, count := range sorted.All(whole) {
+	for name, count := range sorted.All(requestedCPUs) {
 		why := "its CPU request is not a whole number"
 		if count > 0 {
 			why = fmt.Sprintf("it requests %d, but %s has no entry for it", count, startup.CPUManagerState)

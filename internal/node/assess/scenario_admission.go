@@ -60,9 +60,9 @@ func (s *Scenario) isConfigOverwritten() bool {
 	return s.Node.Since.Config != nil || admission.OutgrowsObservedReservation(&own, s.Start.Release)
 }
 
-// previousStart simulates the start of the kubelet that has admitted the running pods, without state files. That kubelet
-// had the node's own configuration, unless this has been overwritten or is refused. The result is nil if the start
-// cannot be simulated.
+// previousStart simulates the start of the kubelet that has admitted the running pods, without state files, and returns
+// its input and result. That kubelet had the node's own configuration, unless this has been overwritten or is refused.
+// The configuration is then inferred from what the node shows. The result is nil if the start cannot be simulated.
 func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 	in := s.startInput()
 	in.Config, in.Files, in.Backups = s.Node.Configured, nil, nil

@@ -33,6 +33,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		policyChanged := d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code
 		switch {
 		case d.When == node.Always, unfit, policyChanged:
+			// nil stands for a file that does not exist, so the copy of an empty file must not be nil.
 			then.Discarded[d.Name] = nil
 			if blob, exists := snap.Files[d.Name]; exists {
 				then.Discarded[d.Name] = append([]byte{}, blob...)

@@ -59,10 +59,10 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 		}
 	}
 	shared, reserved := cpulist.Of(st.DefaultCPUSet), cpulist.Of(c.ReservedSystemCPUs)
-	known, online := cpulist.New(slices.Concat(shared, assigned)), cpulist.List(snap.Machine.Online())
-	unlisted, strict := online.Minus(known), !c.SharesReserved()
+	inFile, online := cpulist.New(slices.Concat(shared, assigned)), cpulist.List(snap.Machine.Online())
+	unlisted, strict := online.Minus(inFile), !c.SharesReserved()
 	switch {
-	case !c.StaticCPU() || len(known) == 0:
+	case !c.StaticCPU() || len(inFile) == 0:
 		return ""
 	case len(shared) == 0 || len(shared.Intersect(cpulist.New(assigned))) > 0:
 		return contradictory
@@ -70,7 +70,7 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 		return otherReservation
 	case snap.Gaps.Has(gap.Machine):
 		return ""
-	case len(known.Minus(online)) > 0, !strict && len(unlisted) > 0:
+	case len(inFile.Minus(online)) > 0, !strict && len(unlisted) > 0:
 		return otherMachine
 		// With strict reservation, the file must leave out exactly the reserved CPUs, or as many as are reserved.
 	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved):

@@ -82,6 +82,8 @@ func (x *search) effortOf(p plan) int {
 			corrections++
 		}
 	}
+	// A huge configuration adds at most a quarter of the limit. Each full batch of MaxFaults corrections adds a quarter
+	// too.
 	const heavy = maxPlans / 4
 	return 1 + min(size/ordinarySize, heavy) + corrections/startup.MaxFaults*heavy
 }
@@ -125,7 +127,8 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 
 // nextSteps returns the choices with which the plan can go on, the preferred one first: each candidate of the first
 // open obstacle, and then leaving it to the operator. A choice is usually one step. Faults of the configuration with
-// only one correction share a choice, since a release can drop dozens of feature gates.
+// only one correction share a choice, since a release can drop dozens of feature gates. A change or an eviction that
+// the plan has made already is not tried again.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
 	if first.hasOneCorrection() {
@@ -150,7 +153,8 @@ func (t *trial) nextSteps() (choices [][]step) {
 }
 
 // simulate takes the actions of a plan on a copy of the node, and returns the result with the obstacles that are still
-// open. The plan's ckpt fix is simulated last, once no obstacle is open. It returns nil if a step does not help.
+// open. The plan's ckpt fix is simulated last, once no obstacle is open. It returns nil if a step does not help, or if
+// the start cannot be simulated.
 func (x *search) simulate(p plan) *trial {
 	prepared := x.prepare(p.actions())
 	if prepared == nil {
@@ -161,6 +165,8 @@ func (x *search) simulate(p plan) *trial {
 		return nil
 	}
 	t.fixed = t.prepared
+	// An obstacle that is still there is open, unless the plan leaves it to ckpt fix or to a step that cannot be
+	// verified.
 	t.open = t.withoutStep(x.obstacles(t.prepared), byTrust, byFix)
 	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
 		return t // it is too early to say what ckpt fix will do
@@ -264,6 +270,7 @@ func (t *trial) runFix() bool {
 			t.open = append(t.open, o)
 		}
 	}
+	// The operator edits the configuration before running ckpt fix, which then cannot see the previous one.
 	if len(s.Settings) > 0 || slices.ContainsFunc(t.actions(), func(a Action) bool { return a.edit != nil }) {
 		t.fixed = newChecker(t.fixed.withConfigOverwritten())
 	}

@@ -48,7 +48,8 @@ func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 }
 
 // obstaclesBehindDamage returns the further problems that stop the kubelet once its damaged files are restored. It
-// leaves out those that are among visible, the obstacles with the files as they are.
+// leaves out those that are among visible, the obstacles with the files as they are. It also leaves out those that may
+// only come from a partly salvaged file.
 func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden []obstacle) {
 	restored := s.afterRestore()
 	if restored == nil {
@@ -97,9 +98,9 @@ func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool)
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
 		return nil, true
 	}
-	free := newSearch(installed)
-	free.onlyFree = true
-	repair := free.cheapest(plan{}, nil)
+	costless := newSearch(installed)
+	costless.onlyFree = true
+	repair := costless.cheapest(plan{}, nil)
 	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return nil, false
 	}

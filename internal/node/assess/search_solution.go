@@ -36,8 +36,10 @@ func (x *search) solve() solution {
 	if out, blamed := x.adviceOnBadSettings(best); blamed {
 		return out
 	}
+	// The advice counts as simulated only if nothing is unknown about the node as the plan leaves it.
 	endIsKnown := best.fixed.evidence().gap() == nil && !slices.ContainsFunc(x.obstacles(best.fixed), best.isUnknowable)
 	out := solution{simulated: best.isSimulated() && endIsKnown && best.costsOnReturn == nil}
+	// Several steps may run ckpt fix. One command replaces them all, and the --set changes become actions too.
 	fix := out.addFixCosts(best)
 	withoutFix := slices.DeleteFunc(best.actions(), Action.isFix)
 	out.actions = slices.Concat(x.node.edit.settingActions(withoutFix), withoutFix, fix)
@@ -49,6 +51,7 @@ func (x *search) solve() solution {
 	out.actions = append(out.actions, closing...)
 	for _, o := range best.met {
 		d := best.describe(o, fix)
+		// A problem's own actions must be complete, so one that takes pods off the node also brings them back.
 		if undoingActions(d.Actions) != nil {
 			d.Actions = withoutRepeats(append(d.Actions, closing...))
 		}
@@ -191,6 +194,7 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		g := t.fixed.evidence().gap()
 		risky := startsKubelet && isRisky()
 		needsConsent = risky && (g != nil || len(t.fixed.harmfulProblems()) > 0)
+		// A doubt about admission is worth naming even if it needs no consent.
 		if g != nil && (risky || g.Part == gap.Admission) {
 			out.costs = append(out.costs, possibleImpact(g))
 		}
@@ -235,7 +239,7 @@ func (out *solution) addCosts(st step, d *Problem) {
 		loss := st.at.describe(st.Problem)
 		out.costs = addOnce(out.costs, loss.lossOnceStarted())
 		d.cause, d.details = "", nil
-	case st.loses && st.proof() == byChange:
+	case st.loses && st.proof() == byChange: // the only such candidate deletes the file
 		out.costs = addOnce(out.costs, st.at.costsOf(deletionAsChange(st.at.Node, st.File))...)
 	}
 }
@@ -269,10 +273,10 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
-	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // the words can stay
-	case !d.Stops:
+	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // a harm to pods whose words can stay
+	case !d.Stops: // the first line would claim a harm that pods do not face yet
 		d.headline = ""
-	case d.File == "" || followsFromOther:
+	case d.File == "" || followsFromOther: // drop all wording; only the finding remains
 		d = Problem{Problem: d.Problem}
 	case !stopsNow: // the kubelet starts as long as a file is missing
 		d = Problem{Problem: d.Problem, cause: d.headline}
@@ -311,19 +315,19 @@ func (t *trial) specsMayAvoidLoss() bool {
 // would mislead.
 func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	var wrong, better []string
-	field := ""
+	firstField := ""
 	for _, st := range t.steps {
-		var own []string
+		var blamedByStep []string
 		for _, a := range st.actions {
 			if a.edit != nil {
-				own = append(own, x.node.settingsOf(a.Field)...)
+				blamedByStep = append(blamedByStep, x.node.settingsOf(a.Field)...)
 			} else if a.Kind == CorrectConfig {
-				own = append(own, x.settingsBehind(st.Problem)...)
+				blamedByStep = append(blamedByStep, x.settingsBehind(st.Problem)...)
 			}
 		}
-		if len(own) > 0 {
-			wrong = addOnce(wrong, own...)
-			field = cmp.Or(field, st.Field)
+		if len(blamedByStep) > 0 {
+			wrong = addOnce(wrong, blamedByStep...)
+			firstField = cmp.Or(firstField, st.Field)
 		}
 	}
 	if wrong == nil {
@@ -334,7 +338,7 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 			better = append(better, a.Field+"="+a.Value)
 		}
 	}
-	out.actions = []Action{{Kind: CorrectConfig, Field: field, Text: "correct or leave out" + setFlags(wrong)}}
+	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + setFlags(wrong)}}
 	if better != nil {
 		out.notes = []string{"try" + setFlags(better)}
 	}

@@ -39,7 +39,8 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 			Name string `json:"name"`
 		} `json:"devices"`
 	}
-	// The runtime reads every file as YAML. The comment keeps one that starts with "{" from passing as JSON.
+	// Check the size first, because YAML aliases can expand enormously. The runtime reads every file as YAML, so an
+	// empty YAML comment is put in front: it keeps a file that starts with "{" from being measured as JSON.
 	if _, err := yamldoc.ExpandedSize(append([]byte("#\n"), blob...)); err != nil {
 		return nil, err
 	}

@@ -87,6 +87,7 @@ func Read(blob []byte) *Checkpoint {
 	if file == nil {
 		return nil
 	}
+	// Foreign means that checkpoint.State did not write the file, so that its checksums do not apply.
 	state := statefile.Parse(blob)
 	if c := readAPIObject(file); c != nil {
 		c.Corrupt = state.Format != statefile.Foreign && state.Check() != nil
@@ -126,7 +127,8 @@ func preparedClaims(content object) (claims object, found bool) {
 	return nil, false
 }
 
-// readAPIObject reads the layout of dra-example-driver from 0.3 on: a kind, a list of claims, and no checksum.
+// readAPIObject reads the layout of dra-example-driver from 0.3 on: a kind, a list of claims, and no checksum. It
+// returns nil for any other layout.
 func readAPIObject(file object) *Checkpoint {
 	var kind, apiVersion string
 	if json.Unmarshal(file["kind"], &kind) != nil || json.Unmarshal(file["apiVersion"], &apiVersion) != nil || kind != "Checkpoint" {
@@ -223,7 +225,7 @@ func checksumsMatch(file object) bool {
 		if json.Unmarshal(raw, &own) != nil || own.Checksum == nil {
 			continue
 		}
-		// The sum is the first member.
+		// The checksum is the first member, so replacing the first match of its digits puts 0 in its place.
 		if !matches(own.Checksum, strings.Replace(string(raw), string(own.Checksum), "0", 1)) {
 			return false
 		}

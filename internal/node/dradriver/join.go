@@ -84,6 +84,8 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 			inDriver[key{c.Driver, claim.UID}] = claim
 		}
 	}
+	// add completes s with what its driver shows. It takes the claim out of inDriver, so that after the kubelet's
+	// claims only those remain that the kubelet lacks.
 	add := func(s Status) {
 		s.Socket, s.CheckpointFile = e.Sockets[s.Driver], fileOf[s.Driver]
 		claim, listed := inDriver[key{s.Driver, s.UID}]

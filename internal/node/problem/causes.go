@@ -19,6 +19,7 @@ import (
 func (f *finder) problemOf(g *group) Problem {
 	st := g.steps[0]
 	details := startup.DetailsOf(st)
+	// A step's File and Machine are the two values that conflict: the one it has found, and the one it expects.
 	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: !st.OK, Was: st.File, Is: st.Machine,
 		Resource: details.Resource, Ignored: details.Ignored, Text: cmp.Or(details.Reason, st.Error+st.Warning)}
 	switch g.cause.Code {
@@ -64,10 +65,10 @@ func (f *finder) problemOf(g *group) Problem {
 		}
 	case finding.Overlap.Code:
 		p.File = startup.CPUManagerState
-		if st := f.input.CPUState(); st != nil {
-			p.Pods = holdersOfCPUs(f.holdersIn(p.File), cpulist.Of(st.DefaultCPUSet))
+		if cpus := f.input.CPUState(); cpus != nil {
+			p.Pods = holdersOfCPUs(f.holdersIn(p.File), cpulist.Of(cpus.DefaultCPUSet))
 		}
-	default:
+	default: // any other fault that the CPU or memory manager finds in its file
 		p.File = startup.CPUManagerState
 		if st.Stage == startup.StageMemoryStart {
 			p.File = startup.MemoryManagerState
@@ -101,12 +102,12 @@ func (f *finder) addConfigDetails(p *Problem) {
 		p.Cause = BadArgument
 	case isGate && !config.KnowsGate(version, gate):
 		p.Cause, p.Gate = GateUnknown, config.StatusOfGate(version, gate)
-	case isGate && p.Was != "":
+	case isGate && p.Was != "": // the kubelet refuses the value itself
 		p.Cause = GateLocked
 	case isGate:
 		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(c.Release, gate, c.FeatureGates)
-	case p.Field == "reservedSystemCPUs" && p.Is != "":
-		asked, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // nothing, if it has more
+	case p.Field == "reservedSystemCPUs" && p.Is != "": // p.Was are the configured CPUs, and p.Is the online ones
+		asked, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list has more than MaxCPUs
 		online := cpulist.Of(p.Is)
 		missing := asked.Minus(online)
 		p.Cause, p.CPUs = CPUsGone, missing
@@ -125,16 +126,18 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 	return len(cpus.Minus(cpulist.New(f.input.Machine.Offline))) == 0
 }
 
-// addCPUDetails completes p, a problem in which the CPUs of cpu_manager_state are not those that are online. It sets
-// the CPUs that differ, the pods that have them, and a Cause that says why they differ.
-func (f *finder) addCPUDetails(p *Problem, inFile, online cpulist.List) {
-	gone, added := inFile.Minus(online), online.Minus(inFile)
+// addCPUDetails completes p, a problem in which the CPUs of cpu_manager_state are not those that the kubelet expects.
+// It sets the CPUs that differ, the pods that have them, and a Cause that says why they differ. inFile are the CPUs
+// that the kubelet counts for the file. expected are the online CPUs, from which it may leave out strictly reserved
+// ones.
+func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
+	gone, added := inFile.Minus(expected), expected.Minus(inFile)
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile) // new CPUs have higher numbers than all known ones
 	held := f.holdersIn(startup.CPUManagerState)
 	switch {
-	case len(gone) == 0 && len(holdersOfCPUs(held, added)) > 0:
+	case len(gone) == 0 && len(holdersOfCPUs(held, added)) > 0: // the file assigns them, in a part that the kubelet skips
 		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, holdersOfCPUs(held, added)
-	case len(gone) > 0 && len(gone.Minus(f.input.Machine.Online())) == 0:
+	case len(gone) > 0 && len(gone.Minus(f.input.Machine.Online())) == 0: // the machine has them, so only the kubelet leaves them out
 		p.Cause, p.CPUs = CPUsReserved, gone
 	case len(gone) > 0:
 		p.Cause, p.CPUs, p.Pods = CPUsGone, gone, holdersOfCPUs(held, gone)

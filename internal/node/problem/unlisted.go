@@ -49,8 +49,8 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	add := func(row finding.Row, file string, pods []startup.Holder) {
 		all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
 	}
-	c := f.input.Settings()
-	if c.StaticCPU() {
+	settings := f.input.Settings()
+	if settings.StaticCPU() {
 		if f.input.IsMissing(cpuFile) {
 			hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
 			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
@@ -59,7 +59,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 			add(finding.EntryMissing, cpuFile, f.podsMissingCPUs(st))
 		}
 	}
-	if c.StaticMemory() {
+	if settings.StaticMemory() {
 		if f.input.IsMissing(memoryFile) {
 			hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
 			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
@@ -115,7 +115,8 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
 	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
 		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) })
-		// Containers that have not started yet are left to waitingPods.
+		// The containers have settled the matter, except for pods whose CPUs are ambiguous. Only those are still judged
+		// by the other files, below. Containers that have not started yet are left to waitingPods.
 		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
 			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
 				return d.Pod == pod && d.Concerns(startup.CPUManagerState)
@@ -136,17 +137,17 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 // running or restarting container for which hasAssignment is true, and those whose assignments are ambiguous. If the
 // containers were not observed, it returns the result of fromOtherFiles, which may include pods that do not run yet.
 func (f *finder) podsLosingState(file string, hasAssignment func(startup.Assignment) bool, fromOtherFiles func() []startup.Holder) []startup.Holder {
-	claims := f.input.InferAssignments()
-	if claims == nil {
+	inferred := f.input.InferAssignments()
+	if inferred == nil {
 		return fromOtherFiles()
 	}
 	var pods []startup.Holder
-	for _, c := range claims.Assignments {
+	for _, c := range inferred.Assignments {
 		if (c.Runs || c.Restarts) && hasAssignment(c) {
 			pods = addPod(pods, c.Pod)
 		}
 	}
-	for _, d := range claims.Ambiguities {
+	for _, d := range inferred.Ambiguities {
 		if d.Concerns(file) {
 			pods = addPod(pods, d.Pod)
 		}
@@ -157,8 +158,8 @@ func (f *finder) podsLosingState(file string, hasAssignment func(startup.Assignm
 // runningPodsWith returns the pods with a running container whose observed assignment matches. It skips containers that
 // the kubelet has just started or is removing, since the files need not list those.
 func (f *finder) runningPodsWith(matches func(startup.Assignment) bool) (pods []startup.Holder) {
-	if claims := f.input.InferAssignments(); claims != nil {
-		for _, c := range claims.Assignments {
+	if inferred := f.input.InferAssignments(); inferred != nil {
+		for _, c := range inferred.Assignments {
 			if c.Runs && !c.InFlux && matches(c) {
 				pods = addPod(pods, c.Pod)
 			}

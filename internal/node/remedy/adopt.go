@@ -96,6 +96,7 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 		return err
 	}
 	s := p.adaptToNode(a.File)
+	// A file of the policy none (None for memory) cannot be adapted. The static policy starts with a new one.
 	if strings.EqualFold(v.Policy, "none") {
 		s, a.Change = p.replaceWithEmpty(a.File), AdoptPolicy
 	}

@@ -67,12 +67,15 @@ func allocationOf(pod *inventory.Pod) (entry kubelet.PodResources, evidence []Ev
 		if !started {
 			continue
 		}
-		all := withDevices(actuated, c.Assigned.Devices)
+		resources := withDevices(actuated, c.Assigned.Devices)
 		if pod.Spec != nil {
-			all = pod.Spec.Container(c.Name).Resources
+			resources = pod.Spec.Container(c.Name).Resources
 		}
 		entry.ContainerResources[c.Name] = kubelet.Requirements{
-			Requests: resizedTo(all.Requests, actuated.Requests), Limits: resizedTo(all.Limits, actuated.Limits), Claims: actuated.Claims}
+			Requests: resizedTo(resources.Requests, actuated.Requests),
+			Limits:   resizedTo(resources.Limits, actuated.Limits),
+			Claims:   actuated.Claims,
+		}
 		evidence = append(evidence, Evidence{pod.UID, c.Name, byActuated})
 	}
 	return entry, evidence

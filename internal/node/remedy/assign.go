@@ -16,6 +16,8 @@ import (
 // new entries as steps to changes, which are by file name. It comes after all other remedies, since CPUs and memory
 // have to be chosen together.
 func (p *planner) assignWaiting(changes map[string]*Change) {
+	// Which containers wait is judged by the files as a kubelet left them, before a remedy has added or dropped
+	// entries.
 	original := p.input
 	original.Files = filesAsWritten(p.input.Files, changes)
 	p.waiting = admission.WaitingPods(&original)

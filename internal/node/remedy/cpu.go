@@ -37,21 +37,21 @@ func (p *planner) adaptToNode(file string) *Step {
 }
 
 // adaptCPUs proposes a CPU state in which pods keep their exclusive CPUs, and all other online CPUs are shared; with
-// strictReservation, the reserved ones are not. A pod loses all its CPUs if any of them is gone, is now reserved, or is
-// ignored by this kubelet. full is the whole content of the file, and st is the part that this kubelet reads. It
-// returns nil if the reserved CPUs are not known, or the result cannot be encoded.
+// strictReservation, the reserved ones are not. A pod loses all its CPUs if any of them is gone, is now reserved, is
+// kept by an earlier pod, or is ignored by this kubelet. full is the whole content of the file, and st is the part that
+// this kubelet reads. It returns nil if the reserved CPUs are not known, or the result cannot be encoded.
 func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) *Step {
 	in := p.input
 	in.Only = kubelet.CPU
-	a, err := simulateStart(in)
-	if err != nil || a.ReservedCPUs == "" {
+	start, err := simulateStart(in)
+	if err != nil || start.ReservedCPUs == "" {
 		return nil
 	}
-	reserved := cpulist.Set(a.ReservedCPUs)
-	machine := cpuset.New(in.Machine.Online()...)
-	shared := machine
+	reserved := cpulist.Set(start.ReservedCPUs)
+	online := cpuset.New(in.Machine.Online()...)
+	shared := online
 	if strictReservation {
-		shared = machine.Difference(reserved)
+		shared = online.Difference(reserved)
 	}
 	s := &Step{Does: Adapt}
 	adapted := *st

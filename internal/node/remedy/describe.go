@@ -67,7 +67,7 @@ func (s *Step) describeCPUAdaptation() string {
 	for _, h := range s.loses {
 		if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
 			all = append(all, "take "+words.CPUs(own.String())+" from "+h.Pod)
-			is = is.Difference(own)
+			is = is.Difference(own) // so that they are not named again as added
 		}
 	}
 	if more := is.Difference(was); !more.IsEmpty() {

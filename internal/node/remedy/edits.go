@@ -26,6 +26,7 @@ func (s *Step) Edits() (edits []Edit) {
 		// The file has its state in two formats, and the damage is in the one that Changes does not compare.
 		changes = []kubelet.Change{{Path: strings.TrimPrefix(x.Path, "data."), Old: x.New, New: x.Old}}
 	}
+	// A change leads from the damaged file to the restored one, so its New is the original value.
 	for _, c := range changes {
 		both := c.Old + c.New
 		isWholeEntry, isSecret := strings.Contains(both, "{"), strings.Contains(both, secret.Hidden)

@@ -21,7 +21,7 @@ func (p *planner) restore(file string) *Step {
 	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
 		return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: &found[0], blob: found[0].Was}
 	}
-	candidates := len(found)
+	checksumMatches := len(found)
 	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || p.isFaulty(file, x.Was) })
 	if len(found) != 1 {
 		return nil
@@ -30,8 +30,8 @@ func (p *planner) restore(file string) *Step {
 		return nil
 	}
 	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
-	if candidates > 1 {
-		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", candidates)
+	if checksumMatches > 1 {
+		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", checksumMatches)
 	}
 	return s
 }
@@ -74,13 +74,13 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	var fresh any
 	switch in.Only {
 	case kubelet.CPU, kubelet.Memory:
-		a, err := simulateStart(in)
-		if err != nil || !a.Starts {
+		start, err := simulateStart(in)
+		if err != nil || !start.Starts {
 			return nil
 		}
-		fresh = a.CPU
+		fresh = start.CPU
 		if in.Only == kubelet.Memory {
-			fresh = a.Memory
+			fresh = start.Memory
 		}
 	case kubelet.DRA:
 		fresh = new(kubelet.DRAState)
@@ -92,6 +92,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	s := &Step{Does: Renew, Basis: "no pod has an assignment in this file"}
 	held, readable := p.input.Holders(file)
 	s.loses, s.lossUnknown = held, !readable
+	// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
 	absent := p.input.UnlistedPods(new(kubelet.CPUState))
 	nothingReadable := !readable && held == nil
 	othersNameAllPods := absent.All && !absent.Unread

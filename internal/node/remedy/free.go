@@ -19,28 +19,28 @@ import (
 // API server, which may be one of the pods that they lock out.
 func (p *planner) freeUnused(changes map[string]*Change) {
 	cpus, memory := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
-	kept, err := p.simulateWith(p.input.Files)
-	if err != nil || !kept.Starts || p.input.Running == nil {
+	startIfKept, err := p.simulateWith(p.input.Files)
+	if err != nil || !startIfKept.Starts || p.input.Running == nil {
 		return // findPlan reports an error
 	}
 	pods := p.input.Inventory()
 	isUnused := func(uid string) bool { return pods.Pod(uid) != nil && pods.Pod(uid).Observed == nil }
-	freed := kept
+	startIfFreed := startIfKept
 	var withCPUs, withMemory []string
-	if cpus != nil && kept.CPU != nil {
-		freed.CPU, withCPUs = WithoutCPUsOf(*kept.CPU, isUnused)
+	if cpus != nil && startIfKept.CPU != nil {
+		startIfFreed.CPU, withCPUs = WithoutCPUsOf(*startIfKept.CPU, isUnused)
 	}
-	if memory != nil && kept.Memory != nil {
-		freed.Memory, withMemory = p.withoutMemoryOf(kept.Memory, isUnused)
+	if memory != nil && startIfKept.Memory != nil {
+		startIfFreed.Memory, withMemory = p.withoutMemoryOf(startIfKept.Memory, isUnused)
 	}
 	if len(withCPUs)+len(withMemory) == 0 {
 		return
 	}
-	before := p.podsAtRisk(&kept)
+	before := p.podsAtRisk(&startIfKept)
 	if len(before) == 0 {
 		return
 	}
-	after := p.podsAtRisk(&freed)
+	after := p.podsAtRisk(&startIfFreed)
 	if !endangersFewerPods(after, before) {
 		return
 	}
@@ -56,8 +56,8 @@ func (p *planner) freeUnused(changes map[string]*Change) {
 		p.acceptStep(c, s)
 		p.displaced = onlyIn(after, before)
 	}
-	free(cpus, withCPUs, freed.CPU)
-	free(memory, withMemory, freed.Memory)
+	free(cpus, withCPUs, startIfFreed.CPU)
+	free(memory, withMemory, startIfFreed.Memory)
 }
 
 // podsAtRisk returns the pods that may lose something at their admission after this start, by UID.

@@ -15,7 +15,8 @@ import (
 
 // computeLosses works out which pods lose something by a change of the CPU or memory file, from what the node's
 // containers really have. That replaces the estimate from the files alone, which stays if the containers are unknown.
-// Pods with a waiting container that still lacks an entry count too, and the change's basis is updated to match.
+// Pods with a waiting container that still lacks an entry count too, and the change's basis is updated to match. A
+// change of actuated_pods_state is left to computeRestarts.
 func (p *planner) computeLosses(c *Change) {
 	if c.File == startup.ActuatedPods {
 		p.computeRestarts(c)

@@ -68,6 +68,7 @@ func (p *planner) rebuildCPUs() *Step {
 	if old != nil {
 		rebuilt.addOld(old.Entries, cpuset.New(slices.Concat(p.input.Machine.Online(), p.input.Machine.Offline)...))
 	}
+	// An intact file of the static policy keeps its other fields, such as the CPUs of whole pods.
 	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
 	if intact && old.PolicyName == config.CPUPolicyStatic {
 		st = *old

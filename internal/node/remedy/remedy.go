@@ -181,8 +181,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 
 // DropOptionalChanges removes the changes that the kubelet does not need in order to start and that cost pods
 // something, and simulates the start again. A rebuilt file is kept, since more pods would lose without it. With
-// alsoHarmless it removes every change that the start does not need. One that makes room always stays. Copies of the
-// plan are not affected.
+// alsoHarmless it removes every change that the start does not need. A change that frees unused entries always
+// stays (see [Frees]). Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	before := len(p.Changes)
 	p.Input.Files = maps.Clone(p.Input.Files)

@@ -21,6 +21,8 @@ func (p *planner) salvage(file string) *Step {
 	if truncated && bytes.HasPrefix(blob, old) && endsInChecksum.Match(old) {
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", blob: blob}
 	}
+	// adaptToNode works on the planner's copy of the file, so the readable part stands in for it until salvage returns.
+	// The flag is set for any damage, since entries may be missing from that part.
 	p.input.Files[file], p.truncated = blob, true
 	defer func() { p.input.Files[file], p.truncated = old, false }()
 	s := &Step{blob: blob}
