@@ -59,6 +59,10 @@ type alignment func() affinity
 
 // admit simulates the topology, device, CPU and memory managers for the pod. It moves what they assign from a.free to
 // a.held, and returns the first rejection, or nil.
+//
+// In pod scope, all containers share one NUMA affinity. If the managers also handle the pod's pod-level resources, only
+// CPUs and memory are assigned, and to the pod as a whole. The last check is the kubelet's refusal of pod-level
+// resources while their feature gate is off.
 func (a *attempt) admit() *Rejection {
 	var aligned alignment
 	var r *Rejection
@@ -163,7 +167,7 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 			a.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
 		}
 		if !merged {
-			chosen, merged = a.mergeHints(gather(&before))
+			chosen, merged = a.mergeHints(gather(&before)) // best-effort always admits, so merged becomes true
 		}
 		return chosen
 	}, nil

@@ -41,7 +41,7 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	order := slices.Clone(pods)
 	slices.SortStableFunc(order, func(a, b WaitingPod) int {
 		x, y := a.peakRequests(), b.peakRequests()
-		return cmp.Or(cmp.Compare(y[cpu], x[cpu]), cmp.Compare(y[memory], x[memory]))
+		return cmp.Or(cmp.Compare(y[cpu], x[cpu]), cmp.Compare(y[memory], x[memory])) // descending
 	})
 	best := k.assignInOrder(order, held)
 	last := best
@@ -92,6 +92,9 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 //
 // The kubelet would give such a container a new assignment, without reusing anything. The container's size is not
 // recorded, so it is assumed to be as large as its pod.
+//
+// Only the kinds of file that are lost are tried. Each such container uses up its share of free before the next is
+// tried.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -151,6 +154,7 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 		}
 		a.computeReusable(i)
 		var r *Rejection
+		// In pod scope, the affinity is chosen once and serves all containers.
 		if aligned == nil || !a.podScope {
 			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.hintsNearMemory(w, i) })
 		}
@@ -181,6 +185,7 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	}
 	var nodes mask
 	for _, c := range scope {
+		// Without a memory entry, use the NUMA nodes that the runtime has on record.
 		nodes |= cmp.Or(a.held.memory[c.name].nodes, a.maskOf(c.numaNodes...))
 	}
 	if nodes == 0 {

@@ -137,6 +137,9 @@ func (a *attempt) containerCPUHints(c container) []hints {
 
 // podCPUHints returns the CPU manager's topology hints for the whole pod, bound to the CPUs that it has already;
 // nil if it needs no exclusive CPUs.
+//
+// No hint fits if the exclusive containers use up the pod-level CPUs, or if a container has another number of CPUs than
+// it needs.
 func (a *attempt) podCPUHints() []hints {
 	need := a.podCPUCount()
 	if need == 0 {
@@ -148,15 +151,15 @@ func (a *attempt) podCPUHints() []hints {
 	if a.exhaustsSharedCPUs() {
 		return []hints{noHints(cpu)}
 	}
-	var all cpuset.CPUSet
+	var ofContainers cpuset.CPUSet
 	for _, c := range a.pod.containers {
 		own, assigned := a.held.cpus[c.name]
 		if assigned && own.Size() != a.exclusiveCPUCount(c) {
 			return a.assignedCPUHints(own, a.exclusiveCPUCount(c))
 		}
-		all = all.Union(own)
+		ofContainers = ofContainers.Union(own)
 	}
-	return a.cpuHints(all, need)
+	return a.cpuHints(ofContainers, need)
 }
 
 // assignedCPUHints returns the topology hints for a container or pod that requests need CPUs and has some assigned
@@ -246,8 +249,9 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 	return nil
 }
 
-// takeCPUs assigns need free or reusable CPUs to the container name, from the given NUMA nodes first. It returns
-// them, and a rejection if there are too few.
+// takeCPUs assigns need free or reusable CPUs to the container name, and returns them. It takes those of the given NUMA
+// nodes first or, with align-by-socket, those of these nodes' sockets. If there are too few, it assigns none and
+// returns a rejection.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
 	usable := a.free.cpus.set.Union(a.reusableCPUs)
 	sockets := a.socketsOf(nodes)

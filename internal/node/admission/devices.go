@@ -87,17 +87,18 @@ func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all
 				continue
 			}
 		}
-		steps := len(a.devices[name]) / cheapChecksPerStep
+		effortPerCount := len(a.devices[name]) / cheapChecksPerStep
 		minNodes := a.narrowestMatch(within, func(m mask) bool {
-			return a.spendEffort(steps) && countDevicesOn(a.devices[name], m) >= need
+			return a.spendEffort(effortPerCount) && countDevicesOn(a.devices[name], m) >= need
 		}).count()
 		h := hints{
 			resource: name,
 			within:   within,
 			possible: func(m mask) bool {
-				if !within.contains(m) || !a.spendEffort(steps) {
+				if !within.contains(m) || !a.spendEffort(effortPerCount) {
 					return false
 				}
+				// m must have all required devices whose NUMA nodes are known, and enough free ones for the rest.
 				covered := countDevicesOn(required, m)
 				return covered == countDevicesOn(required, within) && covered+countDevicesOn(free, m) >= need
 			},
@@ -126,16 +127,17 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 			nodes := aligned().nodes
 			free := a.free.devices[name]
 			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
-			own = slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
-			if int64(len(own)) < c.requests[name] {
-				return a.rejectForDevices(name, c.requests[name], len(own))
+			candidates := slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
+			if int64(len(candidates)) < c.requests[name] {
+				return a.rejectForDevices(name, c.requests[name], len(candidates))
 			}
-			choice := own
+			// The simulation takes the first candidates. A plugin may take others, so record where those can be.
+			eligible := candidates
 			if preferred := len(a.reusableDevices[name]) + len(near); int64(preferred) >= c.requests[name] {
-				choice = own[:preferred]
+				eligible = candidates[:preferred]
 			}
-			a.deviceSources = withEntry(a.deviceSources, c.name, a.deviceSources[c.name]|nodesOf(choice))
-			own = own[:c.requests[name]]
+			a.deviceSources = withEntry(a.deviceSources, c.name, a.deviceSources[c.name]|nodesOf(eligible))
+			own = candidates[:c.requests[name]]
 			a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, own))
 			a.tookFromPool = true
 			a.held.devices = withEntry(a.held.devices, c.name, withEntry(a.held.devices[c.name], name, own))
@@ -143,11 +145,11 @@ func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 		if c.role != inventory.Init && len(a.reusableDevices[name]) == 0 {
 			continue // it neither reuses devices nor leaves any
 		}
-		left := devicesExcept(a.reusableDevices[name], own)
+		reusable := devicesExcept(a.reusableDevices[name], own)
 		if c.role == inventory.Init {
-			left = append(left, own...)
+			reusable = append(reusable, own...)
 		}
-		a.reusableDevices = withEntry(a.reusableDevices, name, left)
+		a.reusableDevices = withEntry(a.reusableDevices, name, reusable)
 	}
 	return nil
 }

@@ -34,6 +34,9 @@ const (
 //
 // Running pods do not necessarily fit. Hugepages may have been added since they were admitted, and a kubelet that
 // starts with a larger reservation may still admit pods according to the old one.
+//
+// It also returns "" if no request has to be estimated, if no more than the default eviction threshold is withheld from
+// pods, or if the known requests alone are too large.
 func (k *Kubelet) UnknownOfUnrecordedMemory() string {
 	allocatable := k.room.allocatable[memory]
 	mayHaveShrunk := allocatable < inventory.ClampAmount(k.machine.MemoryCapacity)-defaultThreshold
@@ -73,7 +76,9 @@ func (k *Kubelet) needsMemoryEstimate(r *resident) bool {
 	return r.Observed.Memory == 0 && r.Observed.Unknown == "" && r.HasRunningContainer()
 }
 
-// estimatePodMemory returns the sum for a pod's containers, or the request of an init container if that is larger.
+// estimatePodMemory adds up the estimates for a pod's containers, except init containers. The largest init container
+// can only raise the upper bound, and one without any evidence counts as usualRequest. A BestEffort pod requests
+// nothing.
 func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
 	var largestInit int64
 	for _, c := range r.Containers {
@@ -96,6 +101,9 @@ func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
 // estimateContainerMemory derives a container's memory request from its oom_score_adj, which the kubelet lowers by one
 // for each whole thousandth of the machine's memory that the container requests. Without that evidence it takes the
 // container's limit, which no request exceeds.
+//
+// Without a limit either, nothing is suspected. The upper bound is then usualRequest if oom_score_adj is negative, as
+// in a node-critical pod, and maxAmount otherwise.
 func (k *Kubelet) estimateContainerMemory(c running.Container) memoryEstimate {
 	limit := inventory.ClampAmount(c.Memory[string(memory)])
 	switch {

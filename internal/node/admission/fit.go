@@ -76,15 +76,16 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
-		other := k.tryNewPod(pod, free, used.least)
-		k.mergeDeviceNodes(fit.Containers, other.Containers, reported != nil)
-		if other.Verdict != fit.Verdict || !reflect.DeepEqual(other.Containers, fit.Containers) {
+		reversed := k.tryNewPod(pod, free, used.least)
+		k.mergeDeviceNodes(fit.Containers, reversed.Containers, reported != nil)
+		if reversed.Verdict != fit.Verdict || !reflect.DeepEqual(reversed.Containers, fit.Containers) {
 			k.giveUp(fmt.Errorf("the result depends on which %s devices the device plugin chooses", names[0]))
 		}
 	}
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
+	// So far the other pods were assumed to request the least. The pod must also fit if they request the most.
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
 		fit.Verdict = Unknown
 		fit.Why = "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
@@ -194,9 +195,12 @@ func (k *Kubelet) NeverFits(uid string) bool {
 	}
 	k.resetSimulation()
 	empty := k.poolWithout(func(*resident) bool { return true })
-	unstarted := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.readsAsZero = false, false, false })
-	for _, pod := range unstarted.specs {
+	// A new pod has no history, so clear what only applies after a restart.
+	asNew := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.readsAsZero = false, false, false })
+	for _, pod := range asNew.specs {
 		rejection := k.tryNewPod(pod, empty, amounts{}).Rejection
+		// Too little is known of free devices to rely on a rejection, but one for full-pcpus-only does not depend on
+		// them.
 		if rejection == nil || (pod.NeedsDevices() && rejection.Cause != WholeCores) {
 			return false
 		}
@@ -211,6 +215,8 @@ func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
 
 // fit admits the attempt's pod, and then checks that its requests fit into the node's allocatable resources. used is
 // what the other pods request.
+//
+// An overcommitted resource rejects the pod only if the pod requests some of it.
 func (a *attempt) fit(used amounts) Fit {
 	k, pod := a.Kubelet, a.pod
 	if r := a.admit(); r != nil {

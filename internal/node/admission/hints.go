@@ -109,7 +109,7 @@ func (k *Kubelet) subsetsOf(within mask) []mask {
 	}
 	if k.subsets[within] == nil {
 		bySize := make([][]mask, within.count()+1)
-		for m := within; m != 0; m = (m - 1) & within {
+		for m := within; m != 0; m = (m - 1) & within { // visits each subset, the highest first
 			bySize[m.count()] = append(bySize[m.count()], m)
 		}
 		for _, masks := range bySize {
@@ -194,6 +194,9 @@ func (k *Kubelet) commonNodes(all []hints) mask {
 
 // mergeHints returns the NUMA affinity that the topology manager's policy picks from the hints of all resources,
 // and whether the policy admits the pod.
+//
+// It picks the smallest set of NUMA nodes that all resources prefer, which under single-numa-node must be one node. If
+// there is none, only best-effort admits the pod. Without any hints, all nodes count as preferred.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	single := k.policy == singleNUMANode
 	nodes := k.allNodes()
@@ -230,7 +233,7 @@ func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	common := k.commonNodes(all)
 	reached := make([]bool, 1<<common.count()) // the intersections for the resources so far, by indexAmong
 	width := 0                                 // how many nodes the most demanding resource needs
-	reached[common.indexAmong(common)] = true
+	reached[common.indexAmong(common)] = true  // before the first resource, the only candidate is all of common
 	for _, h := range all {
 		width = max(width, k.narrowestMatch(h.within, h.possible).count())
 		reached = k.intersectWithHints(reached, h, common)

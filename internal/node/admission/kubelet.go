@@ -230,9 +230,9 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 // Each assignment is added to pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	assigned := map[kubelet.ResourceName]map[string]mask{}
-	list := func(nodes map[string]mask) (all []device) {
-		for id, on := range sorted.All(nodes) {
-			all = append(all, device{id, on})
+	sortedDevices := func(nodes map[string]mask) (all []device) {
+		for id, nodesOfDevice := range sorted.All(nodes) {
+			all = append(all, device{id, nodesOfDevice})
 		}
 		return all
 	}
@@ -245,7 +245,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 			}
 		}
 		byContainer := pods.getOrAdd(e.Pod).devices
-		byContainer[e.Container] = withEntry(byContainer[e.Container], name, list(own))
+		byContainer[e.Container] = withEntry(byContainer[e.Container], name, sortedDevices(own))
 		if assigned[name] == nil {
 			assigned[name] = map[string]mask{}
 		}
@@ -254,7 +254,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 	k.devices, k.initial.devices = devicesByResource{}, devicesByResource{}
 	k.healthy = devicesByResource{}
 	for name, nodes := range assigned {
-		k.devices[name] = list(nodes)
+		k.devices[name] = sortedDevices(nodes)
 	}
 	for resource, ids := range st.RegisteredDevices {
 		name := kubelet.ResourceName(resource)
@@ -262,7 +262,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		for _, id := range ids {
 			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
 		}
-		k.healthy[name] = list(registered)
+		k.healthy[name] = sortedDevices(registered)
 		k.initial.devices[name] = devicesExcept(k.healthy[name], k.devices[name])
 		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
 	}

@@ -178,6 +178,8 @@ func (a *attempt) memoryHints(need amounts) []hints {
 // takeMemory assigns memory to the container name on the chosen NUMA nodes, or on a wider set if they
 // have too little. It returns a rejection if no set will do, and assigns nothing on a machine that is
 // too large to simulate.
+//
+// Newer releases also refuse a set of several NUMA nodes if one of them is already in another group.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
 	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the answer is unknown
@@ -216,6 +218,10 @@ func (a *attempt) extendForMemory(chosen affinity, need amounts) mask {
 
 // assignMemory gives a container its memory blocks, unless it has them already or its request is not
 // known, and updates what later containers may reuse.
+//
+// It returns a rejection if the memory does not fit or is not a whole number of bytes, and nil otherwise. Newer
+// releases skip a container that gets no exclusive memory. Older ones look for NUMA nodes for it too, and can reject
+// it.
 func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 	skipped := !a.getsExclusive(c) && a.skipsSharedMemory
 	if !a.staticMemory || !a.isManaged() || skipped {
@@ -248,16 +254,16 @@ func (a *attempt) updateReusableMemory(c container) {
 	if c.role != inventory.Init && a.reusableMemory[own.nodes] == nil {
 		return
 	}
-	left := amounts{}
-	left.add(a.reusableMemory[own.nodes])
+	reusable := amounts{}
+	reusable.add(a.reusableMemory[own.nodes])
 	for name, size := range own.sizes {
 		if c.role == inventory.Init {
-			left[name] = max(left[name], size)
+			reusable[name] = max(reusable[name], size)
 		} else {
-			left[name] = max(0, left[name]-size)
+			reusable[name] = max(0, reusable[name]-size)
 		}
 	}
-	a.reusableMemory = withEntry(a.reusableMemory, own.nodes, left)
+	a.reusableMemory = withEntry(a.reusableMemory, own.nodes, reusable)
 }
 
 // assignPodMemory assigns memory to the pod as a whole, unless this release restores what it has. All its

@@ -147,6 +147,7 @@ func (p *Pod) peakNeed(need func(container) amounts) amounts {
 		}
 		return total
 	}
+	// lasting is the sum for the containers so far that keep running. Each container adds its need to that.
 	lasting, most := amounts{}, amounts{}
 	for _, c := range p.containers {
 		for name, n := range need(c) {
@@ -160,7 +161,8 @@ func (p *Pod) peakNeed(need func(container) amounts) amounts {
 	return most
 }
 
-// totalRequests returns what the pod uses of the node's allocatable resources, including its overhead.
+// totalRequests returns what the pod uses of the node's allocatable resources: its containers' peak need, its overhead,
+// and one of the node's pod slots. A pod-level request replaces the containers' need for that resource.
 func (p *Pod) totalRequests() amounts {
 	total := p.peakNeed(func(c container) amounts {
 		if c.desired != nil {

@@ -102,7 +102,8 @@ func (k *Kubelet) inferSpecs(r *resident) {
 }
 
 // specWithoutContainers begins a spec for the pod: whether it is Guaranteed, and its pod-level requests. If none are
-// recorded, its pod-level CPU and memory assignments stand in for them.
+// recorded, its pod-level CPU and memory assignments stand in for them. The pod then counts as Guaranteed if it has any
+// CPU or memory assignment, or if it is in that QoS class and the managers do not seem to have skipped it.
 func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
@@ -124,9 +125,11 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 // no file records. The sign is that the pod runs without assignments while other pods have some. A pod that has lost
 // its entries looks the same, but a separate finding reports that case.
 func (k *Kubelet) seemsSkipped(r *resident) bool {
+	// If its recorded resources do not make the pod Guaranteed, unrecorded pod-level resources must.
 	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
 		return k.mayBeSkipped(r)
 	}
+	// Missing assignments prove nothing if the pod is still starting, or if a manager has no entries at all.
 	isStarting := r.AwaitsStart || (r.IsAllocated() && r.hasUnstartedContainer())
 	return k.mayBeSkipped(r) && !isStarting && !k.hasEmptyManager
 }
@@ -208,12 +211,14 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	if resources := k.admittedResources(r, known); resources != nil {
 		c.requests = amountsOf(resources.Requests)
 		c.guaranteed = isGuaranteed(*resources)
-		maps.Copy(c.requests, known.Assigned.Devices)
+		maps.Copy(c.requests, known.Assigned.Devices) // it requests as many devices as it has
 		// A starting kubelet gives no devices to a running container that has lost its entry.
 		maps.DeleteFunc(c.requests, func(name kubelet.ResourceName, _ int64) bool {
 			return inventory.IsExtended(name) && !c.stopped && r.held.devices[c.name][name] == nil
 		})
 	}
+	// The managers see the requests in the status, which differ from the spec during a resize. The totals still use the
+	// spec.
 	if r.Spec != nil && !r.IsAllocated() && k.readsStatusOf(r, c) {
 		if status := amountsOf(r.Spec.Container(c.name).Allocated); status[memory] > 0 {
 			c.desired = maps.Clone(c.requests)
@@ -271,6 +276,10 @@ func (r *resident) orderByCreation(pod *Pod) {
 //
 // It also adds a candidate spec for each other order that can change the outcome: one with the init containers
 // reversed, and one for each remaining container as a sidecar before the init containers.
+//
+// A container is not tried as a sidecar if it is the only one that could be the app container. Nor is it if it must
+// come after every init container, because it shares an assignment with that container or has not started although that
+// one has.
 func (r *resident) guessOrders(pod *Pod) {
 	all := pod.containers
 	slices.SortStableFunc(all, mostCPUFirst)
@@ -316,6 +325,9 @@ func (r *resident) withContainers(edit func(*container)) *resident {
 
 // asReplaced returns a static pod as it comes back under a new UID, without assignments and without running containers.
 // The assignments of its old UID are not freed.
+//
+// If its manifest was edited, the new manifest is its only spec. A pod that still waits to start is not marked as
+// replaced.
 func (r *resident) asReplaced() *resident {
 	fresh := *r
 	if r.ManifestState() == inventory.Edited {

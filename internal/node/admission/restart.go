@@ -72,19 +72,22 @@ func (k *Kubelet) Restart() (out Outcome) {
 	}
 	k.rejectOvercommitted(results)
 	out.Restarts = k.FindRestarts()
-	inDoubt := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayStay && p.needsNewAssignments })
+	// A static pod that may keep its UID may not need the new assignments that it was given here. More would then be
+	// free for the other pods, so their losses are uncertain.
+	competitorInDoubt := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayStay && p.needsNewAssignments })
 	for _, p := range results {
 		_, hasPodCPUs := p.held.cpus[holdings.WholePod]
 		reassignsPodCPUs := hasPodCPUs && k.podScope && !k.restoresPodLevel
 		losesPodLevelCPUs := reassignsPodCPUs && p.isRejectedOrMoved() && !p.kept
 		switch why, rejection := k.whyUnknown(p); {
 		case why != "" && losesPodLevelCPUs:
-			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true}) // the file alone shows that much
+			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true}) // this release reassigns pod-level CPUs in any case
 		case why != "":
 			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: why, Rejection: rejection})
 		case p.isRejectedOrMoved():
-			endsAlike := !p.kept && (p.rejection == nil || !p.moved) // in all simulated restarts
-			certain := endsAlike && !inDoubt && !p.mayStay
+			// The pod is rejected in every simulated restart, or moved in every one.
+			endsAlike := !p.kept && (p.rejection == nil || !p.moved)
+			certain := endsAlike && !competitorInDoubt && !p.mayStay
 			out.Losses = append(out.Losses, Loss{Pod: p.UID, Rejection: p.rejection, Certain: certain,
 				Unpinned: p.unpinned && p.rejection == nil, Replaced: p.replaced})
 		case p.replaced && !p.mayStay:
@@ -133,7 +136,7 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 	for i, first := range k.readmitAll(atFirst) {
 		if first.isRejectedOrMoved() {
 			*results[i] = *first
-			results[i].kept = first.kept || first.mayHaveCompletedApp()
+			results[i].kept = first.kept || first.mayHaveCompletedApp() // kept makes the loss uncertain
 		} else {
 			results[i].kept = true
 		}
@@ -186,18 +189,19 @@ func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	return p.IsUnrecorded() && byManager && k.hasEmptyManager && k.mayBeSkipped(p.resident)
 }
 
-// readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It tries
-// one case for each candidate spec. For a pod with devices it tries each spec twice, with and without registered device
-// plugins.
+// readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It admits
+// the pod once for each case, always starting from free. A case is one candidate spec. A pod with devices has two cases
+// for each spec: with and without registered device plugins.
 //
-// It returns what is still free after one of these cases, which turn selects. Callers increment turn, so that every
-// case is selected eventually.
-func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
+// It returns what is still free after one of the cases. restartNumber selects that case, so that consecutive restarts
+// cycle through all of them.
+func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
 	left := free
 	cases := k.countCases(p)
 	keptWithFirstSpec := false
 	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
+		// The cases with registered plugins come first, and then the same specs without them.
 		spec := i % len(p.specs)
 		a = attempt{Kubelet: k, pod: p.specs[spec], free: free, held: p.held, noPlugins: i >= len(p.specs)}
 		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
@@ -209,14 +213,15 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, turn int) pool {
 			keptWithFirstSpec = kept
 		}
 		p.specDecides = p.specDecides || kept != keptWithFirstSpec
-		if i == turn%cases {
+		if i == restartNumber%cases {
 			left = a.free
 		}
 	}
 	return left
 }
 
-// countCases returns how many admissions readmitPod simulates for a pod.
+// countCases returns how many admissions readmitPod simulates for a pod: one for each candidate spec, or two if the pod
+// uses devices.
 func (k *Kubelet) countCases(p *podResult) int {
 	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
 	if usesDevices {
@@ -271,8 +276,12 @@ func (a *attempt) movesContainers(before assignments) bool {
 // Up to allOrders competing pods are tried in every order. With more pods, sampledOrders random orders are tried.
 const allOrders, sampledOrders = 5, 32
 
-// readmitAll simulates a restart with these pods, and returns a result for each, in the same order. The order in which
-// the kubelet admits pods is partly random, so if pods compete for new assignments, it tries many orders.
+// readmitAll simulates a restart with these pods, and returns a result for each, in the same order.
+//
+// It first admits each pod alone. The pods that then take a new assignment compete for what is free, so their outcome
+// can depend on the order of admission, which is partly random. If there are such pods, it admits all pods one after
+// the other. It tries further orders only if that shows a loss or little room. Every admission adds its outcome to the
+// pod's result.
 func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	var results, competing, others []*podResult
 	for _, r := range pods {
@@ -285,24 +294,26 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 		}
 		results = append(results, p)
 	}
-	turn := 0
-	// restartInOrder admits the competing pods in this order and then the others, and returns what is left free.
+	restartNumber := 0 // counts the calls of restartInOrder, so that readmitPod continues from another case each time
+	// restartInOrder admits the competing pods in this order, but static pods first, and returns what they leave free.
+	// It then checks the other pods against that remainder.
 	restartInOrder := func(order []*podResult) pool {
 		free := k.initial
-		for _, static := range []bool{true, false} { // manifests are read before the API server answers
+		for _, wantStatic := range []bool{true, false} { // manifests are read before the API server answers
 			for _, p := range order {
-				if p.IsStatic() == static {
-					free = k.readmitPod(p, free, turn)
+				if p.IsStatic() == wantStatic {
+					free = k.readmitPod(p, free, restartNumber)
 				}
 			}
 		}
 		for _, p := range others {
-			// A pod that already has its assignments is affected only by the number of free CPUs.
+			// These pods took nothing new. One that kept its assignments can fail now only because fewer CPUs are free:
+			// older releases check full-pcpus-only even for a container that has its CPUs.
 			if p.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
-				k.readmitPod(p, free, turn)
+				k.readmitPod(p, free, restartNumber)
 			}
 		}
-		turn++
+		restartNumber++
 		return free
 	}
 	if len(competing) == 0 {
@@ -310,10 +321,10 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	}
 	// Usually there is room to spare: after all pods are admitted, each would fit a second time, so the order does not
 	// matter. tight are the pods that would not fit a second time.
-	end := restartInOrder(competing)
+	leftOver := restartInOrder(competing)
 	tight := slices.DeleteFunc(slices.Clone(competing), func(p *podResult) bool {
-		again := podResult{resident: p.resident}
-		k.readmitPod(&again, end, 0)
+		again := podResult{resident: p.resident} // a separate result, because this admission is only a probe
+		k.readmitPod(&again, leftOver, 0)
 		return !again.isRejectedOrMoved()
 	})
 	if len(tight) == 0 && !slices.ContainsFunc(competing, (*podResult).isRejectedOrMoved) {
@@ -323,13 +334,14 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 		sampleOrders(competing, tight, restartInOrder)
 		return results
 	}
-	// Repeat each order, so that the later pods see the effect of every case of an earlier pod.
-	turnsPerOrder := 1
+	// What a pod leaves free can differ between its cases (see readmitPod), and one restart continues from only one of
+	// them. So repeat each order until every case of every pod has been used.
+	mostCases := 1
 	for _, p := range competing {
-		turnsPerOrder = max(turnsPerOrder, k.countCases(p))
+		mostCases = max(mostCases, k.countCases(p))
 	}
 	for _, order := range sorted.Permutations(competing, math.MaxInt) {
-		for range turnsPerOrder {
+		for range mostCases {
 			restartInOrder(order)
 		}
 	}
@@ -405,6 +417,7 @@ func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) 
 		if r.unknownMemory == nil {
 			continue
 		}
+		// The 1 keeps slices.Max from panicking if there is no memory table.
 		size := slices.Max(append([]int64{1}, k.allocatableMemory[memory]...))
 		for _, own := range r.held.memory {
 			size = max(size, own.nodes.sum(k.allocatableMemory[memory]))
@@ -416,7 +429,8 @@ func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) 
 		})
 		largest[i].specs = largest[i].specs[:1]
 	}
-	if !slices.Equal(largest, pods) && slices.ContainsFunc(k.readmitAll(largest), (*podResult).isRejectedOrMoved) {
+	anyUnknown := !slices.Equal(largest, pods) // only pods with an unknown request were replaced by a copy
+	if anyUnknown && slices.ContainsFunc(k.readmitAll(largest), (*podResult).isRejectedOrMoved) {
 		for _, p := range results {
 			p.sizeDecides = p.unknownMemory != nil
 		}

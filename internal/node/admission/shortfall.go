@@ -48,25 +48,25 @@ func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string 
 	return describeShortfall(name, need, mostFree, largest)
 }
 
-// memoryShortfall says why no single NUMA node has the memory that is needed. A node in a group
-// has nothing free for a container alone.
+// memoryShortfall says why no single NUMA node has the memory that is needed. Nodes that assignments have tied into a
+// group cannot serve a container alone. The text names those groups, and gives amounts only for the other nodes.
 func (a *attempt) memoryShortfall(need amounts) string {
 	var parts, groups []string
-	alone := a.allNodes()
+	ungrouped := a.allNodes()
 	for i := range a.allNodes().each {
-		if node := mask(1) << i; alone.contains(node) && !a.free.memory.canCombine(node) {
-			alone &^= a.free.memory.groups[i]
+		if node := mask(1) << i; ungrouped.contains(node) && !a.free.memory.canCombine(node) {
+			ungrouped &^= a.free.memory.groups[i]
 			groups = append(groups, a.numaList(a.free.memory.groups[i]))
 		}
 	}
 	for _, name := range need.sortedNames() {
 		var mostFree, largest int64
-		for i := range alone.each {
+		for i := range ungrouped.each {
 			node := mask(1) << i
 			largest = max(largest, node.sum(a.allocatableMemory[name]))
 			mostFree = max(mostFree, node.sum(a.free.memory.bytes[name]))
 		}
-		if alone != 0 && mostFree < need[name] {
+		if ungrouped != 0 && mostFree < need[name] {
 			parts = append(parts, describeShortfall(name, need[name], mostFree, largest))
 		}
 	}
@@ -75,7 +75,7 @@ func (a *attempt) memoryShortfall(need amounts) string {
 		return text
 	}
 	grouped := "another container has memory across NUMA " + words.And(groups...) + ", so these nodes can only be used together"
-	if alone == 0 {
+	if ungrouped == 0 {
 		return grouped
 	}
 	return grouped + "; on the other nodes, " + text

@@ -80,7 +80,8 @@ func parseAmounts(texts map[string]string) amounts {
 type bounds struct{ least, most amounts }
 
 // requestBounds returns a lower and an upper bound for a pod's total requests. If the spec is known, the bounds are
-// equal. Otherwise they come from the state files, and are corrected by the pod's cgroup.
+// equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. The upper bound is maxAmount
+// where neither limits it.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	b := bounds{least: r.specs[0].totalRequests()}
 	b.most = maps.Clone(b.least)
@@ -216,6 +217,9 @@ func (k *Kubelet) unseenOverhead() amounts {
 // rejectOvercommitted adds a rejection to the results of the pods that exceed what the node can allocate, as after a
 // larger reservation. A kubelet admits pods one by one, and goes on after it has rejected one. Such a rejection is
 // never certain: the kubelet may still use the allocatable resources that the API server has on record.
+//
+// Nothing is rejected unless even the lower bounds of the requests add up to too much. The upper bounds then decide
+// which pods may be the ones that no longer fit.
 func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	var admitted []*podResult
 	for _, p := range results {
@@ -223,42 +227,42 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 			admitted = append(admitted, p)
 		}
 	}
-	requests := make(map[*podResult]amounts, len(admitted))
-	total := amounts{}
+	mostRequested := make(map[*podResult]amounts, len(admitted))
+	leastTotal := amounts{}
 	for _, p := range admitted {
 		own := k.requestBounds(p.resident)
 		if p.mayHideOverhead() {
 			own.most.add(usualOverhead)
 		}
-		requests[p] = own.most
-		total.add(own.least)
+		mostRequested[p] = own.most
+		leastTotal.add(own.least)
 	}
-	short := k.overcommittedResources(total)
-	if short == nil {
+	overcommitted := k.overcommittedResources(leastTotal)
+	if overcommitted == nil {
 		return
 	}
-	used := amounts{} // at most
+	used := amounts{} // the most that the earlier batches use
 	for _, batch := range admissionBatches(admitted) {
-		after := maps.Clone(used)
+		usedWithBatch := maps.Clone(used)
 		for _, p := range batch {
-			after.add(requests[p])
+			usedWithBatch.add(mostRequested[p])
 		}
 		rejected := false
 		for _, p := range batch {
 			exceeds := func(name kubelet.ResourceName) bool {
-				return requests[p][name] > 0 && after[name] > k.room.allocatable[name]
+				return mostRequested[p][name] > 0 && usedWithBatch[name] > k.room.allocatable[name]
 			}
-			if i := slices.IndexFunc(short, exceeds); i >= 0 {
+			if i := slices.IndexFunc(overcommitted, exceeds); i >= 0 {
 				rejected = true
 				if p.rejection == nil {
-					p.rejection = k.rejectForTotal(short[i], total[short[i]])
+					p.rejection = k.rejectForTotal(overcommitted[i], leastTotal[overcommitted[i]])
 				}
 			}
 		}
 		// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
 		certainlyRejected := rejected && len(batch) == 1 && batch[0].Spec != nil
 		if !certainlyRejected {
-			used = after
+			used = usedWithBatch
 		}
 	}
 }

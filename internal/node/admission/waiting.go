@@ -151,6 +151,9 @@ func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
 
 // describePod returns the pod's containers, except debug containers, with the entries that they need.
 // Without a spec, it also guesses their order, and whether the pod has more than are known.
+//
+// A debug container is one that requests nothing, or an unstarted one that a complete entry in allocated_pods_state
+// omits.
 func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	w := WaitingPod{UID: p.UID, lostCPUs: f.staticCPUs && !f.hasCPUFile, lostMemory: f.staticMemory && !f.hasMemoryFile}
 	if p.Observed != nil {
@@ -195,7 +198,7 @@ func isActive(c inventory.Container) bool {
 // run. Without recorded resources, the requests come from its old entries or from the runtime.
 //
 // An unstarted container needs entries if the file is lost, if it had them, or if the kubelet would never make them. A
-// completed app container needs its memory entry if that file is lost.
+// completed app container needs its memory entry if that file is lost. A container that is not Guaranteed needs none.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
 	role := f.provenRole(p, c)
 	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes, memory: amounts{}}
@@ -210,7 +213,7 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 		w.memory = amountsOf(c.Resources.Requests).memoryOnly()
 	default:
 		w.cpus = cmp.Or(len(cpulist.Of(cpuEntry)), c.Observed.Asked)
-		cpusKnown = f.hasCPUFile
+		cpusKnown = f.hasCPUFile // in an intact file, no entry means no exclusive CPUs
 		if memoryEntry == nil {
 			memoryEntry = holdings.Blocks(c.Observed)
 		}

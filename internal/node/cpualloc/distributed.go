@@ -63,7 +63,7 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distrib
 	if chunk == 0 {
 		return nil, ErrDivideByZero
 	}
-	o.uncore = false
+	o.uncore = false // uncore caches play no part in a distribution, not even in its fallback
 	if need%chunk != 0 {
 		return t.takePacked(free, need, o)
 	}
@@ -76,8 +76,8 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distrib
 	if how.minNodes <= most {
 		fewest = max(fewest, how.minNodes)
 	}
-	for k := fewest; k <= most; k++ {
-		best, err := d.bestChoice(k)
+	for nodeCount := fewest; nodeCount <= most; nodeCount++ {
+		best, err := d.bestChoice(nodeCount)
 		if err != nil {
 			return nil, err
 		}
@@ -159,6 +159,7 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	}
 	cpus, chunks := 0, 0
 	for i, n := range nodes {
+		// A node that occurs twice counts once for the CPUs, but twice for the chunks.
 		if !d.hasRepeats || !slices.Contains(nodes[:i], n) {
 			cpus += d.free[n]
 		}
@@ -167,20 +168,21 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if cpus < d.need || chunks*d.chunk < d.need {
 		return choice{}, nil
 	}
-	each := d.sharePerNode(nodes, d.preferOneSocket)
+	// The rating caps the shares only with preferOneSocket, even in releases where takeChoice always caps them.
+	share := d.sharePerNode(nodes, d.preferOneSocket)
 	left := d.left
 	copy(left, d.free)
 	for _, n := range nodes {
-		if d.free[n] < each {
+		if d.free[n] < share {
 			return choice{}, nil
 		}
-		left[n] -= each
+		left[n] -= share
 	}
 	c := choice{nodes: nodes, balance: math.MaxFloat64, oneSocket: d.preferOneSocket && d.inOneSocket(nodes)}
-	rest := d.need - each*len(nodes)
-	if rest == 0 {
+	remainder := d.need - share*len(nodes)
+	if remainder == 0 {
 		c.balance = d.standardDeviation(left)
-	} else if err := d.placeRemainder(&c, rest); err != nil {
+	} else if err := d.placeRemainder(&c, remainder); err != nil {
 		return choice{}, err
 	}
 	return c, nil
@@ -285,16 +287,16 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 // returns the CPUs, or nil if their number is not the one needed. It returns errNeverEnd where the kubelet would loop
 // forever.
 func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
-	each := d.sharePerNode(best.nodes, d.capShares)
+	share := d.sharePerNode(best.nodes, d.capShares)
 	takeFrom := func(node, n int) {
 		if cpus, _ := d.takePacked(a.freeIn(byNode, d.ids[node]), n, a.takeOptions); cpus != nil {
 			a.takeCPUs(cpulist.New(cpus)) // as a set, so that no CPU counts twice
 		}
 	}
 	for _, n := range best.nodes {
-		takeFrom(n, each)
+		takeFrom(n, share)
 	}
-	for rest := d.need - each*len(best.nodes); rest > 0; {
+	for rest := d.need - share*len(best.nodes); rest > 0; {
 		before := rest
 		for _, n := range best.rest {
 			if rest != 0 && a.counts[byNode][d.ids[n]] >= d.chunk {

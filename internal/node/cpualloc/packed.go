@@ -130,6 +130,8 @@ func withoutRepeats(ids []int) (out []int) {
 
 // takeWholeGroups takes each entirely free group of a level, such as a socket or a core, that is no larger than
 // the remaining need.
+//
+// A group counts as entirely free if it has as many free CPUs as groupSize says, which in older releases is an average.
 func (a *accumulator) takeWholeGroups(level int) {
 	if a.need < 1 {
 		return
@@ -177,13 +179,14 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes the lowest-numbered free cores of an uncore cache group, but only if they supply exactly the
-// CPUs still needed. Where the kubelet would divide by zero, it records a crash.
+// takePartOfUncore takes the free CPUs of the lowest-numbered cores of an uncore cache group, but only if they are
+// exactly as many as are still needed. With roundsUp, an odd need is met by leaving out the last thread. Where the
+// kubelet would divide by zero, it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
 		a.crash = ErrDivideByZero
-		a.need = 0
+		a.need = 0 // so that the remaining steps take nothing
 		return
 	}
 	cores := a.need / perCore

@@ -45,9 +45,9 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		return nil
 	}
 	c := comparison{Recorded: rec, Observed: o, online: online}
-	cpus := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
-	memory := rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
-	if cpus {
+	staticCPUs := rec.CPU != nil && rec.CPU.PolicyName == config.CPUPolicyStatic
+	staticMemory := rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic
+	if staticCPUs {
 		c.findOwners()
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
@@ -57,10 +57,10 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 			if !ctr.Runs || o.isJustStarting(ctr.Created) {
 				continue
 			}
-			if cpus {
+			if staticCPUs {
 				c.compareCPUs(pod.UID, ctr, needsEntries)
 			}
-			if memory {
+			if staticMemory {
 				c.compareMemory(pod, ctr, needsEntries)
 			}
 		}
@@ -173,6 +173,7 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 		}
 		return
 	}
+	// If the configured cpuset is wrong, report that one rather than the effective one.
 	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(assigned) {
 		m.Observed = ctr.CPUs
 	}
@@ -208,6 +209,9 @@ func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []s
 // compareMemory records a mismatch if a running container has other NUMA nodes than its entry in memory_manager_state.
 // A missing entry, or one of the wrong size, counts only if needsEntries says that the Static policy assigns to the
 // pod's containers.
+//
+// A missing entry is not reported while the kubelet may still be writing it. A size is accepted if it matches
+// allocated_pods_state, and a smaller one also while an init container may be running.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needsEntries bool) {
 	entries := c.Memory.Entries[pod.UID]
 	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}

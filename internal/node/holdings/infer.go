@@ -71,7 +71,8 @@ func Infer(o *Observed, s Setup) *Inferred {
 }
 
 // infer derives the assignments of the Guaranteed pods: first of running containers, then of ended ones, then their
-// hugepages. Pods with pod-level assignments are only recorded as ambiguities.
+// hugepages. If the kubelet assigns to whole pods, a pod with pod-level resources gets only an ambiguity. A pod that
+// allocated_pods_state does not list may have such resources, so it gets that ambiguity as well as its assignments.
 func (s Setup) infer(o *Observed) *Inferred {
 	c := &Inferred{}
 	pods := o.Pods

@@ -41,7 +41,7 @@ func (c *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 // It records an ambiguity if a cpuset may be either exclusive or the shared pool. Containers that claim the same CPU
 // get an ambiguity and no assignment.
 func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
-	unclear := map[int]running.Container{} // by index in c.Assignments
+	unclear := map[int]running.Container{} // by index in c.Assignments; decided once all clear assignments are known
 	owner := map[int]Assignment{}
 	// With strict-cpu-reservation the shared pool lacks the reserved CPUs, so it can look like an assignment.
 	strict := !c.Reserved.IsSubsetOf(c.CPUs)
@@ -55,7 +55,7 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 			case ctr.Asked == 0: // it runs in the shared pool
 			case !c.isAssignable(ctr.CPUs, ctr.Asked):
 				unclear[len(c.Assignments)] = ctr
-			case strict && !ctr.NoQuota && c.isKnownSharedSet(ctr.CPUs):
+			case strict && !ctr.NoQuota && c.isKnownSharedSet(ctr.CPUs): // NoQuota would show that the CPUs are exclusive
 				c.addCPUAmbiguity(a, mayBePoolFormat, ctr.CPUs)
 			default:
 				a.CPUs = ctr.CPUs
@@ -75,6 +75,7 @@ func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr ru
 	for i, ctr := range sorted.All(unclear) {
 		c.resolveUnassignable(&c.Assignments[i], ctr)
 	}
+	// Drop the containers that have an ambiguity about both their CPUs and their memory.
 	c.Assignments = slices.DeleteFunc(c.Assignments, func(a Assignment) bool {
 		return slices.ContainsFunc(c.Ambiguities, func(d Ambiguity) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
 	})
@@ -87,22 +88,23 @@ const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the
 // shared pool, it does nothing. If that is unclear, it records an ambiguity.
 func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
-	sized := ctr.CPUs.Size() == ctr.Asked
+	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
 	hasAllReserved := !c.Reserved.IsEmpty() && c.Reserved.IsSubsetOf(ctr.CPUs) // as the shared pool does
 	switch {
-	case c.CPUs.IsEmpty() && !sized: // policy none
+	case c.CPUs.IsEmpty() && !hasRequestedSize: // policy none
 	case ctr.CPUs.IsEmpty() && (!c.isKnownSharedSet(ctr.CPUs) || !ctr.InitialCPUs.IsEmpty()):
+		// No cpuset means the shared pool only if a shared container has none either, and this one was created without one.
 		c.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
-	case !sized && c.isAssignable(ctr.InitialCPUs, ctr.Asked): // it was pinned
+	case !hasRequestedSize && c.isAssignable(ctr.InitialCPUs, ctr.Asked): // it was created with exclusive CPUs
 		c.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 	case ctr.CPUs.Equals(c.pool), c.isKnownSharedSet(ctr.CPUs): // it runs in the shared pool
-	case sized && hasAllReserved && len(c.shared) == 0 && !ctr.NoQuota: // no other container shows the pool
+	case hasRequestedSize && hasAllReserved && len(c.shared) == 0 && !ctr.NoQuota: // no other container shows the pool
 		c.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
-	case sized: // some of its CPUs have been reserved, or have gone offline, since
+	case hasRequestedSize: // some of its CPUs have been reserved, or have gone offline, since
 		a.CPUs = ctr.CPUs
 	case ctr.CPUs.Intersection(c.Reserved).IsEmpty(), ctr.InitialCPUs.IsEmpty() && !ctr.CPUs.IsSubsetOf(c.pool):
-		// This cpuset does not look like a shared pool. The remaining ones include reserved CPUs, and count as an
-		// outdated shared pool.
+		// This does not look like a shared pool: it has no reserved CPU, or it reaches outside the pool and the container's
+		// first cpuset is not known. Any cpuset that matches no case counts as an outdated shared pool.
 		c.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 	}
 }
@@ -149,22 +151,22 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 		ofPod[a.Pod] = ofPod[a.Pod].Union(a.CPUs)
 	}
 	for _, pod := range pods {
-		own := ofPod[pod.UID]
+		podCPUs := ofPod[pod.UID]
 		for _, ctr := range pod.Containers {
 			if ctr.Runs {
 				continue
 			}
-			a, ok := c.inferEnded(pod, ctr, admitted[pod.UID], own)
+			a, ok := c.inferEnded(pod, ctr, admitted[pod.UID], podCPUs)
 			if !ok {
 				continue
 			}
-			if why := c.placeEndedCPUs(&a, own, shared); why != "" {
+			if why := c.placeEndedCPUs(&a, podCPUs, shared); why != "" {
 				c.addCPUAmbiguity(a, "has ended, and %s", why)
 				a.CPUs = cpuset.New()
 			}
-			if !a.CPUs.IsSubsetOf(own) {
+			if !a.CPUs.IsSubsetOf(podCPUs) {
 				c.pool = c.pool.Difference(a.CPUs)
-				own = own.Union(a.CPUs)
+				podCPUs = podCPUs.Union(a.CPUs)
 			}
 			if !a.CPUs.IsEmpty() || a.Memory != nil {
 				c.Assignments = append(c.Assignments, a)
@@ -185,7 +187,7 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs })
 	a := Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	switch {
-	case ctr.Memory != nil: // its runtime knows it
+	case ctr.Memory != nil: // the runtime still has a record of the container
 		if ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
 			a.CPUs = ctr.CPUs
 		}
@@ -195,11 +197,11 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	case a.Restarts:
 		c.addAmbiguity(pod.UID, ctr.Name, "container "+ctr.Name+" is waiting to restart, and the runtime has no record of its CPUs and memory")
 		return a, false
-	case listed && WholeCPUs(asked, true) == 0:
+	case listed && WholeCPUs(asked, true) == 0: // it ran in the shared pool
 		return a, false
 	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
-		// Only an init container fits here: the CPUs of any other container would not have been reused, and would still
-		// be free.
+		// A container that requests more CPUs than are unassigned must be an init container too: the CPUs of any other
+		// container would not have been reused, and would still be unassigned.
 		a.CPUs = podCPUs // any CPUs will do
 		a.Source = "container of the same pod"
 	default:
@@ -215,15 +217,15 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 //
 // If the container's CPUs are shared now and it will not run again, it gets the same number of podCPUs instead.
 func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (why string) {
-	beyond := a.CPUs.Difference(podCPUs)
+	outsidePod := a.CPUs.Difference(podCPUs)
 	switch {
-	case !beyond.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
+	case !outsidePod.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
 		return "the current CPU manager policy assigns no exclusive CPUs"
-	case !beyond.IsSubsetOf(c.CPUs):
-		return fmt.Sprintf("its CPU %d is offline", beyond.Difference(c.CPUs).List()[0])
-	case !beyond.IsSubsetOf(c.pool):
+	case !outsidePod.IsSubsetOf(c.CPUs):
+		return fmt.Sprintf("its CPU %d is offline", outsidePod.Difference(c.CPUs).List()[0])
+	case !outsidePod.IsSubsetOf(c.pool):
 		return "another pod has its CPUs now"
-	case beyond.Intersection(shared).IsEmpty():
+	case outsidePod.Intersection(shared).IsEmpty():
 		return ""
 	case a.Restarts || podCPUs.Size() < a.CPUs.Size():
 		return "its CPUs are in the shared pool now"

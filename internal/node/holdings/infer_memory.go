@@ -25,7 +25,8 @@ func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.
 			pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
 			pages = pod.HugePages
 			if pages == nil || (len(pod.Containers) > 1 && !c.hugePagesAddUp(pod)) {
-				if pages != nil { // it has some, so let the kubelet count them
+				// If the pod's hugepages cannot be split, an entry would be incomplete. Without one, the kubelet makes its own.
+				if pages != nil {
 					a.Memory = nil
 				}
 				const why = "the node does not record how many hugepages each container has"

@@ -18,6 +18,8 @@ type MemoryPool struct {
 
 // MemoryPools divides the NUMA nodes as the memory manager does: a node serves containers either
 // alone or as part of one group, never both.
+//
+// All nodes without assignments form one pool. Nodes without a table for ordinary memory are left out.
 func MemoryPools(st *kubelet.MemoryState) (pools []MemoryPool) {
 	const unused = -1
 	index := map[int]int{} // of the pool, by its lowest node

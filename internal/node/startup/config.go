@@ -8,7 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// checkConfig records the errors with which the kubelet refuses to load its configuration.
+// checkConfig records the errors with which the kubelet refuses to load its configuration. Each refusal is one line in
+// the kubelet's log, and may name several faults.
 func (s *start) checkConfig() {
 	for _, r := range s.config.Refusals {
 		prefix := ""
@@ -17,6 +18,7 @@ func (s *start) checkConfig() {
 		}
 		var faults []Step
 		for _, f := range r.Faults {
+			// Step.File is the offending value, here from the configuration.
 			st := Step{Error: f.Text, Prefix: prefix, Path: f.Path, File: f.Value, Own: r.Own}
 			if f.Path == "kind" {
 				st.cause = finding.NoConfigKind

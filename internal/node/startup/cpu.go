@@ -161,13 +161,13 @@ func (s *start) startCPUManager() {
 		s.markNotReached(StageCPUStart)
 		return
 	}
-	before := len(s.result.Steps)
-	after := s.checkCPUState(st)
-	if slices.ContainsFunc(s.result.Steps[before:], func(step Step) bool { return !step.OK }) {
+	earlierSteps := len(s.result.Steps)
+	accepted := s.checkCPUState(st)
+	if slices.ContainsFunc(s.result.Steps[earlierSteps:], func(step Step) bool { return !step.OK }) {
 		return
 	}
 	s.result.AllocatableCPUs = s.topology.CPUs.Minus(s.reserved).String()
-	s.result.CPU = after
+	s.result.CPU = accepted
 }
 
 // checkCPUConsistency fails the start for faults that do not depend on the machine or the reservation: an empty default
@@ -179,21 +179,21 @@ func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	s.fail(StageCPUStart, overlapFaults(st)...)
 }
 
-// checkCPUState simulates the static policy's validateState: it records a failure for each conflict between st,
-// the reserved CPUs and the machine. It returns st, with an empty default cpuset filled in, or nil if that is
-// refused.
+// checkCPUState simulates the static policy's validateState: it records a failure for each conflict between st, the
+// reserved CPUs and the machine. It returns st even if there are conflicts. If the default cpuset is empty, it returns
+// a copy with that cpuset filled in, or nil if the kubelet refuses to fill it in.
 func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
-	all := s.topology.CPUs
+	expected := s.topology.CPUs
 	if !s.config.SharesReserved() {
-		all = all.Minus(s.reserved)
+		expected = expected.Minus(s.reserved)
 	}
 	defaults := cpulist.Of(st.DefaultCPUSet)
 	if len(defaults) == 0 {
-		if s.checkEmptyDefaultCPUSet(st, all) {
+		if s.checkEmptyDefaultCPUSet(st, expected) {
 			return nil
 		}
 		filled := *st
-		filled.DefaultCPUSet = all.String()
+		filled.DefaultCPUSet = expected.String()
 		s.result.CPUWritten = true
 		return &filled
 	}
@@ -207,32 +207,32 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 			Error: message.ReservedNotShared.With(s.reserved, defaults)})
 	}
 	s.fail(StageCPUStart, overlapFaults(st)...)
-	s.checkCPUTotal(st, all)
+	s.checkCPUTotal(st, expected)
 	return st
 }
 
 // checkCPUTotal fails the start unless the default cpuset and the assignments in st add up to exactly the expected
 // CPUs. Some vendors' kubelets compare with all online CPUs instead; see [config.ReservedCPUs].
 func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
-	known := cpulist.Of(st.DefaultCPUSet)
+	inFile := cpulist.Of(st.DefaultCPUSet)
 	for _, containers := range st.Entries {
 		for _, set := range containers {
-			known = append(known, cpulist.Of(set)...)
+			inFile = append(inFile, cpulist.Of(set)...)
 		}
 	}
 	if s.gateOn(gatePodManagers) {
 		for _, set := range st.PodEntries {
-			known = append(known, cpulist.Of(set)...)
+			inFile = append(inFile, cpulist.Of(set)...)
 		}
 	}
 	switch s.config.Reserved {
 	case config.ReservedUnchecked:
 		expected = s.topology.CPUs
-		known = append(known, s.reserved...)
+		inFile = append(inFile, s.reserved...) // so that the file passes with or without them
 	case config.ReservedCounted:
 		expected = s.topology.CPUs
 	}
-	if total := cpulist.New(known); total.String() != expected.String() {
+	if total := cpulist.New(inFile); total.String() != expected.String() {
 		cause := finding.CPUsChanged
 		if s.config.Reserved == config.ReservedExcluded && len(total.Intersect(s.reserved)) > 0 {
 			cause = finding.ReservedCPUs

@@ -34,7 +34,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 		if s.input.Only != "" && signal != signalMemory {
 			continue // a manager that is simulated alone receives only the memory threshold
 		}
-		kept, err := s.evictionThreshold(signal, text)
+		threshold, err := s.evictionThreshold(signal, text)
 		if signal == signalMemory && err == nil && s.input.Gaps.Has(gap.Machine) && strings.HasSuffix(text, "%") {
 			ok = false // a percentage of an unknown capacity
 			continue
@@ -43,7 +43,7 @@ func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 			faults = append(faults, Step{Path: "evictionHard." + signal, File: text, Error: err.Error()})
 		}
 		if signal == signalMemory {
-			memory = kept
+			memory = threshold
 			ok = err == nil
 		}
 	}

@@ -17,6 +17,8 @@ import (
 // update. The kubelet makes two writes: first what remains free, and then the exclusive assignment. Between them, an
 // online CPU is unassigned, or the memory file has finding.Interrupted. online returns the machine's online CPUs, such
 // as "0-7".
+//
+// A pod that has pod-level memory but no entry for any container is a sign of an update too.
 func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	name := path.Base(file)
 	if name != CPUManagerState && name != MemoryManagerState {

@@ -30,9 +30,9 @@ type cachedInventory struct {
 
 // Inventory lists the node's pods, using all available evidence. The result is cached, so callers must not change it.
 func (in *Input) Inventory() *inventory.Inventory {
-	withCache := *in
+	withCache := *in // a copy that has a cache even if in has none, so that each file is decoded once
 	withCache.Cache = in.cache()
-	writer := cmp.Or(withCache.Previous, withCache.newestSelected())
+	writer := cmp.Or(withCache.Previous, withCache.newestSelected()) // the release that wrote the files
 	key := inventoryKey{running: withCache.Running, specsListed: withCache.Specs.Listed, initUnlisted: !listsInit.Has(writer)}
 	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
 		if _, found := withCache.Files[name]; found {

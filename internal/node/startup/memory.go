@@ -64,7 +64,7 @@ func (s *start) checkReservedMemory() {
 	reserved, fault := s.convertReserved()
 	if fault == nil {
 		s.systemReserved = reserved
-	} else if len(faults) == 0 {
+	} else if len(faults) == 0 { // a wrong sum has ended the start already
 		s.fail(StageMemoryNew, *fault)
 	}
 }
@@ -196,6 +196,8 @@ func (s *start) startMemoryManager() {
 
 // checkMemoryState replays the file's assignments on an empty machine, and compares the outcome with the file. It
 // reports whether the kubelet accepts the state in at least one order of the replay.
+//
+// Differences from the file are recorded as possible failures. They end the start only if no order matches the file.
 func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	replay := s.replayMemory(st)
 	if len(replay.faults) > 0 {

@@ -52,7 +52,7 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 // and, for each round of the replay, whether some outcome matches the file.
 func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
 	mayEqual = make([]bool, len(p.outcomes))
-	judged := map[string]bool{} // outcome → equal
+	judged := map[string]bool{} // whether an outcome matches the file, by its key; rounds often share outcomes
 	for r, outcomes := range p.outcomes {
 		for key, outcome := range sorted.All(outcomes) {
 			equal, known := judged[key]
@@ -135,6 +135,7 @@ func (c *comparison) addCrash(path string) {
 
 // compareNode records a fault where the file differs from the expected state of one NUMA node, in the order of the
 // kubelet's checks.
+// Like the kubelet, it goes on to the memory tables only if the rest of the node matches.
 func (c *comparison) compareNode(id int) {
 	path := nodePath(id)
 	node, listed := c.file[id]
@@ -173,6 +174,7 @@ func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 	compareField := func(cause finding.Row, field string, got, want uint64) {
 		if got != want {
 			c.addDifference(cause, path+"."+field, got, want)
+			// The total or the reservation has changed, so keep the amounts with the fault.
 			if cause != finding.SumsDiffer {
 				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(memoryType), Was: got, Is: want,
 					IsReservation: cause == finding.ReservedMemory}

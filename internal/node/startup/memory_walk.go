@@ -168,7 +168,7 @@ func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 			return outcomes
 		})
 	}
-	reached := stateSet{"": st}
+	reached := stateSet{"": st} // the only state in a set needs no real key
 	for _, pd := range pods {
 		next := stateSet{}
 		for _, before := range reached {
@@ -216,6 +216,7 @@ func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, place fun
 		st   nodesState
 	}
 	outcomes := stateSet{}
+	// Each pass places one more item in every walk. A walk without items left is an outcome, and is not continued.
 	for walks := map[string]walk{"": {counts, st}}; len(walks) > 0; {
 		next := map[string]walk{}
 		for _, w := range walks {
@@ -256,6 +257,7 @@ func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 		replay.budget = -1
 		return nil
 	}
+	// Each assignment is a kind of its own, with a count of 1, and leads to a single state.
 	return replay.walkAllOrders(st, slices.Repeat([]int{1}, count), func(before nodesState, i int) stateSet {
 		return stateSet{"": replay.stateAfter(before, pd.assignments[i])}
 	})

@@ -44,9 +44,9 @@ func (s *start) checkReservation() {
 	kube := maps.Clone(s.config.KubeReserved)
 	system := map[string]string{}
 	maps.Copy(system, s.config.SystemReserved)
-	setOK := true
+	reservedCPUsOK := true
 	if s.config.ReservedSystemCPUs != "" {
-		s.reserved, setOK = s.reservedSystemCPUs()
+		s.reserved, reservedCPUsOK = s.reservedSystemCPUs()
 	}
 	if len(s.reserved) > 0 { // the size of the set replaces the CPU amounts of both reservations
 		delete(kube, resourceCPU)
@@ -56,7 +56,7 @@ func (s *start) checkReservation() {
 	systemAmounts, systemBad := s.parseReserved("system", system)
 	eviction, evictionOK := s.checkEviction()
 	s.checkOptionGates()
-	s.cpuKnown = setOK && !kubeBad[resourceCPU] && !systemBad[resourceCPU]
+	s.cpuKnown = reservedCPUsOK && !kubeBad[resourceCPU] && !systemBad[resourceCPU]
 	s.memoryKnown = evictionOK && !kubeBad[resourceMemory] && !systemBad[resourceMemory]
 	s.reservation = amounts{}
 	for _, part := range []amounts{systemAmounts, kubeAmounts, {resourceMemory: eviction}} { // a sum keeps the format of its first part
@@ -192,7 +192,8 @@ func (s *start) checkNodeAllocatable() {
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
 			name, s.formatAsStruct(amount), s.formatAsStruct(available))
 		texts = append(texts, text)
-		printedAsStruct := strings.Contains(text, "of {{") // else the words are not the kubelet's
+		// If neither amount could be printed as a Go struct, the text is not the kubelet's.
+		printedAsStruct := strings.Contains(text, "of {{")
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
 			Own: !printedAsStruct})
 	}

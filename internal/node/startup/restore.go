@@ -14,6 +14,8 @@ import (
 
 // judgeForReleases returns what each selected release does with a state file that exists, given the manager's policy and
 // this start's feature gates. The result is cached for all releases with the same gates, as most of the work is the same.
+//
+// If a directory is in the place of the file, the verdict is about that directory.
 func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	o := s.input.optionsFor(name, s.input.Releases)
 	o.RootDir = s.input.RootDir

@@ -161,11 +161,11 @@ func (s *start) run() Result {
 		check(StageNodeAllocatable, s.checkNodeAllocatable)
 		check(StageDevices, s.checkDevices)
 	}
-	last := StageStarted
+	successStage := StageStarted
 	if memoryGatedOff && !wholeKubelet {
-		last = StageDisabled
+		successStage = StageDisabled
 	}
-	return s.buildResult(last)
+	return s.buildResult(successStage)
 }
 
 // addStep records a check without ending the start.
@@ -209,7 +209,8 @@ func (s *start) fail(stage string, faults ...Step) {
 const MaxFaults = 20
 
 // mayFail records faults without ending the start. The kubelet may report any one of them, or none. A fault without a
-// cause is blamed on the configuration.
+// cause is blamed on the configuration: as unfit for this machine if the fault names a value of the machine, and as
+// refused otherwise. Such faults are dropped after the first MaxFaults faults.
 func (s *start) mayFail(stage string, faults []Step) {
 	for i, st := range faults {
 		st.OK, st.Stage = false, stage
@@ -257,9 +258,9 @@ func (s *start) stopUndecided(stage, text string) {
 }
 
 // buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on chance. A
-// possible failure outranks an undecided step, and a gap turns success into undecided. last is the stage of a start
-// that succeeds.
-func (s *start) buildResult(last string) Result {
+// possible failure outranks an undecided step, and a gap turns success into undecided. successStage is the stage of a
+// start that succeeds.
+func (s *start) buildResult(successStage string) Result {
 	r := &s.result
 	r.Gates = s.nonDefaultGates()
 	r.Gap = cmp.Or(r.Gap, s.machineGap())
@@ -269,7 +270,7 @@ func (s *start) buildResult(last string) Result {
 		return *r
 	}
 	r.Starts = len(s.ends) == 0
-	r.Stage = last
+	r.Stage = successStage
 	if r.Starts && r.Gap != nil {
 		r.Starts = false
 		r.Undecided = r.Gap.Err.Error()
@@ -280,6 +281,7 @@ func (s *start) buildResult(last string) Result {
 		r.Error, r.Prefix, r.Stage = first.Error, first.Prefix, first.Stage
 		r.Panics = strings.HasPrefix(r.Prefix+r.Error, "panic: ")
 	}
+	// The kubelet may fail, but no failure is certain, so it may also start.
 	if !s.ended && len(s.ends) > 0 {
 		s.ends = append(s.ends, Step{}) // the empty step stands for a successful start
 	}

@@ -78,6 +78,9 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 
 // UnlistedPods returns the pods that may have exclusive CPUs according to the node's other state files, but have
 // fewer or none in st.
+//
+// The files of admitted requests give the number of CPUs. For a pod that only the memory, device or DRA file lists, the
+// number is countUnknown or mayHaveNone.
 func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 	u := UnlistedPods{Pods: map[string]int{}}
 	admitted := map[string]bool{}
@@ -98,6 +101,7 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 			cpus := u.addContainers(st, pod, r, hasLimits)
 			if n := in.unlistedPodLevelCPUs(st, pod, r, hasLimits); n > 0 {
 				listed := len(st.Entries[pod])
+				// If every container has its entry, only the pod-level entry is missing or too small.
 				containersComplete := cpus == 0 && listed > 0 && listed == len(r.ContainerResources)
 				if containersComplete && file == AllocatedPods {
 					u.PodLevelOnly = append(u.PodLevelOnly, pod)

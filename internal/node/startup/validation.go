@@ -16,13 +16,15 @@ const (
 	hugepagesPrefix = "hugepages-"
 )
 
-// checkValidation fails the start for values that the kubelet refuses on any node. That includes the values that the
-// kubelet checks only later, during setup, although a bad reservation would stop it before that.
+// checkValidation fails the start for values of the configuration that break the kubelet's rules. It follows the
+// kubelet's order: the flags, where the first fault ends the start; the validation itself, which reports all faults
+// together; and the setup, where again the first fault ends it. The rules of the setup are checked here, although a bad
+// reservation would stop a real kubelet before it reaches them.
 func (s *start) checkValidation() {
 	s.failAtFirst(s.violations(config.AtFlags))
 	groups := validateReservedMemory(s.config.ReservedMemory)
 	if last := s.violations(config.AtValidationEnd); last != nil {
-		groups = append(groups, faultGroup{last})
+		groups = append(groups, faultGroup{last}) // a group of one list keeps its order, and follows reservedMemory
 	}
 	s.recordValidation(s.violations(config.AtValidation), groups)
 	s.failAtFirst(s.violations(config.AtSetup))
@@ -31,14 +33,19 @@ func (s *start) checkValidation() {
 // fieldsOfManagers are the fields that are validated when only one manager is simulated.
 var fieldsOfManagers = []string{"topologyManagerPolicy", "topologyManagerScope", "reservedSystemCPUs", "failCgroupV1"}
 
-// violations returns a step for each rule that the configuration breaks at a moment of the start.
+// violations returns a step for each rule that the configuration breaks, of the rules that the kubelet checks at the
+// moment at, such as when it parses its flags. The caller records the steps. If only one manager is simulated, it keeps
+// only the rules about fieldsOfManagers.
 func (s *start) violations(at config.Moment) (steps []Step) {
-	for _, f := range s.config.Violations(at, s.input.Machine.CgroupV1) {
-		st := Step{Path: f.Path, File: f.Value, Error: f.Text, reason: f.Reason}
-		if f.Path == "failCgroupV1" {
+	for _, fault := range s.config.Violations(at, s.input.Machine.CgroupV1) {
+		// Step.File is the offending value, here from the configuration.
+		st := Step{Path: fault.Path, File: fault.Value, Error: fault.Text, reason: fault.Reason}
+		// The value is valid in itself, and conflicts only with this machine. So the step names the machine's cgroup
+		// version instead of the value.
+		if fault.Path == "failCgroupV1" {
 			st.File, st.Machine = "", "cgroup v1"
 		}
-		if s.input.Only == "" || slices.Contains(fieldsOfManagers, f.Path) {
+		if s.input.Only == "" || slices.Contains(fieldsOfManagers, fault.Path) {
 			steps = append(steps, st)
 		}
 	}
@@ -115,12 +122,12 @@ func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 	}
 	seen := map[place]bool{}
 	for i, r := range list {
-		var ofNode faultGroup
+		var ofEntry faultGroup
 		for name, limit := range sorted.All(r.Limits) {
-			var ofKind []Step
+			var ofType []Step
 			add := func(format string, args ...any) {
 				text := fmt.Sprintf(format, args...)
-				ofKind = append(ofKind, Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: limit,
+				ofType = append(ofType, Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: limit,
 					Error: "invalid configuration: " + text, reason: text})
 			}
 			if name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) {
@@ -133,12 +140,12 @@ func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 				add("the reserved memory has a duplicate value for NUMA node %d and resource %q", r.NUMANode, name)
 			}
 			seen[place{r.NUMANode, name}] = true
-			if ofKind != nil {
-				ofNode = append(ofNode, ofKind)
+			if ofType != nil {
+				ofEntry = append(ofEntry, ofType)
 			}
 		}
-		if ofNode != nil {
-			groups = append(groups, ofNode)
+		if ofEntry != nil {
+			groups = append(groups, ofEntry)
 		}
 	}
 	return groups
