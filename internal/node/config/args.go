@@ -65,8 +65,8 @@ func FlagFor(field string) string {
 	return ""
 }
 
-// FlagValue converts a field's YAML value to the syntax of its flag: key=value pairs for a map, NODE:pairs;… for
-// reserved memory. Other values are returned unchanged.
+// FlagValue converts a field's YAML value to the syntax of its flag: key=value pairs for a map, items with commas for a list,
+// and NODE:pairs;… for reserved memory. Other values are returned unchanged.
 func FlagValue(flag, value string) string {
 	pairs := func(m map[string]json.RawMessage) string {
 		var all []string
@@ -152,7 +152,7 @@ func (l Line) Positions(word string) (all []Position) {
 		total[f.Name]++
 	}
 	var at Position
-	end := 0
+	end := 0 // the index of the first word after the latest flag and its value
 	for i, w := range l.words {
 		if len(flags) > 0 && flags[0].Start == i {
 			name := flags[0].Name

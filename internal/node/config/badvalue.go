@@ -23,6 +23,7 @@ func (e valueError) Unwrap() error { return e.error }
 // decoders' errors never name the key of a map, and for a duration they do not even name the field. So it finds the
 // value by decoding each one separately.
 func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any) error) error {
+	// errorOf returns the error for a document that has nothing but value at path, or "" if that decodes.
 	errorOf := func(path []string, value any) string {
 		if len(path) > 0 {
 			value = change{path, value}.asPatch()
@@ -38,15 +39,16 @@ func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any)
 	}
 	var path []string
 	value := json.RawMessage(doc)
-	whole := errorOf(nil, value)
-	for whole != "" {
+	docError := errorOf(nil, value)
+	// Descend into the member that causes the same error by itself, for as long as there is one.
+	for docError != "" {
 		var members map[string]json.RawMessage
 		takesObject := errorOf(path, struct{}{}) == ""
 		if !takesObject || json.Unmarshal(value, &members) != nil {
 			break
 		}
 		keys := sorted.Keys(members)
-		i := slices.IndexFunc(keys, func(key string) bool { return errorOf(append(slices.Clip(path), key), members[key]) == whole })
+		i := slices.IndexFunc(keys, func(key string) bool { return errorOf(append(slices.Clip(path), key), members[key]) == docError })
 		if i < 0 {
 			break
 		}

@@ -138,6 +138,7 @@ func unknownNameError(name string, known map[string]string) error {
 func NearestName(name string, known []string) (near string) {
 	least := len(name)/3 + 1
 	for _, k := range known {
+		// The distance is at least the difference in length, so k cannot be nearer.
 		if len(name)-len(k) >= least {
 			continue
 		}

@@ -122,7 +122,7 @@ func switchedGates(before, after Effective) []Unchecked {
 // free is not known, so they may evict pods. Memory is left out, because its use is known.
 func risingThresholds(before, after Effective) (all []Unchecked) {
 	if before.IgnoreEvictionThreshold && !after.IgnoreEvictionThreshold {
-		before.EvictionHard = nil
+		before.EvictionHard = nil // they were ignored, so every threshold counts as new
 	}
 	for signal, is := range sorted.All(after.EvictionHard) {
 		if signal != memorySignal && !IsThresholdOff(is) && !isAtMost(is, before.EvictionHard[signal]) {

@@ -92,6 +92,8 @@ func IsInvalidName(path, text string) bool {
 // drop-in.
 func FieldContent(path string) Content { return fieldContents()[strings.ToLower(path)] }
 
+// fieldContents has the Content of each field, by its path in lower case. A text field is FreeText unless ckpt simulates it, or
+// the rules list its valid values.
 var fieldContents = sync.OnceValue(func() map[string]Content {
 	simulated := map[string]bool{"apiVersion": true, "kind": true}
 	for _, f := range jsonfields.Of(reflect.TypeFor[Config]()) {

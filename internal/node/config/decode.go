@@ -72,6 +72,8 @@ func withKubeletTypeNames(err error) error {
 	if te.Field == "" {
 		return fmt.Errorf("json: cannot unmarshal %s into Go value of type v1beta1.KubeletConfiguration", te.Value)
 	}
+	// The decoder knows only the types that structOf has built. fields.txt has the kubelet's names for the field's type and its
+	// struct.
 	goType := te.Type.String()
 	parent := ""
 	if dot := strings.LastIndexByte(te.Field, '.'); dot >= 0 {

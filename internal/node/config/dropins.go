@@ -23,24 +23,26 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 	if dir.Err != "" {
 		return walkError(fileError{*dir, errors.New(dir.Err)})
 	}
-	byName := mergesByName.Has(l.release)
+	// With asMergePatch, the drop-ins patch the configuration itself. Otherwise they are merged with each other, and the result is
+	// decoded on top of the configuration.
+	asMergePatch := mergesByName.Has(l.release)
 	fields, err := l.config.jsonTree()
 	if err != nil {
 		return err
 	}
 	merged := map[string]any{}
-	if byName {
+	if asMergePatch {
 		merged = fields
 		maps.DeleteFunc(merged, func(_ string, value any) bool { return isEmpty(value) }) // the kubelet's conversion drops empty fields
 	}
 	for _, f := range dropIns {
-		patch, err := f.readDropIn(byName)
+		patch, err := f.readDropIn(asMergePatch)
 		if err != nil {
 			return walkError(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f, err}))
 		}
 		mergePatch(merged, patch)
 	}
-	if byName {
+	if asMergePatch {
 		err = l.decodeLayers(merged)
 	} else {
 		err = l.decodeLayers(fields, merged)
@@ -48,12 +50,12 @@ func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
 		l.config.APIVersion, _ = merged["apiVersion"].(string)
 	}
 	if err != nil {
-		if !byName { // the kubelet's error uses the Go names of the fields
+		if !asMergePatch { // the kubelet's error uses the Go names of the fields
 			err = rewordedError{err}
 		}
 		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", l.withBadDropIn(err, merged, dropIns))
 	}
-	if byName {
+	if asMergePatch {
 		l.config.dropZeros(zeroIsDefault...)
 		l.setDefaults()
 	}

@@ -125,9 +125,10 @@ func (v *flagValue) reserveMemory(text string) error {
 	if text == "" {
 		return nil // the kubelet keeps what its file says
 	}
-	expected, quantityWord, amount := "expected", "quantity", "failed to parse the quantity: "
+	// The errors must match the kubelet's, including the typing errors of older releases.
+	expected, quantityWord, badQuantity := "expected", "quantity", "failed to parse the quantity: "
 	if misspells.Has(v.release) {
-		expected, quantityWord, amount = "exptected", "quantatity", "failed to parse the quantatity, expected quantatity, got "
+		expected, quantityWord, badQuantity = "exptected", "quantatity", "failed to parse the quantatity, expected quantatity, got "
 	}
 	all, _ := v.values[v.name].([]MemoryReservation)
 	for item := range strings.SplitSeq(text, ";") {
@@ -149,7 +150,7 @@ func (v *flagValue) reserveMemory(text string) error {
 				return fmt.Errorf("memory type conversion error, unknown type: %q", pair[0])
 			}
 			if _, err := quantity.Parse(pair[1]); err != nil {
-				return errors.New(amount + pair[1])
+				return errors.New(badQuantity + pair[1])
 			}
 			r.Limits[pair[0]] = pair[1]
 		}

@@ -84,6 +84,7 @@ func gateOf(release, gate string) (state gateState, has bool) {
 			state, has = s, !s.gone
 		}
 	}
+	// The gate was added in a later patch of this release.
 	if isEarlierPatch(release, state.from) {
 		return gateState{from: state.from}, false
 	}

@@ -156,6 +156,7 @@ type loader struct {
 // load builds the loader's configuration from a source in the order of cmd/kubelet/app/server.go: flags, the file,
 // drop-ins, and the flags again.
 func (l *loader) load(s Source) error {
+	// Go backward, so that the first full version of this release wins.
 	for _, v := range slices.Backward(s.Versions) {
 		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {
 			l.version = v

@@ -87,6 +87,7 @@ func (e *Effective) Violations(at Moment, cgroupV1 bool) (faults []Fault) {
 			continue
 		}
 		s := setting{Effective: e, cgroupV1: cgroupV1}.of(r.field)
+		// try adds a fault if check, which is r or one of its rules for items, refuses the value in this release.
 		try := func(check *rule, value setting) {
 			if check.span.Has(e.Release) && check.refuses(value) {
 				shown := value

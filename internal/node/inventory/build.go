@@ -26,6 +26,7 @@ type Sources struct {
 // Build merges the sources into one list of pods, sorted by UID, each with its presence and its containers.
 func Build(src Sources) *Inventory {
 	pods := map[string]*Pod{}
+	// pod returns the pod with a UID, and adds it if it is new.
 	pod := func(uid string) *Pod {
 		if pods[uid] == nil {
 			pods[uid] = &Pod{UID: uid, Allocated: src.Allocated[uid], Actuated: src.Actuated[uid], Spec: src.Specs.ByUID[uid]}
@@ -45,7 +46,7 @@ func Build(src Sources) *Inventory {
 		pod(uid)
 	}
 	inv := &Inventory{Complete: src.Observed.ListsAllPods(), InitUnlisted: src.InitUnlisted}
-	byDirectory := map[string]Presence{}
+	byDirectory := map[string]Presence{} // for the pods that have a directory but no cgroup
 	if inv.Complete {
 		for _, uid := range src.Observed.Finished {
 			byDirectory[pod(uid).UID] = Finished
@@ -168,8 +169,9 @@ func (src *Sources) hasMemoryByContainer(p *Pod) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(assigned)), func(a Assignment) bool { return a.Memory != nil })
 }
 
-// containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win
-// over those of the spec, and these over actuated ones.
+// containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win over those of
+// the spec, unless a static pod's manifest was edited. Actuated ones come last. Without any of these, the requests are
+// inferred.
 func containerOf(p *Pod, name string, assigned Assignment) Container {
 	c := Container{Name: name, Assigned: assigned}
 	var spec *ContainerSpec

@@ -99,13 +99,14 @@ func (p *Pod) IsGuaranteed() bool {
 	if !p.AwaitsStart {
 		return p.InGuaranteedCgroup
 	}
-	isShared := func(c Container) bool {
+	// Without recorded resources, only an assignment of CPUs or memory shows that a container is Guaranteed.
+	mayNotBeGuaranteed := func(c Container) bool {
 		if c.Resources == nil {
 			return c.Assigned.CPUs.IsEmpty() && c.Assigned.Memory == nil
 		}
 		return holdings.FirstNonGuaranteedResource(*c.Resources) != ""
 	}
-	return len(p.Containers) > 0 && !p.hasContainer(isShared)
+	return len(p.Containers) > 0 && !p.hasContainer(mayNotBeGuaranteed)
 }
 
 // IsAllocated reports whether allocated_pods_state lists the pod.

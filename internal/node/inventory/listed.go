@@ -116,7 +116,7 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 		}
 	}
 	disagrees := slices.ContainsFunc(spec.Containers, func(c ContainerSpec) bool {
-		isRunning, hasStarted := runs[c.Name]
+		isRunning, hasStarted := runs[c.Name] // runs also has the containers that have ended
 		return isRunning != (c.State == Running) || (hasStarted && c.State == NotStarted)
 	})
 	isConfirmed := (observed != nil && observed.Unknown == "") || (observed == nil && cgroupsKnown && !spec.hasStarted())

@@ -236,7 +236,7 @@ func (s *Spec) peakRequests() kubelet.ResourceList {
 // peak returns the largest sum of requests or limits, as selected by amounts, over the containers that run at the same
 // time. An init container runs beside the sidecars that precede it.
 func (s *Spec) peak(amounts func(kubelet.Requirements) kubelet.ResourceList) kubelet.ResourceList {
-	lasting, peak := kubelet.ResourceList{}, kubelet.ResourceList{}
+	lasting, peak := kubelet.ResourceList{}, kubelet.ResourceList{} // lasting sums the sidecars and app containers so far
 	for _, c := range s.Containers {
 		for name, amount := range amounts(c.Resources) {
 			sum := amount.Add(lasting[name])

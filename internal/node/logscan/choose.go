@@ -26,7 +26,10 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 }
 
 // counts reports whether a match really has the meaning that the catalogue gives it. That depends on which program wrote the record,
-// and on the record's other matches.
+// and on the record's other matches. isFatal is set if the record is the error with which that program ended.
+//
+// A message of rank Common has words that other programs print too. Unless it is the whole input, it needs more evidence: the kubelet
+// as the speaker if it is about the kubelet, and otherwise a match of another rank with the same effect.
 func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
 	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
 	switch {
@@ -40,7 +43,8 @@ func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
 	return slices.ContainsFunc(all, func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common })
 }
 
-// isOnly reports whether the input is nothing but the message, as when someone looks it up.
+// isOnly reports whether the input is a single line that begins with the message, as when someone looks it up. If the message
+// begins with a value, one word may come before its first phrase.
 func (r *record) isOnly(m match) bool {
 	from, _ := r.span(m, 0)
 	return r.isAlone && (m.starts[0] == 0 || (m.gaps[0].names != nil && len(bytes.Fields(r.text[:from])) == 1))
@@ -49,6 +53,7 @@ func (r *record) isOnly(m match) bool {
 // beforeStatus matches what comes before the reason of a pod or an event, in a field or a table.
 var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\d/\d+\s)[\s"]*(?:Init:)?$`)
 
+// isStatus reports whether a message is the status of a pod or the reason of an event. Only those are a single word.
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
 // isSpeltRight rejects a match that has the right letters only by accident, such as one that starts within a word. A message of rank
@@ -64,6 +69,7 @@ func (r *record) isSpeltRight(m match) bool {
 	if !isStatus(m.text) {
 		return true
 	}
+	// A status continues with lower-case letters exactly if its message has a value there, as OutOf has in OutOfmemory.
 	resourceFollows := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
 	return resourceFollows == (m.gaps[1].names != nil) && (r.isOnly(m) || beforeStatus.Match(r.text[:from]))
 }

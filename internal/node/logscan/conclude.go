@@ -22,7 +22,7 @@ func (s *scanner) conclude() {
 			s.Harmless = append(s.Harmless, f)
 		case slices.ContainsFunc(all, f.isExplainedBy): // another finding says more
 		case f.Effect == message.MayReject && !f.keepUndecidedPods(all): // other lines say what happened to all its pods
-		case f.Entry.Rank < message.Unknown:
+		case f.Entry.Rank < message.Unknown: // a message of the catalogue
 			s.Findings = append(s.Findings, f)
 		case !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy):
 			s.Unknown = cmp.Or(s.Unknown, f)
@@ -87,7 +87,9 @@ func (f *Finding) keepUndecidedPods(all []*Finding) bool {
 	return len(f.Pods) > 0
 }
 
-// isExplainedBy reports whether f is vague, and other says more about the same failure.
+// isExplainedBy reports whether f is vague, and other says more about the same failure. It is the same failure if other has all
+// of f's pods. If either names no pod, the two must be close in the log. For an f that names no pod and does not stop the
+// kubelet, the same host is enough. A summary of systemd is explained by any other unresolved stop that may be on its host.
 func (f *Finding) isExplainedBy(other *Finding) bool {
 	switch {
 	case f.isSummary:
@@ -110,7 +112,7 @@ func (f *Finding) precision() int {
 		return 4
 	case f.Entry.Rank < message.Wrapper: // a cause without all its values
 		return 3
-	case f.Entry.Rank > message.Wrapper:
+	case f.Entry.Rank > message.Wrapper: // a failure that the catalogue lacks; one without a reason ranks lowest
 		return -int(f.Entry.Rank)
 	case f.Entry.Codes != nil && f.Effect == message.Stops: // it narrows down what ckpt verify will find
 		return 2

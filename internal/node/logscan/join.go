@@ -59,6 +59,8 @@ func (j *joiner) add(line []byte, number int) {
 	prefix, text := splitLine(line)
 	level := levelOf(text)
 	if level == 0 && j.isContinuedBy(prefix, text) {
+		// A terminal wraps at a fixed width, even within a word. So after two lines of the same length, join without a line
+		// break.
 		isWrapped := j.record.level != 0 && len(prefix) == 0 && j.length == j.width && !j.hasLongValue()
 		if !isWrapped {
 			j.raw = append(j.raw, '\n')
@@ -106,7 +108,7 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 		return false
 	case r.level == 0:
 		return !faultlessLine.Match(head(j.raw))
-	case bytes.Contains(j.raw, []byte(` pod="`)):
+	case bytes.Contains(j.raw, []byte(` pod="`)): // the entry names a pod, so only its own further fields may join it
 		return moreFields.Match(text)
 	}
 	return true

@@ -23,6 +23,8 @@ var nextElement = regexp.MustCompile(`\}, ?\{"`)
 // readLines calls visit with each line of a text and its number, and returns the last number. The objects of a JSON
 // array and the lines within a JSON string count as lines of their own, but share a number.
 func readLines(in io.Reader, visit func(line []byte, number int)) (number int, err error) {
+	// The scanner returns pieces: a line, one object of an array, or maxLine bytes of a longer line. atStart is set if the next
+	// piece begins a line, and inArray if the current line is a JSON array of objects.
 	atStart, inArray := true, false
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 2*maxLine), 0)
@@ -98,7 +100,8 @@ func fromJSON(line []byte) (prefix, text []byte) {
 	return fmt.Appendf(prefix, " %s %s[0]: ", cmp.Or(find(hostField, object), unnamed), cmp.Or(row.Program, unnamed)), text
 }
 
-// fromCSV unpacks a row of CSV with a quoted line of a log. The other columns become its prefix.
+// fromCSV unpacks a row of CSV with a quoted line of a log. That is the column with klog's header, or else the longest one. The
+// other columns become its prefix. Any other line is returned as it is, with a nil prefix.
 func fromCSV(line []byte) (prefix, text []byte) {
 	quote := bytes.IndexByte(line, '"')
 	opensField := quote == 0 || (quote > 0 && strings.IndexByte(",;\t", line[quote-1]) >= 0)
@@ -107,7 +110,7 @@ func fromCSV(line []byte) (prefix, text []byte) {
 	}
 	row := string(line)
 	if strings.Count(row, `"`)%2 == 1 {
-		row += `…"`
+		row += `…"` // the row is truncated: close its quote, and mark the cut
 	}
 	for _, separator := range ",;\t" {
 		reader := csv.NewReader(strings.NewReader(row))

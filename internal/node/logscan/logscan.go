@@ -104,6 +104,7 @@ func (n newest) add(name string, p Place) Place {
 	return n[p.origin+name]
 }
 
+// hasAfter reports whether the event is known to have happened after p, at the same origin.
 func (n newest) hasAfter(name string, p Place) bool { return n[p.origin+name].isAfter(p) }
 
 var (
@@ -113,8 +114,9 @@ var (
 	startedEvent = regexp.MustCompile(`\bNormal +Started `)
 )
 
+// add notes what one record shows: a start, known messages, or else a failure that the catalogue lacks.
 func (s *scanner) add(r *record) {
-	if r.level == 0 {
+	if r.level == 0 { // no severity, so it may be kubectl's or journalctl's own output
 		s.subject.follow(r)
 		s.NoEntries = s.NoEntries || noEntries.Match(r.text)
 	}
@@ -157,6 +159,7 @@ func (s *scanner) addStart(r *record) {
 	}
 }
 
+// addMessage records a match as a finding. It adds the pod of the record, unless the message is about the kubelet as a whole.
 func (s *scanner) addMessage(r *record, m match, who speaker) {
 	f := r.read(m)
 	f.Newest = r.place()
@@ -186,8 +189,9 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 	isAmbiguous := !r.has("operationadd") && (r.has("podadmissiondenied") || r.has("predicatefailedonpod"))
 	if uid := find(podUID, r.text); isAmbiguous && uid != "" {
 		name := find(klogProcess, head(r.text)) + uid
-		other := s.denials[f.Newest.origin+name]
-		isResize = isResize || f.Newest.isAfter(other) || other.isAfter(f.Newest)
+		lastDenial := s.denials[f.Newest.origin+name]
+		// The same kubelet process has denied this pod at another time too.
+		isResize = isResize || f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest)
 		f.Newest = s.denials.add(name, f.Newest)
 	}
 	if isResize {
@@ -258,7 +262,7 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 	}
 	f.Count++
 	switch old, isListed := f.newestFor[pod]; {
-	case pod == "", isListed && old.compare(seen.Newest) < 0:
+	case pod == "", isListed && old.compare(seen.Newest) < 0: // no pod, or a newer place is known for it
 	case isListed || len(f.newestFor) < maxPods:
 		f.newestFor[pod] = seen.Newest
 	default:

@@ -36,11 +36,13 @@ var (
 	listed = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// place returns the place of a record. The program's own clock counts, since an export may give a coarser time.
+// place returns the line, time, host and origin of a record. For comparing times, the program's own clock in a klog header or
+// in JSON wins over the prefix, since an export may give a coarser time. An event of kubectl has only an age.
 func (r *record) place() Place {
 	p := Place{Line: r.line, Time: string(anyTime.Find(r.prefix))}
-	own, err := time.Parse("0102 15:04:05", find(klogTime, r.text))
-	if p.Time == "" && err == nil {
+	own, klogErr := time.Parse("0102 15:04:05", find(klogTime, r.text))
+	hasKlogTime := klogErr == nil
+	if p.Time == "" && hasKlogTime {
 		p.Time = own.Format("Jan 02 15:04:05")
 	} else if p.Time == "" {
 		p.Time = string(anyTime.Find(head(r.text)))
@@ -51,13 +53,13 @@ func (r *record) place() Place {
 			break
 		}
 	}
-	if err == nil {
+	if hasKlogTime {
 		if p.at.IsZero() {
 			p.at = own
 		}
-		p.at = own.AddDate(p.at.Year(), 0, 0)
+		p.at = own.AddDate(p.at.Year(), 0, 0) // klog has no year, so take that of the other time
 	} else if digits := find(jsonTime, head(r.text)); digits != "" {
-		millis, _ := strconv.ParseInt((digits + "000")[:13], 10, 64)
+		millis, _ := strconv.ParseInt((digits + "000")[:13], 10, 64) // digits are seconds or milliseconds
 		p.at = time.UnixMilli(millis).UTC()
 		p.Time = p.at.Format(time.RFC3339)
 	} else if m := eventAge.FindStringSubmatch(string(head(r.text))); m != nil {

@@ -88,12 +88,12 @@ func (s *subject) follow(r *record) {
 		return
 	}
 	switch indent, field, value := m[1], m[2], m[3]; {
-	case indent != "" && s.isDescribed:
+	case indent != "" && s.isDescribed: // the name of a variable or a volume
 	case indent == "" && field == "Name":
 		*s = subject{pod: value, name: value, isDescribed: true}
 	case strings.EqualFold(field, "name"):
 		s.name = value
-	case previous != "":
+	case previous != "": // a namespace directly after a name
 		s.pod = value + "/" + previous
 	}
 }

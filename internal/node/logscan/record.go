@@ -66,6 +66,7 @@ func (r *record) setText(raw []byte) {
 	r.reset(r.text)
 }
 
+// endsInQuotes reports whether a text has an odd number of unescaped quotes, as a truncated or wrapped line may have.
 func endsInQuotes(raw []byte) bool {
 	raw = bytes.ReplaceAll(raw, []byte("\n"), nil)
 	return (bytes.Count(raw, []byte(`"`))-bytes.Count(raw, []byte(`\"`)))%2 == 1

@@ -77,7 +77,7 @@ func (r *record) speaker() (who speaker, isFatal bool) {
 	}
 	var hasKubeletWords bool
 	if !r.isRoutine() {
-		squeezed := slices.Concat(bytes.Fields(r.text)...)
+		squeezed := slices.Concat(bytes.Fields(r.text)...) // without blanks, which is how both patterns expect it
 		hasKubeletWords = (r.has("kubelet") || r.has("failedto")) && kubeletFatal.Match(squeezed)
 		isFatal = hasKubeletWords || r.level == 'F' || anyFatal.Match(head(squeezed))
 	}

@@ -25,7 +25,7 @@ const (
 func (r *record) read(m match) Finding {
 	f := Finding{Entry: m.entry, Effect: m.effect, Values: message.Values{}, isVague: m.isShort || m.entry.Rank == message.Wrapper}
 	isMissing := func(name string) bool { _, has := f.Values[name]; return !has && name != "" }
-	end := 0
+	end := 0 // of the previous phrase in r.text
 	for i, g := range m.gaps {
 		var text, phrase string
 		if i == len(m.phrases) {
@@ -41,6 +41,7 @@ func (r *record) read(m match) Finding {
 			g.readWords(text, f.Values)
 		}
 		lacksValue := slices.ContainsFunc(g.names, isMissing)
+		// The empty name stands for a value that is never kept, so its text must not be quoted either.
 		if lacksValue || (slices.Contains(g.names, "") && onlyLetters(text) != "") {
 			text = " " + message.Omitted + " "
 		}
@@ -115,6 +116,7 @@ var (
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
 	rest := text
 	for _, name := range g.names {
+		// start is the text from the value on, and opening the punctuation before it.
 		start := strings.TrimLeft(rest, blanks+quotes+":,="+strings.Trim(g.before, "-"))
 		opening := strings.TrimRight(rest[:len(rest)-len(start)], blanks)
 		var value string

@@ -28,11 +28,11 @@ func checkMembers(blob []byte) error {
 			return err
 		}
 		depth := dec.StackDepth()
-		within, tokens := dec.StackIndex(depth)
+		within, tokens := dec.StackIndex(depth) // the enclosing bracket, and how many keys and values it has had
 		switch {
 		case token.Kind() == '{':
 			keys[depth] = nil
-		case within == '{' && tokens%2 == 1:
+		case within == '{' && tokens%2 == 1: // a key, since keys and values alternate
 			key := token.String()
 			if slices.ContainsFunc(keys[depth], func(other string) bool { return strings.EqualFold(key, other) }) {
 				return fmt.Errorf("key %q appears twice in one object", termtext.Clip(key))

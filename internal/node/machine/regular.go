@@ -81,7 +81,7 @@ func (r regular) contradiction(nodes []describedNode) string {
 		}
 	}
 	switch {
-	case len(sockets) == 0:
+	case len(sockets) == 0: // no core is listed, so there is nothing to compare
 	case differs(r.Sockets, len(sockets)):
 		return "sockets"
 	case differs(r.NUMAPerSocket, len(nodes)/len(sockets)):

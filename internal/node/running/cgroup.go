@@ -71,6 +71,7 @@ func (r *reader) readCgroups() {
 	if slices.Contains(hierarchies, "cpuset") {
 		r.hierarchy = cpusetV1
 	}
+	// The search records the pods, and returns the cgroups of containers outside any pod. Those matter only if it finds no pod.
 	for _, dir := range r.searchForPods(r.hierarchy, maxKubepodsDepth) {
 		if len(r.pods) == 0 {
 			r.expectEmpty(dir)

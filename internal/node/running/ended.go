@@ -52,6 +52,7 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 	if len(r.podsLackingRecords()) > 0 {
 		r.applyRecords(r.crioRecords())
 	}
+	// The remaining records can only come from containerd, so do not ask on a node that has only CRI-O.
 	onlyCRIO := slices.Equal(r.stores, []store{crioStore})
 	if pods := r.podsLackingRecords(); len(pods) > 0 && !onlyCRIO {
 		records, err := r.QueryRuntime(pods)

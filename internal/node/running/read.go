@@ -24,6 +24,7 @@ func Read(src Source) Observation {
 	tasks := r.listTasks()
 	r.readCgroups()
 	dirs, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
+	// No pod was seen. That proves an idle node only if the runtime could be read, and all cgroups are visible.
 	if !r.Busy {
 		r.Incomplete = cmp.Or(r.Incomplete, r.NoRecords)
 		if err := r.checkAllVisible(); err != nil && r.Incomplete == "" {

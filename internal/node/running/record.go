@@ -221,6 +221,7 @@ func parseRecord(blob []byte) (rec record, err error) {
 	if rec.Name == "" && !rec.sandbox {
 		return rec, errForeign
 	}
+	// The pod's cgroup is the SLICE of systemd's SLICE:PREFIX:ID, or else the parent directory.
 	parent, _, systemd := strings.Cut(s.Linux.CgroupsPath, ":")
 	if !systemd {
 		parent = path.Dir(parent)

@@ -34,10 +34,10 @@ func Args(args []string, exists func(path string) bool) []string {
 		}
 	}
 	for i, arg := range args {
-		isLevel := i > 0 && shortFlags.MatchString(args[i-1]+" "+arg)
+		isShortFlagValue := i > 0 && shortFlags.MatchString(args[i-1]+" "+arg) // the 2 of "-v 2"
 		switch {
-		case masked[i] != "":
-		case isLevel, shortFlags.MatchString(arg):
+		case masked[i] != "": // a long flag or its value, which the first loop has handled
+		case isShortFlagValue, shortFlags.MatchString(arg):
 			masked[i] = arg
 		default:
 			masked[i] = maskStrayArg(arg)

@@ -40,7 +40,9 @@ func Changes(changes []kubelet.Change) []kubelet.Change {
 	return masked
 }
 
-// maskValue masks the value at path in a state file: a string without its quotes, or JSON.
+// maskValue masks the value at path in a state file: a string without its quotes, or JSON. It hides the value of an opaque
+// field, unless that is empty or only a size. In other values it hides the opaque members, and long runs of base64 that are not
+// an ID.
 func maskValue(path, value string) string {
 	if opaquePath.MatchString(path) && value != "" && !byteCount.MatchString(value) {
 		return Hidden

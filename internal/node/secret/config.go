@@ -27,12 +27,14 @@ var maskedConfigs recent.Results[string, []byte]
 func maskConfig(blob []byte) []byte {
 	doc, hasDuplicates, err := config.ToJSON(blob)
 	r := newRedactor(Words{})
+	// If a long number has to be masked, its mask is 0, so that the field keeps its type.
 	for _, number := range bareNumber.FindAllSubmatch(slices.Concat(blob, doc), -1) {
 		r.masks[string(number[1])] = "0"
 	}
 	if err != nil || !json.Valid(doc) {
 		return maskBroken(blob, r)
 	}
+	// Collect the harmless words in r.public, which c shares.
 	c := publicFields{decoder: json.NewDecoder(bytes.NewReader(doc)), redactor: r}
 	c.decoder.UseNumber()
 	c.addValue("", config.Subfields)

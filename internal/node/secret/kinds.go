@@ -51,6 +51,7 @@ func IsName(text string) bool {
 	return len(text) <= maxName && nameChars.MatchString(text) && allWords(text, isNameWord)
 }
 
+// isNameWord reports whether one word can be a part of a name: a short ID, an amount, or letters that do not look generated.
 func isNameWord(word string) bool {
 	isShortID := len(word) <= maxShortID && hasOneCase(word)
 	return isShortID || amount.MatchString(word) || (nameShape.MatchString(word) && !hasRandomCase(word))
@@ -75,6 +76,7 @@ func hasRandomCase(word string) bool {
 	if len(word) < minLetters || len(parts) < minParts {
 		return false
 	}
+	// Each known sequence explains lettersPerKnownRun letters of the word.
 	unexplained := len(word)
 	for _, part := range parts {
 		for i := 0; i+3 <= len(part) && unexplained > 0; i++ {
@@ -86,6 +88,8 @@ func hasRandomCase(word string) bool {
 	return unexplained > 0 && !isNearVocabulary(strings.ToLower(word))
 }
 
+// isNearVocabulary reports whether word, in lower case and at least three bytes long, is a known word with at most maxTypos
+// errors. It tries only the known words that have the same first or last three letters.
 func isNearVocabulary(word string) bool {
 	for known := range vocabulary() {
 		sharesEnd := strings.HasPrefix(known, word[:3]) || strings.HasSuffix(known, word[len(word)-3:]) // spares most of the work

@@ -73,7 +73,8 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 	return &s
 }
 
-// maskMessage masks the base64 text of the protobuf message in a field of a state file, in place.
+// maskMessage masks the base64 text of the protobuf message in a field of a state file, in place. Text that is not plain base64
+// is overwritten with the letter A, except for its white space, control characters and padding.
 func maskMessage(field string, text []byte, public Words) {
 	message, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	if err != nil || base64.StdEncoding.EncodedLen(len(message)) != len(text) {

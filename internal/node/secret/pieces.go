@@ -37,8 +37,11 @@ type piece struct {
 
 // cutAtQuotes splits a state file at its quotes, and decides how much of each piece a kubelet can have written: all of
 // a plausible key or value, and of other pieces only the JSON syntax at their start. The pieces share the bytes of blob.
+//
+// vouched are the words of the file if its checksum is valid. They allow device IDs that IsID would refuse.
 func cutAtQuotes(blob []byte, vouched Words) (pieces []piece) {
 	start := 0
+	// An empty match at the end of blob closes the last piece.
 	for _, at := range append(quote.FindAllIndex(blob, -1), []int{len(blob), len(blob)}) {
 		pieces = append(pieces, piece{text: blob[start:at[0]]})
 		start = at[1]

@@ -54,6 +54,8 @@ func newRedactor(public Words) redactor { return redactor{public, map[string]str
 // next sign of syntax.
 var settingRun = regexp.MustCompile(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
 
+// redact replaces each run of words in text with a numbered mask, unless all its words are public, in the vocabulary or small
+// amounts. Punctuation between the runs and escaped signs stay.
 func (r redactor) redact(text string) string {
 	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) }
 	return settingRun.ReplaceAllStringFunc(text, func(run string) string {

@@ -29,6 +29,7 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
+	// was is the verdict on the file before any damage. Unless an original is found, the file stands for its own original.
 	maskedOriginal, was := masked, before
 	if original := findOriginal(ctx, name, blob, before); original != nil {
 		was = kubelet.Judge(original, options)
@@ -57,7 +58,8 @@ const layoutFields = "checksum policyName defaultCpuSet machineState entries Pod
 
 var layoutField = regexp.MustCompile(`(?i)["“”](` + strings.ReplaceAll(layoutFields, " ", "|") + `)\\?["“”]`)
 
-// isMisnamed reports whether blob is not of the kind that the verdict v takes it for, not even a damaged one.
+// isMisnamed reports whether blob is not of the kind that the verdict v takes it for, not even a damaged one. Malformed JSON
+// counts as a damaged state file if it has any of the layoutFields.
 func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
 		return !layoutField.Match(withoutNULs(blob))
@@ -82,6 +84,7 @@ func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdi
 // They cannot be a secret, and masking them would hide the cause. Otherwise it returns masked.
 func withSmallDamage(masked, damaged, maskedOriginal, original []byte) []byte {
 	const maxDamagedBytes = 4
+	// The damage begins at the first byte that differs. tail is the file after the damage, and must be original[end:].
 	start := 0
 	for start < min(len(original), len(damaged)) && original[start] == damaged[start] {
 		start++
@@ -110,7 +113,7 @@ func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
 // stateMask masks one state file, and keeps its length. Equal words get equal masks, and others get different ones.
 type stateMask struct {
 	vouched Words // words that a valid checksum covers; the only way to recognise unusual device IDs
-	isWhole bool
+	isWhole bool  // the file is not of the expected kind, so all of it is masked
 	masks   map[string]string
 }
 
@@ -131,6 +134,7 @@ func (m stateMask) apply(blob []byte) []byte {
 		m.maskPieces(text)
 	}
 	masked := bytes.Clone(blob)
+	// Put the masked text back between the NUL bytes.
 	for i, c := range masked {
 		if c != 0 {
 			masked[i], text = text[0], text[1:]
@@ -161,7 +165,7 @@ func (m stateMask) maskPieces(text []byte) {
 // escapeOrWord matches an escape of JSON, or a word with any escaped letters in it.
 var escapeOrWord = regexp.MustCompile(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
 
-// overwrite masks the words of text that are not public, in place.
+// overwrite masks the words of text that are not public, in place. It leaves words of one byte, and escapes such as \n.
 func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
 	for _, at := range escapeOrWord.FindAllIndex(text, -1) {
 		word := text[at[0]:at[1]]
@@ -176,7 +180,8 @@ func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
 	}
 }
 
-// maskOf returns asterisks as long as word. All but the first mask end with a number.
+// maskOf returns asterisks as long as word, and the same ones for the same word. To keep different words apart, all but the
+// first mask end with a serial number, or with as many of its last digits as fit after one asterisk.
 func (m stateMask) maskOf(word string) string {
 	if m.masks[word] == "" {
 		mask := strings.Repeat("*", len(word)) + strings.TrimPrefix(fmt.Sprint(len(m.masks)), "0")

@@ -128,6 +128,8 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 	return value, err
 }
 
+// unmarshal decodes JSON of this very version, and checks it if the version is Verified. Nil maps stay nil, unless the check
+// passes only with empty ones.
 func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 	if err = json.Unmarshal(data, &value); err != nil {
 		return value, &DecodeError{v.Name(), err}
@@ -154,8 +156,9 @@ type Caches struct{ newest, older *roundtrip.Cache }
 // NewCaches returns empty caches. The zero Caches remember nothing.
 func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} }
 
-// Encode returns the documents of a value, the newest first. It also returns the requested number of independent copies of the
-// value, as decoded from the newest document. The documents are valid until the caches are used again.
+// Encode returns the document of a value in the newest version, followed by that in the previous version if there is a conversion
+// down to it. It also returns the requested number of independent copies of the value, as decoded from the newest document. The
+// documents are valid until the caches are used again.
 func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, backs []T, err error) {
 	if v.older == nil || v.older.encode == nil {
 		newest, backs, err := v.marshal(value, caches.newest, copies)
@@ -169,6 +172,8 @@ func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document
 	return []Document{newest, before}, slices.Clone(backs[:copies]), err
 }
 
+// marshal returns the document of a value in this version, and that many independent copies of the value as decoded from the
+// document. It fails if encoding would lose a part of the value.
 func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Document, backs []T, err error) {
 	d.Version = v.Name()
 	if v.verify == nil {
@@ -183,7 +188,7 @@ func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Doc
 	if err != nil {
 		return d, nil, v.wrapError(err)
 	}
-	backs = make([]T, max(copies, 1))
+	backs = make([]T, max(copies, 1)) // decode at least once, because that verifies the checksum
 	for i := 0; err == nil && i < len(backs); i++ {
 		backs[i], err = v.Decode(d)
 		roundtrip.Fill(&backs[i])

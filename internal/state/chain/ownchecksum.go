@@ -25,6 +25,7 @@ func (l Link) CheckChecksumField() error {
 	if l.Verify != nil {
 		return fmt.Errorf("version %s cannot be both Verified and Checksummed", l.Name)
 	}
+	// The type can hold a checksum if the largest one survives decoding and encoding.
 	lost, err := l.Dropped(l.Name, []byte(`{"`+checksumMember+`":4294967295}`))
 	if err != nil || len(lost) > 0 {
 		return fmt.Errorf("version %s: %w", l.Name, errNoChecksumField)
@@ -45,6 +46,7 @@ func VerifyOwnChecksum(data []byte) error {
 	return stored.Verify(slices.Concat(before, []byte("0"), after))
 }
 
+// setOwnChecksum returns the JSON of a Checksummed version with its checksum filled in. That is computed with 0 in its place.
 func setOwnChecksum(data []byte) ([]byte, error) {
 	before, _, after, err := cutChecksum(data)
 	if err != nil {
@@ -54,6 +56,7 @@ func setOwnChecksum(data []byte) ([]byte, error) {
 	return slices.Concat(before, strconv.AppendUint(nil, uint64(sum), 10), after), nil
 }
 
+// cutChecksum splits the JSON of a Checksummed version around the number in its checksum member.
 func cutChecksum(data []byte) (before []byte, stored checksum.Checksum, after []byte, err error) {
 	start, end := roundtrip.MemberSpan(data, checksumMember)
 	number, err := strconv.ParseUint(string(data[start:end]), 10, 64)

@@ -98,7 +98,9 @@ func (c *Cache) marshal(value reflect.Value, backs []reflect.Value) ([]byte, err
 	return data, nil
 }
 
-// cutLargeMaps reduces the large maps in v, a shallow copy, to one entry each, and returns them.
+// cutLargeMaps reduces the large maps in v, a shallow copy, to one entry each, and returns the original maps. It takes only
+// maps that are safe to cache (see [Cache]) and easy to find in the JSON: those with string keys, reached through pointers and
+// plainly named fields.
 func cutLargeMaps(p *plan, v reflect.Value, depth int) (found []largeMap) {
 	if p.marshals || p.unmarshals || depth > maxCachedDepth {
 		return nil
@@ -115,7 +117,7 @@ func cutLargeMaps(p *plan, v reflect.Value, depth int) (found []largeMap) {
 		v.Set(singleEntry(p, it.Key(), it.Value()))
 	case reflect.Pointer:
 		if !v.IsNil() {
-			target := reflect.New(p.elem.typ)
+			target := reflect.New(p.elem.typ) // a copy, because v still points into the caller's value
 			target.Elem().Set(v.Elem())
 			found = cutLargeMaps(p.elem, target.Elem(), depth+1)
 			if len(found) > 0 {
@@ -136,7 +138,8 @@ func cutLargeMaps(p *plan, v reflect.Value, depth int) (found []largeMap) {
 	return found
 }
 
-// isOnlyMember reports whether just one field of a struct can have a member of that name, in any case.
+// isOnlyMember reports whether exactly one field of a struct can have a JSON member of that name. Upper and lower case count as
+// the same. If a field's tag is not simple, encoding/json may ignore the tag, so the field's Go name counts too.
 func (p *plan) isOnlyMember(name string) bool {
 	rivals := slices.DeleteFunc(p.members(), func(f field) bool {
 		return !strings.EqualFold(f.name, name) && (f.simpleTag || !strings.EqualFold(f.goName, name))
@@ -150,6 +153,7 @@ func singleEntry(p *plan, key, element reflect.Value) reflect.Value {
 	return m
 }
 
+// fieldAt follows a path of field indexes from v, through any pointers.
 func fieldAt(v reflect.Value, fields []int) reflect.Value {
 	for v.Kind() == reflect.Pointer {
 		v = v.Elem()
@@ -160,6 +164,7 @@ func fieldAt(v reflect.Value, fields []int) reflect.Value {
 	return fieldAt(v.Field(fields[0]), fields[1:])
 }
 
+// nestedSpan is [MemberSpan] for a path of member names. start equals end if a member is missing.
 func nestedSpan(data []byte, members []string) (start, end int) {
 	end = len(data)
 	for _, name := range members {

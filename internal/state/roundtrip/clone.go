@@ -47,6 +47,7 @@ func unshare(p *plan, dst, src reflect.Value, custom bool) bool {
 	return src.IsNil() || (dst.CanSet() && unshareReference(p, dst, src, custom))
 }
 
+// unshareReference is unshare for a slice, map, pointer or interface that is not nil.
 func unshareReference(p *plan, dst, src reflect.Value, custom bool) bool {
 	switch src.Kind() {
 	case reflect.Slice:
@@ -90,6 +91,8 @@ func unshareElements(p *plan, dst, src reflect.Value, custom bool) bool {
 	return true
 }
 
+// unshareEntries sets dst to a new map with a deep copy of each element of src, and reports whether it could. It gives up on
+// keys that are not scalars, because those may contain references.
 func unshareEntries(p *plan, dst, src reflect.Value) bool {
 	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
 	if src.Len() == 0 {

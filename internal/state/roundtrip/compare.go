@@ -19,6 +19,7 @@ func changedByJSON() *loss {
 		`including one of an embedded type; to leave the field out, tag it json:"-"`}
 }
 
+// compare returns the first difference between two values of the type that p describes, or nil if nothing was lost.
 func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 	if p.marshals && !isScalar(was.Kind()) && was.CanInterface() {
 		return c.compareMarshalers(p, addressable(was), addressable(is))
@@ -43,6 +44,7 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 		if was.Len() != is.Len() {
 			return changedByJSON()
 		}
+		// Only these can have a cycle: an exact type is not recursive in the fields that it stores.
 		if (!p.exact || c.private) && c.seen.revisits(was, is) {
 			return nil
 		}
@@ -58,7 +60,7 @@ func (c comparer) compare(p *plan, was, is reflect.Value) *loss {
 	case reflect.Func, reflect.Chan: // no data
 		return nil
 	default:
-		if was.Equal(is) || (p.typ == number && was.String() == "") {
+		if was.Equal(is) || (p.typ == number && was.String() == "") { // JSON writes an empty json.Number as 0
 			return nil
 		}
 	}
@@ -106,6 +108,7 @@ func hasHiddenData(p *plan, v reflect.Value) bool {
 	return false
 }
 
+// compareEntries is compare for two maps of the same length.
 func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
 	// Keys such as times can be the same without being ==.
 	byText := map[string]reflect.Value{}
@@ -179,6 +182,7 @@ func isNull(v reflect.Value) bool {
 	return !v.IsValid()
 }
 
+// sameNumber reports whether two values, which may differ in type, are the same number. It is false if either is not a number.
 func sameNumber(was, is reflect.Value) bool {
 	if was.Kind() == reflect.Float32 && is.CanFloat() {
 		return float32(was.Float()) == float32(is.Float())

@@ -11,6 +11,7 @@ const maxLocated = 16
 // locate turns an error of encoding/json, which seldom has a path, into a loss at the innermost
 // part of v that fails by itself.
 func locate(p *plan, v reflect.Value, err error, depth int) *loss {
+	// try encodes and decodes one part alone. It returns nil if that works, or if the part is unexported.
 	try := func(p *plan, part reflect.Value) *loss {
 		if !part.CanInterface() {
 			return nil
@@ -29,7 +30,7 @@ func locate(p *plan, v reflect.Value, err error, depth int) *loss {
 		return locate(p, part, err, depth+1)
 	}
 	switch kind := v.Kind(); {
-	case p.marshals || depth == maxLocated:
+	case p.marshals || depth == maxLocated: // descend no further, and blame v itself
 	case kind == reflect.Pointer && !v.IsNil():
 		return locate(p.elem, v.Elem(), err, depth+1)
 	case kind == reflect.Struct:

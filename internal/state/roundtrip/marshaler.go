@@ -55,8 +55,9 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 		return nil
 	}
 	before, after := jsonOf(was), jsonOf(is)
-	replaced := strings.Contains(before, `\ufffd`) || strings.Contains(before, "\ufffd")
-	if replaced && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
+	// JSON writes U+FFFD for invalid UTF-8. Both values then have the same encoding, although text was lost.
+	hasReplacementChar := strings.Contains(before, `\ufffd`) || strings.Contains(before, "\ufffd")
+	if hasReplacementChar && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
 		return &loss{reason: notUTF8}
 	}
 	equal, hasEqual := callEqual(was, is)
@@ -132,6 +133,7 @@ func encodingVaries(v reflect.Value, first string) bool {
 	return false
 }
 
+// hasInvalidText reports whether v contains a string or a byte slice that is not UTF-8, at any depth and in any field.
 func hasInvalidText(v reflect.Value, seen visits) (found bool) {
 	if !v.IsValid() || seen.revisits(v, v) {
 		return false

@@ -77,8 +77,11 @@ func (p *plan) member(name string) *plan {
 	return p.elem
 }
 
+// A differ lists what one JSON text has and another lacks. With changes, every different value counts as lost too. Without it,
+// only an integer that was rounded does.
 type differ struct{ changes bool }
 
+// diffTexts is diffTrees for two JSON texts. If they differ and one is malformed, all of path counts as lost.
 func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
 	if bytes.Equal(before, after) {
 		return nil
@@ -94,6 +97,8 @@ func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
 	return d.diffTrees(p, path, trees[0], trees[1])
 }
 
+// diffTrees returns the paths of the members and elements of the decoded JSON value was that are lost in is. path is where both
+// values are in their documents. p describes their Go type, and is nil if that is not known.
 func (d differ) diffTrees(p *plan, path string, was, is any) (lost []string) {
 	switch was := was.(type) {
 	case map[string]any:
@@ -124,6 +129,7 @@ func (d differ) diffTrees(p *plan, path string, was, is any) (lost []string) {
 			if i >= len(list) {
 				return append(lost, at)
 			}
+			// No field has an empty name, so member returns the plan of the elements.
 			lost = append(lost, d.diffTrees(p.member(""), at, was[i], list[i])...)
 		}
 	case nil:

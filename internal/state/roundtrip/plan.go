@@ -66,6 +66,7 @@ func planOf(t reflect.Type) *plan {
 
 func (p *plan) newVariable() reflect.Value { return reflect.New(p.typ).Elem() }
 
+// A planner has the plans that one call of planOf has begun, so that planning a recursive type ends.
 type planner map[reflect.Type]*plan
 
 func (known planner) plan(t reflect.Type) *plan {
@@ -105,6 +106,7 @@ func (known planner) plan(t reflect.Type) *plan {
 	return p
 }
 
+// isFlat reports whether assigning a value of type t makes an independent copy.
 func isFlat(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Struct:
@@ -122,6 +124,8 @@ func isFlat(t reflect.Type) bool {
 	return isScalar(t.Kind())
 }
 
+// planFields fills in the plan of a struct, and reports whether the struct is exact. It is not if a field is not, if it has
+// only unexported data or has lost its JSON methods, or if the names of two members differ at most in case.
 func (known planner) planFields(p *plan) (exact bool) {
 	exact = true
 	var needsFill, hasData, hasPrivate bool
@@ -148,6 +152,8 @@ func (known planner) planFields(p *plan) (exact bool) {
 	return true
 }
 
+// planField describes one field of a struct. exact is false if copyValue may treat the field differently from encoding/json, as
+// with an unusual tag or an embedded pointer.
 func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 	tag := sf.Tag.Get("json")
 	parts := strings.Split(tag, ",")
@@ -199,7 +205,8 @@ func hidesForeignData(t reflect.Type) bool {
 	return false
 }
 
-// members returns the fields that may be members of a struct's object, the outermost first.
+// members returns the fields that may be members of a struct's object: its own, then those of embedded structs. Callers omit
+// outer. It has the enclosing types during the recursion, so that a struct that embeds itself ends it.
 func (p *plan) members(outer ...*plan) []field {
 	if slices.Contains(outer, p) {
 		return nil

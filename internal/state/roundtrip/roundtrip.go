@@ -37,6 +37,9 @@ func marshal(value, back reflect.Value) ([]byte, error) {
 	return data, nil
 }
 
+// marshalAsIs encodes value once, and sets back to the decoded result. It fails if that would differ from value. What it
+// encodes is a copy without nil maps. For an exact type that copy already is the decoded result, so nothing is decoded or
+// compared.
 func marshalAsIs(value, back reflect.Value) ([]byte, error) {
 	p, written := planOf(value.Type()), back
 	if !p.exact {

@@ -43,6 +43,8 @@ func hasEnvelope(members object) bool {
 	return e["seal"] != nil && e["versions"] != nil
 }
 
+// parseState1 reads the members of a State1 file, and removes those that it recognizes from the map. If the envelope's seal
+// does not match, nothing in the envelope can be trusted, and the result has no versions.
 func parseState1(members object) File {
 	var e envelope
 	if json.Unmarshal(compact(members[EnvelopeMember]), &e) != nil || e.seal() != e.Seal {
@@ -80,6 +82,7 @@ func parseState1(members object) File {
 	return f
 }
 
+// seal computes the digest that Seal should contain. It covers the payloads and the legacy part through their own digests.
 func (e envelope) seal() string {
 	text := fmt.Appendf(nil, "ckpt/1\n%s\n%s\n", e.Name, e.Boot)
 	for _, v := range e.Versions {
@@ -106,7 +109,8 @@ func (o object) only(names []string) []byte {
 	return []byte("{" + strings.Join(members, ",") + "}")
 }
 
-// versionName translates a name of State1, which is any prefix and a number.
+// versionName converts the ID of a version in a State1 file to a name such as "v2". An ID that ends in such a name, as in
+// "example.com/v2", keeps it. Otherwise the number at its end counts, and 0 becomes "v1alpha1", which comes before "v1".
 func versionName(id string) string {
 	if name := path.Base(id); chain.IsName(name) {
 		return name

@@ -21,18 +21,21 @@ const (
 	sumsMember = "checksums" // the checksums of all versions; only a State writes this member
 )
 
-func parseState2(text []byte, members object, checksummed []string) File {
-	f := splitMembers(members, checksummed)
+// parseState2 reads a text that is not a State1 file. members is nil if the text is not a JSON object, and selfChecked is as in
+// [Parse]. If no version is intact, it tries again without indentation, and then searches the raw text for versions. The result
+// is Foreign unless the text shows that a State wrote it.
+func parseState2(text []byte, members object, selfChecked []string) File {
+	f := splitMembers(members, selfChecked)
 	if len(f.Intact()) == 0 {
-		f = splitMembers(membersOf(compact(text)), checksummed)
+		f = splitMembers(membersOf(compact(text)), selfChecked)
 	}
 	if f.Export != nil && rewrittenByOldProgram(text, f) {
-		return File{Others: f.Export.Members}
+		return File{Others: f.Export.Members} // the versions are out of date, so this is the old program's file
 	}
 	if len(f.Intact()) == 0 {
-		if left := salvage(text); len(left.Intact()) > 0 {
-			left.Export, left.Guards = f.Export, f.Guards
-			f = left
+		if salvaged := salvage(text); len(salvaged.Intact()) > 0 {
+			salvaged.Export, salvaged.Guards = f.Export, f.Guards
+			f = salvaged
 		}
 	}
 	if isState2(text, members == nil, f) {
@@ -42,7 +45,7 @@ func parseState2(text []byte, members object, checksummed []string) File {
 }
 
 // splitMembers separates the versions from the other members, and verifies them.
-func splitMembers(members object, checksummed []string) File {
+func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
 	// A malformed checksum is 0 and matches nothing.
@@ -51,20 +54,24 @@ func splitMembers(members object, checksummed []string) File {
 	_ = json.Unmarshal(members[sumMember], &first)
 	_ = json.Unmarshal(members[sumsMember], &sums)
 	// The member "checksum" is optional if the export may use that name, or if the versions have their own checksums.
-	optional := export != nil || (members[sumsMember] == nil && len(checksummed) > 0)
+	optional := export != nil || (members[sumsMember] == nil && len(selfChecked) > 0)
 	if members[sumMember] != nil || !optional {
 		sums = append(sums, first)
 	}
-	f := verifyVersions(members, sums, checksummed)
+	f := verifyVersions(members, sums, selfChecked)
 	f.Export, f.Guards = export, guards
 	return f
 }
 
-// verifyVersions compares the versions with the checksums. A checksum covers both the JSON and the name of its version, so the order
-// of the checksums does not matter.
-func verifyVersions(members object, sums []checksum.Checksum, checksummed []string) File {
+// verifyVersions sorts the members of a file into Versions and Others, and leaves out the two checksum members. A version is
+// intact if its checksum is among sums, the checksums that the file stores. A version that is named in selfChecked is also
+// intact if the checksum member within its own JSON matches.
+//
+// The file is Damaged if a version is not intact, or if one of sums belongs to no version, which means that a version is
+// missing. A checksum covers both the JSON and the name of its version, so the order of sums does not matter.
+func verifyVersions(members object, sums []checksum.Checksum, selfChecked []string) File {
 	var f File
-	matched := map[checksum.Checksum]bool{}
+	matched := map[checksum.Checksum]bool{} // for each of sums, whether a version has it
 	for _, sum := range sums {
 		matched[sum] = false
 	}
@@ -74,10 +81,10 @@ func verifyVersions(members object, sums []checksum.Checksum, checksummed []stri
 			_, intact := matched[sum]
 			if intact {
 				matched[sum] = true
-			} else if slices.Contains(checksummed, name) {
+			} else if slices.Contains(selfChecked, name) {
 				intact = chain.VerifyOwnChecksum(members[name]) == nil
 			}
-			f.Versions = append(f.Versions, Version{name, members[name], intact})
+			f.Versions = append(f.Versions, Version{Name: name, JSON: members[name], Intact: intact})
 			if !intact {
 				f.Damaged = true
 			}
@@ -85,8 +92,8 @@ func verifyVersions(members object, sums []checksum.Checksum, checksummed []stri
 			f.Others = append(f.Others, name)
 		}
 	}
-	for _, ok := range matched {
-		f.Damaged = f.Damaged || !ok
+	for _, hasVersion := range matched {
+		f.Damaged = f.Damaged || !hasVersion
 	}
 	return f
 }
@@ -105,7 +112,7 @@ var (
 // salvage finds the versions in a text whose structure is damaged. One changed quotation mark or member name must not make all
 // versions unreadable.
 func salvage(text []byte) File {
-	const most = 16 // members of that form
+	const most = 16 // how many members that are named like a version are tried
 	sums := firstNumbers(text)
 	members := object{}
 	for _, at := range memberStart.FindAllSubmatchIndex(text, most) {
@@ -145,7 +152,8 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 			return true
 		}
 	}
-	// A program that uses the kubelet's package also writes a matching checksum, but no list of checksums.
+	// A program that uses the kubelet's package also writes a matching checksum, but no list of checksums. If the name of the list
+	// is damaged, the list still shows, because it repeats the first checksum.
 	sums, _, _ := bytes.Cut(text[:min(head, len(text))], []byte(`"v`))
 	first := number.Find(sums)
 	hasList := bytes.Contains(sums, []byte(`"`+sumsMember+`"`)) || (first != nil && bytes.Count(sums, first) > 1)
@@ -161,7 +169,7 @@ func Encode(docs []chain.Document) []byte { return encodeState2(docs, true, nil)
 // encodeState2 puts tail, which is members with a comma before each, after the versions.
 func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte {
 	var sums []string
-	parts := [][]byte{nil}
+	parts := [][]byte{nil} // parts[0] is filled in below, when all checksums are known
 	for _, d := range slices.Backward(docs) {
 		sums = append(sums, strconv.FormatUint(uint64(sumOf(d)), 10))
 		parts = append(parts, []byte(`,"`+d.Version+`":`), d.JSON)

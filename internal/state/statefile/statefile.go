@@ -62,15 +62,17 @@ func (f File) Intact() (names []string) {
 	return names
 }
 
-// Parse reads any text. For the versions named in checksummed, a checksum within them is enough.
-func Parse(text []byte, checksummed ...string) File {
+// Parse reads any text, and reports damage in the result. selfChecked names the versions whose JSON has its own checksum member
+// (see migrate.Version.Checksummed). In a State2 file, such a version is intact if either that checksum or one of the file's
+// matches.
+func Parse(text []byte, selfChecked ...string) File {
 	members := membersOf(text)
 	var f File
 	switch {
-	case hasEnvelope(members), !state2Start.Match(text) && envelopeSigns.Match(text):
+	case hasEnvelope(members), !state2Start.Match(text) && envelopeSigns.Match(text): // an envelope, or the remains of one
 		f = parseState1(members)
 	default:
-		f = parseState2(text, members, checksummed)
+		f = parseState2(text, members, selfChecked)
 	}
 	if members == nil {
 		if fault := jsonfault.Find(text); fault != nil {
