@@ -193,13 +193,14 @@ func (a *archive) takeAndYield(found Options) bool {
 // makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories. It
 // yields an error for a directory whose state files go, and reports whether to continue.
 func (a *archive) makeRoom() bool {
+	// Trim visits all files, so it runs again only after the archive has grown by another maxOrdinary bytes.
 	a.trimmed = min(a.trimmed, a.Held())
 	if a.Held() > max(a.trimmed, maxWaiting)+maxOrdinary {
 		a.Trim(input.Ordinary, maxOrdinary)
 		a.Trim(input.Preferred, maxPreferred)
 		a.trimmed = a.Held()
 	}
-	const least = maxHeld / 8
+	const least = maxHeld / 8 // the bytes that one Shed must free
 	for a.Held() > maxHeld {
 		if a.Shed(input.Ordinary, least) != "" || a.Shed(input.Preferred, least) != "" {
 			continue

@@ -28,7 +28,8 @@ type cgroupReader struct {
 }
 
 // readReservedCgroups looks for faults of the reserved cgroups that the configuration names. It finds none if it
-// sees no hierarchy of cgroups.
+// sees no hierarchy of cgroups. The path of a cgroup depends on the cgroup driver, so it checks the path for each driver.
+// It ignores a cgroup that the start of the kubelet's unit may still create.
 func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 	names := r.reservedCgroupNames()
 	if len(names) == 0 {
@@ -125,7 +126,8 @@ func lackingControllers(enabled, available []string) (lacking []string) {
 	return lacking
 }
 
-// cgroupV1Fault looks for the cgroup in the hierarchy of each controller.
+// cgroupV1Fault looks for the cgroup in the hierarchy of each needed controller that the machine has. The cgroup is
+// Missing if all of them lack it. If only some do, the fault lists those controllers.
 func (r cgroupReader) cgroupV1Fault(cgroup string) node.CgroupFault {
 	var lacking []string
 	var existsSomewhere, unreadable bool

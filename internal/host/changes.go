@@ -62,6 +62,7 @@ func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 			since.Config = append(since.Config, path)
 		}
 	}
+	// If the binary is a link, an upgrade may have replaced either its target or the link itself.
 	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
 		info, err := stat(r.snap.Kubelet.Binary)
 		if r.snap.Kubelet.Binary != "" && err == nil && installTime(info).After(started) {

@@ -40,7 +40,7 @@ func (r *reader) readConfig(line config.Line) error {
 	}
 	r.findRuntime()
 	checker := crossChecker{r.snap, r.files, r.opts}
-	if checker.runsWithCurrentConfig() {
+	if checker.runsWithCurrentConfig() { // the kubelet runs with these gates, so it has them even if upstream does not
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}
@@ -108,7 +108,7 @@ func (r *reader) readConfigFile() {
 	if err == nil {
 		err = config.CheckSize(config.File{Name: name, Bytes: blob})
 	}
-	fault := ""
+	fault := "" // the kubelet's own message, if it cannot read the file either
 	switch {
 	case err == nil:
 	case presumed && r.snap.Source.Line.Misspells("--config"):
@@ -213,7 +213,7 @@ func (r *reader) readDropIns() error {
 // found in dir. Some distributions copy files into dir at each start; it returns the originals of those, because the
 // copies may be out of date.
 func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, error) {
-	sources := map[string]string{}
+	sources := map[string]string{} // the file to read, by the path that the kubelet will see
 	for _, name := range names {
 		sources[name] = name
 	}
@@ -232,6 +232,7 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 			}
 		}
 	}
+	// Comparing the paths element by element gives the order of a walk through the directory.
 	names = slices.SortedFunc(maps.Keys(sources), func(a, b string) int {
 		return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
 	})

@@ -121,7 +121,7 @@ func (ch crossChecker) checkGatedDropIns() {
 	if gated == nil || ch.opts.isConfigOverridden() {
 		return
 	}
-	applied := ch.snap.Source.Dir != nil
+	applied := ch.snap.Source.Dir != nil // the installed release uses the directory
 	span := kubelet.Span{From: gated.From}
 	differs := slices.ContainsFunc(ch.snap.Input.Releases, func(release string) bool { return span.Has(release) != applied })
 	if applied && !differs { // readDropIns has listed them
@@ -147,7 +147,8 @@ func (ch crossChecker) checkGatedDropIns() {
 
 // checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories
 // are in the default place instead, the flag was changed, and checkMovedDir adds a gap. If Guaranteed pods have a
-// directory in neither place, it sets Snapshot.StrayPods.
+// directory in neither place, it sets Snapshot.StrayPods. In a copy, it does so only if a container also has CPUs of its
+// own that no static policy explains.
 func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
@@ -189,7 +190,8 @@ func (ch crossChecker) runsWithCurrentConfig() bool {
 	return !slices.ContainsFunc(files, func(f config.File) bool { return ch.files.changedAfter(f.Name, process.Started) })
 }
 
-// checkVendorSettings adds a gap for a flag or gate that a vendor may have added.
+// checkVendorSettings adds a gap if a vendor's build of the kubelet gets a flag or feature gate that upstream lacks, and
+// that this build is not known to accept. It does nothing if the caller has named a release.
 func (ch crossChecker) checkVendorSettings() {
 	if !launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.opts.isReleaseNamed() {
 		return
@@ -221,6 +223,8 @@ func (ch crossChecker) addMaybePatchedGap(err error) {
 var strictReservation = kubelet.Span{From: "1.32"}
 
 // mayBePatched reports whether the node's kubelet may keep reserved CPUs out of the shared pool by a vendor's patch.
+// That is assumed for a vendor's build, for a distribution that accepts any feature gate, and for a release that has no
+// option for it. It is not assumed if the release is unknown or named by the caller, or if the launch is only presumed.
 func (ch crossChecker) mayBePatched() bool {
 	if ch.snap.Kubelet.Release == "" || ch.opts.isReleaseNamed() || ch.snap.Origin == node.Presumed {
 		return false
@@ -232,25 +236,25 @@ func (ch crossChecker) mayBePatched() bool {
 // configuration or CPU state that the real kubelet runs with, or that looks like the work of a vendor's patch. A repair
 // would then break a healthy node.
 func (ch crossChecker) checkSimulation() {
-	accepted := ch.runsWithCurrentConfig()
-	if !accepted && !ch.mayBePatched() {
+	kubeletAccepts := ch.runsWithCurrentConfig()
+	if !kubeletAccepts && !ch.mayBePatched() {
 		return
 	}
 	unassigned := ch.unassignedCPUs()
-	if !accepted && unassigned.IsEmpty() {
+	if !kubeletAccepts && unassigned.IsEmpty() {
 		return
 	}
 	in := ch.snap.Input
 	in.Releases = []string{ch.snap.Kubelet.Release}
 	in.Config = ch.snap.Configured
 	results, err := startup.Start(in)
-	if err != nil || results[0].Error == "" || len(in.Machine.Offline) > 0 {
+	if err != nil || results[0].Error == "" || len(in.Machine.Offline) > 0 { // offline CPUs may explain a refusal without a patch
 		return
 	}
 	result := results[0]
 	switch result.Stage {
 	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew:
-		if accepted {
+		if kubeletAccepts {
 			ch.addRunsAnywayGap("a configuration", result.Error)
 		}
 	case startup.StageCPUStart:
@@ -259,7 +263,7 @@ func (ch crossChecker) checkSimulation() {
 		strictlyReserved := !c.SharesReserved() && unassigned.IsSubsetOf(reserved)
 		switch {
 		case unassigned.IsEmpty() || !c.StaticCPU() || strictlyReserved: // the refusal has another cause
-		case accepted && ch.omittedByKubelet(unassigned.Difference(reserved)):
+		case kubeletAccepts && ch.omittedByKubelet(unassigned.Difference(reserved)):
 			ch.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
 		case ch.mayBePatched() && unassigned.Equals(reserved):
 			ch.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",

@@ -47,7 +47,7 @@ func (r *reader) readDrivers(ctx context.Context) {
 	for file, d := range checkpoints {
 		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = d
 		if _, isClaimed := cdiIDs[d.Driver]; !isClaimed && len(d.Claims) > 0 {
-			cdiIDs[d.Driver] = nil
+			cdiIDs[d.Driver] = nil // the key alone makes claimEvidence look for this driver's socket
 		}
 	}
 	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
@@ -166,7 +166,7 @@ func claimUIDs(state *kubelet.DRAState) map[string]bool {
 }
 
 // claimEvidence looks for the sockets of DRA drivers, and for the definitions of their CDI devices; cdiIDs has the
-// devices' IDs by driver.
+// devices' IDs by driver. It also marks the drivers that register in a directory that the kubelet does not watch.
 func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
 	if len(cdiIDs) > 0 {
 		drivers := sorted.Keys(cdiIDs)

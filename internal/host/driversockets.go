@@ -59,7 +59,7 @@ func (r driverReader) driverSocket(driver string, registrySockets []string,
 		switch {
 		case len(sockets) > 0:
 			return dradriver.SocketPresent
-		case r.absenceIsConclusive() && (hasUsualDir || len(registrySockets) == 0):
+		case r.absenceIsConclusive() && (hasUsualDir || len(registrySockets) == 0): // else it may own a socket of any name
 			return dradriver.SocketMissing
 		}
 		return dradriver.SocketUnknown

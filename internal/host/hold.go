@@ -64,7 +64,7 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 		content = io.MultiReader(bytes.NewReader(head), content)
 		if isBinary := bytes.IndexByte(head, 0) >= 0; isBinary {
 			version := launch.ScanVersion(content)
-			held.Bytes = slices.Concat(head, []byte("\x00"+version+"\x00"))
+			held.Bytes = slices.Concat(head, []byte("\x00"+version+"\x00")) // in this form, ScanVersion finds it again
 			held.Gap = errBinary
 			return held, nil
 		}

@@ -36,7 +36,7 @@ func (r *reader) readLaunch() config.Line {
 		configGiven := r.opts.Config != "" || r.opts.NoConfig
 		onlyLacksUnit := r.snap.Origin == node.Presumed && g.Path == ""
 		replaced := r.opts.Flags != nil || (configGiven && onlyLacksUnit)
-		if g.Part != gap.Config || !replaced {
+		if g.Part != gap.Config || !replaced { // a gap in the configuration is dropped if the caller supplies that part
 			r.snap.Gaps = append(r.snap.Gaps, g)
 		}
 	}

@@ -141,7 +141,7 @@ func ReadMachine(opts Options) (m Machine, err error) {
 		m.Reading, err = sysfs.Read(sys, proc)
 	}
 	m.kernel = kernel && !sys.Denied() && !proc.Denied()
-	if !m.kernel {
+	if !m.kernel { // a copy, or files were denied that the kubelet can read as root
 		m.Reading, err = sysfs.ReadPartial(sys, proc)
 	} else if err != nil {
 		err = fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)

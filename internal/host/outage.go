@@ -55,7 +55,7 @@ func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
 	if sinceBoot == 0 || r.snap.Booted.IsZero() {
 		return false
 	}
-	paths := append(r.configPaths(), r.snap.Kubelet.Binary, r.snap.Dir) // its time shows whether a file was deleted
+	paths := append(r.configPaths(), r.snap.Kubelet.Binary, r.snap.Dir) // the directory's time shows whether a file was deleted
 	for _, f := range kubelet.Files() {
 		paths = append(paths, f.Path(r.snap.RootDir))
 	}

@@ -96,7 +96,8 @@ func (p *Places) addDir(dir string) bool {
 }
 
 // WithNodesBelow returns paths, followed by the archives and kubelet directories that are found below them. It is for
-// commands that read loose files, which would otherwise see only the top of each directory.
+// commands that read loose files, which would otherwise see only the top of each directory. It adds a kubelet's
+// directory only if that is at var/lib/kubelet below a node's root, and ignores the errors of the search.
 func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
 	for _, dir := range paths {
@@ -105,6 +106,7 @@ func WithNodesBelow(opts Options, paths []string) []string {
 			continue
 		}
 		entries, _ := s.files.Entries(dir)
+		// If dir has state files, the caller reads only those, and would miss an archive beside them.
 		readsOnlyState := hasStateFile(s.files, dir)
 		for _, e := range entries {
 			var found []match

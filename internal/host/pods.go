@@ -49,14 +49,14 @@ func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)
 		file := path.Join(r.snap.Dir, name)
-		if s == nil && r.opts.Only != "" { // it was not read
+		if s == nil && r.opts.Only != "" { // readState may have skipped the file
 			blob, _ := r.files.readFile(file)
 			s, _, _ = kubelet.ReadAllocated(blob)
 		}
 		if s == nil {
 			continue
 		}
-		c, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil)
+		c, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil) // only for its permissions
 		for uid, pod := range s.Pods {
 			if namespace, name := pod.Name(); name != "" {
 				r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}

@@ -74,7 +74,8 @@ type runningReader struct {
 // starting or ending.
 func (r runningReader) observeSettledPods(ctx context.Context) running.Observation {
 	o := r.observePods(ctx)
-	// A container that starts or ends has a record without a cgroup for a moment.
+	// A container that starts or ends has a record without a cgroup for a moment. Waiting for that to pass is worthwhile
+	// only if the kubelet runs and a static policy may be in use.
 	transient := func() bool {
 		if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
 			return false

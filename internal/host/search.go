@@ -145,7 +145,7 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 
 // findNodesBelow searches dir recursively for nodes and archives; depth is how far dir is below the start of the
 // search. found also has an error for everything that may be a node and is not checked. hasNode reports whether there
-// is a node below dir.
+// is a node below dir. It is also true once maxSearched is exceeded, so that the callers keep that error.
 func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode bool) {
 	entries, err := s.files.Entries(dir)
 	s.searched++
@@ -178,6 +178,7 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if hasNode || depth == 0 || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
+	// This subdirectory has neither a node nor an archive.
 	if len(entries) == 0 || systemDirCount > 0 { // it may be a node whose copy has failed
 		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false
 	}
@@ -252,8 +253,9 @@ func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (foun
 	return found, hasNode
 }
 
-// checkLink returns an error for a link to a directory that the search does not reach otherwise. It is not followed,
-// since it may lead anywhere.
+// checkLink returns an error for a link to a directory, which is not followed since it may lead anywhere. A link to
+// something like a system's root always gets an error. Any other gets none in an archive, or if its target is within
+// or above the directory where the search began.
 func (s *search) checkLink(link string) []match {
 	if s.countSystemDirs(link) > 0 {
 		return []match{{err: notCheckedError(link)}}

@@ -45,6 +45,7 @@ func (r *reader) readState() {
 			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
+	// Without Known and BackupMark, Expand lists the backups too, and not only the state files.
 	all := r.files.root.WithQuota(maxState, "backups")
 	all.Known = nil
 	all.BackupMark = ""
@@ -115,7 +116,7 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 // state file was found.
 func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
-	_, err := r.files.readFile(r.snap.Dir)
+	_, err := r.files.readFile(r.snap.Dir) // this fails for a directory, and the error tells what is at the path
 	// With an unusable directory, the kubelet never starts its managers. Its error depends on what it checks first.
 	unfit := ""
 	switch {

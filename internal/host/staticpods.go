@@ -40,7 +40,8 @@ type staticPodReader struct {
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dir := r.readStaticManifests()
 	uids, allNamed := r.staticPodUIDs(evidence)
-	// A running kubelet follows the manifests, and stops a pod that has none.
+	// With static.Dir set, a pod without a manifest counts as one that the next kubelet stops. A kubelet that runs with
+	// the current configuration follows the manifests, and would already have stopped such a pod.
 	mayLagBehind := !r.snap.Kubelet.Running || r.snap.Since.Config != nil
 	if allNamed && r.snap.Live && mayLagBehind && !r.snap.Source.HasStaticPodURL() {
 		static.Dir = dir
@@ -53,7 +54,7 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 		}
 		spec := *copies[0].spec
 		spec.Name = name.Name
-		if len(uids[name]) == 0 && allNamed {
+		if len(uids[name]) == 0 && allNamed { // the pod has not started yet, so it has no UID
 			static.Specs = append(static.Specs, spec)
 			continue
 		}
@@ -70,8 +71,9 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	return static
 }
 
-// staticPodUIDs returns the UIDs of the pods that are named as static pods are, apart from those that have left only
-// logs. allNamed is set if it is known that the node has no other static pod.
+// staticPodUIDs returns, by name, the UIDs of the pods whose name ends in the node's name, as that of a static pod does.
+// If the cgroups are known, it leaves out pods that have left only logs, and those without a cgroup whose name a running
+// pod has. allNamed is set if it is known that the node has no other static pod.
 func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allNamed bool) {
 	candidates := sorted.Keys(r.loggedPods)
 	allNamed = evidence.Cgroups != nil && r.snap.Name != ""
@@ -81,10 +83,11 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 	uids = map[node.Pod][]string{}
 	for _, uid := range candidates {
 		name := r.loggedPods[uid]
+		nameHasRunningPod := uids[name] != nil && evidence.Cgroups[uids[name][0]] != nil // running candidates come first
 		switch {
 		case !strings.HasSuffix(name.Name, "-"+r.snap.Name):
 			allNamed = allNamed && !running.IsStaticUID(uid)
-		case uids[name] == nil, evidence.Cgroups[uid] != nil, evidence.Cgroups[uids[name][0]] == nil: // running pods are preferred
+		case evidence.Cgroups[uid] != nil || !nameHasRunningPod:
 			uids[name] = append(uids[name], uid)
 		}
 	}
@@ -97,22 +100,23 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	string, inventory.ManifestState,
 ) {
 	allocated := allocatedPods(r.snap)
-	isOther := func(uid string) bool { return !describesPod(manifest.spec, allocated[uid], evidence.Cgroups[uid]) }
+	differsFromManifest := func(uid string) bool { return !describesPod(manifest.spec, allocated[uid], evidence.Cgroups[uid]) }
 	if len(uids) > 1 {
-		uids = slices.DeleteFunc(slices.Clone(uids), isOther)
+		uids = slices.DeleteFunc(slices.Clone(uids), differsFromManifest)
 	}
 	if len(uids) != 1 {
 		return "", ""
 	}
 	uid := uids[0]
-	isHashed := manifest.spec.UID == "" && running.IsStaticUID(uid)
-	mayBeUnseen := isHashed && !r.snap.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
+	// Unless the manifest sets a UID, the kubelet computes one as a hash, which an edit changes.
+	uidIsHash := manifest.spec.UID == "" && running.IsStaticUID(uid)
+	editMayBePending := uidIsHash && !r.snap.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
 	switch {
-	case isOther(uid) && mayBeUnseen:
+	case differsFromManifest(uid) && editMayBePending:
 		return uid, inventory.Edited
-	case isOther(uid), !isHashed && manifest.spec.UID != uid:
+	case differsFromManifest(uid), !uidIsHash && manifest.spec.UID != uid:
 		return "", ""
-	case mayBeUnseen && manifest.written.After(lastStart(r.files)) && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]):
+	case editMayBePending && manifest.written.After(lastStart(r.files)) && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]):
 		return uid, inventory.Rewritten
 	}
 	return uid, inventory.Unedited

@@ -93,7 +93,7 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	case tar.TypeSymlink:
 		entry.link = strings.Clone(h.Linkname)
 	case tar.TypeLink: // another name for a file, or for a symbolic link
-		entry.Gap = errHardLink
+		entry.Gap = errHardLink // stays only if the target is missing, a directory or already taken
 		if first := a.findMember(h.Linkname); first != nil && first.files == nil && !first.taken {
 			*entry = *first
 			entry.Priority = content.Priority
@@ -205,9 +205,9 @@ func (a *Archive) Take(name string) *Archive {
 		to = to.files[part]
 	}
 	taken.held = dir.totalCost("")
-	a.held -= taken.held - entryCost
+	a.held -= taken.held - entryCost // one entry stays behind, to mark the directory as taken
 	*to = *dir
-	*dir = archiveEntry{taken: true, Held: Held{Priority: Essential}}
+	*dir = archiveEntry{taken: true, Held: Held{Priority: Essential}} // so that Shed drops this mark last
 	return taken
 }
 

@@ -32,14 +32,14 @@ func (a *Archive) Trim(priority Priority, limit int) {
 	}
 	visit(a.top)
 	slices.SortFunc(files, func(x, y *archiveEntry) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) })
-	last := 0
+	lastSize := 0
 	for _, f := range files {
-		if total <= limit && len(f.Bytes) != last { // drop all files of the same size, so that the order of the map does not matter
+		if total <= limit && len(f.Bytes) != lastSize { // drop all files of one size, so that the order of the map does not matter
 			break
 		}
-		last = len(f.Bytes)
-		total -= last
-		a.held -= last
+		lastSize = len(f.Bytes)
+		total -= lastSize
+		a.held -= lastSize
 		f.Bytes, f.Gap = nil, errTrimmed
 	}
 }

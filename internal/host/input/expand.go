@@ -35,7 +35,7 @@ func (i Item) Load(buf []byte) (Contents, error) {
 		return Contents{Bytes: buf[:0]}, i.err
 	case i.Name == Stdin:
 		return i.reader.ReadStdin(buf)
-	case i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil:
+	case i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil: // this shortcut would bypass the Tap and the quota's check
 		if c, ok, err := i.reader.readListed(i.dir, i.base, i.Name, buf); ok {
 			return c, err
 		}
@@ -181,7 +181,7 @@ func listAll(path string, dir file, limit int) ([]Entry, error) {
 func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []Entry) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		defer dir.releaseRef()
-		some := false
+		yieldedAny := false
 		for _, e := range entries {
 			item := Item{Name: joinUncleaned(path, e.Name), reader: r}
 			if e.Regular {
@@ -191,12 +191,12 @@ func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []Entry) it
 			} else if !info.Mode().IsRegular() {
 				continue
 			}
-			some = true
+			yieldedAny = true
 			if !yield(item) {
 				return
 			}
 		}
-		if !some {
+		if !yieldedAny {
 			yield(Item{Name: path, err: &Error{Path: path, Reason: NoFiles, Err: fs.ErrNotExist,
 				Message: "is a directory without a file to read"}})
 		}

@@ -94,7 +94,8 @@ func (d descriptor) readEntries(limit int) (entries []Entry, more bool, err erro
 			rest = rest[size:]
 			text, _, _ := bytes.Cut(record[recordName:], []byte{0})
 			name := string(text)
-			if binary.NativeEndian.Uint64(record) == 0 || name == "." || name == ".." {
+			isDeleted := binary.NativeEndian.Uint64(record) == 0 // it has no inode
+			if isDeleted || name == "." || name == ".." {
 				continue
 			}
 			seen++

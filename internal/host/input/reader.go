@@ -250,7 +250,7 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 	limit := r.sizeLimit()
 	want := limit + 1 // one more byte shows that the file is too large
 	if size > limit {
-		want = min(HeadSize, limit)
+		want = min(HeadSize, limit) // it is known to be too large, so only its head is needed
 	}
 	const minBuffer, maxEmptyReads = 512, 100
 	buf = slices.Grow(buf, int(min(max(size+1, minBuffer), want)))
@@ -264,6 +264,7 @@ func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64)
 		room := buf[len(buf):min(int64(cap(buf)), want)]
 		n, err := src.Read(room)
 		buf = buf[:len(buf)+n]
+		// A read that leaves room, and ends at the size from stat, has reached the end. That saves the read that returns io.EOF.
 		shortReadAtSize := err == nil && n > 0 && n < len(room) && int64(len(buf)) == size
 		if err == io.EOF || shortReadAtSize {
 			break

@@ -45,6 +45,7 @@ func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	case err != nil || whole:
 		return p, err
 	}
+	// A file with content was recorded. What remains is a placeholder, or a directory that was not listed.
 	if st, err := p.stat(); err == nil && st.mode.IsRegular() && st.size > 0 {
 		return p, nil
 	}
@@ -76,7 +77,7 @@ type Recording struct {
 type recorded struct {
 	status
 	content                []byte
-	exists, missing, whole bool
+	exists, missing, whole bool // whole: the file was read, or the directory was listed
 	unreadable             Gap
 }
 
@@ -111,6 +112,7 @@ func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 			dir.exists, dir.mode = true, fs.ModeDir
 		}
 	}
+	// Only Lstat finds a link itself. Its status must not replace that of the target, which is recorded under the same path.
 	isLink := p.mode()&fs.ModeSymlink != 0
 	targetRecorded := e.whole || e.mode.IsDir()
 	if !isLink || !targetRecorded {
@@ -213,6 +215,7 @@ func (r *Recording) Index() Index {
 // WriteTree writes the recorded files to w, below the directory top. A symbolic link that was not followed, or leads
 // nowhere, is written with a dummy target.
 func (r *Recording) WriteTree(w *tar.Writer, top string) error {
+	// With a slash appended, a directory sorts directly before its content: a, a/b, and not a, a.txt, a/b.
 	names := slices.SortedFunc(maps.Keys(r.entries), func(a, b string) int { return strings.Compare(a+"/", b+"/") })
 	for _, name := range names {
 		e := r.entries[name]

@@ -55,8 +55,8 @@ func resolveInRoot(root, path string) (string, error) {
 	switch err := w.followPath(filepath.ToSlash(path)); {
 	case err == nil:
 		return w.currentStep().(stepWithPath).path, nil
-	case missing != "":
-		return "", syscall.ENOENT // the path continues behind the missing name
+	case missing != "": // the path continues behind a missing name, which the walk took for a file
+		return "", syscall.ENOENT
 	default:
 		return "", err
 	}

@@ -41,7 +41,8 @@ func (w *walk) followPath(path string) error {
 	}
 	links := 0
 	rest := path
-	// The last callerBytes of rest come from path. What precedes them comes from a link, whose text is target.
+	// The text of a link is put in front of rest. The last callerBytes of rest come from path, and what precedes them
+	// comes from a link, whose text is target. That tells a dangling link from a missing name in path itself.
 	callerBytes, target := len(rest), ""
 	for rest != "" {
 		fromCaller := len(rest) <= callerBytes

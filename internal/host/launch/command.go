@@ -171,7 +171,8 @@ func (l *launch) unwrapCommand(c command) []command {
 	var all []command
 	env := sh.Vars()
 	for _, inner := range sh.Commands {
-		all = append(all, l.unwrapCommand(command{inner.Argv, env, c.setting, c.conditional || inner.Conditional, true})...)
+		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: c.conditional || inner.Conditional, scripted: true}
+		all = append(all, l.unwrapCommand(scripted)...)
 	}
 	return append(all, skippedCommands(sh, c.setting)...)
 }
@@ -219,7 +220,7 @@ func (l *launch) scriptOf(c command) (script word, args []word) {
 		}
 		return word{}, nil
 	}
-	inline := false
+	inline := false // the option -c was seen, so the first operand is the script's text
 	for i := 1; i < len(c.argv); i++ {
 		switch w := c.argv[i]; {
 		case strings.HasPrefix(w.Text, "--"): // a long option, such as --norc
@@ -263,7 +264,8 @@ func (l *launch) readSourcedFile(file string) (string, bool) {
 // systemPath is where systemd looks for a program.
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// lookPath returns the file that c executes, or its bare name if there is none.
+// lookPath returns the file that c executes. A name without a slash is looked up in c's PATH and then in systemPath, and
+// is returned as it is if it is not found.
 func (l *launch) lookPath(c command) string {
 	if strings.Contains(c.program(), "/") {
 		return l.absolutePath(c.program())

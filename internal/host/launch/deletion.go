@@ -14,6 +14,7 @@ import (
 
 // findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are
 // those of one setting of a service. For a command that may delete any state file, it adds node.AnyStateFile instead.
+// It ignores such a command if that most likely serves another purpose, and none of the commands mentions the state files.
 func (l *launch) findDeletions(commands []command) {
 	dir, files := StateDir(l.Args.Strings()), kubelet.Files()
 	aboutState := mentionsState(commands, dir)

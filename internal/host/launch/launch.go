@@ -79,7 +79,8 @@ type launch struct {
 	versionErr    error    // why Version is empty
 }
 
-// Find works out how the node launches its kubelet.
+// Find works out how the node launches its kubelet. It prefers a service, then a running kubelet process, and otherwise
+// presumes the files of kubeadm.
 func Find(h Host) Result {
 	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
 	base.Hostname = readHostname(h)
@@ -93,7 +94,7 @@ func Find(h Host) Result {
 	default:
 		l.presumeKubeadm()
 	}
-	if p != nil && !l.startsKubelet { // good enough to find the state files
+	if p != nil && !l.startsKubelet { // no command was followed to a kubelet, but the process's arguments locate the state files
 		l.setArgs(p.kubeletArgs())
 	}
 	l.Dir = StateDir(l.Args.Strings())
@@ -161,7 +162,7 @@ func (l *launch) setArgs(words []word) {
 	}
 	for _, f := range config.SplitFlags(l.Args.Strings()) {
 		if (f.Name == "config" || f.Name == "config-dir") && f.Value != "" && !path.IsAbs(f.Value) {
-			arg := &l.Args[f.End-1]
+			arg := &l.Args[f.End-1] // the flag's last word ends with the value, in both --config=FILE and --config FILE
 			arg.Text = strings.TrimSuffix(arg.Text, f.Value) + l.absolutePath(f.Value)
 		}
 	}

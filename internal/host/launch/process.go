@@ -32,7 +32,8 @@ var (
 	cgroupService = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
 )
 
-// findKubeletProcesses returns the kubelets of this node, without those of nodes in its containers.
+// findKubeletProcesses returns up to maxServices processes that are named like a kubelet, or like a program that embeds
+// one. It leaves out the kubelets of other nodes that run in this node's containers.
 func findKubeletProcesses(h Host) (all []process) {
 	pids, _ := h.Names("/proc")
 	for _, pid := range pids {
@@ -127,10 +128,11 @@ func (l *launch) compareWithProcess(p *process) {
 	if !pastStartup || l.Version == "" {
 		return
 	}
-	if p.exe != l.Binary && l.runningVersion(p) != l.Version {
+	runsOtherBinary := p.exe != l.Binary && l.runningVersion(p) != l.Version
+	if runsOtherBinary {
 		return
 	}
-	// k0s and RKE2 add flags of their own, but their kubelets are not patched.
+	// k0s and RKE2 add flags of their own, so their arguments differ here. Their kubelets are not patched.
 	l.Process.Current = slices.Equal(p.argv[1:], l.Args.Strings())
 	for _, f := range config.SplitFlags(p.argv) {
 		if !f.Upstream() {

@@ -70,6 +70,7 @@ func (l *launch) readRancher(c command) {
 	}
 	file = l.configuredPath(file)
 	settings := l.rancherSettings(file, read(file))
+	// values returns a setting's values from the files, followed by those from the flags. Further names are short flags.
 	values := func(names ...string) []word { return append(settings[names[0]], c.flagValues(names...)...) }
 
 	data := l.configuredPath(cmp.Or(lastWord(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
@@ -83,30 +84,31 @@ func (l *launch) readRancher(c command) {
 	l.readBundledVersion(l.lookPath(c), unpacked)
 
 	endpoint := cmp.Or(lastWord(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")
-	own := []word{{Text: "--container-runtime-endpoint=" + endpoint}}
+	builtIn := []word{{Text: "--container-runtime-endpoint=" + endpoint}} // the flags that the program itself gives the kubelet
 	if hostname := cmp.Or(lastWord(values("node-name")).Text, env("NODE_NAME")); hostname != "" {
-		own = append(own, word{Text: "--hostname-override=" + hostname})
+		builtIn = append(builtIn, word{Text: "--hostname-override=" + hostname})
 	}
 	dir := data + "/agent/etc/kubelet.conf.d"
 	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
 	defaults := dir + "/" + rancherDefaults(name)
 	l.Generated, l.GeneratedFrom = []string{defaults}, dropInAdvice(dir)
-	if rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults)) {
+	usesDropIns := rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults))
+	if usesDropIns {
 		l.checkDefaultsUnedited(defaults, l.readRequired(defaults))
-		own = append(own, word{Text: "--config-dir=" + dir})
+		builtIn = append(builtIn, word{Text: "--config-dir=" + dir})
 	} else {
-		own = append(own, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
+		builtIn = append(builtIn, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
 		l.Generated, l.GeneratedFrom = nil, flagListAdvice(file)
 		dir = ""
 	}
 	extra := values("kubelet-arg")
-	if dir != "" {
+	if usesDropIns {
 		l.checkBareArgs(extra)
 	}
 	if name == "rke2" {
 		extra = slices.DeleteFunc(extra, isKlogFlag)
 	}
-	l.setArgs(l.rancherArgs(own, extra, dir))
+	l.setArgs(l.rancherArgs(builtIn, extra, dir))
 }
 
 // checkBareArgs adds a gap if an item of kubelet-arg has no "=" and is not the last. Some releases that use drop-ins
@@ -143,7 +145,7 @@ func (l *launch) rancherArgs(builtIn, extra []word, dropInDir string) []word {
 			value = "true"
 		}
 		if to := rancherCopies[key]; to != "" && dropInDir != "" {
-			if !strings.HasPrefix(value, dropInDir) {
+			if !strings.HasPrefix(value, dropInDir) { // what is already there needs no copy
 				l.Copied[dropInDir+"/"+to] = l.configuredPath(value)
 			}
 			continue

@@ -54,7 +54,7 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate appends to its own
 	all := l.systemdServices(units, running, mayLaunch.MatchString)
-	if len(all) == 0 && l.host.Exists(node.StateDir) {
+	if len(all) == 0 && l.host.Exists(node.StateDir) { // the service has an unusual name, so try all that are enabled
 		all = l.systemdServices(units, running, units.Enabled)
 	}
 	if len(all) == 0 {
@@ -96,7 +96,7 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 		switch {
 		case slices.ContainsFunc(running, func(p process) bool { return p.service == name }):
 			c.rank = active
-			if unrelated { // it may be sshd, or the container runtime
+			if unrelated { // the kubelet merely runs inside it, as in sshd or the container runtime, so ckpt must not stop it
 				c.Service, c.ManualStop = "", manualStop
 			}
 		case unrelated:
@@ -144,7 +144,7 @@ func (l launch) fromUnit(s *systemd.Service) *launch {
 	for _, hook := range s.Hooks {
 		commands := l.unwrapCommand(l.unitCommand(hook))
 		l.findDeletions(commands)
-		// A copy has no standard tools, but a script of the site may delete state files.
+		// A copy normally lacks the standard tools. Any other missing program may be a script that deletes state files.
 		if l.partialCopy && path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program) && !l.host.Exists(hook.Program) {
 			l.Omitted = append(l.Omitted, hook.Program)
 		}
@@ -215,7 +215,9 @@ func (l launch) openRCServices() (all []candidate) {
 
 var customStartFunction = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
 
-// fromOpenRC returns a copy of l that describes an OpenRC service.
+// fromOpenRC returns a copy of l that describes an OpenRC service. It evaluates the service's settings and init script,
+// and follows the variables command and command_args. A script with its own start function, or one that is not for
+// openrc-run, is not understood and becomes a gap.
 func (l launch) fromOpenRC(name string) *launch {
 	file, settings := "/etc/init.d/"+name, "/etc/conf.d/"+name
 	l.Origin, l.ManualStop = node.FromService, manualStop

@@ -46,7 +46,7 @@ func ScanVersion(binary io.Reader) (first string) {
 				break
 			}
 			at += next
-			if part[at-1] != 0 {
+			if part[at-1] != 0 { // a cheap test for the zero byte that linkedVersion requires
 				continue
 			}
 			if m := linkedVersion.FindSubmatch(part[at-1 : min(len(part), at-1+overlap)]); m != nil {

@@ -26,6 +26,7 @@ var OwnRoot = "/"
 func (j *Job) FindService(ctx context.Context) error {
 	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
+	// The plan concerns this machine's kubelet if it is for that kubelet's directory, or writes one of its state files.
 	ours := j.Plan.Scope != NamedFiles && isSameAsLocalFile(l.Dir, j.Plan.Dir)
 	for _, state := range kubelet.Files() {
 		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isSameAsLocalFile(state.Path(l.Dir), f.Path) })

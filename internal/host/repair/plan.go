@@ -47,8 +47,8 @@ type Plan struct {
 	OtherRelease bool
 	// Live is set if the plan depends on which containers are running.
 	Live bool
-	// Containers lists the containers of Guaranteed pods. NoRuntime is set if the container runtime could not be asked about
-	// containers that have exited.
+	// Containers lists the Guaranteed pods and their running containers; see guaranteedContainers. NoRuntime is set if the
+	// container runtime could not be asked about containers that have exited.
 	Containers []Container
 	NoRuntime  bool
 	// Busy says why pods may be running. It is nil if no pod is running.

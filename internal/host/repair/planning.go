@@ -71,7 +71,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 
 	// Harm concerns the installed kubelet, even if the plan is for another release.
 	installed := fix.Before
-	if fix.Planned {
+	if p.OtherRelease {
 		own := *snap
 		own.Releases = nil
 		installed, err = assess.Node(ctx, &own, assess.Options{Brief: true})
@@ -79,9 +79,10 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 			return Plan{}, err
 		}
 	}
-	lossAccepted := o.AllowLoss && !writes && !fix.Planned
+	lossAccepted := o.AllowLoss && !writes && !p.OtherRelease
 	switch {
-	case installed.Main.Stops, installed.SparesRunningPods(), lossAccepted: // a start needs no warning
+	case installed.Main.Stops, installed.SparesRunningPods(), lossAccepted:
+		// Harm stays nil. A kubelet that fails to start leaves the running pods alone too.
 	case installed.Main.Outcome == assess.Bad:
 		p.Harm = errors.New("the kubelet" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
 	case p.Busy != nil:
@@ -117,17 +118,21 @@ func checkNoPodsRun(snap *node.Snapshot) error {
 	return nil
 }
 
-// guaranteedContainers lists each running Guaranteed pod, followed by its running containers with their CPUs; nil if
-// no pod runs.
+// guaranteedContainers returns a summary of what runs in the Guaranteed pods. refreshPlan compares two such summaries, to
+// see whether anything has changed while the kubelet was being stopped.
+//
+// The list is flat, so that slices.Equal can compare it. Each pod has one entry without a container name, so that a pod
+// without running containers counts too. An entry for each of its running containers follows. The result is nil if no
+// Guaranteed pod runs, or if the running pods are not known.
 func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	if !snap.Running.HasRunningPods() {
 		return nil
 	}
-	for _, pod := range snap.Running.Pods {
+	for _, pod := range snap.Running.Pods { // only the Guaranteed pods; the others are in Running.Shared
 		all = append(all, Container{Pod: pod.UID})
 		for _, c := range pod.Containers {
 			if c.Runs {
-				all = append(all, Container{pod.UID, c.Name, c.CPUs.String()})
+				all = append(all, Container{Pod: pod.UID, Name: c.Name, CPUs: c.CPUs.String()})
 			}
 		}
 	}
@@ -190,7 +195,8 @@ func Undo(opts host.Options, only string) (p Plan, err error) {
 	return p, err
 }
 
-// addChange plans to write a change to a path on the node at root.
+// addChange plans to write a change to a path on the node at root. A lossy change gets a Cost that lists the affected
+// pods. That list stays empty if the old file is too damaged to name all of them (c.Unread).
 func (p *Plan) addChange(root, path string, c remedy.Change) error {
 	path, err := resolvePath(root, path)
 	if err != nil {

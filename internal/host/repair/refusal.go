@@ -45,7 +45,7 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 
 // checkRestartIsHarmless returns an error unless the running kubelet is known to come back with the planned files, and
 // its pods to keep their assignments. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
-// fail. If the objection is a risk to pods, it also sets j.Plan.Refusal.
+// fail. If the objection is a risk to pods, it also sets j.Plan.Refusal to RiskyRestart.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	outlook := j.Plan.Outlook
 	var after *assess.Result
@@ -77,11 +77,11 @@ func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 	}
 	snap := *whole.Assessment.Before.Snapshot
 	snap.Files = maps.Clone(snap.Files)
-	if whole.OtherRelease {
+	if whole.OtherRelease { // without named releases, the installed one is simulated
 		snap.Releases = nil
 	}
 	for _, item := range j.Plan.Items {
-		if item.Path != "" {
+		if item.Path != "" { // the plan changes this file
 			snap.Files[filepath.Base(item.File)] = item.New
 		}
 	}

@@ -89,9 +89,9 @@ func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0
 func (j *Job) Prepare(ctx context.Context) error {
 	j.Steps = Steps{}
 	if j.Boot {
-		if _, late := j.checkUntouchedSinceBoot(); late != nil {
+		if _, err := j.checkUntouchedSinceBoot(); err != nil {
 			j.Plan.Refusal = AfterBoot
-			return fmt.Errorf("nothing was changed: %w", late)
+			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
 	if j.Needed() {
@@ -103,7 +103,7 @@ func (j *Job) Prepare(ctx context.Context) error {
 		return nil
 	}
 	state, err := j.serviceState(ctx)
-	if err != nil || state.Phase == Waiting {
+	if err != nil || state.Phase == Waiting { // a waiting service is down, and starts by itself when ckpt has ended
 		return err
 	}
 	var c Constraints
@@ -147,11 +147,11 @@ func (j *Job) mayControlService() bool {
 // for another release. With nothing to write, there is also no start if the kubelet would fail or harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	p := &j.Plan
-	owed := j.readPending()
+	interrupted := j.readPending()
 	failing := phase.hasFailed()
-	s := Steps{Resume: owed != nil && phase != Running, Dependents: dependents}
-	if owed != nil {
-		all := slices.Concat(owed.Dependents, dependents)
+	s := Steps{Resume: interrupted != nil && phase != Running, Dependents: dependents}
+	if interrupted != nil { // the units that stopped in that run are no longer active, so dependents lacks them
+		all := slices.Concat(interrupted.Dependents, dependents)
 		slices.Sort(all)
 		s.Dependents = slices.Compact(all)
 	}
@@ -159,7 +159,7 @@ func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	case len(p.Files) > 0:
 		s.Stop = !phase.isDown()
 		s.Start = (s.Stop || failing || s.Resume) && !p.OtherRelease
-	case p.Scope == LastFix:
+	case p.Scope == LastFix: // there is nothing to undo
 		s.Start = s.Resume
 	default:
 		s.Start = p.Outlook != WillFail && p.Harm == nil && (failing || s.Resume)
@@ -183,7 +183,8 @@ func checkConstraints(s Steps, c Constraints) error {
 	return nil
 }
 
-// Recheck fails if the node has changed since the plan was made, for example while ckpt waited for confirmation.
+// Recheck plans again, and returns ErrChanged if the result is no longer the plan that was shown. The node may have
+// changed while ckpt waited for confirmation. Recheck does nothing unless the plan is for the whole node and not refused.
 func (j *Job) Recheck(ctx context.Context) error {
 	if j.Plan.Scope != WholeNode || j.Plan.Refused() {
 		return nil
@@ -222,7 +223,7 @@ func (j *Job) Apply(ctx context.Context) error {
 		return ctx.Err()
 	case err != nil:
 		return err
-	case (j.Steps.Stop || j.Steps.Start) && agreed.Down:
+	case (j.Steps.Stop || j.Steps.Start) && agreed.Down: // the operator was told that the service stays stopped
 		return ErrChanged
 	}
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
@@ -258,8 +259,9 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	if err == nil && len(j.Plan.Files) > 0 {
 		err = j.writeFiles(ctx)
 	}
-	abandoned := j.Steps.Stop && err != nil // if the conversion for another release failed, restart the installed one
-	if j.Steps.Start || abandoned {
+	// A conversion for another release plans no start. If it has failed, the installed kubelet must run again all the same.
+	failedAfterStop := j.Steps.Stop && err != nil
+	if j.Steps.Start || failedAfterStop {
 		err = errors.Join(err, j.startService(ctx))
 	}
 	return err
@@ -338,7 +340,8 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 }
 
 // refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. It stores the result in
-// j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, harms pods or has a worse outlook.
+// j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, may cost pods something, is for another
+// directory or has a worse outlook. It keeps the old plan if the runtime no longer answers and the same containers still run.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
@@ -379,7 +382,7 @@ func recoverTo(err *error) {
 // might lose something that the plan has not named, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
-	if !filesWereAssessed {
+	if !filesWereAssessed { // the plan does not say what a start with the files on disk does to pods, so ask again
 		harm := j.Plan.Harm
 		if now, err := j.replanGuarded(ctx); err == nil {
 			harm = now.Harm

@@ -51,7 +51,7 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 	state.Since, _ = time.ParseDuration(p["StateChangeTimestampMonotonic"] + "us") // or unknown
 	ready, _ := s.kubelet.Ready()
 	down := active == "inactive" || active == "failed"
-	hasJob := p["Job"] != "" && p["Job"] != "0"
+	hasJob := p["Job"] != "" && p["Job"] != "0" // systemd has queued an operation for the unit, such as a start
 	beforeExecStart := sub == "auto-restart-queued" || sub == "condition" || sub == "start-pre"
 	switch {
 	case down && hasJob, beforeExecStart:
@@ -69,7 +69,7 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 		state.Phase = Stopping
 	case ready:
 		state.Phase = Running
-	case active == "activating" || s.kubelet.Visible():
+	case active == "activating" || s.kubelet.Visible(): // a visible kubelet would be ready if it had loaded its files
 		state.Phase = Starting
 	default:
 		state.Phase = Active
@@ -121,11 +121,11 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	return c, err
 }
 
-// activeDependents returns the active units to which systemd propagates a stop.
+// activeDependents returns the active units to which systemd propagates a stop of unit, directly or through other units.
 func activeDependents(ctx context.Context, unit string) ([]string, error) {
 	const relations = "RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo"
 	all := []string{unit}
-	for i := 0; i < len(all); i++ {
+	for i := 0; i < len(all); i++ { // the list grows during the loop
 		p, err := unitProperties(ctx, all[i], relations)
 		if err != nil {
 			return nil, err

@@ -68,21 +68,22 @@ func (j *Job) serviceState(ctx context.Context) (state State, err error) {
 func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
 	var last State
 	begun := time.Now()
-	for since := begun; ; time.Sleep(pollInterval) {
+	for phaseBegan := begun; ; time.Sleep(pollInterval) {
 		now, err := j.serviceState(ctx)
 		if err != nil {
 			return Stopped, fmt.Errorf("the kubelet was started, but ckpt cannot tell whether it is running: %w", err)
 		}
 		if now.Phase != last.Phase {
-			since = time.Now()
+			phaseBegan = time.Now()
 		}
-		lasted := time.Since(since)
+		lasted := time.Since(phaseBegan)
+		// A kubelet ran at the last poll. It has exited if none runs now, or if the service has been started anew.
 		exited := last.Phase >= Starting && (now.Phase < Starting || now.Invocation != last.Invocation)
 		staysDown := now.Phase.isDown() && lasted >= settleTime
 		failed := exited || now.Phase == Restarting || staysDown
 		switch {
 		case failed, time.Since(begun) > startTimeout:
-			return Stopped, &StartError{j.Service.Name(), now, j.Service.LastError(ctx), !failed}
+			return Stopped, &StartError{Service: j.Service.Name(), State: now, Log: j.Service.LastError(ctx), TimedOut: !failed}
 		case now.Phase == Running && lasted >= settleTime, now.Phase == Active && lasted >= ActiveSettleTime:
 			return now.Phase, nil
 		}

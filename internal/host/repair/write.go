@@ -18,7 +18,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	}
 	// The directory is the one that the kubelet looks in, wherever a link there leads.
 	parent, name := filepath.Split(files[0].Path)
-	parent, err = resolvePath(root, parent+".")
+	parent, err = resolvePath(root, parent+".") // the "." is for a bare file name, whose parent is ""
 	if err != nil {
 		return err
 	}

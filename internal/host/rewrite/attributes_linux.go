@@ -53,7 +53,7 @@ func copyAttributes(from, to string) error {
 		return nil
 	}
 	for name := range strings.FieldsFuncSeq(string(names), func(r rune) bool { return r == 0 }) {
-		// These are signatures of the old bytes.
+		// IMA and EVM attributes are signatures of the old file, and would be wrong for the new one.
 		if err == nil && name != "security.ima" && name != "security.evm" {
 			err = copyXattr(from, to, name)
 		}

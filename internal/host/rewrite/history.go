@@ -43,7 +43,7 @@ func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 			if !logged && !bytes.Equal(old, now) {
 				found[path] = s.Path(name)
 			}
-			break
+			break // only the newest backup counts
 		}
 	}
 	return found, err

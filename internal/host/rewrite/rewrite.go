@@ -142,7 +142,7 @@ func (d *Dir) Replace(files []File) error {
 			continue
 		}
 		written := files[:i]
-		if errors.Is(err, filestore.ErrUncertain) {
+		if errors.Is(err, filestore.ErrUncertain) { // the failed write may have replaced the file all the same
 			written = files[:i+1]
 		}
 		rollbackErr := d.rollBack(written)
@@ -232,8 +232,9 @@ func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	if err := s.Write(key, data); err != nil {
 		return "", err
 	}
-	old := slices.DeleteFunc(names, func(other string) bool { return !strings.HasPrefix(other, name+BackupMark) })
-	for _, other := range old[:max(0, len(old)+1-maxEntries)] {
+	older := slices.DeleteFunc(names, func(other string) bool { return !strings.HasPrefix(other, name+BackupMark) })
+	surplus := max(0, len(older)+1-maxEntries) // the new backup counts too
+	for _, other := range older[:surplus] {
 		_ = s.Delete(other) // one too many does no harm
 	}
 	return s.Path(key), nil
@@ -270,7 +271,7 @@ func (d *Dir) PlanUndo(only string) ([]File, error) {
 	for _, e := range slices.Backward(entries) {
 		var files []File
 		for _, c := range e.Files {
-			if c.Why == reasonUndo {
+			if c.Why == reasonUndo { // an undo is not undone; go on with the entry before it
 				break
 			}
 			f := File{Path: filepath.Join(d.Path, c.File), Why: reasonUndo}

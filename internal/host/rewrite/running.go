@@ -163,6 +163,7 @@ func Listens(root, dir string) bool {
 
 // Ready reports whether the kubelet's device manager listens, which shows that the CPU and memory managers have
 // accepted their files. since is when its socket was created, even if that kubelet has ended, or zero if there is none.
+// Ready looks for the socket both in k.Dir and in defaultDir, and takes the time of the newer one.
 func (k Kubelet) Ready() (ready bool, since time.Time) {
 	usual, _ := (&input.Reader{Root: k.Root}).Resolve(defaultDir) // "" if there is none
 	for _, dir := range slices.Compact([]string{k.Dir, cmp.Or(usual, k.Dir)}) {

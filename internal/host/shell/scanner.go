@@ -193,7 +193,7 @@ func (s *scanner) endWord() {
 	if s.inWord && !s.isRedirectTarget && s.spendBudget(0) {
 		s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.from, s.file)})
 	}
-	s.isRedirectTarget = s.isRedirectTarget && !s.inWord
+	s.isRedirectTarget = s.isRedirectTarget && !s.inWord // after "> ", the target is still to come
 	s.word, s.from, s.inWord = s.word[:0], "", false
 }
 
@@ -255,7 +255,7 @@ func (s *scanner) skipUnknownExpansion() {
 // lookUp returns the value of a variable or of $1 to $9, or all arguments for "@". $@ in an assignment marks the script
 // unsupported.
 func (s *scanner) lookUp(name string) []Word {
-	switch position := int(name[0] - '0'); {
+	switch position := int(name[0] - '0'); { // 1 to 9 for $1 to $9, and more than 9 for any other name
 	case s.unsupported: // Var returns Unknown
 	case name == "@" && len(s.args) == 0 && s.mayRunLater():
 		return []Word{{Text: Unknown}}

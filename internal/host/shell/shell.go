@@ -173,6 +173,7 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 }
 
 // listTrap evaluates the "trap" builtin with these arguments. It lists the commands of the trap as conditional ones.
+// The trap runs later, so an exit in it does not make the rest of the script conditional.
 func (s *Shell) listTrap(args []Word) {
 	if len(args) > 0 && args[0].Text == "--" {
 		args = args[1:]
@@ -222,6 +223,7 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if appends {
 		value = s.Var(name).Text + value
 	}
+	// The name of a temporary file is assigned even under a condition, if the variable was empty or had such a name.
 	old := s.env[name].Text
 	alwaysTemporary := isTemporary(value) && (old == "" || isTemporary(old))
 	if (conditional && !alwaysTemporary) || !s.spendBudget(len(value)) {

@@ -23,9 +23,9 @@ func (r *reader) assignUncoreCaches(cores []machine.Core) {
 		if err != nil {
 			return
 		}
-		whole := len(cores) * len(cores[i].Threads)
+		cpusInNode := len(cores) * len(cores[i].Threads)
 		for _, c := range caches {
-			if c.level > 2 && c.cpus != whole {
+			if c.level > 2 && c.cpus != cpusInNode {
 				cores[i].Uncore = c.id
 				break
 			}

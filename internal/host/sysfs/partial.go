@@ -24,6 +24,7 @@ type Unknown struct {
 
 // ReadPartial is Read for a /sys that may lack files, such as a copy. It takes a missing fact from another file that
 // has it, or else reports it in Reading.Unknown. It fails if it cannot tell which CPUs are online.
+// If a file was copied but has invalid content, the kubelet would see that content too, so the result is that of Read.
 func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	r, err := newReader(sys, proc)
 	if err != nil {
@@ -192,7 +193,8 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	n := machine.Node{ID: id}
 	dir := nodePath(id)
-	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) }) // as their links are listed
+	// Read takes the CPUs in the order of their names, in which cpu10 comes before cpu2. That decides the order of the cores.
+	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) })
 	var cores coreList
 	for _, cpu := range cpus {
 		core, err := s.readCoreID(cpuPath(cpu))
@@ -201,7 +203,7 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 		}
 		if err != nil {
 			keepFirstError(&s.Unknown.Cores, err)
-			core = coreID{core: cpu, book: "unknown"} // shares no core
+			core = coreID{core: cpu, book: "unknown"} // no real core has this ID, so the CPU gets a core of its own
 		}
 		cores.add(core, cpu)
 	}

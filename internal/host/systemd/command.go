@@ -80,7 +80,8 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 		if err != nil {
 			return nil, "", err
 		}
-		switch strings.TrimRight(text[:len(text)-len(rest)], space) {
+		asWritten := strings.TrimRight(text[:len(text)-len(rest)], space) // a quoted semicolon separates nothing
+		switch asWritten {
 		case ";":
 			return words, rest, nil
 		case `\;`:

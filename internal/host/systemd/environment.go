@@ -27,7 +27,8 @@ func (l *loader) loadEnvironment() {
 		for rest := s.value; rest != ""; {
 			var word string
 			word, rest, _ = cutWord(rest, inEnvironment)
-			if name, value, exact := strings.Cut(word, "="); !exact || l.Env[name].Text == value {
+			// NAME=VALUE unsets the variable only if it has that value.
+			if name, value, hasValue := strings.Cut(word, "="); !hasValue || l.Env[name].Text == value {
 				delete(l.Env, name)
 			}
 		}

@@ -175,6 +175,7 @@ func templateOf(name string) string {
 // the unit directory of highest precedence wins, and there the one that names the service most exactly. Those in
 // service.d, which are for all services, rank last.
 func (l *loader) readDropIns(u *Units) {
+	// The drop-ins of a-b.service are in a-b.service.d and a-.service.d. An instance also gets those of its template.
 	owners := []string{l.Name, templateOf(l.Name)}
 	for i := len(l.Name) - 1; i > 0; i-- {
 		if l.Name[i] == '-' {
@@ -250,7 +251,7 @@ func (l *loader) readFile(file string) (text string, exists bool) {
 	}
 	blob, err := l.files.Read(file)
 	switch {
-	case !l.countFile(file, len(blob)):
+	case !l.countFile(file, len(blob)): // countFile has recorded the error
 	case err == nil:
 		return string(blob), true
 	case strings.HasSuffix(l.files.Link(file), "/dev/null"):
