@@ -25,7 +25,8 @@ func (r *reader) readSpecs() {
 		spec := *stored
 		name := node.Pod{Namespace: stored.Namespace, Name: stored.Name}
 		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives contain only unedited manifests
-		if spec.UID == "" {                                       // a pod that has never started is known by "namespace/name"
+		// A pod that has never started is known by "namespace/name".
+		if spec.UID == "" {
 			spec.UID = name.String()
 			r.snap.Pods[spec.UID] = name
 		}
