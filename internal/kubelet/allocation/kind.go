@@ -96,14 +96,15 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete %s checkpoint file %q before restarting Kubelet", err, what, path)
 }
 
-// Restore drops the fields that kubelet k does not know, and replaces nil maps by empty ones where the kubelet's
-// cache does.
+// Restore drops the fields that kubelet k does not know, and replaces nil maps by empty ones where the kubelet's cache
+// does. A list of whole pods that does not decode (s.broken) is an error only from 1.38 on, because older kubelets do
+// not read it.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	if s.broken != nil && k.Release >= 38 {
 		return nil, s.broken
 	}
 	held := *s
-	held.whole = k.Release >= 38
+	held.whole = k.Release >= 38 // these kubelets store whole pods, not only their resources
 	switch {
 	case k.Release < 32:
 		held.Lists = withoutNils(s.Lists)
@@ -170,7 +171,7 @@ func (Kind) Lost(full, held *State) []string { return format.Lost(full.layout(),
 // checked when the file was decoded.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	var found []finding.Finding
-	one := func(r *Requirements, path ...string) {
+	checkRequests := func(r *Requirements, path ...string) {
 		for name, request := range r.Requests {
 			// After a resize, a kubelet records "no limit" as 0.
 			if limit := r.Limits[name]; limit.Sign() != 0 && request.Cmp(limit) > 0 {
@@ -181,15 +182,15 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 	for uid, pod := range s.Pods {
 		for name, r := range pod.ContainerResources {
-			one(&r, "entries", uid, "ContainerResources", name)
+			checkRequests(&r, "entries", uid, "ContainerResources", name)
 		}
 		if pod.PodLevelResources != nil {
-			one(pod.PodLevelResources, "entries", uid, "PodLevelResources")
+			checkRequests(pod.PodLevelResources, "entries", uid, "PodLevelResources")
 		}
 	}
 	for uid, containers := range s.Containers {
 		for name, r := range containers {
-			one(&r, "allocationEntries", uid, name)
+			checkRequests(&r, "allocationEntries", uid, name)
 		}
 	}
 	slices.SortFunc(found, func(a, b finding.Finding) int { return strings.Compare(a.Path, b.Path) })
@@ -246,7 +247,8 @@ func containerRequests(p Pod) map[string]List {
 	return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 }
 
-// Approximate carries the requests of containers from or to v1, which has no limits.
+// Approximate carries the requests of containers from or to v1, which has no limits. gaps reports the missing limits
+// if it converts from v1. It returns nil unless exactly one of the versions is v1.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
 	switch {
 	case (from == versionV1) == (to == versionV1):

@@ -49,7 +49,8 @@ func (d *v1) Others(yield func(any, string) bool) {
 }
 
 // yieldRespelled yields the combinations of spellings, as many as maxRespelled allows for a document with that many
-// quantities. It reports whether yield wants more.
+// quantities. It also yields each with null lists as empty ones if hasNullList is set, and with a nil map of resize
+// statuses if d has none. It reports whether yield wants more.
 func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, hasNullList bool, quantities int, yield func(any, string) bool) bool {
 	texts := sorted.Keys(spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
@@ -121,7 +122,8 @@ func respell(entries map[string]map[string]hashedList, spellings map[string][]qu
 	return out
 }
 
-// otherSpellings returns q and the same amount as people write it.
+// otherSpellings returns q, followed by the same amount as people write it. Element i belongs to spelledAs(text, i),
+// so q stands in for a spelling that does not give the same amount.
 func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
 	out := []quantity.Hashed{q}
 	for i := 1; ; i++ {
@@ -143,8 +145,8 @@ var units = []struct{ small, large string }{
 	{"Ki", "Mi"}, {"Mi", "Gi"}, {"Gi", "Ti"}, {"Ti", "Pi"},
 }
 
-// spelledAs returns the i-th other way to write a canonical quantity: with a
-// fraction of the next larger unit, or of the one after that.
+// spelledAs returns the i-th other way to write a canonical quantity: as a fraction of the unit that is i steps
+// larger, such as "0.5" for "500m". It returns "" if there is none.
 func spelledAs(text string, i int) string {
 	number := strings.TrimRight(text, "numkKMGTPEi")
 	unit := text[len(number):]

@@ -35,6 +35,7 @@ func (d *decoder) gogoNested(r *gogo.Reader, m *message) (rec record, err error)
 		return d.decodeGogo(b, m)
 	}
 	err = r.Entry(func(number int32, value []byte) error {
+		// A key or value may reach beyond its entry, so a small message can yield much more text than it contains.
 		d.spare -= len(value)
 		if d.spare < 0 {
 			return ErrTooLarge

@@ -32,14 +32,16 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 // isConsistent is a fast test that there is nothing to report. It is true if every CPU up to the highest one
 // belongs to exactly one pod or to the default cpuset, and all sets are in the kubelet's own form.
 func (s *State) isConsistent() bool {
-	const everybody = 1 // the owner of the default set
-	var owner [8192]uint16
+	const everybody = 1    // the owner of the default set
+	var owner [8192]uint16 // by CPU: 0 for nobody, and above everybody a number for each pod
 	owned, highest := 0, -1
+	// take gives the CPUs of list to who. It fails if one has another owner or is too high, or if list is not
+	// canonical.
 	take := func(list string, who uint16) (ok bool) {
-		free := true
-		spelled := cpurange.Each(list, func(from, to int) {
+		unclaimed := true
+		canonical := cpurange.Each(list, func(from, to int) {
 			if to >= len(owner) {
-				free = false
+				unclaimed = false
 				return
 			}
 			for cpu := from; cpu <= to; cpu++ {
@@ -49,12 +51,12 @@ func (s *State) isConsistent() bool {
 					owner[cpu] = who
 				case who:
 				default:
-					free = false
+					unclaimed = false
 				}
 			}
 			highest = max(highest, to)
 		})
-		return free && spelled
+		return unclaimed && canonical
 	}
 	noSharedCPUs := s.DefaultCPUSet == "" && len(s.Entries) > 0
 	if !take(s.DefaultCPUSet, everybody) || noSharedCPUs || len(s.Containers) > 0 {
@@ -66,7 +68,7 @@ func (s *State) isConsistent() bool {
 	who := uint16(everybody)
 	for pod, containers := range s.Entries {
 		who++
-		if who == 0 || !take(s.PodEntries[pod], who) {
+		if who == 0 || !take(s.PodEntries[pod], who) { // who is 0 after an overflow
 			return false
 		}
 		for _, list := range containers {
@@ -99,6 +101,8 @@ type holder struct {
 	overlap   finding.Row // the finding to report if set overlaps with the default cpuset
 }
 
+// check parses every cpuset of s and reports those that are invalid or oddly written. It then reports an empty default
+// cpuset, overlaps, and unassigned CPUs.
 func (c *checker) check(s *State) {
 	defaults, ok := c.parse(s.DefaultCPUSet, "defaultCpuSet")
 	c.whole = ok

@@ -30,6 +30,7 @@ func (e *ContainersError) Error() string {
 func (Kind) Convert(s *State, from, to *format.Version[State], node *format.Node) (*State, error) {
 	switch {
 	case from == versionV1:
+		// Each ID must be known, and no two IDs may name the same container.
 		taken := map[format.Container]bool{}
 		for _, id := range sorted.Keys(s.Containers) {
 			c, ok := node.Containers[id]
@@ -45,6 +46,7 @@ func (Kind) Convert(s *State, from, to *format.Version[State], node *format.Node
 	case to != versionV1:
 		return s, nil
 	}
+	// To convert to v1, each container must have exactly one ID.
 	ids := map[format.Container][]string{}
 	for id, c := range node.Containers {
 		ids[c] = append(ids[c], id)

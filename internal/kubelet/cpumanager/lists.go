@@ -33,6 +33,8 @@ func ParseList(list string) ([]int, error) {
 // isCanonical reports whether text is a cpuset in exactly the form that the kubelet writes.
 func isCanonical[T string | []byte](text T) bool { return cpurange.Each(text, func(_, _ int) {}) }
 
+// dumpSet appends to dst the dump of the cpuset.CPUSet that text describes. It returns false if text is not canonical,
+// or lists too many CPUs.
 func dumpSet(dst, text []byte) ([]byte, bool) {
 	dst = append(dst, "{elems:(map[int]struct {})map["...)
 	first, room := true, maxCPUs
@@ -58,8 +60,9 @@ func (Kind) TooLarge(blob []byte) string {
 	return fmt.Sprintf("the CPU sets list more than %d CPUs in total", maxCPUs)
 }
 
-// countCPUsInJSON returns the CPUs in the strings of a JSON text.
-func countCPUsInJSON(blob []byte, inner bool) (total int) {
+// countCPUsInJSON adds up countCPUs for the strings of a JSON text, and stops once the total is above maxCPUs. A
+// string that looks like embedded JSON is searched in the same way if descend is set, and is otherwise skipped.
+func countCPUsInJSON(blob []byte, descend bool) (total int) {
 	for total <= maxCPUs {
 		start := bytes.IndexByte(blob, '"')
 		if start < 0 {
@@ -81,7 +84,7 @@ func countCPUsInJSON(blob []byte, inner bool) (total int) {
 			continue
 		}
 		if strings.ContainsAny(text, `"{`) {
-			if inner {
+			if descend {
 				total += countCPUsInJSON([]byte(text), false)
 			}
 			continue
@@ -91,7 +94,8 @@ func countCPUsInJSON(blob []byte, inner bool) (total int) {
 	return total
 }
 
-// countCPUs counts the CPUs of a list such as "0-3,8", whatever else is in it.
+// countCPUs counts the CPUs of a list such as "0-3,8". An invalid range counts as none, and any other part as one.
+// Above maxCPUs, the result is not exact.
 func countCPUs(list string) (total int) {
 	for r := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(r, "-")
@@ -121,6 +125,8 @@ func estimateCPUs(text []byte) (total int) {
 	for {
 		total++
 		low, i := cpurange.Number(text, 0)
+		// A number may start with a plus sign, which the parser accepts but cpurange.Number does not read. That is a
+		// case of doubt.
 		if i > 0 && i < len(text) && text[i] == '-' {
 			high, n := cpurange.Number(text, i+1)
 			endsRange := n == len(text) || text[n] == ','

@@ -19,7 +19,8 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete the CPU manager checkpoint file %q before restarting Kubelet", err, path)
 }
 
-// Restore follows restoreState.
+// Restore follows the kubelet's restoreState. It refuses another policy and cpusets that do not parse. Baselines and
+// pod entries are kept only if their feature gate is on.
 func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.Node) (*State, error) {
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
@@ -93,8 +94,8 @@ func withID(list, id, _ string, err error) error {
 	return fmt.Errorf("could not parse cpuset %q for container id %q: %v", list, id, err)
 }
 
-// canonicalSets returns pods with each cpuset parsed and formatted again. If all are already canonical, it returns
-// the same map.
+// canonicalSets returns pods with each cpuset parsed and formatted again. If all are already canonical, it returns the
+// same map. The error lists every cpuset that does not parse, each worded by fault.
 func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault fault) (sets, error) {
 	if areCanonical(pods) {
 		return pods, nil
@@ -114,6 +115,8 @@ func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault f
 	return out, errs.Err()
 }
 
+// areCanonical reports whether pods is in the form that the kubelet holds: every cpuset is canonical, and no map is
+// nil.
 func areCanonical(pods sets) bool {
 	for _, containers := range pods {
 		for _, list := range containers {

@@ -19,32 +19,32 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 			registered[device{resource, id}] = true
 		}
 	}
-	holder := make(map[device]int, len(s.PodDeviceEntries)) // index of the last entry, from 1 on
+	lastEntry := make(map[device]int, len(s.PodDeviceEntries)) // 1 + the index of the last entry that lists the device
 	for i := range s.PodDeviceEntries {
 		e := &s.PodDeviceEntries[i]
 		at := func(member string) string { return fmt.Sprintf("Data.PodDeviceEntries[%d].%s", i, member) }
 		for _, node := range sorted.Keys(e.DeviceIDs) {
 			for _, id := range e.DeviceIDs[node] {
 				d := device{e.ResourceName, id}
-				if other := holder[d]; other > 0 && s.PodDeviceEntries[other-1].PodUID != e.PodUID {
+				if other := lastEntry[d]; other > 0 && s.PodDeviceEntries[other-1].PodUID != e.PodUID {
 					report(finding.DeviceHeldTwice.At(at("DeviceIDs"), id, e.ResourceName, s.PodDeviceEntries[other-1].holder(), e.holder()))
 				}
-				holder[d] = i + 1
-				// A kubelet that waits for its plugins after a start has written empty lists.
+				lastEntry[d] = i + 1
+				// An empty list proves nothing: a kubelet writes one while it waits for its plugins after a start.
 				if len(s.RegisteredDevices[e.ResourceName]) > 0 && !registered[d] {
 					report(finding.DeviceNotRegistered.At(at("DeviceIDs"), id, e.holder(), e.ResourceName))
 				}
 			}
 		}
-		later := allocresp.Check(e.AllocResp, allocresp.Google)
-		before := allocresp.Check(e.AllocResp, allocresp.Gogo)
+		errSince134 := allocresp.Check(e.AllocResp, allocresp.Google)
+		errBefore134 := allocresp.Check(e.AllocResp, allocresp.Gogo)
 		switch {
-		case later != nil && before != nil:
-			report(finding.AllocResp.At(at("AllocResp"), e.holder(), later))
-		case later != nil:
-			report(finding.AllocRespLater.At(at("AllocResp"), e.holder(), later))
-		case before != nil:
-			report(finding.AllocRespBefore.At(at("AllocResp"), e.holder(), before))
+		case errSince134 != nil && errBefore134 != nil:
+			report(finding.AllocResp.At(at("AllocResp"), e.holder(), errSince134))
+		case errSince134 != nil:
+			report(finding.AllocRespLater.At(at("AllocResp"), e.holder(), errSince134))
+		case errBefore134 != nil:
+			report(finding.AllocRespBefore.At(at("AllocResp"), e.holder(), errBefore134))
 		}
 	}
 }

@@ -105,7 +105,8 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 // with them.
 func (Kind) ToWrite(content, _ *State) *State { return content }
 
-// Lost names each entry that was dropped.
+// Lost names each entry that was dropped. format.Lost names only the whole list if its length differs, so the entries
+// are found by walking both lists, which have the same order.
 func (Kind) Lost(full, held *State) (paths []string) {
 	for _, path := range format.Lost(full, held) {
 		if path != "PodDeviceEntries" {

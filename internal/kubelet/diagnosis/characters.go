@@ -16,24 +16,25 @@ func (s *search) tryCharacters() {
 	if s.doc.isDump || s.stopped() {
 		return
 	}
+	// Damage between the values is plausible only if it has broken the JSON or the name of a field.
 	broken := !json.Valid(s.doc.Text)
 	for _, n := range s.doc.Nodes {
 		broken = broken || n.Unknown
 	}
 	s.all += 256 * uint64(len(s.doc.Text))
-	end := 0
-	gap := func(to int) {
-		for i := end; i <= to && !s.stopped(); i++ {
+	gapStart := 0
+	tryGapUpTo := func(to int) {
+		for i := gapStart; i <= to && !s.stopped(); i++ {
 			s.oneByte(i, len(s.doc.Text), func(from, to int, by string) {
 				s.recordMatch(broken, pieceChange(from, to, by))
 			})
 		}
 	}
 	for i := range s.places {
-		gap(s.places[i].from - 1)
-		end = s.places[i].to + 1
+		tryGapUpTo(s.places[i].from - 1)
+		gapStart = s.places[i].to + 1
 	}
-	gap(len(s.doc.Text))
+	tryGapUpTo(len(s.doc.Text))
 }
 
 // oneByte tries to insert a byte at i, and to change, remove or swap the character at i. It touches nothing from
@@ -67,6 +68,7 @@ func (s *search) oneCharacter(p *place) {
 		return
 	}
 	n := uint64(len(p.currentValue()))
+	// Count the edits for the confidence: a letter inserted at n+1 positions or changed at n, n removals and n swaps.
 	s.tried += (2*n+1)*uint64(len(p.kind.letters)) + 2*n
 	s.all += 256 * 2 * n
 	if !p.plain {

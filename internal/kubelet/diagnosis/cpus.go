@@ -16,6 +16,7 @@ type cpuSets struct {
 	twice  *big.Int // CPUs that are in more than one set
 }
 
+// cpuSets collects the cpusets in the document. It leaves out baselines, which are no assignments of their own.
 func (s *search) cpuSets() *cpuSets {
 	c := &cpuSets{pool: -1, once: new(big.Int), twice: new(big.Int)}
 	s.eachPlace(func(p *place) {
@@ -33,7 +34,8 @@ func (s *search) cpuSets() *cpuSets {
 	return c
 }
 
-// likelyCPUCounts returns how many CPUs the machine may have, the likeliest first.
+// likelyCPUCounts returns how many CPUs the machine may have, the likeliest first: up to the highest CPU in the file,
+// the same without one of the sets, and then the sizes of common machines.
 func (c *cpuSets) likelyCPUCounts() []int {
 	top := max(c.once.BitLen(), 1)
 	list := []int{top}
@@ -71,7 +73,7 @@ func (s *search) cpuSums() {
 		all := cpuRange(0, n-1)
 		missing := subtract(all, c.once)
 		for i, p := range c.places {
-			alone := subtract(intersection(c.sets[i], all), c.twice)
+			alone := subtract(intersection(c.sets[i], all), c.twice) // the machine's CPUs that only this set has
 			s.tryOldSet(p, union(missing, alone))
 			s.tryOldSet(p, alone)
 			if !isEmpty(missing) {
@@ -96,6 +98,7 @@ func (s *search) addedFromPool(c *cpuSets) {
 	}
 	pool := c.places[c.pool]
 	for i, p := range c.places {
+		// The added entry may be the container, or the whole pod around it.
 		for n := p.node; n != nil && n.Key && !s.stopped(); n = n.Up {
 			held := new(big.Int)
 			for j := i; j < len(c.places) && c.places[j].From < n.To; j++ {
@@ -113,6 +116,7 @@ func (s *search) cpusMoved() {
 		return
 	}
 	pool := c.sets[c.pool]
+	// with fixes the original of the default cpuset, and returns a function that tries an original for the i-th set.
 	with := func(old *big.Int) func(i int, old *big.Int) {
 		try := s.tryWith(change{what: value, at: c.places[c.pool].node, old: formatCPUs(old)})
 		return func(i int, old *big.Int) {
@@ -121,15 +125,15 @@ func (s *search) cpusMoved() {
 			}
 		}
 	}
-	for _, x := range c.likelySubsets(pool) {
-		try := with(subtract(pool, x))
+	for _, moved := range c.likelySubsets(pool) {
+		try := with(subtract(pool, moved))
 		for i := range c.places {
-			try(i, union(c.sets[i], x))
+			try(i, union(c.sets[i], moved))
 		}
 	}
 	for i, own := range c.sets {
-		for _, x := range c.likelySubsets(own) {
-			with(union(pool, x))(i, subtract(own, x))
+		for _, moved := range c.likelySubsets(own) {
+			with(union(pool, moved))(i, subtract(own, moved))
 		}
 	}
 }
@@ -146,21 +150,22 @@ func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
 		return nil
 	}
 	list = append(list, set)
-	count, half := 0, c.once.BitLen()/2
+	// Linux usually numbers the second thread of a core half the machine above the first.
+	count, siblingOffset := 0, c.once.BitLen()/2
 	for from, to := range runsOf(set) {
 		count += to - from + 1
 	}
 	add := func(from, to, step int) {
-		piece, twins := new(big.Int), new(big.Int)
+		piece, siblings := new(big.Int), new(big.Int)
 		for cpu := from; cpu <= to; cpu += step {
 			piece.SetBit(piece, cpu, 1)
-			if set.Bit(cpu+half) == 1 && cpu+half > to {
-				twins.SetBit(twins, cpu+half, 1)
+			if set.Bit(cpu+siblingOffset) == 1 && cpu+siblingOffset > to {
+				siblings.SetBit(siblings, cpu+siblingOffset, 1)
 			}
 		}
 		list = append(list, piece)
-		if !isEmpty(twins) && step == 1 {
-			list = append(list, union(piece, twins))
+		if !isEmpty(siblings) && step == 1 {
+			list = append(list, union(piece, siblings))
 		}
 	}
 	for from, to := range runsOf(set) {
@@ -188,10 +193,10 @@ func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
 // otherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
 // removed, and with one number changed. On a small machine, it also tries every range.
 func (s *search) otherCPUs() {
-	const most = 400_000
+	const maxCombinations = 400_000
 	c := s.cpuSets()
 	top := c.once.BitLen()
-	budget := most
+	budget := maxCombinations
 	for i, p := range c.places {
 		for _, set := range c.sets {
 			budget -= 2

@@ -156,10 +156,10 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 	decides, all := core.Good(blob)
 	versions := core.Read(blob)
 	switch {
-	case all:
+	case all: // the two halves can still differ in their content
 		e.halvesDiffer(versions, true)
 	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has no checksum
-	case decides:
+	case decides: // only the checksum of the legacy half, which has the index 1, does not match
 		e.explainByOtherHalf(versions)
 		if !e.done() {
 			e.search(versions[0], 1)
@@ -182,6 +182,8 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 	return e.found
 }
 
+// explain handles a file whose deciding checksum does not match, or that cannot be decoded. It tries the rules for the
+// whole file and then the search for changed values, and stops at the first that finds a cause.
 func (e *explainer) explain(versions []Version) {
 	e.beginStage("the whole file")
 	for _, rule := range fileRules {
@@ -204,6 +206,7 @@ func (e *explainer) explain(versions []Version) {
 func (e *explainer) done() bool    { return len(e.found) > 0 || e.stopped() }
 func (e *explainer) stopped() bool { return e.ctx.Err() != nil }
 
+// rank orders explanations, the most trustworthy first.
 func rank(e Explanation) int {
 	if e.Kind == KindUnknown {
 		return 3
@@ -273,16 +276,17 @@ func (e *explainer) search(v Version, i int) {
 }
 
 // confirmMatches takes the matches that s found in the checksummed text, and undoes each in the file itself. It
-// reports whether that gave any file with a matching checksum.
+// reports whether that gave any file with a matching checksum. Matches with an implausible original (s.odd) are used
+// only if there are no others. The confidence is lowered if several files match, or if the search was stopped.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
-	list, tried := s.found, s.tried
-	if len(list) == 0 {
-		list, tried = s.odd, s.tried+s.all
+	matches, tried := s.found, s.tried
+	if len(matches) == 0 {
+		matches, tried = s.odd, s.tried+s.all
 	}
 	s.found, s.odd = nil, nil
 	seen := map[string]bool{}
 	e.tried = tried
-	for _, changes := range list {
+	for _, changes := range matches {
 		was := s.undo(v, changes)
 		if was == nil || seen[string(was)] {
 			continue

@@ -23,7 +23,9 @@ type comparison struct {
 
 func (c *comparison) addDifference(was, now *node) { c.list = append(c.list, difference{was, now}) }
 
-// compare records where two values differ in meaning.
+// compare records where two values differ in meaning. It descends into embedded JSON, objects and lists. An empty
+// object or list against a filled one counts as one difference, unless the filled one is a map with a single entry,
+// which is then recorded itself.
 func (c *comparison) compare(was, now *node) {
 	sameKind := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
 	switch {
@@ -46,6 +48,8 @@ func (c *comparison) compare(was, now *node) {
 // hasOneEntry reports whether n is a map with exactly one entry.
 func hasOneEntry(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
 
+// members compares two objects. It pairs their members by the name as it is written, and records those without a
+// partner as missing or added.
 func (c *comparison) members(was, now *node) {
 	names := map[string]*node{}
 	for _, n := range now.Parts {
@@ -186,8 +190,11 @@ func (e *explainer) explainDifferences(was []byte, words string) Explanation {
 	return x
 }
 
-// describe sets the kind, path and values of x from a list of differences. For a secret value, x shows only the
-// changed bytes, and skip is their offset within the value.
+// describe sets the kind, path and values of x from a list of differences, which must not be empty. One difference
+// becomes the main one, and the others go into x.Also.
+//
+// If the only difference is in a secret value, x shows just the changed bytes, or nothing if they are many. skip is
+// then their offset within the value.
 func (x *Explanation) describe(list []difference) (skip int) {
 	allAdded, allMissing, allNullOrEmpty := true, true, true
 	for _, d := range list {
@@ -307,7 +314,8 @@ func quotedOffsets(text string) []int {
 	return list
 }
 
-// locate sets the offset and length of x to the position of x.Path in the file.
+// locate sets the offset and length of x to the position of x.Path in the file: of its name for KindKey, and otherwise
+// of its value. For KindByte, it narrows them to the changed bytes, which start skip bytes into the value.
 func (x *Explanation) locate(blob []byte, v Version, skip int) {
 	eachPlace(blob, v, func(n *node, isName bool, from, to int) {
 		if isName != (x.Kind == KindKey) || x.Offset >= 0 || n.Path() != x.Path {
@@ -323,29 +331,29 @@ func (x *Explanation) locate(blob []byte, v Version, skip int) {
 // pinpoint explains a file that cannot be parsed, from the one range of bytes in which it differs from the
 // original.
 func (x *Explanation) pinpoint(was, now []byte, v Version) {
-	from, to, end := differingRange(was, now)
+	from, to, end := differingRange(was, now) // was[from:to] became now[from:end]
 	x.Offset, x.Length = int64(from), int64(end-from)
-	size, secret := len(was), false
-	a, b := 0, 0 // the smallest name or value of the original that contains the changed bytes
+	smallest, secret := len(was), false
+	start, stop := 0, 0 // the smallest name or plain value of the original that contains the changed bytes
 	eachPlace(was, v, func(n *node, isName bool, first, last int) {
 		switch {
-		case first > from || to > last || last-first > size:
-		case !isName && n.Name == v.Data && n.Up != nil && n.Up.Up == nil:
+		case first > from || to > last || last-first > smallest: // not around the change, or not the smallest
+		case !isName && n.Name == v.Data && n.Up != nil && n.Up.Up == nil: // the string with the embedded JSON
 			x.Path = v.Data
 		case isName || (len(n.Parts) == 0 && n.Kind != '{' && n.Kind != '['):
 			x.Kind = KindValue
 			x.Path = n.Path()
-			a, b = first, last
-			size = last - first
+			start, stop = first, last
+			smallest = last - first
 			secret = !isName && isSecret(n)
 			if isName {
 				x.Kind = KindKey
 			}
 		}
 	})
-	const some = 40
-	plain := func(b []byte) string {
-		if strings.HasPrefix(x.Path, v.Data+".") && v.Data != "" {
+	const maxShown = 40
+	unescaped := func(b []byte) string {
+		if strings.HasPrefix(x.Path, v.Data+".") && v.Data != "" { // embedded JSON is escaped twice
 			b = []byte(jsontree.Unquote(b))
 		}
 		return jsontree.Unquote(b)
@@ -357,11 +365,11 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
 	case secret:
 		x.Kind = KindByte
-	case x.Kind != "":
-		x.Old, x.New = plain(was[a:b]), plain(now[a:b+end-to])
-		x.Offset, x.Length = int64(a), int64(b-a+end-to)
-	case to-from <= some && end-from <= some:
-		x.Kind, x.Old, x.New = KindByte, plain(was[from:to]), plain(now[from:end])
+	case x.Kind != "": // the change is within one name or value
+		x.Old, x.New = unescaped(was[start:stop]), unescaped(now[start:stop+end-to])
+		x.Offset, x.Length = int64(start), int64(stop-start+end-to)
+	case to-from <= maxShown && end-from <= maxShown:
+		x.Kind, x.Old, x.New = KindByte, unescaped(was[from:to]), unescaped(now[from:end])
 	default:
 		x.Kind = KindHalves
 		x.Text = "one of the two copies of the state in the file is damaged, and can be restored from the other"

@@ -47,6 +47,9 @@ func dumpDocument(v any, names checksum.Names, under string) (*document, error) 
 	return d, err
 }
 
+// add fills the node n from a part of the dump, and adds a node for everything within that part. Kinds, values and
+// field names are set as the JSON file has them, so that a node can later be found in the file. Checksums and fields
+// that are not in the JSON get no node.
 func (d *document) add(n *node, part *checksum.Part) {
 	v := part.Value
 	for v.Kind() == reflect.Pointer && !v.IsNil() {
@@ -56,10 +59,10 @@ func (d *document) add(n *node, part *checksum.Part) {
 	if n.Type.Kind() == reflect.Pointer {
 		n.Type = n.Type.Elem()
 	}
-	n.Raw, n.Kind = d.text[n.From:n.To], '0'
+	n.Raw, n.Kind = d.text[n.From:n.To], '0' // the kind of a number is the default
 	n.Value = n.Raw
 	if !v.CanInterface() {
-		return // not in a file
+		return // an unexported field is not in the file
 	}
 	switch i := slices.Index(dumpedNothing, n.Value); {
 	case v.Kind() == reflect.String:
@@ -178,9 +181,9 @@ type dumpKey struct {
 
 // dump decodes a value as a kubelet does, and returns its dump without the type.
 func (d *document) dump(key dumpKey) (string, bool) {
-	const most = 50_000
+	const maxCached = 50_000
 	if text, ok := d.dumps[key]; ok {
-		return text, text != ""
+		return text, text != "" // an empty text records that the value does not decode
 	}
 	text := ""
 	if v, ok := key.decoded(); ok {
@@ -188,12 +191,14 @@ func (d *document) dump(key dumpKey) (string, bool) {
 			text = dump[root.From:]
 		}
 	}
-	if len(d.dumps) < most {
+	if len(d.dumps) < maxCached {
 		d.dumps[key] = text
 	}
 	return text, text != ""
 }
 
+// decoded returns the Go value that k stands for, and whether it decodes. A cpuset must be in the form that a kubelet
+// writes.
 func (k dumpKey) decoded() (any, bool) {
 	if k.t == reflect.TypeFor[cpuset.CPUSet]() {
 		if !isCPUSet(k.value) {
@@ -273,51 +278,59 @@ func (d *document) appendUndoEdits(list []sumsearch.Edit, c change) ([]sumsearch
 	return append(list, sumsearch.Edit{From: n.From, To: n.To, New: text}), ok
 }
 
+// exchange appends the edits that swap the text from a to b with the text from c to d.
 func exchange(list []sumsearch.Edit, a, b, c, d int) []sumsearch.Edit {
 	return append(list, sumsearch.Edit{From: a, To: b, Copy: [2]int{c, d}}, sumsearch.Edit{From: c, To: d, Copy: [2]int{a, b}})
 }
 
-// rename appends the edits that give an entry its old name. In a sorted map, they also move the entry.
+// rename appends the edits that give an entry its old name. In a sorted map, they also move the entry to where that
+// name belongs. It returns false if the map already has an entry with the old name.
 func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsearch.Edit, bool) {
-	spelled := d.spellName(old)
-	here := sumsearch.Edit{From: n.Start, To: n.NameEnd, New: spelled}
-	all := n.Up.Parts
+	oldName := d.spellName(old)
+	renameInPlace := sumsearch.Edit{From: n.Start, To: n.NameEnd, New: oldName}
+	entries := n.Up.Parts
 	if !n.Key {
-		return append(list, here), true
+		return append(list, renameInPlace), true
 	}
 	i := n.Index
-	j, there := d.sortedPosition(n.Up, old)
-	ordered := (i == 0 || d.compare(n.Up, all[i-1].Name, n.Name) < 0) && (i+1 == len(all) || d.compare(n.Up, n.Name, all[i+1].Name) < 0)
+	j, taken := d.sortedPosition(n.Up, old)
+	followsPrevious := i == 0 || d.compare(n.Up, entries[i-1].Name, n.Name) < 0
+	precedesNext := i+1 == len(entries) || d.compare(n.Up, n.Name, entries[i+1].Name) < 0
+	isInOrder := followsPrevious && precedesNext
 	switch {
-	case there:
+	case taken:
 		return list, false
-	case j == i || j == i+1 || !ordered:
-		return append(list, here), true
+	case j == i || j == i+1 || !isInOrder: // an entry that is out of order was likely renamed where it stands
+		return append(list, renameInPlace), true
 	}
+	// Remove the entry, and insert the old name and a copy of the value before the j-th entry.
 	from, to := span(n, n)
-	away := sumsearch.Edit{From: from, To: to}
-	rest := [2]int{n.NameEnd, n.To}
+	removal := sumsearch.Edit{From: from, To: to}
+	afterName := [2]int{n.NameEnd, n.To}
 	if j < i {
-		at := all[j].Start
-		return append(list, sumsearch.Edit{From: at, To: at, New: spelled, Copy: rest}, sumsearch.Edit{From: at, To: at, New: d.separator()}, away), true
+		at := entries[j].Start
+		entry := sumsearch.Edit{From: at, To: at, New: oldName, Copy: afterName}
+		return append(list, entry, sumsearch.Edit{From: at, To: at, New: d.separator()}, removal), true
 	}
-	at := all[j-1].To
-	return append(list, away, sumsearch.Edit{From: at, To: at, New: d.separator() + spelled, Copy: rest}), true
+	at := entries[j-1].To
+	return append(list, removal, sumsearch.Edit{From: at, To: at, New: d.separator() + oldName, Copy: afterName}), true
 }
 
-// insert appends the edit that puts a missing entry back at its sorted position.
+// insert appends the edit that puts a missing entry back at its sorted position. It returns false if the map already
+// has an entry of that name, or if the value does not decode.
 func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	n := c.at
 	text, ok := d.spellJSON(n.Type.Elem(), c.old)
-	i, there := d.sortedPosition(n, c.name)
-	if !ok || there {
+	i, taken := d.sortedPosition(n, c.name)
+	if !ok || taken {
 		return list, false
 	}
 	entry := d.spellName(c.name) + ":" + text
 	switch {
 	case len(n.Parts) == 0:
-		open, _ := d.spellJSON(n.Type, "{}") // map[] or {}
-		return append(list, sumsearch.Edit{From: n.From, To: n.To, New: open[:len(open)-1] + entry + open[len(open)-1:]}), true
+		emptyMap, _ := d.spellJSON(n.Type, "{}") // map[] or {}
+		bracket := len(emptyMap) - 1
+		return append(list, sumsearch.Edit{From: n.From, To: n.To, New: emptyMap[:bracket] + entry + emptyMap[bracket:]}), true
 	case i == len(n.Parts):
 		at := n.Parts[i-1].To
 		return append(list, sumsearch.Edit{From: at, To: at, New: d.separator() + entry}), true

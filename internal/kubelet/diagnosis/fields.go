@@ -52,6 +52,7 @@ func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList
 // kindsOf returns the kinds of the name and of the value of n. A result is nil if the search should not try other
 // texts there.
 func kindsOf(n *node) (name, value *Kind) {
+	// Go up to the struct field that contains n. level counts the maps on the way.
 	level := 0
 	at := n
 	for at.Up != nil && (at.Element || at.Key) {

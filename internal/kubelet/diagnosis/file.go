@@ -38,6 +38,7 @@ func (e *explainer) explainTrailingData([]Version) {
 	if n == 0 || n == len(e.blob) {
 		return
 	}
+	// The description only keeps propose from comparing the values. It is replaced below.
 	if !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes matches") {
 		return
 	}
@@ -63,6 +64,7 @@ type part struct {
 	file func(text []byte) []byte
 }
 
+// parts returns the file as version v, followed by its embedded JSON if it has any.
 func (e *explainer) parts(v Version) []part {
 	list := []part{{e.tree(v.Type), func(text []byte) []byte { return text }}}
 	if data := dataString(v, list[0].Tree); data != nil {
@@ -77,7 +79,7 @@ func (e *explainer) parts(v Version) []part {
 // fields that the object lacks. The search in the checksummed text cannot find this, because the decoder drops
 // unknown fields.
 func (e *explainer) fieldNames(versions []Version) {
-	left := e.decodeBudget()
+	budget := e.decodeBudget()
 	known := map[string]bool{} // the field names of all versions
 	for _, v := range versions {
 		for _, t := range append([]reflect.Type{v.Type}, v.Within...) {
@@ -92,6 +94,7 @@ func (e *explainer) fieldNames(versions []Version) {
 				if !n.Unknown || known[n.Name] {
 					continue
 				}
+				// Try the most similar names first.
 				names := slices.Clone(jsonfields.Of(n.Up.Type))
 				slices.SortStableFunc(names, func(a, b jsonfields.Field) int {
 					return commonEndsLength(b.Name, n.Name) - commonEndsLength(a.Name, n.Name)
@@ -100,8 +103,8 @@ func (e *explainer) fieldNames(versions []Version) {
 					if n.Up.Part(f.Name) != nil {
 						continue
 					}
-					left--
-					if left < 0 || e.stopped() {
+					budget--
+					if budget < 0 || e.stopped() {
 						return
 					}
 					renamed := p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name)))
@@ -127,7 +130,7 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		if n == nil || n.Value == "0" {
 			continue
 		}
-		if _, ok := isDecodable(n); !ok {
+		if _, ok := isDecodable(n); !ok { // a checksum that is no number keeps the file from being decoded
 			v = e.core.Read(replaced(e.blob, n.From, n.To, "0"))[0]
 		}
 		if len(v.Sums) == 0 {
@@ -135,7 +138,7 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		}
 		old := strconv.FormatUint(v.Sums[0].Computed, 10)
 		from, to, end := differingRange(old, n.Value)
-		e.tried += 300
+		e.tried += 300 // at most this many numbers differ from a checksum in one digit
 		evidence := "the stored and the computed checksum differ in only one digit"
 		if old == n.Value {
 			evidence = "the stored checksum has the right digits"

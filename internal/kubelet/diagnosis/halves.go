@@ -30,7 +30,8 @@ var (
 	behindDataSum = regexp.MustCompile(`"dataChecksum"\s*:\s*([0-9]{1,10})\s*}\s*$`)
 )
 
-// halvesOf splits a file into its halves. The file may be invalid JSON. It returns false if v has no halves.
+// halvesOf splits a file into its halves. If the file is invalid JSON, it looks for the data half and the checksums
+// separately, since they may be intact behind the damage. It returns false if v has no halves.
 func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	if v.Data == "" || len(v.Fields) != 2 {
 		return h, false
@@ -64,6 +65,7 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	return h, true
 }
 
+// readMembers stores the complete top-level members of t in h. Parts that t lacks keep their value.
 func (h *twoHalves) readMembers(t *jsontree.Tree) {
 	var members []string
 	for _, n := range t.Top().Parts {
@@ -89,7 +91,8 @@ func (h *twoHalves) file() []byte {
 	return []byte("{" + h.members + `,"` + h.v.Fields[1] + `":` + h.sum + `,"` + h.v.Data + `":` + jsontree.Quote(h.data) + `,"` + h.v.Fields[0] + `":` + h.dataSum + "}")
 }
 
-// explainByOtherHalf rebuilds each half from the other, and proposes the result if its checksums match.
+// explainByOtherHalf rebuilds each half from the other, and proposes the result if its checksums match. If both halves
+// have the same content, it tests whether one of the stored checksums was damaged instead.
 func (e *explainer) explainByOtherHalf(versions []Version) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
@@ -100,19 +103,21 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 			byLegacy = "the copy for older kubelets is intact and still has the original content"
 			byData   = "the copy for newer kubelets is intact and still has the original content"
 		)
-		data := h
+		// Rebuild the data half, with and without the members that only it has.
+		newData := h
 		for _, text := range []string{joinMembers(h.members, h.extras), h.members} {
-			data.data = "{" + text + "}"
-			if data.dataSum != "" && e.proposeIfAllSumsMatch(data.file(), byLegacy) {
+			newData.data = "{" + text + "}"
+			if newData.dataSum != "" && e.proposeIfAllSumsMatch(newData.file(), byLegacy) {
 				return
 			}
 		}
-		if h.data == data.data && e.proposeResealed(h, 0, "both copies of the state have the same content") {
+		if h.data == newData.data && e.proposeResealed(h, 0, "both copies of the state have the same content") {
 			return
 		}
-		legacy := h
-		legacy.members = h.whole
-		if h.isData && legacy.sum != "" && e.proposeIfAllSumsMatch(legacy.file(), byData) {
+		// Rebuild the legacy half from the members that the data half shares with it.
+		newLegacy := h
+		newLegacy.members = h.whole
+		if h.isData && newLegacy.sum != "" && e.proposeIfAllSumsMatch(newLegacy.file(), byData) {
 			return
 		}
 		if h.isData && h.members == h.whole && e.proposeResealed(h, 1, "the copy for newer kubelets is intact and has the same content") {

@@ -23,9 +23,12 @@ type block struct {
 	nodes    []*node
 }
 
+// memoryIn returns the memory tables and the assigned blocks in doc. It recognises them by their members, so it works
+// for every version. Incomplete ones are left out.
 func memoryIn(doc *jsontree.Tree) (tables []table, blocks []block) {
 	for _, n := range doc.Nodes {
 		if total := n.Part("total"); total != nil && n.Key && n.Up.Up != nil {
+			// n is machineState[NUMA node].memoryMap[resource].
 			t := table{n.Up.Up.Name, n.Name, n.Up.Up.Part("numberOfAssignments"), total,
 				n.Part("systemReserved"), n.Part("allocatable"), n.Part("reserved"), n.Part("free")}
 			if t.assignments != nil && t.system != nil && t.allocatable != nil && t.reserved != nil && t.free != nil {
@@ -61,44 +64,45 @@ func (s *search) memorySums() {
 		t := &tables[i]
 		total, system, allocatable := number(t.total), number(t.system), number(t.allocatable)
 		reserved, free := number(t.reserved), number(t.free)
-		var huge, held, count uint64
+		var hugePages, inBlocks, assignments uint64
 		for _, o := range tables {
 			if o.node == t.node && t.resource == "memory" && strings.HasPrefix(o.resource, "hugepages-") {
-				huge += number(o.total)
+				hugePages += number(o.total)
 			}
 		}
 		for _, b := range blocks {
 			if b.belongsTo(t) {
-				held += number(b.size)
+				inBlocks += number(b.size)
 			}
 			for _, n := range b.nodes {
 				if n.Value == t.node {
-					count++
+					assignments++
 				}
 			}
 		}
-		list := []change{
-			numberChange(t.total, allocatable+system+huge),
-			numberChange(t.system, total-allocatable-huge),
-			numberChange(t.allocatable, total-system-huge),
+		candidates := []change{
+			numberChange(t.total, allocatable+system+hugePages),
+			numberChange(t.system, total-allocatable-hugePages),
+			numberChange(t.allocatable, total-system-hugePages),
 			numberChange(t.allocatable, free+reserved),
 			numberChange(t.free, allocatable-reserved),
 			numberChange(t.reserved, allocatable-free),
-			numberChange(t.reserved, held),
-			numberChange(t.assignments, count),
+			numberChange(t.reserved, inBlocks),
+			numberChange(t.assignments, assignments),
 		}
 		for _, b := range blocks {
 			if b.belongsTo(t) {
-				list = append(list, numberChange(b.size, reserved-held+number(b.size)), numberChange(b.size, allocatable-free-held+number(b.size)))
+				others := inBlocks - number(b.size)
+				candidates = append(candidates, numberChange(b.size, reserved-others), numberChange(b.size, allocatable-free-others))
 			}
 		}
-		for _, c := range list {
+		for _, c := range candidates {
 			if c.old != c.at.Value {
 				s.try(c)
 			}
 		}
-		if held != reserved {
-			s.try(numberChange(t.reserved, held), numberChange(t.free, allocatable-held))
+		if inBlocks != reserved {
+			s.try(numberChange(t.reserved, inBlocks), numberChange(t.free, allocatable-inBlocks))
 		}
 		if s.stopped() {
 			return
@@ -112,23 +116,24 @@ func (s *search) memoryMoved() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
 		t := &tables[i]
-		alike := map[string][]*node{} // blocks by their size
+		bySize := map[string][]*node{} // blocks by their size
 		for _, b := range blocks {
+			// tryWith needs the block to come after the table in the text.
 			if b.belongsTo(t) && b.size.From > t.free.To && b.size.From > t.reserved.To {
-				alike[b.size.Value] = append(alike[b.size.Value], b.size)
+				bySize[b.size.Value] = append(bySize[b.size.Value], b.size)
 			}
 		}
 		reserved, free := number(t.reserved), number(t.free)
-		for _, now := range sorted.Keys(alike) {
-			list := alike[now]
+		for _, now := range sorted.Keys(bySize) {
+			list := bySize[now]
 			size := number(list[0])
 			nearAmount(now, func(text string) {
 				old, err := strconv.ParseUint(text, 10, 64)
-				held, left := reserved-size+old, free+size-old
-				if err != nil || old == size || held > reserved+free || left > reserved+free || s.stopped() {
+				oldReserved, oldFree := reserved-size+old, free+size-old
+				if err != nil || old == size || oldReserved > reserved+free || oldFree > reserved+free || s.stopped() {
 					return
 				}
-				try := s.tryWith(numberChange(t.reserved, held), numberChange(t.free, left))
+				try := s.tryWith(numberChange(t.reserved, oldReserved), numberChange(t.free, oldFree))
 				for _, n := range list {
 					try(change{what: value, at: n, old: text})
 				}

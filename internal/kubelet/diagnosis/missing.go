@@ -84,6 +84,8 @@ func (s *search) lostCPUs() (pods []string) {
 	}
 	containers := slices.Sorted(slices.Values(s.hints.Containers))
 	var names, held []string
+	// add gives the first n of the remaining CPUs to one of containers[first:], for every n, and recurses with the
+	// others. names and held are the containers chosen so far, and their cpusets.
 	var add func(first int, rest []int)
 	add = func(first int, rest []int) {
 		if len(rest) == 0 {
@@ -174,34 +176,37 @@ func (s *search) lostMemory(rest amounts) (pods []string) {
 	if len(rest) == 0 {
 		return nil
 	}
-	lists := map[string][]block{} // candidates for the blocks of one container, by their JSON
+	blocksByJSON := map[string][]block{} // candidates for the blocks of one container, by their JSON
 	file := s.doc.Tree
 	if s.doc.isDump {
 		file = s.file
 	}
-	_, there := memoryIn(file)
+	_, existing := memoryIn(file)
 	seen := map[string]bool{}
-	for i, b := range there {
+	// The blocks of one container are adjacent. Handle them together, at the first of them.
+	for i, b := range existing {
 		container := b.size.Up.Up
-		if i > 0 && there[i-1].size.Up.Up == container {
+		if i > 0 && existing[i-1].size.Up.Up == container {
 			continue
 		}
 		end := i
-		for end < len(there) && there[end].size.Up.Up == container {
+		for end < len(existing) && existing[end].size.Up.Up == container {
 			end++
 		}
-		lists[container.Raw] = there[i:end]
+		blocksByJSON[container.Raw] = existing[i:end]
 		if pod := container.Up.Raw; !seen[pod] && len(pods) < most {
 			seen[pod] = true
 			pods = append(pods, pod)
 		}
 	}
 	all, held := rest.blocks()
-	lists[all] = held
-	delete(lists, "")
-	docs := sorted.Keys(lists)
+	blocksByJSON[all] = held
+	delete(blocksByJSON, "") // rest is on several NUMA nodes
+	choices := sorted.Keys(blocksByJSON)
 	containers := slices.Sorted(slices.Values(s.hints.Containers))
 	var names, texts []string
+	// add gives one of the choices that fit into rest to one of containers[first:], and recurses until nothing is
+	// left. names and texts are the containers chosen so far, and their blocks.
 	var add func(first int)
 	add = func(first int) {
 		if len(names) > 0 && rest.areAllZero() {
@@ -209,15 +214,15 @@ func (s *search) lostMemory(rest amounts) (pods []string) {
 			return
 		}
 		for i := first; i < len(containers) && len(names) < 4; i++ {
-			for _, doc := range docs {
+			for _, choice := range choices {
 				if len(pods) >= most || s.stopped() {
 					return
 				}
-				if rest.subtract(lists[doc]) {
-					names, texts = append(names, containers[i]), append(texts, doc)
+				if rest.subtract(blocksByJSON[choice]) {
+					names, texts = append(names, containers[i]), append(texts, choice)
 					add(i + 1)
 					names, texts = names[:len(names)-1], texts[:len(texts)-1]
-					rest.add(lists[doc])
+					rest.add(blocksByJSON[choice])
 				}
 			}
 		}

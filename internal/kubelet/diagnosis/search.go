@@ -66,7 +66,8 @@ var rules = []func(*search){
 	(*search).tryCommonAmounts,
 }
 
-// prepare finds the places in the document.
+// prepare fills s.places with the names and values that the search may change. It also collects some distinct values
+// of each kind in s.values, as candidates for other places of that kind.
 func (s *search) prepare() {
 	type valueOf struct {
 		kind *Kind
@@ -82,14 +83,14 @@ func (s *search) prepare() {
 			s.values[p.kind] = append(s.values[p.kind], v.now)
 		}
 	}
-	quotes := 1
+	quotes := 1 // the width of a quotation mark, which a dump does not have
 	if s.doc.isDump {
 		quotes = 0
 	}
 	for _, n := range s.doc.Nodes {
 		name, value := kindsOf(n)
 		if name != nil {
-			add(place{n, name, true, true, n.Start + quotes, n.NameEnd - quotes})
+			add(place{node: n, kind: name, isName: true, plain: true, from: n.Start + quotes, to: n.NameEnd - quotes})
 		}
 		if value != nil && n.Whole {
 			p := place{node: n, kind: value, plain: s.doc.isVerbatim(n)}
@@ -146,6 +147,8 @@ func (s *search) tryWith(others ...change) func(change) {
 	}
 }
 
+// recordMatch records changes that make the checksum match. likely says whether a kubelet can have written the
+// original. Matches beyond a limit are dropped.
 func (s *search) recordMatch(likely bool, changes ...change) {
 	const enough = 50
 	list := &s.odd

@@ -73,7 +73,8 @@ func (s *search) undo(v Version, changes []change) []byte {
 	return file.undo(inFile)
 }
 
-// locate translates a change that was found in a dump into the same change of the file d.
+// locate translates a change that was found in a dump into the same change of the file d. It returns false if the file
+// has no place for it.
 func (d *document) locate(c change) (change, bool) {
 	at := c.at
 	if isBase64Group(at) {
@@ -83,7 +84,7 @@ func (d *document) locate(c change) (change, bool) {
 	switch {
 	case there == nil:
 		return d.leftOut(c)
-	case at != c.at:
+	case at != c.at: // put the group of four characters back into the whole base64 string
 		from := 4 * c.at.Index
 		c.what, c.old = asJSON, jsontree.Quote(there.Value[:from]+c.old+there.Value[min(from+4, len(there.Value)):])
 	case c.what == value:
@@ -114,7 +115,7 @@ func (c *change) json() string {
 }
 
 // leftOut returns the change that puts back a field that is missing from the file, at the position where kubelets
-// write it.
+// write it. It returns false unless c gives a value to a field of a struct that is in the file and has other members.
 func (d *document) leftOut(c change) (change, bool) {
 	if c.at.Up == nil || c.at.Key || c.at.Element || c.what == added || c.what == name {
 		return c, false

@@ -29,13 +29,13 @@ func (e *explainer) explainUnknown(versions []Version) {
 			return
 		}
 		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
-	case len(versions[0].Sums) > 0:
+	case len(versions[0].Sums) > 0: // the file decodes
 		if versions[0].Sums[0].Stored == 0 {
 			e.noChecksum(versions[0])
 			return
 		}
 		e.entryMissing(versions[0])
-	default:
+	default: // valid JSON that does not decode
 		x.Text = "could not reconstruct a valid file"
 		var wrong *json.UnmarshalTypeError
 		if errors.As(oldjson.Unmarshal(e.blob, reflect.New(versions[0].Type).Interface()), &wrong) {
@@ -93,7 +93,7 @@ func (e *explainer) entryMissing(v Version) {
 var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 
 // explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
-// complete before that point.
+// complete before that point. It records nothing for a file that is empty or does not look like a state file.
 func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
 	v, t := closestVersion(e.blob, versions)
 	if fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 {
@@ -142,9 +142,10 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	e.found = append(e.found, x)
 }
 
-// closestVersion parses a broken file as each version, and returns the version that recognises the most fields.
+// closestVersion parses a broken file as each version, and returns the version that fits best. Each known field counts
+// for a version. An unknown field or a value that does not decode counts ten times against it.
 func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontree.Tree) {
-	most := -1 << 30
+	bestScore := -1 << 30
 	for _, v := range versions {
 		t := jsontree.Parse(blob, v.Type)
 		score := 0
@@ -157,14 +158,15 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 				score++
 			}
 		}
-		if score > most {
-			best, tree, most = v, t, score
+		if score > bestScore {
+			best, tree, bestScore = v, t, score
 		}
 	}
 	return best, tree
 }
 
-// entriesOf returns the paths of the complete entries in the top-level maps and lists of a document.
+// entriesOf returns the paths of the complete entries in the top-level maps and lists of a document, and in those
+// under Data, where the device file has them. It leaves out resizeStatusEntries, which assign nothing.
 func entriesOf(top *node) (paths []string) {
 	for _, n := range top.Parts {
 		if n.Name == "Data" && n.Up.Up == nil {

@@ -23,22 +23,22 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	if !json.Valid(e.blob) {
 		return
 	}
-	left := e.decodeBudget()
+	budget := e.decodeBudget()
 	for _, v := range versions {
 		t := e.tree(v.Type)
 		for _, n := range t.Nodes {
-			if left < 0 || e.done() {
+			if budget < 0 || e.done() {
 				return
 			}
-			try := func(from, to int, by string, isName bool) {
-				left -= 10
-				if left >= 0 && !e.done() {
-					e.searchWithPlaceholder(replaced(e.blob, from, to, by), n, isName)
+			try := func(from, to int, placeholder string, isName bool) {
+				budget -= 10
+				if budget >= 0 && !e.done() {
+					e.searchWithPlaceholder(replaced(e.blob, from, to, placeholder), n, isName)
 				}
 			}
-			if len(v.Sums) == 0 {
-				if by, ok := isDecodable(n); !ok {
-					try(n.From, n.To, by, false)
+			if len(v.Sums) == 0 { // the file was not decoded as v
+				if placeholder, ok := isDecodable(n); !ok {
+					try(n.From, n.To, placeholder, false)
 				}
 			}
 			if _, err := strconv.Atoi(n.Name); n.Key && isNumbered(n.Up) && err != nil {
@@ -48,7 +48,8 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	}
 }
 
-// isDecodable reports whether the value of n can be decoded into its type. If not, standIn is a value that can.
+// isDecodable reports whether the value of n can be decoded into its type. If not, standIn is a value that can. It
+// judges only values without parts, and also returns true if the type is unknown or has no stand-in.
 func isDecodable(n *node) (standIn string, ok bool) {
 	if n.Type == nil || len(n.Parts) > 0 || n.Kind == 'n' || n.Unknown {
 		return "", true
@@ -82,6 +83,7 @@ func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 		now = n.Name
 	}
 	s.eachPlace(func(p *place) {
+		// This cheap test rules out most places before Find is called.
 		if p.isName != isName || (p.Index != n.Index && p.Name != n.Name) {
 			return
 		}
@@ -110,15 +112,17 @@ func (s *search) tryNear(p *place, now string) {
 	s.tryCommonValuesAt(p)
 }
 
-// explainSyntaxError tries single-byte edits at a JSON syntax error and in the string before it.
+// explainSyntaxError tries single-byte edits that may mend a JSON syntax error, and stops at the first one with which
+// the checksum matches. The parser often notices the damage late, so it tries the last string before the error, the
+// end of a truncated file, the brackets that are still open, and then the bytes around the error.
 func (e *explainer) explainSyntaxError([]Version) {
 	const (
-		letters = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
-		large   = 4 << 20
-		places  = 2000
+		letters      = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
+		maxFileSize  = 4 << 20
+		maxPositions = 2000
 	)
 	read, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))
-	if !broken || len(e.blob) > large {
+	if !broken || len(e.blob) > maxFileSize {
 		return
 	}
 	at := int(read) - 1
@@ -138,18 +142,18 @@ func (e *explainer) explainSyntaxError([]Version) {
 		}
 		return false
 	}
-	// A string whose closing quotation mark is gone goes on to the next one. In a
-	// document within a string, one that lost its backslash ends it too early.
+	// In embedded JSON, a quotation mark that lost its backslash ends the string too early.
 	from, end := lastString(e.blob, at)
 	if try(end-1, end, `\`) || try(end, end, `\`) || tryAnyLetter(from-1) {
 		return
 	}
-	follows := func(i int) bool { return i < len(e.blob) && strings.IndexByte(",:}] \t\r\n", e.blob[i]) >= 0 }
-	for i := from; i < min(end, from+places) && !e.stopped(); i++ {
-		if follows(i+1) && try(i, i+1, `"`) {
+	// A string that lost its closing quotation mark runs on to the next one. Try to close it earlier.
+	canFollowString := func(i int) bool { return i < len(e.blob) && strings.IndexByte(",:}] \t\r\n", e.blob[i]) >= 0 }
+	for i := from; i < min(end, from+maxPositions) && !e.stopped(); i++ {
+		if canFollowString(i+1) && try(i, i+1, `"`) {
 			return
 		}
-		if follows(i) && try(i, i, `"`) {
+		if canFollowString(i) && try(i, i, `"`) {
 			return
 		}
 	}

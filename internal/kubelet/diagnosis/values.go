@@ -40,18 +40,18 @@ func (s *search) tryNullAndEmpty() {
 	for _, old := range jsonNothing {
 		var all []change
 		for _, list := range s.groupBySchema(func(n *node) bool { return isNullOrEmpty(n) && n.Value != old }) {
-			var sort []change
+			var ofField []change
 			for _, n := range list {
 				c := change{what: asJSON, at: n, old: old}
 				s.try(c)
 				if s.stopped() {
 					return
 				}
-				sort = append(sort, c)
+				ofField = append(ofField, c)
 			}
-			all = append(all, sort...)
-			if len(sort) > 1 {
-				s.try(sort...)
+			all = append(all, ofField...)
+			if len(ofField) > 1 {
+				s.try(ofField...)
 			}
 		}
 		if len(all) > 1 {
@@ -83,8 +83,8 @@ func (s *search) tryWithoutEntries() {
 	}
 }
 
-// tryCommonValues tries at each place the usual values of its kind, the values of other places, and upper and
-// lower case.
+// tryCommonValues tries at each place the usual values of its kind, the values of other places, and upper and lower
+// case. It also tries other lists of NUMA nodes.
 func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
 	s.eachPlace(s.tryUsualValues, count, numa)
@@ -116,7 +116,8 @@ func (s *search) tryCommonValuesAt(p *place) {
 	}
 }
 
-// tryCommonAmounts tries round amounts of memory, and typing mistakes, as the original of each amount.
+// tryCommonAmounts tries round amounts of memory, and typing mistakes, as the original of each amount. If none fits,
+// it goes on to the slow tryMultiples, but only in a deep search or in a file with few amounts.
 func (s *search) tryCommonAmounts() {
 	n := 0
 	s.eachPlace(func(p *place) {
@@ -128,8 +129,8 @@ func (s *search) tryCommonAmounts() {
 	}
 }
 
-// trySwaps tests whether two values of the same field, or two map keys, were swapped. A value can be the whole
-// entry of a pod.
+// trySwaps tests whether two values of the same field, or two map keys, were swapped. A value can be the whole entry
+// of a pod. It gives up when there are too many pairs.
 func (s *search) trySwaps() {
 	const most = 4_000_000 // pairs
 	left := most

@@ -13,7 +13,7 @@ import (
 func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
 	converted, _ := k.Approximate(s, from, to)
 	switch {
-	case converted == nil:
+	case converted == nil: // both versions record the same facts
 		return s, nil
 	case len(s.Claims)+len(s.ClaimInfoStateList) > 0:
 		return nil, fmt.Errorf("dra/%s and dra/%s record different facts about a claim", to.Name, from.Name)
@@ -21,21 +21,27 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 	return converted, nil
 }
 
-// Approximate carries over what 1.30 and 1.31 both record: the pods of a claim, its drivers,
-// and their CDI IDs.
+// Approximate converts between the classic claims of v1 and v2 (kubelets up to 1.30) and the claims of v3 (1.31 and
+// later). It carries over what both record: the name of a claim, its pods, its drivers and their CDI IDs. gaps lists
+// what a reader of v3 will miss in converted classic claims.
+//
+// It returns nil if both versions are classic or both are v3. Their claims have the same form.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
 	fromV3, toV3 := from.Name == versionV3.Name, to.Name == versionV3.Name
-	switch {
-	case fromV3 == toV3:
+	if fromV3 == toV3 {
 		return nil, nil
-	case fromV3:
+	}
+	if fromV3 {
 		return &State{Claims: collections.MapSlice(s.ClaimInfoStateList, Claim.toClassic)}, nil
-	case len(s.Claims) > 0:
+	}
+	if len(s.Claims) > 0 {
 		gaps = []format.Loss{{Path: "Devices", Reason: "dra/" + from.Name + " names the CDI devices of claims but not the pools, devices and requests behind them"}}
 	}
 	return &State{ClaimInfoStateList: collections.MapSlice(s.Claims, ClassicClaim.toClaim)}, gaps
 }
 
+// toClaim returns c as a claim of v3. It lists every driver that c names anywhere. The CDI IDs of a driver become one
+// device without a pool or a name, because a classic claim records neither.
 func (c ClassicClaim) toClaim() Claim {
 	drivers := map[string]DriverState{c.DriverName: {}}
 	for _, h := range c.ResourceHandles {
@@ -54,6 +60,9 @@ func (c ClassicClaim) toClaim() Claim {
 	return Claim{c.ClaimUID, c.ClaimName, c.Namespace, c.PodUIDs, drivers}
 }
 
+// toClassic returns c as a classic claim, with the CDI IDs of all devices merged for each driver. A classic claim has
+// one DriverName, which becomes the first driver in alphabetical order. If there are several drivers, each also gets a
+// resource handle without data.
 func (c Claim) toClassic() ClassicClaim {
 	out := ClassicClaim{ClaimUID: c.ClaimUID, ClaimName: c.ClaimName, Namespace: c.Namespace, PodUIDs: c.PodUIDs}
 	for i, driver := range sorted.Keys(c.DriverState) {

@@ -86,12 +86,12 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 
 // Check looks for claims that are listed twice, that no pod uses, or that list a device several times.
 func (Kind) Check(s *State, report func(finding.Finding)) {
-	first := make(map[string]int, len(s.Claims)+len(s.ClaimInfoStateList))
-	one := func(list string, i int, uid, namespace, name string, pods int) {
-		if j, twice := first[uid]; twice {
+	firstIndex := make(map[string]int, len(s.Claims)+len(s.ClaimInfoStateList))
+	checkClaim := func(list string, i int, uid, namespace, name string, pods int) {
+		if j, twice := firstIndex[uid]; twice {
 			report(finding.ClaimTwice.At(fmt.Sprintf("%s[%d]", list, i), namespace, name, list, j))
 		} else {
-			first[uid] = i
+			firstIndex[uid] = i
 		}
 		if pods == 0 {
 			report(finding.ClaimWithoutPods.At(fmt.Sprintf("%s[%d]", list, i), namespace, name))
@@ -99,19 +99,19 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 	for i := range s.Claims {
 		c := &s.Claims[i]
-		one("entries", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))
+		checkClaim("entries", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))
 	}
 	for i := range s.ClaimInfoStateList {
 		c := &s.ClaimInfoStateList[i]
-		one("ClaimInfoStateList", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))
+		checkClaim("ClaimInfoStateList", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))
 		if device, n := c.mostRepeated(); n > 1 {
 			report(finding.ClaimDeviceRepeated.At(fmt.Sprintf("ClaimInfoStateList[%d]", i), c.Namespace, c.ClaimName, device, n))
 		}
 	}
 }
 
-// mostRepeated returns the device that a claim lists most often. Several shares of a device, or
-// several requests for it, are no repetition.
+// mostRepeated returns the device that a claim lists most often, as "pool/name", and how often. It returns "" and 0 if
+// no device is repeated. Several shares of a device, or several requests for it, are no repetition.
 func (c *Claim) mostRepeated() (device string, times int) {
 	type use struct{ pool, name, share, requests string }
 	for _, driver := range c.DriverState {

@@ -179,7 +179,8 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 	return true
 }
 
-// asKnownTo returns a copy of s without the fields that kubelet k does not know.
+// asKnownTo returns a copy of s without the fields that kubelet k does not know. k must be older than 1.37, which
+// knows them all.
 func (s *State) asKnownTo(k release.Kubelet) *State {
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {

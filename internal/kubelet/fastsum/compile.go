@@ -87,7 +87,8 @@ func (c *compiler) brackets(n *node, pre, open, closing string) {
 	n.closing = closing[0]
 }
 
-// value compiles a place that holds a t and has pre before its text.
+// value compiles a place that holds a t. pre is the constant text that is summed before the value. For a type that the
+// scanner cannot handle, it returns an empty node, which refuses every input.
 func (c *compiler) value(t reflect.Type, pre string) *node {
 	if l, ok := c.doc.Leaves[t]; ok && (c.text || l.Dump != nil) {
 		return c.quoted(&node{kind: leaf, leaf: &l}, pre)
@@ -133,6 +134,8 @@ func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
 	return c.value(t, pre)
 }
 
+// quoted completes the node of a string. Its quotation marks are summed only if the checksum covers JSON, because a
+// dump has none.
 func (c *compiler) quoted(n *node, pre string) *node {
 	if c.text {
 		pre += `"`
@@ -166,6 +169,7 @@ func (c *compiler) separator() string {
 	return " "
 }
 
+// mapping compiles a map with strings or integers as keys. For other keys, it returns a node that refuses every input.
 func (c *compiler) mapping(t reflect.Type, pre string) *node {
 	if codesItself(t.Key()) {
 		return &node{}
@@ -189,6 +193,8 @@ func (c *compiler) mapping(t reflect.Type, pre string) *node {
 	return n
 }
 
+// object compiles a struct. The constant text before each field, lead, is compiled into the node of that field. If the
+// struct has no field that always comes first (n.late), the scanner sums the opening brace and the commas itself.
 func (c *compiler) object(t reflect.Type, pre string) *node {
 	fields, ok := membersOf(t)
 	if !c.text {

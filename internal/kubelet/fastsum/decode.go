@@ -46,6 +46,7 @@ type form struct {
 
 var forms sync.Map // by type
 
+// formOf returns how values of type t are decoded. The results are cached.
 func formOf(t reflect.Type) *form {
 	if f, ok := forms.Load(t); ok {
 		return f.(*form)
@@ -67,6 +68,8 @@ func formOf(t reflect.Type) *form {
 	return f
 }
 
+// value decodes the JSON value at d.pos into v, and moves past it. It ignores errors in numbers and base64, because
+// the scanner has checked them.
 func (d *decoder) value(f *form, v reflect.Value) {
 	if f.custom {
 		d.callUnmarshaler(v)
@@ -117,7 +120,8 @@ func (d *decoder) str() string {
 	return rest[:end]
 }
 
-// escapedStr is str for a string with quotes in it, which is a document. They are too many to search for each.
+// escapedStr is str for a string with escaped quotes, which is embedded JSON. It returns the content without the
+// backslashes. There are so many of them that a plain loop is faster than a search for each.
 func (d *decoder) escapedStr() string {
 	rest, end := d.src[d.pos+1:], 0
 	for rest[end] != '"' {
@@ -148,6 +152,8 @@ func (d *decoder) number() string {
 	return d.src[start:d.pos]
 }
 
+// object decodes a struct. The scanner has checked that all members are known and in order, so the search for a field
+// only has to skip omitted ones.
 func (d *decoder) object(f *form, v reflect.Value) {
 	next := 0
 	d.entries(func(name string) {
@@ -238,14 +244,15 @@ func (d *decoder) entries(value func(key string)) {
 	}
 }
 
-// callUnmarshaler lets a type decode itself.
+// callUnmarshaler finds the end of the value at d.pos, and lets the type of v decode that text. The first error is
+// kept in d.err.
 func (d *decoder) callUnmarshaler(v reflect.Value) {
 	start := d.pos
 	for depth := 0; ; d.pos++ {
 		switch d.src[d.pos] {
 		case '"':
 			d.str()
-			d.pos--
+			d.pos-- // back to the closing quote, which the loop passes
 		case '{', '[':
 			depth++
 		case '}', ']':

@@ -31,6 +31,7 @@ type fragment struct {
 	table *[256]uint32 // nil: not built
 }
 
+// build computes the table with which add sums the whole text in one step. The package comment has the formula.
 func (f *fragment) build() {
 	f.power = 1
 	for range len(f.text) {
@@ -42,6 +43,7 @@ func (f *fragment) build() {
 	}
 }
 
+// add returns h after the text of f has been summed.
 func (f *fragment) add(h sums) sums {
 	if t := f.table; t != nil {
 		return sums{f.power*h.a + t[uint8(h.a)], f.power*h.b + t[uint8(h.b)]}

@@ -24,7 +24,8 @@ const plain = "" +
 
 func isPlain(c byte) bool { return plain[c] != 0 }
 
-// skipQuote passes a quote.
+// skipQuote returns the position after the quotation mark at i, or -1 if there is none. In embedded JSON, the mark
+// must have a backslash before it.
 func (s *Scanner) skipQuote(i int) int {
 	if s.escaped {
 		if s.at(i) != '\\' {
@@ -38,8 +39,8 @@ func (s *Scanner) skipQuote(i int) int {
 	return i + 1
 }
 
-// sumPlainBytes sums the plain bytes from i on, which are a string or a key, and weighs
-// them.
+// sumPlainBytes sums the content of a string or key, from i up to the first byte that is not plain, and returns where
+// that byte is. If the text may be a list of numbers, its weight is taken from s.room (see Document.Weigh).
 func (s *Scanner) sumPlainBytes(i int, h sums) (int, sums) {
 	src, start := s.src, i
 	var marks byte
@@ -81,7 +82,8 @@ func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
 	return s.skipQuote(i), h
 }
 
-// integer sums a number, whose text is the same in JSON and in a dump.
+// integer sums a number, whose text is the same in JSON and in a dump. It returns where the number ends. It returns -1
+// for a number that may overflow, and for a spelling that encoding/json does not write, such as -0 or 01.
 func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	if s.at(i) == '-' {
 		if !signed || s.at(i+1) == '0' {
@@ -102,7 +104,8 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	return i, h
 }
 
-// leaf sums a string that a type decodes itself.
+// leaf is value for a string that a type decodes itself, such as a cpuset. If the checksum covers JSON, the string is
+// summed as it stands. If it covers a dump, the dump of the decoded value is summed.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {
@@ -121,7 +124,7 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 		return -1, h
 	}
 	h = n.pre.add(h)
-	if n.post != 0 {
+	if n.post != 0 { // a closing quotation mark is summed only if the checksum covers JSON
 		if !n.leaf.Valid(text) {
 			return -1, h
 		}

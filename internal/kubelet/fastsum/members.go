@@ -7,8 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// member compiles one member of the outermost object: what it is to the sums.
-// What it is to none is refused, since all formats sum all of their members.
+// member fills m with the role that f, a member of the outermost object, has in each checksum. It can be a string that
+// a checksum covers, a struct that is dumped, one field of a dumped struct, or the stored number itself. doc is the
+// empty document, which shows what an absent member leaves.
 func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) error {
 	last := len(f.Index) - 1
 	owner, position := doc.FieldByIndex(f.Index[:last]).Type(), f.Index[last] // the struct that declares f, and where
@@ -21,12 +22,12 @@ func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) erro
 				m.text, m.crc = i, s.Algorithm == CRC
 				c.inner(m)
 			}
-		case s.Of == f.Type: // by value
+		case s.Of == f.Type: // the checksum covers this member alone
 			used = true
 			c.beginSum(m, i, s)
 			m.ends = i
 			m.node = c.value(f.Type, "")
-		case s.Of == owner:
+		case s.Of == owner: // the checksum covers the struct that f is a field of
 			if _, ok := dumpFields(owner); !ok {
 				return fmt.Errorf("fastsum: %v has fields that are no members", owner)
 			}
@@ -40,7 +41,7 @@ func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) erro
 			if position == owner.NumField()-1 {
 				m.ends, m.closes = i, true
 			}
-			if f.Name == s.Field {
+			if f.Name == s.Field { // the checksum itself is dumped as 0
 				m.zero = c.fragment(lead + "(" + c.doc.Names.TypeString(f.Type) + ")0")
 				break
 			}
@@ -71,6 +72,8 @@ func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) erro
 	return nil
 }
 
+// beginSum records that the dump for s, the i-th checksum, begins at m. The seed is the sum of the type name with
+// which the dump starts, for the first and the last of s.Heads.
 func (c *compiler) beginSum(m *member, i int, s Sum) {
 	m.begins = i
 	m.seed = sums{fnvText(basis, "("+s.Heads[0]+")"), fnvText(basis, "("+s.Heads[len(s.Heads)-1]+")")}

@@ -5,7 +5,9 @@ import (
 	"sync"
 )
 
-// octets sums a list of bytes: base64 in JSON, decimal numbers in a dump.
+// octets is value for a []byte, which is base64 in JSON and decimal numbers in a dump. Each round of the loop decodes
+// four characters into up to three bytes. If there are tables, sumGroups takes over between the first group and a
+// padded last one.
 func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '"' {
 		return s.sumNull(n, i, h)
@@ -15,12 +17,12 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 		return i + 1, n.empty.add(h)
 	}
 	h = n.pre.add(h)
-	hasTables := n.bytes != nil && s.single // they serve one sum
+	hasTables := n.bytes != nil && s.single // the tables compute only h.a
 	for first := true; i+4 <= len(s.src); first = false {
 		q := s.src[i : i+4]
 		a, b, c, d := digit64[q[0]], digit64[q[1]], digit64[q[2]], digit64[q[3]]
 		if a == 0 || b == 0 {
-			break // the closing quote, or no base64
+			break // 0 marks the closing quote, or another character that is not base64
 		}
 		i += 4
 		bits := uint32(a-1)<<18 | uint32(b-1)<<12
@@ -41,7 +43,7 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 		}
 		for k := range count {
 			switch c := byte(bits >> (16 - 8*k)); {
-			case first && k == 0:
+			case first && k == 0: // only the first number has no space before it
 				h = h.text(decimals[c])
 			case hasTables:
 				h.a, _ = n.bytes.step(h.a, uint8(h.a), c)

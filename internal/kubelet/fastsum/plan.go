@@ -131,6 +131,8 @@ type member struct {
 	inner  []*node
 }
 
+// compile turns doc into a program. If tables is set, it builds a table for each constant text, which takes time once
+// and makes every run faster. The last member must be a checksum, because Scanner.endsIn looks for it.
 func compile(doc Document, tables bool) (*program, error) {
 	fresh := reflect.ValueOf(doc.Fresh)
 	if fresh.Kind() != reflect.Pointer || fresh.Elem().Kind() != reflect.Struct || len(doc.Sums) > MaxSums {

@@ -67,6 +67,11 @@ func (s *Scanner) hasTextAt(i int, text string) bool {
 	return len(s.src)-i >= len(text) && string(s.src[i:i+len(text)]) == text
 }
 
+// document scans the outermost object of the file, and stores its checksums in s.Sums. It reports false unless the
+// file has the members of prog in their order, and nothing else. Only optional members may be absent.
+//
+// A checksum over a dump can span several members. The member at which it begins resets the running sum h, and the
+// member at which it ends stores h.
 func (s *Scanner) document(prog *program) bool {
 	if s.at(0) != '{' || !s.endsIn(prog.last) {
 		return false
@@ -75,15 +80,16 @@ func (s *Scanner) document(prog *program) bool {
 	var h sums
 	for k := range prog.members {
 		m := &prog.members[k]
+		// j is where the name of m must stand. i advances only if the member is there.
 		j := i
 		if !first {
 			if s.at(j) == ',' {
 				j++
 			} else {
-				j = len(s.src)
+				j = len(s.src) // without a comma no member follows, and no name matches at the end of the text
 			}
 		}
-		if m.begins >= 0 {
+		if m.begins >= 0 { // the index of a checksum, or -1; so is m.ends
 			h = m.seed
 		}
 		switch {
@@ -91,7 +97,7 @@ func (s *Scanner) document(prog *program) bool {
 			if !m.optional {
 				return false
 			}
-			h = m.absent.add(h)
+			h = m.absent.add(h) // a dump shows the field even if the JSON omits it
 		default:
 			first = false
 			i, h = s.member(m, j+len(m.name), h)
@@ -119,12 +125,13 @@ func (s *Scanner) endsIn(name string) bool {
 	return i >= len(name) && string(s.src[i-len(name):i]) == name
 }
 
-// member sums the value of one member.
+// member sums the value at i of a member of the outermost object. It returns where the value ends, or -1 if it is not
+// what m expects. If the value is a stored checksum, member records it in s.Sums.
 func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 	switch {
-	case m.optional && s.isOmittable(i):
+	case m.optional && s.isOmittable(i): // encoding/json would have left the member out
 		return -1, h
-	case m.stored >= 0:
+	case m.stored >= 0: // the value is the checksum with this index
 		end, _ := s.integer(i, false, h) // a sum does not cover itself
 		n, err := strconv.ParseUint(string(s.src[i:max(i, end)]), 10, m.bits)
 		if err != nil {
@@ -133,13 +140,14 @@ func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 		found := &s.Sums[m.stored]
 		found.Stored, found.At, found.End = n, i, end
 		return end, m.zero.add(h)
-	case m.text >= 0:
+	case m.text >= 0: // the value is the string that the checksum with this index covers
 		return s.innerDocument(m, i), h
 	}
 	return s.value(m.node, i, h)
 }
 
-// innerDocument sums a document within a string.
+// innerDocument sums the string at i, which contains JSON, and stores the result in s.Sums. The JSON must fit one of
+// the types in m.inner. It returns where the string ends, or -1 if no type fits.
 func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if s.at(i) != '"' {
 		return -1

@@ -32,7 +32,7 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	return -1, h
 }
 
-// sumNull refuses all but a null that n foresees.
+// sumNull sums the null at i. It returns -1 if something else stands there, or if n allows no null.
 func (s *Scanner) sumNull(n *node, i int, h sums) (int, sums) {
 	if n.null.text == "" || !s.hasTextAt(i, "null") {
 		return -1, h
@@ -49,14 +49,18 @@ func (s *Scanner) isOmittable(i int) bool {
 		return s.at(i+1) == ']'
 	case '"':
 		return s.at(i+1) == '"'
-	case '\\':
+	case '\\': // an empty string in embedded JSON is \"\"
 		return s.at(i+2) == '\\'
-	case 'n', 'f', '0':
+	case 'n', 'f', '0': // null, false or 0
 		return true
 	}
 	return false
 }
 
+// object is value for a struct. Its members must stand in the order of n.fields, and only optional ones may be absent.
+//
+// The opening brace and the separators are normally part of the constant text before each field. If n.late is set, it
+// is not known beforehand which field comes first, so they are summed here.
 func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '{' {
 		return -1, h
@@ -68,10 +72,11 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	first := true
 	for k := range n.fields {
 		f := &n.fields[k]
+		// j is where the name of f must stand. i advances only if the member is there.
 		j := i
 		if !first {
 			if s.at(j) != ',' {
-				j = len(s.src)
+				j = len(s.src) // without a comma no member follows, and no name matches at the end of the text
 			} else {
 				j++
 			}
@@ -101,6 +106,8 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	return i + 1, h.byte(n.closing)
 }
 
+// list is value for a slice. The node of the first element sums the opening bracket, and the node of the others,
+// n.rest, sums the separator.
 func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '[' {
 		return s.sumNull(n, i, h)
@@ -125,6 +132,8 @@ func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 	}
 }
 
+// mapping is value for a map. It refuses keys that are repeated, or that are not in the order in which the checksum
+// covers them.
 func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '{' {
 		return s.sumNull(n, i, h)
@@ -152,8 +161,7 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 		} else {
 			i, h = s.sumPlainBytes(i, h)
 		}
-		// Sorted and without a second of the same key, as encoding/json writes
-		// them and as a dump shows them. Only integers sort differently there.
+		// encoding/json sorts keys as text. So does a dump, except that it sorts integers by value (n.byValue).
 		key := s.src[start:i]
 		switch {
 		case first:

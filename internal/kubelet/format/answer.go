@@ -37,7 +37,8 @@ type Restored[S any] struct {
 	worded   bool // Error quotes encoding/json, whose wording depends on the Go version
 }
 
-// answer fills in what each kubelet does.
+// answer fills in what each kubelet does. Kubelets of one generation with the same gates share one result. The
+// exception is a refusal that quotes encoding/json, which is computed again for releases with the newer wording.
 func (j *judging[S]) answer() {
 	var full *S
 	if j.Content != nil {
@@ -181,6 +182,7 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restore
 			a.worded = true
 			failed = errors.New(kubeletErrorText(r.errorOf(k), try.names()))
 		}
+		// The kubelet does not fall back to an older version once it has seen that the file has a data half.
 		if r.version.legacy != nil && r.isCertain() {
 			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failed)
 		}
@@ -191,7 +193,8 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restore
 	return nil, err
 }
 
-// restoreAttempt restores what an attempt has read.
+// restoreAttempt returns the state of kubelet k after the attempt try has passed its checksum. It decodes the content
+// of r, migrates it if the attempt says so, and restores it. It records in a which version was read.
 func (j *judging[S]) restoreAttempt(g *Generation[S], try *Attempt[S], k release.Kubelet, r *reading[S], a *Restored[S]) (*S, error) {
 	a.Read = try.Version
 	content, err := r.decodedContent()

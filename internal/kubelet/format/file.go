@@ -49,6 +49,8 @@ func (f *File[S]) AsWritten() bool {
 	return f.exact != nil && f.exact.hasValidChecksum()
 }
 
+// findExact sets f.exact to a version in which the file is exact, if there is one. It prefers the first whose checksum
+// matches. For a file with two halves, it also sets f.older and f.repeated.
 func (f *File[S]) findExact() {
 	f.compared = true
 	for _, v := range f.kind.Versions() {
@@ -69,7 +71,8 @@ func (f *File[S]) findExact() {
 	}
 }
 
-// scan returns the file as v if it is exactly what a kubelet writes in that version, or nil.
+// scan returns the file as v if it is exactly what a kubelet writes in that version, or nil. Once a file is known to
+// have two halves, it scans only the legacy half.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	if !v.Scan(&f.scanner, f.older) {
 		return nil
@@ -92,7 +95,8 @@ func (f *File[S]) reading(v *Version[S]) *reading[S] {
 	return r
 }
 
-// asVersion returns the file as v reads it.
+// asVersion returns the file as v reads it. If v is an earlier release's variant of another version, the result may be
+// the reading of that other version, which saves decoding an exact file again.
 func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	r := f.readings[v]
 	if r != nil {

@@ -93,8 +93,8 @@ func (j *judging[S]) newFieldInChecksum() string {
 	if coversText || j.is.err != nil || j.is == j.exact {
 		return ""
 	}
-	file := j.oddities(j.is)[0]
-	if file.misspelled {
+	file := j.oddities(j.is)[0] // the file itself, without its embedded JSON
+	if file.misspelled {        // the unknown field is damage, not the work of a newer kubelet
 		return ""
 	}
 	for _, path := range file.newFields {
@@ -170,25 +170,27 @@ func (j *judging[S]) findOddities() {
 	}
 }
 
-// findInAnswers says what the kubelets' answers mean for the operator.
+// findInAnswers adds the findings that follow from what the kubelets do: that they refuse the file, cannot read its
+// version, or ignore a part of it. If a file is damaged or its deciding checksum is wrong, that has its own finding,
+// and the refusals are not reported again.
 func (j *judging[S]) findInAnswers() {
-	whole := false // the file is intact, and in a format that the selected kubelets read
-	switch writes := j.Version != nil && j.hasWriter(j.Version); {
+	usable := false // the file is intact, and in a format that the selected kubelets read
+	switch hasWriter := j.Version != nil && j.hasWriter(j.Version); {
 	case j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK:
 		j.findRefusals() // a damaged legacy half is only a warning, but these kubelets read it
 	case j.Damage != nil || j.State == Corrupt:
-	case j.State == Other && !writes:
+	case j.State == Other && !hasWriter:
 		j.report(finding.PreRelease.At("", j.Version.Title))
 	case j.State == Other && j.good:
 		j.report(finding.NoReader.At("", j.kind.Name()+"/"+j.Version.Name, strings.Join(Writers(j.kind, j.Version), ", ")))
 	default:
-		whole = true
+		usable = true
 		j.findRefusals()
 	}
 	j.findIgnored()
 	if j.anyRefused() {
 		content := j.Content
-		if !whole {
+		if !usable {
 			content = nil
 		}
 		j.kind.Refused(content, &j.Node, j.report)
@@ -201,42 +203,42 @@ func (j *judging[S]) findInAnswers() {
 // findIgnored reports the data that an explicitly selected kubelet ignores. If there are several such kubelets, it
 // reports the first one for which that does harm, or else the first one.
 func (j *judging[S]) findIgnored() {
-	var a *Answer[S]
+	var chosen *Answer[S]
 	for i := range j.Kubelets {
 		next := &j.Kubelets[i]
 		if next.Outcome != Lossy {
 			continue
 		}
-		askedFor := len(next.Changed()) == 0 || j.Gates != nil
-		worse := a == nil || (a.harmless() && !next.harmless())
+		askedFor := len(next.Changed()) == 0 || j.Gates != nil // it has the default gates, or the configured ones
+		worse := chosen == nil || (chosen.harmless() && !next.harmless())
 		if askedFor && worse {
-			a = next
+			chosen = next
 		}
 	}
-	if a == nil || len(j.Releases) == 0 {
+	if chosen == nil || len(j.Releases) == 0 {
 		return
 	}
-	ignored := strings.Join(a.Lost[:min(len(a.Lost), 3)], ", ")
-	if more := len(a.Lost) - 3; more > 0 {
+	ignored := strings.Join(chosen.Lost[:min(len(chosen.Lost), 3)], ", ")
+	if more := len(chosen.Lost) - 3; more > 0 {
 		ignored += fmt.Sprintf(" and %d more", more)
 	}
-	if a.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // a fault that stops every kubelet has its own finding
-		j.report(finding.Ignores.At(a.Lost[0], a.Release, ignored))
+	if chosen.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // a fault that stops every kubelet has its own finding
+		j.report(finding.Ignores.At(chosen.Lost[0], chosen.Release, ignored))
 		return
 	}
-	who := "kubelet " + a.Release.String()
+	who := "kubelet " + chosen.Release.String()
 	row := finding.IgnoresAndStops
-	if a.Frees != "" {
+	if chosen.Frees != "" {
 		row = finding.IgnoresAndFrees
 	}
-	if gate := j.gateFor(a); gate != "" {
+	if gate := j.gateFor(chosen); gate != "" {
 		who += " without " + gate
 		row.Hint += ", or turn on that feature gate"
 	}
-	if a.Frees != "" {
-		j.report(row.At(a.Lost[0], who, a.Frees, ignored))
+	if chosen.Frees != "" {
+		j.report(row.At(chosen.Lost[0], who, chosen.Frees, ignored))
 	} else {
-		j.report(row.At(a.Lost[0], who, ignored, a.Stops))
+		j.report(row.At(chosen.Lost[0], who, ignored, chosen.Stops))
 	}
 }
 
@@ -265,7 +267,8 @@ func (j *judging[S]) anyRefused() bool {
 // ancient is release 1.13, which is too old for its refusal to need a finding.
 const ancient = 13
 
-// findRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does.
+// findRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does. It quotes the
+// oldest kubelet that refuses it, but 1.13 only if there is no other.
 func (j *judging[S]) findRefusals() {
 	refused, crash := 0, false
 	var first *Answer[S]

@@ -39,24 +39,25 @@ func (f *File[S]) identify() *identity[S] {
 	return f.identity
 }
 
+// searchIdentity does the work of identify, without the cache.
 func (f *File[S]) searchIdentity() identity[S] {
 	if f.AsWritten() {
 		return identity[S]{f.exact, f.exact.goodName(), true}
 	}
-	var protected, decoding []*reading[S]
+	var withValidChecksum, decodable []*reading[S]
 	for _, v := range f.kind.Versions() {
 		r := f.asVersion(v)
 		if r.err != nil {
 			continue
 		}
 		if f.hasWriter(v) {
-			decoding = append(decoding, r)
+			decodable = append(decodable, r)
 		}
 		if r.hasValidChecksum() {
-			protected = append(protected, r)
+			withValidChecksum = append(withValidChecksum, r)
 		}
 	}
-	best := f.bestFit(protected)
+	best := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
 		// The older half of a file may by itself be a good file of an older
 		// version. It is still what it claims to be.
@@ -64,6 +65,7 @@ func (f *File[S]) searchIdentity() identity[S] {
 		if !r.isCertain() {
 			continue
 		}
+		// A matching checksum wins if its version can also recognise itself (tells), or leaves no more fields unknown.
 		fitsBetter := best == nil || (!best.version.tells && f.countUnknown(r) < f.countUnknown(best))
 		if fitsBetter {
 			return identity[S]{is: r, name: v.Sums[0].AllNames()[0]}
@@ -72,7 +74,7 @@ func (f *File[S]) searchIdentity() identity[S] {
 	if best != nil {
 		return identity[S]{best, best.goodName(), true}
 	}
-	best = f.bestFit(decoding)
+	best = f.bestFit(decodable)
 	if best == nil {
 		return identity[S]{}
 	}

@@ -130,24 +130,24 @@ func (j *judging[S]) state() State {
 		return Other
 	}
 	var (
-		own      = len(j.Kubelets) == 0 // a selected kubelet tries the file's version, or none is selected
-		half     bool                   // a selected kubelet tries the version of the file's legacy half
-		passed   bool                   // a selected kubelet reads the file
-		unsigned bool                   // a selected kubelet reads the file without checking a checksum
+		triesVersion = len(j.Kubelets) == 0 // a selected kubelet tries the file's version, or none is selected
+		triesLegacy  bool                   // a selected kubelet tries the version of the file's legacy half
+		isRead       bool                   // a selected kubelet reads the file
+		unsigned     bool                   // a selected kubelet reads the file without checking a checksum
 	)
 	generations := j.kind.Generations()
 	for _, a := range j.Kubelets {
 		for _, try := range generationOf(generations, a.Kubelet).Attempts {
-			own = own || try.Version.Name == j.Version.Name
-			half = half || try.Version == j.Version.legacy
+			triesVersion = triesVersion || try.Version.Name == j.Version.Name
+			triesLegacy = triesLegacy || try.Version == j.Version.legacy
 		}
-		passed = passed || a.Read != nil
+		isRead = isRead || a.Read != nil
 		unsigned = unsigned || (a.Read != nil && a.unsigned)
 	}
 	switch {
-	case j.good && (own || passed):
+	case j.good && (triesVersion || isRead):
 		return OK
-	case !own && !passed && !half:
+	case !triesVersion && !isRead && !triesLegacy:
 		return Other
 	case !j.good && unsigned:
 		return Unsigned

@@ -37,17 +37,18 @@ func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kube
 	}
 	unexplained := dropped(target)
 	reasons := map[string]string{}
+	// The first kubelet from the target's release on that keeps a path gives the reason for it.
 	for _, k := range Kubelets(kind, &Question{}) {
 		if k.Release < target.Release || len(unexplained) == 0 {
 			continue
 		}
-		still := dropped(k)
+		stillDropped := dropped(k)
 		reason := fmt.Sprintf("only kubelet %s and later keep it", k.Release)
 		if k.Release == target.Release {
 			reason = fmt.Sprintf("kubelet %s keeps it only with %s", k.Release, strings.Join(k.Gates.Names(), " and "))
 		}
 		for path := range unexplained {
-			if still != nil && !still[path] {
+			if stillDropped != nil && !stillDropped[path] {
 				reasons[path] = reason
 				delete(unexplained, path)
 			}

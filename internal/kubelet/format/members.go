@@ -28,7 +28,8 @@ func copyMembers(into, from reflect.Value, differs func(name string, said reflec
 	}
 }
 
-// firstEntriesOnly returns v with no more than the first entry of each list and map in it.
+// firstEntriesOnly returns a small sample of v, in which each field that is a list or a map with string keys has at
+// most one entry. Of a map, it keeps the entry with the lowest key among those that have content.
 func firstEntriesOnly(v reflect.Value) reflect.Value {
 	switch {
 	case v.Kind() == reflect.Slice && v.Len() > 0 && !isBytes(v):

@@ -37,7 +37,8 @@ func (w *walker) report(f finding.Finding) {
 	}
 }
 
-// value reads one value.
+// value reads one value that decodes into t, and descends into its objects and lists. If t is nil or decodes itself,
+// the value is only checked for invalid UTF-8.
 func (w *walker) value(t reflect.Type, path string) {
 	t = w.structuralType(t)
 	switch kind := w.in.PeekKind(); {
@@ -67,6 +68,8 @@ func (w *walker) read(path string) (raw []byte) {
 	return raw
 }
 
+// members reads the members of an object that decodes into t, up to its closing brace. It reports unknown fields,
+// names in the wrong case, and duplicates.
 func (w *walker) members(t reflect.Type, path string) {
 	seen := map[string]bool{}
 	var unknown []string

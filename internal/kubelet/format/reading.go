@@ -36,7 +36,8 @@ type legacySum struct {
 	at, end          int // where it stands in an exact file
 }
 
-// decode fills r.document.
+// decode fills r.document, unless that has been done, and sets r.err and r.blank. It uses encoding/json only if no
+// fast path for exact files applies.
 func (r *reading[S]) decode() {
 	if r.document != nil {
 		return
@@ -46,13 +47,14 @@ func (r *reading[S]) decode() {
 	switch {
 	case f.exact == r:
 		r.err = fastsum.Decode(string(f.blob), r.document)
-	case f.exact != nil && r.copyFromExact(f.exact):
+	case f.exact != nil && r.copyFromExact(f.exact): // the call has filled the document
 	case r.spelled:
 		r.err = fastsum.Decode(string(f.older), r.document)
 	default:
 		r.err = oldjson.Unmarshal(f.blob, r.document)
 	}
 	if r.err == nil && v.Prefilled && f.exact == nil {
+		// New has stored a checksum. Decode into a document without it, to see whether the file has its own.
 		bare := reflect.New(v.typ).Interface().(Document[S])
 		r.blank = oldjson.Unmarshal(f.blob, bare) == nil && v.storedChecksum(bare) == 0
 	}
@@ -77,8 +79,9 @@ func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact fills r.document from an exact reading of the same file, to avoid decoding it again. It returns
-// false if the result is uncertain, so that the caller must decode the file.
+// copyFromExact fills r.document from an exact reading of the same file, to avoid decoding it again. If a member has
+// another type in r's version, it decodes a small sample of that member to get the error for r.err. If the sample
+// gives no error, it returns false, and the caller must decode the file.
 func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	exact.decode()
 	known := true
@@ -96,8 +99,8 @@ func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	return known
 }
 
-// decodedContent returns the file's content as r's version. If decoding failed halfway, it returns the part that
-// was decoded.
+// decodedContent returns the file's content as r's version. If decoding the file failed halfway, it returns the part
+// that was decoded, and r.err says why. The error that it returns is only about embedded JSON.
 func (r *reading[S]) decodedContent() (*S, error) {
 	if r.content != nil || r.badInner != nil {
 		return r.content, r.badInner
@@ -113,16 +116,17 @@ func (r *reading[S]) decodedContent() (*S, error) {
 	return r.content, nil
 }
 
-// decodeWithin decodes the string that has the content.
+// decodeWithin decodes the string that has the content. If another version has already decoded the same string into
+// members of the same types, it copies those instead.
 func (r *reading[S]) decodeWithin(doc InString[S]) error {
 	text, into := doc.Inner()
 	if r.file.exact == r {
 		return fastsum.Decode(*text, into)
 	}
-	if said := r.exactWithin(); said != nil {
-		known := true
-		copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(said).Elem(), func(string, reflect.Value) { known = false })
-		if known {
+	if decoded := r.exactWithin(); decoded != nil {
+		sameTypes := true
+		copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(decoded).Elem(), func(string, reflect.Value) { sameTypes = false })
+		if sameTypes {
 			return nil
 		}
 	}

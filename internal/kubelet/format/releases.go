@@ -51,19 +51,20 @@ func Writers[S any](k Kind[S], v *Version[S]) []string {
 // ranges. A range that needs a feature gate gets "with GATE". If strictly is set, a range that needs a gate to be
 // off gets "without GATE".
 func describeGenerations[S any](all []Generation[S], strictly bool, does func(*Generation[S]) bool) []string {
-	words := []string{}
-	var open *release.Span
+	ranges := []string{}
+	var pending *release.Span // the range that the next generation may still extend
 	flush := func() {
-		if open != nil {
-			words = append(words, open.String())
+		if pending != nil {
+			ranges = append(ranges, pending.String())
 		}
-		open = nil
+		pending = nil
 	}
 	for i := range all {
 		g := &all[i]
 		if !does(g) {
 			continue
 		}
+		// The span ends before the next generation. It stays open if no known release has a later one.
 		span := release.Span{From: g.Since}
 		known := release.All()
 		if next := slices.IndexFunc(all, func(h Generation[S]) bool { return h.Since > g.Since }); next >= 0 && all[next].Since <= known[len(known)-1].Minor {
@@ -71,22 +72,22 @@ func describeGenerations[S any](all []Generation[S], strictly bool, does func(*G
 		}
 		// The same releases with the gate set otherwise.
 		twin := slices.IndexFunc(all, func(h Generation[S]) bool { return h.Since == g.Since && h.Gate != g.Gate })
-		differs := twin >= 0 && !does(&all[twin])
+		dependsOnGate := twin >= 0 && !does(&all[twin])
 		switch {
-		case differs && g.Gate != 0:
+		case dependsOnGate && g.Gate != 0:
 			flush()
-			words = append(words, span.String()+" with "+g.Gate.Names()[0])
-		case differs && strictly:
+			ranges = append(ranges, span.String()+" with "+g.Gate.Names()[0])
+		case dependsOnGate && strictly:
 			flush()
-			words = append(words, span.String()+" without "+all[twin].Gate.Names()[0])
-		case open != nil && open.Has(span.From):
-		case open != nil && open.To+1 == span.From:
-			open.To = span.To
+			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
+		case pending != nil && pending.Has(span.From): // its twin has covered these releases
+		case pending != nil && pending.To+1 == span.From:
+			pending.To = span.To
 		default:
 			flush()
-			open = &span
+			pending = &span
 		}
 	}
 	flush()
-	return words
+	return ranges
 }

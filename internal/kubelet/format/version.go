@@ -132,6 +132,7 @@ func InHalves[S any](a About, legacy *Version[S], manager string, fresh func() H
 	return v.initialized()
 }
 
+// initialized sets the fields of v that follow from its document type, and returns v.
 func (v *Version[S]) initialized() *Version[S] {
 	empty := v.New()
 	v.typ = reflect.TypeOf(empty).Elem()
@@ -145,29 +146,29 @@ func (v *Version[S]) initialized() *Version[S] {
 
 // compile builds the plan with which package fastsum scans exact files of this version.
 func (v *Version[S]) compile() *fastsum.Plan {
-	t, doc := *v.types, v.New()
-	t.Fresh = doc
-	_, t.Inner = v.Types()
+	described, doc := *v.types, v.New()
+	described.Fresh = doc
+	_, described.Inner = v.Types()
 	for i, s := range v.Sums {
-		found := fastsum.Sum{Field: s.Field, Member: s.Member, Of: v.typ}
-		head := "*"
+		sum := fastsum.Sum{Field: s.Field, Member: s.Member, Of: v.typ}
+		typePrefix := "*" // a whole document is dumped through a pointer
 		switch member := jsonfields.Find(v.typ, s.Member); {
 		case s.CRC:
-			found.Algorithm = fastsum.CRC
-		case i > 0:
-			found.Of = v.legacy.typ
-		case s.Member == "":
+			sum.Algorithm = fastsum.CRC
+		case i > 0: // the checksum of the legacy half
+			sum.Of = v.legacy.typ
+		case s.Member == "": // it covers the whole document
 		case member.Type.Kind() == reflect.String:
-			found.Algorithm = fastsum.Text
-		default:
-			found.Of, head = member.Type, ""
+			sum.Algorithm = fastsum.Text
+		default: // it covers a struct, which is dumped as a value
+			sum.Of, typePrefix = member.Type, ""
 		}
 		for _, name := range s.Names {
-			found.Heads = append(found.Heads, head+name)
+			sum.Heads = append(sum.Heads, typePrefix+name)
 		}
-		t.Sums = append(t.Sums, found)
+		described.Sums = append(described.Sums, sum)
 	}
-	plan, err := fastsum.Compile(t)
+	plan, err := fastsum.Compile(described)
 	if err != nil {
 		panic(v.Name + ": " + err.Error()) // a mistake in the description, which any test finds
 	}
@@ -188,7 +189,8 @@ func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
 	return v.field(doc, v.Sums[0].Field).Uint()
 }
 
-// Covers returns the value that the i-th checksum of doc is computed over.
+// Covers returns the value that the i-th checksum of doc is computed over: one member, or a copy of the document with
+// its checksum set to 0. The second checksum is that of the legacy half.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	if i > 0 {
 		return v.legacy.Covers(0, doc.(Halves[S]).Legacy())

@@ -68,6 +68,7 @@ func kubeletErrorText(err error, names checksum.Names) string {
 		}
 		return part
 	}
+	// An error of the Go 1.27 decoder words itself. Only the type names in it are replaced.
 	if te, ok := errors.AsType[newTypeError](err); ok && te.Type != nil {
 		printed := *te.UnmarshalTypeError
 		printed.Struct = short(te.Struct)
@@ -77,6 +78,7 @@ func kubeletErrorText(err error, names checksum.Names) string {
 		}
 		return strings.TrimSuffix(printed.Error(), te.Type.String()) + names.TypeString(te.Type) + reason
 	}
+	// An error of the older decoder is put together here, in that decoder's words.
 	te, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok || te.Type == nil {
 		return err.Error()

@@ -147,7 +147,8 @@ func (p *parser) accept(c byte) bool {
 	return false
 }
 
-// value reads n, and reports whether it is whole.
+// value reads the value at p.End into n, and reports whether it is whole. If no value starts there, or a limit is
+// reached, n is not added to the tree.
 func (p *parser) value(n *Node, depth int) bool {
 	p.skipSpace()
 	if p.End >= len(p.Text) || strings.IndexByte(",]}:", p.Text[p.End]) >= 0 || depth > maxDepth || len(p.Nodes) > maxNodes {
@@ -189,7 +190,8 @@ func (p *parser) value(n *Node, depth int) bool {
 	return n.Whole
 }
 
-// readChildren reads the members of an object, or the elements of a list.
+// readChildren reads the members of an object, or the elements of a list, and reports whether it reached the closing
+// bracket end.
 func (p *parser) readChildren(up *Node, end byte, depth int) bool {
 	p.End++
 	if p.accept(end) {
@@ -216,7 +218,7 @@ func (p *parser) readChildren(up *Node, end byte, depth int) bool {
 		}
 		count := len(p.Nodes)
 		whole := p.value(n, depth+1)
-		if len(p.Nodes) > count {
+		if len(p.Nodes) > count { // a value has at least begun
 			up.Add(n)
 		}
 		switch {

@@ -28,6 +28,7 @@ func (o *Object) encode(dst []byte) []byte {
 			}
 		case map[string]any:
 			for _, key := range sorted.Keys(v) {
+				// A map entry is a message with the key as field 1 and the value as field 2.
 				entry := appendBytes(nil, 1, []byte(key))
 				value := *f
 				value.number = 2
@@ -42,6 +43,7 @@ func (o *Object) encode(dst []byte) []byte {
 	return dst
 }
 
+// encode appends one value of the field, with its tag. For a nil value, it appends the zero value of the field's type.
 func (f *field) encode(dst []byte, value any) []byte {
 	switch v := value.(type) {
 	case string:
@@ -72,7 +74,7 @@ func (f *field) encode(dst []byte, value any) []byte {
 	return appendBytes(dst, f.number, nil)
 }
 
-// appendTag begins a field: it says which, and how its value is written.
+// appendTag returns the tag with which a field begins: its number, and how its value is written.
 func appendTag(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
 
 func appendNumber(dst []byte, field int32, n uint64) []byte {

@@ -13,6 +13,7 @@ import (
 // neither a name nor a constant.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
+// append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API.
 func (o *Object) append(dst []byte, hide string) []byte {
 	switch o.of.name {
 	case "Quantity":
@@ -39,6 +40,8 @@ func (o *Object) append(dst []byte, hide string) []byte {
 	return append(dst, '}')
 }
 
+// appendMembers appends the members of o, each followed by a comma. Those of an embedded message (JSON name "-") are
+// written as members of o. It leaves out unset fields, and plain fields with a zero value. For hide, see JSON.
 func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	for i := range o.of.fields {
 		f := &o.of.fields[i]

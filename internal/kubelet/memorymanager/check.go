@@ -108,6 +108,8 @@ type group struct {
 func (s *State) isConsistent() bool {
 	assignments := make(map[int]int, len(s.MachineState))
 	reserved := make(map[group]uint64, 2*len(s.MachineState))
+	// fits adds blocks to the two tallies above. It fails unless each block lists exactly the group that its nodes are
+	// in.
 	fits := func(blocks []Block) bool {
 		for i := range blocks {
 			b := &blocks[i]
@@ -142,6 +144,7 @@ func (s *State) isConsistent() bool {
 			}
 		}
 	}
+	// Take what each node reserves from the tally of its group. Nothing may be left in the end.
 	for id, node := range s.MachineState {
 		if node == nil || node.NumberOfAssignments != assignments[id] || len(node.Cells) == 0 || !isRising(node.Cells) {
 			return false
@@ -221,7 +224,8 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 }
 
 // assignBlocks reserves the memory of each block on its NUMA nodes, filling one node after the other. It reports a
-// finding and returns false if a block cannot be placed.
+// finding and returns false if a block names an unknown node or resource, or too many nodes. Memory that does not fit
+// is left out without a finding.
 func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding.Finding)) bool {
 	for i, b := range blocks {
 		at := fmt.Sprintf("%s[%d]", path, i)
@@ -268,7 +272,7 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, g.Cells), describeGroup(id, w.Cells)))
 			continue
 		}
-		if seen[id] {
+		if seen[id] { // the sums of this group have been compared
 			continue
 		}
 		for _, member := range group {

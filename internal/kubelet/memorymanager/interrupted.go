@@ -41,6 +41,7 @@ func (s *State) isBetweenWrites(booked Nodes) bool {
 		return fitsOneContainer && (reservesMemory || canReuseMemory)
 	case by.assignments == 0: // a container is taking over the memory of an init container
 		for _, containers := range s.Entries {
+			// Both containers list the memory, so the blocks hold the missing amount at least twice.
 			if len(containers) > 1 && by.isCoveredBy(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {
 				return true
 			}
@@ -72,29 +73,29 @@ func (by *imbalance) isCoveredBy(blocks []Block, times int64) bool {
 	return true
 }
 
-// imbalance returns the difference between the machine state and booked. ok is true only if exactly one group of
-// NUMA nodes differs.
+// imbalance returns the difference between the machine state and booked. ok is true only if exactly one group of NUMA
+// nodes differs, and the number of assignments is off by the same amount on all of its nodes.
 func (s *State) imbalance(booked Nodes) (by imbalance, ok bool) {
-	var differing []int
+	var miscounted []int
 	seen := map[int]bool{}
 	for _, id := range sorted.Keys(s.MachineState) {
 		got, want := s.MachineState[id], booked[id]
 		if len(got.Cells) > maxNodes {
 			return by, false
 		}
-		group, listed := slices.Sorted(slices.Values(got.Cells)), slices.Sorted(slices.Values(want.Cells))
-		more := got.NumberOfAssignments - want.NumberOfAssignments
+		group, bookedGroup := slices.Sorted(slices.Values(got.Cells)), slices.Sorted(slices.Values(want.Cells))
+		extraAssignments := got.NumberOfAssignments - want.NumberOfAssignments
 		switch {
-		case more != 0:
-			differing = append(differing, id)
-		case !slices.Equal(group, listed):
+		case extraAssignments != 0:
+			miscounted = append(miscounted, id)
+		case !slices.Equal(group, bookedGroup):
 			return by, false
 		}
 		if seen[id] {
 			continue
 		}
-		if more < 0 {
-			group = listed
+		if extraAssignments < 0 { // the machine state does not count the blocks yet, so only they show the group
+			group = bookedGroup
 		}
 		for _, member := range group {
 			seen[member] = true
@@ -105,18 +106,18 @@ func (s *State) imbalance(booked Nodes) (by imbalance, ok bool) {
 				reserved[name] = d
 			}
 		}
-		if more == 0 && len(reserved) == 0 {
+		if extraAssignments == 0 && len(reserved) == 0 {
 			continue
 		}
-		if by.group != nil {
+		if by.group != nil { // a second group differs
 			return by, false
 		}
-		by = imbalance{id, group, more, reserved}
+		by = imbalance{id, group, extraAssignments, reserved}
 	}
-	for _, id := range differing {
+	for _, id := range miscounted {
 		if s.MachineState[id].NumberOfAssignments-booked[id].NumberOfAssignments != by.assignments {
 			return by, false
 		}
 	}
-	return by, by.group != nil && (differing == nil || slices.Equal(differing, by.group))
+	return by, by.group != nil && (miscounted == nil || slices.Equal(miscounted, by.group))
 }

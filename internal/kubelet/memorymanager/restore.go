@@ -12,7 +12,8 @@ func (Kind) Refusal(err error, _ release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete the memory manager checkpoint file %q before restarting Kubelet", err, path)
 }
 
-// Restore follows restoreState.
+// Restore follows the kubelet's restoreState. It refuses another policy, and crashes on a null memory table. Pod
+// entries are kept only if their feature gate is on.
 func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.Node) (*State, error) {
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("[memorymanager] configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))

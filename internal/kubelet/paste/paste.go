@@ -52,7 +52,7 @@ func Find(blob []byte) *Text {
 	t := &Text{}
 	text := t.decode(blob)
 	var around [][]byte // what comes before each file, and after the last
-	end, budget := 0, len(text)+maxRescan
+	lastFileEnd, budget := 0, len(text)+maxRescan
 	for at, n := 0, 0; ; n++ {
 		match := opening.FindIndex(text[at:])
 		if match == nil {
@@ -64,7 +64,7 @@ func Find(blob []byte) *Text {
 		}
 		start := at + match[0]
 		lineStart := at + bytes.LastIndexByte(text[at:start], '\n') + 1
-		object, length, made := objectAt(text[start:], text[lineStart:start])
+		object, length, undone := objectAt(text[start:], text[lineStart:start])
 		if object == nil {
 			t.Incomplete = t.Incomplete || member.Match(text[start:])
 			if t.Incomplete && t.Files == nil {
@@ -77,16 +77,17 @@ func Find(blob []byte) *Text {
 		at = start + length
 		if hasChecksum(object) {
 			t.Files = append(t.Files, object)
-			around = append(around, text[end:start])
-			end = at
-			t.edits.add(made)
+			around = append(around, text[lastFileEnd:start])
+			lastFileEnd = at
+			t.edits.add(undone)
 		}
 	}
 	if t.Files == nil || isBinary(around[0]) {
 		return nil
 	}
-	tail := bytes.TrimSpace(text[end:])
-	t.classifySurroundings(append(around, text[end:]))
+	tail := bytes.TrimSpace(text[lastFileEnd:])
+	t.classifySurroundings(append(around, text[lastFileEnd:]))
+	// This is damage on disk, not pasting: binary data or the end of an older file follows an untouched file.
 	if t.Appended() && len(t.Files) == 1 && !t.Incomplete && (isBinary(tail) || olderEnd.Match(tail)) {
 		return nil
 	}
@@ -105,8 +106,8 @@ var (
 
 func isBinary(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
 
-// objectAt returns the object that text starts with and how many bytes it takes, or nil.
-// Margin is what precedes it on its line.
+// objectAt returns the object that text starts with as valid JSON, and how many bytes of text it takes. made counts
+// the edits that had to be undone. The object is nil if it cannot be mended. margin is what precedes it on its line.
 func objectAt(text, margin []byte) (object []byte, length int, made edits) {
 	if n := int(jsonfault.FirstObject(text)); n > 0 {
 		return text[:n:n], n, made
@@ -124,7 +125,7 @@ func hasChecksum(object []byte) bool {
 	return json.Unmarshal(object, &sums) == nil && (sums.Checksum != nil || sums.DataChecksum != nil)
 }
 
-// decode returns blob as plain UTF-8.
+// decode returns blob as plain UTF-8 without terminal control sequences, and counts what it has undone in t.edits.
 func (t *Text) decode(blob []byte) []byte {
 	switch encoding := charset.Detect(blob); {
 	case encoding.IsUTF16():

@@ -86,6 +86,7 @@ func (s *scanner) object() bool {
 			s.copyString(r)
 		case r == '\r' || r == '\n':
 			s.joinLines()
+			// A line break between tokens is valid JSON. It counts as an edit only within a number or a word.
 			if len(s.rest) > 0 && strings.IndexByte(literals, s.rest[0]) >= 0 && strings.IndexByte(literals, s.out[len(s.out)-1]) >= 0 {
 				s.edits[wrapped]++
 			}
@@ -107,7 +108,8 @@ func (s *scanner) object() bool {
 	return false
 }
 
-// copyString copies the string that open has started.
+// copyString copies the string that the quotation mark open has started. It joins wrapped lines, and writes plain
+// double quotes in place of others.
 func (s *scanner) copyString(open rune) {
 	s.writeQuote(open)
 	for escaped := false; len(s.rest) > 0; {

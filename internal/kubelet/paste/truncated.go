@@ -38,13 +38,14 @@ func Readable(blob []byte) []byte {
 		return nil
 	}
 	if fault.Reason != jsonfault.Truncated {
-		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
+		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:] // keep only what precedes the syntax error
 	}
 	isElided := bytes.HasPrefix(s.rest, []byte("..."))
 	hasEnd := isClosed || bytes.Contains(s.rest, []byte(checksumNameEnd))
 	if hasEnd && !isElided {
 		return nil // the file is not truncated, but damaged in another way
 	}
+	// If the cut is in the embedded JSON, close the string, and then close the JSON in it.
 	if m := dataString.FindSubmatch(s.out); m != nil {
 		var inner string
 		if json.Unmarshal(append(bytes.TrimRight(s.out[len(m[0])-1:], `\`), '"'), &inner) == nil {

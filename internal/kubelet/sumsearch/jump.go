@@ -23,7 +23,9 @@ const (
 	leastSpan = 32      // bytes between two jumps
 )
 
-// Pass returns the state after bytes a to b, from h.
+// Pass returns the state after hashing bytes a to b of the text, starting from the state h. It avoids hashing a long
+// range byte by byte. A CRC is linear, so only the difference between h and the known state has to be carried forward.
+// For FNV-1a, it undoes the jump near a and does the jump near b, which leaves the effect of the bytes between them.
 func (t *Text) Pass(a, b int, h uint32) uint32 {
 	if t.alg == CRC32 {
 		if b-a <= shortCRC {
@@ -46,6 +48,8 @@ func (t *Text) Pass(a, b int, h uint32) uint32 {
 	return hashFrom(t.alg, h, t.Bytes[last*t.span:b])
 }
 
+// prepare computes a jump for every span bytes of the text. It hashes the text in 256 lanes, one for each low byte
+// that a state can start with.
 func (t *Text) prepare() {
 	t.span = max(leastSpan, len(t.Bytes)/maxJumps)
 	t.jumps = make([]jump, len(t.Bytes)/t.span+1)
