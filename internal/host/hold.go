@@ -23,7 +23,7 @@ const maxState = 16 << 20
 const (
 	errNested input.Gap = "is an archive inside an archive; unpack the outer one"
 	errLog    input.Gap = "is a log, and ckpt does not read logs from an archive"
-	errBinary input.Gap = "is a large binary in an archive, so ckpt reads only its version"
+	errBinary input.Gap = "is too large, and is not text; ckpt reads only the version of such a file in an archive"
 )
 
 // contentToHold reads a member of an archive, and returns what to keep of it in memory. That is the whole content,

@@ -12,7 +12,7 @@ import (
 
 const (
 	// widthWithoutTerminal is the width of the table of nodes in a file or a pipe.
-	widthWithoutTerminal = 120
+	widthWithoutTerminal = 100
 	// seeBelow replaces a cell whose text is below the table.
 	seeBelow = "see below"
 )
