@@ -15,7 +15,7 @@ import (
 func TestAnswerNamesItsBasis(t *testing.T) {
 	lines := map[assess.Basis]string{
 		assess.ByRunningKubelet: ", and running pods keep their CPUs, memory and devices.\n",
-		assess.BySimulation:     ", judging by its state files and resource settings. Running pods keep their CPUs, memory and devices.\n",
+		assess.BySimulation:     ", judging by the state files and resource settings. Running pods keep their CPUs, memory and devices.\n",
 	}
 	for _, test := range []struct {
 		title, args, edited string

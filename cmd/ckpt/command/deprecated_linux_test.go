@@ -46,7 +46,7 @@ func TestDeprecatedBesideKubelet(t *testing.T) {
 				after, _ := os.ReadFile(file)
 				calls, _ := os.ReadFile("log")
 				written := string(before) != string(after)
-				if code != want || written != (want == exitGood) || len(calls) > 0 || written == strings.Contains(errs, "stop the ") {
+				if code != want || written != (want == exitGood) || len(calls) > 0 || written == strings.Contains(errs, "the new files; stop") {
 					t.Errorf("%s: code %d, written %t, systemctl was told %q: %s%s", line, code, written, calls, out, errs)
 				}
 			})

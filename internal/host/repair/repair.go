@@ -335,7 +335,7 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 	if state.Phase.isDown() || waitsForThisJob {
 		return nil
 	}
-	return fmt.Errorf("%s is %s, so the kubelet would overwrite the new files\nstop the service and whatever starts it",
+	return fmt.Errorf("%s is %s, so the kubelet would overwrite the new files; stop the service and whatever starts it",
 		j.Service.Name(), state.Detail)
 }
 

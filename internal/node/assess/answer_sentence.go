@@ -78,7 +78,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	}
 	starts := " will start" + with
 	if basis != ByRunningKubelet {
-		starts += ", judging by its state files and resource settings"
+		starts += ", judging by the state files and resource settings"
 	}
 	switch {
 	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():

@@ -92,8 +92,8 @@ func (memoryUseCheck) describe(p problem.Problem) Problem {
 }
 
 func (ch memoryUseCheck) candidates(problem.Problem) []candidate {
-	text := "before the kubelet restarts, lower the memory reservations or the eviction threshold, " +
-		"or move pods away until the rest use less than " + readableBytes(ch.memoryLeftToPods())
+	text := "before the kubelet restarts, move pods away until the rest use less than " + readableBytes(ch.memoryLeftToPods()) +
+		", or choose a lower memory reservation or eviction threshold"
 	return []candidate{changing(Action{Kind: Manual, Text: text})}
 }
 
