@@ -185,7 +185,7 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 	}
 	for _, cost := range costs {
 		if !slices.Contains(advice.Causes, cost) {
-			notes = append(notes, "with ckpt fix alone, "+cost)
+			notes = append(notes, "if you run only ckpt fix and skip the other steps, "+cost)
 		}
 	}
 	return append(notes, "to accept the loss: "+f.Before.mainChecker().fixAction(problem.Problem{}).allowingLoss().Text)

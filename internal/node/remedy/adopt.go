@@ -151,7 +151,7 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
 	case !added.IsEmpty() && len(p.input.UnlistedPods(old).Pods) > 0: // Adopt does not mend an interrupted write
-		return "", errors.New("other files of the node name pods that may have these CPUs")
+		return "", errors.New("the node has traces of pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil
 	}

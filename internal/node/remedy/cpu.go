@@ -112,9 +112,9 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case absent.IsHalfWritten(unlisted.Size()) && !p.truncated:
 		return "the kubelet was probably killed while it was releasing these CPUs", nil, false
 	case len(absent.Pods) > 0:
-		return "other files of the node name pods that may have these CPUs", asHolders(absent), false
+		return "the node has traces of pods that may have these CPUs", asHolders(absent), false
 	case absent.All:
-		return "the node's other files list all pods, and none of them has these CPUs", nil, false
+		return "every pod on the node is accounted for, and no pod has these CPUs", nil, false
 	case p.truncated:
 		return "", nil, true // salvage supplies the basis
 	}

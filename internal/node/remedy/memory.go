@@ -23,7 +23,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 			s.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
 			s.loses = p.input.PodsUnlistedInMemory(st)
 			if s.loses != nil {
-				s.Basis = "other files of the node name pods that may have this memory"
+				s.Basis = "the node has traces of pods that may have the memory which the file does not account for"
 			}
 			return p.propose(s, rebuilt)
 		case f.Severity == kubelet.SeverityError:

@@ -289,7 +289,7 @@ func (p *planner) finishRebuild(s *Step, content any) *Step {
 		}
 	}
 	if all != nil {
-		s.Basis = "the entries are taken from " + words.And(all...)
+		s.Basis = "the assignments are read from " + words.And(all...)
 	}
 	return p.propose(s, content)
 }
