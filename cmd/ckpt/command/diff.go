@@ -163,7 +163,7 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 		nodes = append(nodes, n)
 	}
 	if host.MaskAlike(cmd.Context(), nodes) {
-		printNote(cmd, "values that ckpt collect masks are not compared")
+		printNote(cmd, "possible secrets were not compared, because they are masked in an archive from ckpt collect")
 	}
 	for _, f := range kubelet.Files() {
 		var pair [2]namedBlob

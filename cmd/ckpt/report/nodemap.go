@@ -66,6 +66,8 @@ func newNodeMap(h Holdings) *nodeMap {
 
 // drawNodes draws the cores, memory and devices of each NUMA node, and then a legend of the marks that were used.
 func (m *nodeMap) drawNodes(p *page.Page) {
+	p.Line()
+	p.Line(page.Faint.Say("Each column is a core. A number is a CPU, and a letter is a pod in the table."))
 	var folded []int
 	for _, n := range m.NUMA {
 		if n.CPUs == "" && !n.hasHeldMemory() {
@@ -99,7 +101,6 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		}
 	}
 	p.Line()
-	p.Line(page.Faint.Say("Each column is a core. Numbers are CPU IDs; letters are pods."))
 	p.Line(legend...)
 	if m.hasUnplacedFreeDevices() {
 		p.Line(page.Faint.Say("Free devices are not drawn: only a running kubelet knows their NUMA nodes."))
@@ -220,7 +221,7 @@ func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 		}
 		draw(markHeld, held)
 		draw(markFree, t.Free)
-		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s", words.Size(t.Free), words.Size(t.Allocatable))})...)
+		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s allocatable", words.Size(t.Free), words.Size(t.Allocatable))})...)
 	}
 }
 

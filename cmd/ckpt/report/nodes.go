@@ -176,8 +176,11 @@ func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 		total += len(some)
 		if len(some) > maxEqualRows {
 			counted = append(counted, fmt.Sprintf("%d nodes could not be checked: %s", len(some), why))
-		} else {
-			rows = append(rows, some...)
+			continue
+		}
+		for _, row := range some {
+			row.problem = "unknown: " + row.problem
+			rows = append(rows, row)
 		}
 	}
 	return rows, counted, total

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -89,6 +88,17 @@ func (h Holdings) describeCPU(n int) string {
 	return where + ": not listed in cpu_manager_state"
 }
 
+// freeCPUsSentence names the free CPUs of a NUMA node. cpus is a list such as "4-7", or empty.
+func freeCPUsSentence(cpus string) string {
+	switch {
+	case cpus == "":
+		return "No CPU is free."
+	case strings.ContainsAny(cpus, ",-"):
+		return "CPUs " + cpus + " are free."
+	}
+	return "CPU " + cpus + " is free."
+}
+
 // writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that have any of its
 // resources.
 func (h Holdings) writeNUMANode(p *page.Page, id int) {
@@ -104,17 +114,14 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 		has = append(has, "CPUs "+n.CPUs)
 	}
 	if n.CPUs != "" && h.cpusKnown {
-		free = append(free, "CPUs "+cmp.Or(n.Shared, "none"))
+		free = append(free, freeCPUsSentence(n.Shared))
 	}
 	if t := n.Memory["memory"]; t != nil {
-		has = append(has, page.Size(t.TotalMemSize))
-		free = append(free, page.Size(t.Free))
+		has = append(has, page.Size(t.TotalMemSize)+" of memory in total")
+		free = append(free, page.Size(t.Free)+" of memory is free.")
 	}
-	sentence := "NUMA node " + here + " has " + page.And(has...)
-	if free != nil {
-		sentence += ". Free: " + page.And(free...)
-	}
-	p.Prose(sentence + ".")
+	sentence := "NUMA node " + here + " has " + page.And(has...) + "."
+	p.Prose(strings.Join(append([]string{sentence}, free...), " "))
 	for _, d := range n.Devices {
 		p.Prose(d.Resource + ": " + d.summary() + ".")
 	}

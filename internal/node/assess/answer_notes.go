@@ -138,6 +138,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	case specs.NamesOnly, specs.ListFault != "":
 		w.Notes = append(w.Notes, PodListNote(an.Node))
 	case lacksSpecs && a.Outcome == Unknown && a.Gap.Next == "" && an.evidence().specsMaySettle():
+		w.Causes = append(w.Causes, "ckpt cannot be sure without the specs of the pods")
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}
 }

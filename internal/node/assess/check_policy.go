@@ -69,7 +69,7 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 // the policy on again, evict the pods, or accept the loss. If the state file exists, which for this problem means that
 // it does not decode, a note says how ckpt fix can keep the policy off.
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
-	turnOn := changing(ch.edit.set(p.Field, p.Was)).noting("to change the policy, drain the node first")
+	turnOn := changing(ch.edit.set(p.Field, p.Was)).noting(drainToKeepPolicy(p))
 	if _, fileExists := ch.Node.Files[p.File]; fileExists {
 		turnOn.note = "to keep the policy off, for example because another program pins containers: " + ch.fixAction(p).allowingLoss().Text
 	}
@@ -100,9 +100,14 @@ func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
 		return ch.standardCandidates(p)
 	}
-	note := "to change the policy, drain the node first"
+	note := drainToKeepPolicy(p)
 	if len(p.Pods) > 0 {
 		note += ": " + podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
 	}
 	return ch.standardCandidates(p, changing(ch.edit.set(p.Field, p.Was)).noting(note))
+}
+
+// drainToKeepPolicy returns the note for an operator who wants the configured policy, and not the old one back.
+func drainToKeepPolicy(p problem.Problem) string {
+	return "if you do want " + p.Field + " " + p.Is + ", drain the node first"
 }

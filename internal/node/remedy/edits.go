@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 
@@ -33,9 +32,22 @@ func (s *Step) Edits() (edits []Edit) {
 		if c.Old == c.New || isWholeEntry || isSecret {
 			return nil
 		}
-		edits = append(edits, Edit{subjectOfPath(c.Path), cmp.Or(c.New, "none"), cmp.Or(c.Old, "none")})
+		edits = append(edits, Edit{subjectOfPath(c.Path), describeValue(c.Path, c.New), describeValue(c.Path, c.Old)})
 	}
 	return edits
+}
+
+// describeValue returns a value of a state file for people. An amount of memory stays exact, because damage may
+// change only its last digit.
+func describeValue(path, value string) string {
+	isAmountOfMemory := strings.Contains(path, ".memoryMap[") || strings.HasSuffix(path, ".size")
+	switch {
+	case value == "":
+		return "none"
+	case isAmountOfMemory:
+		return value + " bytes"
+	}
+	return value
 }
 
 // subjects name the values at some paths. [*] stands for a key.

@@ -130,7 +130,7 @@ func (s *start) checkDevices() {
 	case s.input.Directories[DeviceCheckpoint]:
 		warn("the kubelet starts, but rejects each pod that asks for devices: " + a.Error)
 	default:
-		warn("the kubelet starts without knowing which devices are in use: " + a.Error)
+		warn("the kubelet cannot use " + DeviceCheckpoint + ", so it starts without knowing which devices are in use: " + a.Error)
 	}
 }
 
