@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// isPlain reports whether text is a whole number with a common suffix. Other valid quantities exist, but do not
-// take the fast path.
+// isPlain reports whether text is a whole number of up to 15 digits, with an optional common suffix such as "Mi". Other
+// valid quantities exist, but the fast checksum scanner leaves them to the JSON decoder.
 func isPlain(text []byte) bool {
 	i := 0
 	for i < len(text) && text[i]-'0' < 10 {
@@ -25,6 +25,8 @@ func isPlain(text []byte) bool {
 	return false
 }
 
+// dumpQuantity parses text as a quantity, and appends it to dst as it is printed in the text that a checksum covers. It
+// returns false unless text is a whole number with a common suffix or none.
 func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	if !isPlain(text) {
 		return dst, false

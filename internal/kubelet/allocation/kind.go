@@ -35,21 +35,22 @@ func (Kind) Files() []format.FileName {
 	}
 }
 
-// Versions implements [format.Kind].
+// Versions returns the on-disk versions of the file, the likeliest first.
 func (Kind) Versions() []*format.Version[State] {
 	return []*format.Version[State]{versionV3, versionV4, versionV2, versionV1}
 }
 
-// Marks implements [format.Kind].
+// Marks returns sets of JSON member names. A file that has all members of one set is likely of this kind.
 func (Kind) Marks() [][]string {
 	return [][]string{{"allocationEntries"}, {"resizeStatusEntries"}, {"podList"}, {"data", "checksum"}}
 }
 
-// Signs implements [format.Kind].
+// Signs returns texts of which every file of this kind contains at least one. "ntries" matches both "entries" and names
+// such as "allocationEntries".
 func (Kind) Signs() []string { return []string{"ntries", "podList", `"{}"`} }
 
-// Generations follow pkg/kubelet/status/state, and from 1.33 on
-// pkg/kubelet/allocation/state.
+// Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
+// kubelet's pkg/kubelet/status/state, and from 1.33 on pkg/kubelet/allocation/state.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 const (
@@ -87,7 +88,7 @@ var types = &format.Types{
 	},
 }
 
-// Refusal returns the kubelet's text.
+// Refusal returns the message that the kubelet logs when it refuses the file at path because of err.
 func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	what := "pod allocation"
 	if k.Release >= 33 {
@@ -164,7 +165,8 @@ func mapPods[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
 	return out
 }
 
-// Lost compares the two states in the form in which they are written to a file.
+// Lost returns the paths of the data in full that is missing from held, or different there. It compares the states in
+// the form in which they are written, so the paths have the file's names.
 func (Kind) Lost(full, held *State) []string { return format.Lost(full.layout(), held.layout()) }
 
 // Check looks for requests above their limits. That all quantities parse was
@@ -199,7 +201,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// Example has one container, whose pod has resources, too.
+// Example returns a sample state for kubelet k, with one container. From 1.33 on, its pod also has pod-level resources.
 func (Kind) Example(k release.Kubelet) *State {
 	const pod = format.ExamplePod
 	cpu, _ := quantity.Parse("500m")

@@ -89,6 +89,9 @@ func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, hasNullList 
 	return true
 }
 
+// explainSpellings says why the checksum does not match the file. choice[i] is the index of the spelling that the
+// checksum covers for the quantity texts[i], where 0 is the file's own spelling. If no quantity is spelled differently,
+// the reason is an empty map.
 func explainSpellings(texts []string, choice []int) string {
 	for i, c := range choice {
 		if c > 0 {
@@ -98,8 +101,9 @@ func explainSpellings(texts []string, choice []int) string {
 	return "the checksum covers an empty map, but the kubelet reads it back as null"
 }
 
-// respell returns the entries with each quantity in the chosen spelling; if
-// empties is set, with empty lists where there was none.
+// respell returns a copy of entries in which each quantity has another spelling: texts[i] is replaced by
+// spellings[texts[i]][choice[i]]. Nil maps of pods and containers become empty ones. Nil resource lists do so only if
+// empties is set.
 func respell(entries map[string]map[string]hashedList, spellings map[string][]quantity.Hashed, texts []string, choice []int, empties bool) map[string]map[string]hashedList {
 	chosen := map[string]quantity.Hashed{}
 	for i, text := range texts {

@@ -43,6 +43,7 @@ type layout struct {
 	Entries             any               `json:"entries,omitempty"`
 }
 
+// layout returns s with the member names that its version has in the file.
 func (s *State) layout() *layout {
 	switch {
 	case s.Lists != nil || s.ResizeStatus != nil:

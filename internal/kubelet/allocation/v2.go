@@ -27,6 +27,7 @@ var versionV2 = format.Within(format.About{
 	return &v2{Data: "null", Checksum: checksum.OfString("null")}
 })
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v2) Inner() (*string, any) { return &d.Data, &d.info }
 func (d *v2) Content() *State       { return &State{Containers: d.info.AllocationEntries} }
 

@@ -57,11 +57,14 @@ var aboutV3 = format.About{
 
 const wordsV3 = "failed to get pod resource information: "
 
+// v3Version returns the version v3 for the releases that store each pod as a P. older lists its variants in earlier
+// releases, which know fewer fields.
 func v3Version[P any](older ...*format.Version[State]) *format.Version[State] {
 	sum := format.Sum{Field: "checksum", Member: "data"}
 	return format.Within(aboutV3, types, sum, wordsV3, func() format.InString[State] { return &v3[P]{} }, older...)
 }
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[P]) Inner() (*string, any) { return &d.Data, &d.info }
 func (d *v3[P]) Content() *State       { return &State{Pods: format.As[v3Data[Pod]](d.info).Entries} }
 

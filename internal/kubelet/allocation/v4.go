@@ -39,8 +39,11 @@ var versionV4 = format.Within(format.About{
 }, types, format.Sum{Field: "checksum", Member: "data"}, wordsV3+"failed to unmarshal V2 checkpoint data: ",
 	func() format.InString[State] { return &v4{} })
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v4) Inner() (*string, any) { return &d.Data, &d.info }
-func (d *v4) Foreign() error        { return d.versionTagError(tagV4) }
+
+// Foreign returns the kubelet's error if the file's version field is not that of v4, and otherwise nil.
+func (d *v4) Foreign() error { return d.versionTagError(tagV4) }
 
 func (d *v4) Content() *State {
 	pods, err := kubepod.Pods(d.info.PodList)
@@ -48,7 +51,7 @@ func (d *v4) Content() *State {
 		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", wordsV3, err)}
 	}
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
-	maps.Copy(s.Pods, d.info.Entries) // the file says it, even if the list lacks a pod
+	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {
 		uid, pod := object.Object("ObjectMeta").Text("UID"), podOf(object)
 		// In actuated_pods_state, a pod has the resources of its cgroup, even if it did not ask for
@@ -93,9 +96,12 @@ type untagged struct {
 var versionV3Of138 = format.Within(aboutV3, types, format.Sum{Field: "checksum", Member: "data"},
 	wordsV3+"failed to migrate legacy V1 checkpoint: ", func() format.InString[State] { return &untagged{} })
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *untagged) Inner() (*string, any) { return &d.Data, &d.info }
-func (d *untagged) Foreign() error        { return d.versionTagError("") }
-func (d *untagged) Content() *State       { return &State{Pods: d.info.Entries} }
+
+// Foreign returns the kubelet's error if the file names a version, and otherwise nil. A v3 file names none.
+func (d *untagged) Foreign() error  { return d.versionTagError("") }
+func (d *untagged) Content() *State { return &State{Pods: d.info.Entries} }
 
 func (d *untagged) Write(s *State) error {
 	d.info.Entries = s.Pods

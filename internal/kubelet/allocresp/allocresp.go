@@ -83,6 +83,7 @@ func Decode(b []byte, dialect Dialect) (*Response, error) {
 // Check returns the error of [Decode], without building the response.
 func Check(b []byte, dialect Dialect) error { return new(decoder).decode(b, dialect) }
 
+// decode decodes b, the protobuf response of a device plugin, as kubelets of the given dialect do.
 func (d *decoder) decode(b []byte, dialect Dialect) (err error) {
 	d.spare = len(b) + 1<<20
 	switch dialect {

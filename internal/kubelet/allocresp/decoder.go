@@ -13,7 +13,8 @@ type record struct {
 	flag  uint64
 }
 
-// add puts a record where its field of the response belongs.
+// add stores r, a decoded nested message, in the field of d.response that has the given protobuf field number. It does
+// nothing if d only checks the message.
 func (d *decoder) add(number int32, r record) {
 	if d.response == nil {
 		return

@@ -21,7 +21,8 @@ const (
 	googleMaxDepth  = 10001     // of groups in groups
 )
 
-// decodeGoogle reads b as a message or map entry m, and returns its strings and bool.
+// decodeGoogle decodes b as the protobuf message or map entry m, as google.golang.org/protobuf does. It returns the
+// string and bool fields of m in rec, and adds nested messages to d.response.
 func (d *decoder) decodeGoogle(b []byte, m *message) (rec record, err error) {
 	r := googleReader{rest: b}
 	for len(r.rest) > 0 && r.err == nil {
@@ -56,7 +57,8 @@ type googleReader struct {
 	err  error
 }
 
-// varint fails if the data end, or the number has more than 64 bits.
+// varint reads a protobuf varint. It sets r.err and returns 0 if the data ends early, or if the number has more than 64
+// bits.
 func (r *googleReader) varint() uint64 {
 	v, size := binary.Uvarint(r.rest)
 	if size <= 0 {
@@ -76,7 +78,7 @@ func (r *googleReader) take(size uint64) (b []byte) {
 	return b
 }
 
-// skip passes the value of a field that is within depth groups.
+// skip moves past the value of the protobuf field with the given tag. depth is the number of groups around the field.
 func (r *googleReader) skip(tag uint64, depth int) {
 	switch tag & 7 {
 	case gogo.Varint:
@@ -94,7 +96,8 @@ func (r *googleReader) skip(tag uint64, depth int) {
 	}
 }
 
-// skipGroup passes the fields of a group, which must end with its own number.
+// skipGroup moves past the fields of a protobuf group, up to the end tag with the same field number. depth is how
+// deeply the group is nested.
 func (r *googleReader) skipGroup(number uint64, depth int) {
 	for r.err == nil {
 		switch tag := r.varint(); {

@@ -206,8 +206,9 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 // Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
-// Without describes the effect of the CPUs that are in full but not in held. The static policy does not start if a
-// CPU of the machine is unaccounted for. The exception is an empty state, in which it treats all CPUs as free.
+// Without describes the effect on a kubelet that restores only held, a part of full. stops says why it does not start,
+// and frees names the CPUs that it may give to other pods. The static policy does not start if a CPU of the machine is
+// unaccounted for. The exception is an empty state, in which it treats all CPUs as free.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	gone := full.allCPUs().Difference(held.allCPUs())
 	which := words.CPUs(gone.String())

@@ -25,20 +25,21 @@ func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "cpu_manager_state", Span: release.Span{From: 10}}}
 }
 
-// Versions implements [format.Kind].
+// Versions returns the on-disk versions of the file, the likeliest first.
 func (Kind) Versions() []*format.Version[State] {
 	return []*format.Version[State]{versionV4, versionV2, versionV3, versionV1, versionV4Draft}
 }
 
-// Marks implements [format.Kind].
+// Marks returns sets of JSON member names. A file that has all members of one set is likely of this kind.
 func (Kind) Marks() [][]string {
 	return [][]string{{"defaultCpuSet"}, {"baselines"}, {"policyName", "checksum"}}
 }
 
-// Signs implements [format.Kind].
+// Signs returns texts of which every file of this kind contains at least one.
 func (Kind) Signs() []string { return []string{`"static"`, `"none"`} }
 
-// Gates says that the gates of pod-level CPUs and of resized containers matter.
+// Gates returns the feature gates that change how a kubelet reads the file: those for pod-level CPUs and for resizing
+// containers.
 func (Kind) Gates() release.Gates {
 	return release.PodLevelResourceManagers | release.InPlacePodVerticalScalingExclusiveCPUs
 }
@@ -46,7 +47,8 @@ func (Kind) Gates() release.Gates {
 // Policy implements [format.Kind].
 func (Kind) Policy(s *State) string { return s.PolicyName }
 
-// Generations follow pkg/kubelet/cm/cpumanager/state/state_checkpoint.go.
+// Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
+// kubelet's pkg/kubelet/cm/cpumanager/state/state_checkpoint.go.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 // Names of the document's type.
@@ -114,7 +116,7 @@ func (Kind) Refused(s *State, node *format.Node, report func(finding.Finding)) {
 	}
 }
 
-// Example has a pod with CPUs of its own, of which one container has some.
+// Example returns a sample state for kubelet k. One pod has exclusive CPUs, and its container has some of them.
 func (Kind) Example(k release.Kubelet) *State {
 	if k.Release < 18 {
 		return &State{PolicyName: "static", DefaultCPUSet: "0,4-7", Containers: map[string]string{format.ExampleContainer: "1-3"}}

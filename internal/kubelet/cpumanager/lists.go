@@ -52,7 +52,8 @@ func dumpSet(dst, text []byte) ([]byte, bool) {
 	return append(dst, "]}"...), ok && room > 0
 }
 
-// TooLarge counts the CPUs in every string that could be a cpuset, including those in embedded JSON.
+// TooLarge returns why decoding the file would need too much memory, or "" if it is safe. It counts the CPUs in every
+// string that could be a cpuset, including those in embedded JSON.
 func (Kind) TooLarge(blob []byte) string {
 	if countCPUsInJSON(blob, true) <= maxCPUs {
 		return ""

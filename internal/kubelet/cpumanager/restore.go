@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Refusal returns the kubelet's text.
+// Refusal returns the message that the kubelet logs when it refuses the file at path because of err.
 func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	if k.Release < 18 {
 		return fmt.Sprintf("could not restore state from checkpoint: %v\nPlease drain this node and delete the CPU manager checkpoint file %q before restarting Kubelet.", err, path)
@@ -19,8 +19,9 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete the CPU manager checkpoint file %q before restarting Kubelet", err, path)
 }
 
-// Restore follows the kubelet's restoreState. It refuses another policy and cpusets that do not parse. Baselines and
-// pod entries are kept only if their feature gate is on.
+// Restore returns the state that kubelet k has after reading s, and follows the kubelet's restoreState. It refuses
+// another policy and cpusets that do not parse. Baselines and pod entries are kept only if their feature gate is on.
+// canonical says that the cpusets are known to be in the kubelet's own form, so they need no parsing.
 func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.Node) (*State, error) {
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
@@ -46,8 +47,9 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return held, nil
 }
 
-// parse parses the cpusets of s as kubelet k does, and stores them in held in canonical form. It returns the
-// baselines if k uses them.
+// parse parses the cpusets of s as kubelet k does. It stores them in held, the kubelet's state in memory, in the form
+// that the kubelet writes. The baseline cpusets are returned instead of stored, and only if k has the feature gate that
+// uses them.
 func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error) {
 	parse, cpus := cpuset.Parse, "cpu"
 	switch {
@@ -84,12 +86,15 @@ type sets = map[string]map[string]string
 // fault builds the kubelet's error for a cpuset that cannot be parsed.
 type fault func(list, container, pod string, err error) error
 
+// inPod returns a function that builds the kubelet's error for a container's cpuset that does not parse. what is the
+// kubelet's word for that set.
 func inPod(what string) fault {
 	return func(list, container, pod string, err error) error {
 		return fmt.Errorf("could not parse %s %q for container %q in pod %q: %v", what, list, container, pod, err)
 	}
 }
 
+// withID builds the kubelet's error for a cpuset that does not parse, in a file that names containers by their ID.
 func withID(list, id, _ string, err error) error {
 	return fmt.Errorf("could not parse cpuset %q for container id %q: %v", list, id, err)
 }
@@ -131,8 +136,9 @@ func areCanonical(pods sets) bool {
 	return pods != nil
 }
 
-// Canonical writes all sets as the kubelet does, and drops what is keyed by
-// container ID: a kubelet finds all of those containers or refuses the file.
+// Canonical returns s with its cpusets in the form that the kubelet writes, or s itself if they already are. It drops
+// the entries that are keyed by container ID. They cannot get lost, because a kubelet either finds all of those
+// containers or refuses the file.
 func (Kind) Canonical(s *State) *State {
 	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && (s.Baselines == nil || areCanonical(s.Baselines)) {
 		return s
@@ -178,8 +184,9 @@ func resolveContainerIDs(words string) migration {
 	}
 }
 
-// keepPods reproduces a bug in 1.36: the pod entries that a failed attempt has decoded remain in the state after
-// the next attempt.
+// keepPods returns read, the state that kubelet 1.36 has read as an older version, with the pod entries of left. left
+// is what an earlier, failed attempt to read the file has decoded, or nil. This reproduces a bug: that kubelet does not
+// clear the pod entries between its attempts.
 func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	if left == nil || left.PodEntries == nil {
 		return read, nil

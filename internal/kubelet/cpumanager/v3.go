@@ -60,7 +60,8 @@ func (p podSet) MarshalJSON() ([]byte, error) { return json.Marshal(podSetJSON{p
 
 func (p *podSet) UnmarshalJSON(b []byte) error { return p.decode(b, oldjson.Unmarshal) }
 
-// UnmarshalJSONFrom is called by the decoder of kubelet 1.38, whose errors have other words.
+// UnmarshalJSONFrom decodes p from d. Only the JSON decoder that simulates kubelet 1.38 calls it. It does the same as
+// UnmarshalJSON, but its errors have that decoder's wording.
 func (p *podSet) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	b, err := d.ReadValue()
 	if err != nil {

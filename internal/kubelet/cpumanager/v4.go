@@ -43,9 +43,12 @@ var versionV4 = format.InHalves(format.About{
 	}
 })
 
+// Legacy returns the part of the file that older kubelets read.
 func (d *v4) Legacy() format.Document[State] { return &d.v2 }
-func (d *v4) Inner() (*string, any)          { return &d.Data, &d.whole }
-func (d *v4) Content() *State                { return d.whole.content() }
+
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
+func (d *v4) Inner() (*string, any) { return &d.Data, &d.whole }
+func (d *v4) Content() *State       { return d.whole.content() }
 
 func (d *v4) Write(s *State) error {
 	d.v2.Write(s)
@@ -67,7 +70,7 @@ func listsOfBaselines(containers map[string]baseline) map[string]string {
 	return collections.MapValues(containers, func(b baseline) string { return b.Baseline })
 }
 
-// baselinesOfLists is the reverse of listsOfBaselines.
+// baselinesOfLists wraps the baseline cpusets of one pod's containers in the struct that the file stores.
 func baselinesOfLists(containers map[string]string) map[string]baseline {
 	return collections.MapValues(containers, func(list string) baseline { return baseline{list} })
 }

@@ -30,7 +30,8 @@ var versionV4Draft = format.Within(format.About{
 	Source: "kubernetes/kubernetes pull request 137820, reverted by 139077 before 1.37",
 }, types, format.Sum{Field: "checksum", Member: "data"}, "", func() format.InString[State] { return &v4Draft{} })
 
-// UnmarshalJSON decodes the string, too, before its checksum is compared.
+// UnmarshalJSON decodes the file, and then the JSON embedded in d.Data. So an error in the embedded JSON is reported
+// before the checksum is compared.
 func (d *v4Draft) UnmarshalJSON(b []byte) error {
 	type members v4Draft
 	if err := oldjson.Unmarshal(b, (*members)(d)); err != nil {
@@ -39,6 +40,7 @@ func (d *v4Draft) UnmarshalJSON(b []byte) error {
 	return oldjson.Unmarshal([]byte(d.Data), &d.whole)
 }
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v4Draft) Inner() (*string, any) { return &d.Data, &d.whole }
 func (d *v4Draft) Content() *State       { return (*v4Data)(&d.whole).content() }
 func (d *v4Draft) Write(s *State) error  { return (*v4Data)(&d.whole).write(s) }

@@ -53,7 +53,8 @@ func (e *Entry) holder() string {
 	return fmt.Sprintf("container %s of pod %s", e.ContainerName, e.PodUID)
 }
 
-// Without counts the devices of the entries that the kubelet drops. Dropped entries never keep it from starting.
+// Without describes the effect on a kubelet that restores only held, a part of full. frees is how many assigned devices
+// it forgets, such as "2 devices". stops would say why it does not start, and is always empty for this file.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	n := full.countDevices() - held.countDevices()
 	switch n {

@@ -24,19 +24,20 @@ func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "device-plugins/kubelet_internal_checkpoint", Span: release.Span{From: 10}, Fixed: true}}
 }
 
-// Versions implements [format.Kind].
+// Versions returns the on-disk versions of the file, the likeliest first.
 func (Kind) Versions() []*format.Version[State] {
 	return []*format.Version[State]{versionV2, versionV1}
 }
 
-// Marks implements [format.Kind].
+// Marks returns sets of JSON member names. A file that has all members of one set is likely of this kind.
 func (Kind) Marks() [][]string { return [][]string{{"PodDeviceEntries"}, {"RegisteredDevices"}} }
 
-// Signs implements [format.Kind].
+// Signs returns texts of which every file of this kind contains at least one.
 func (Kind) Signs() []string { return []string{"PodDeviceEntries", "RegisteredDevices"} }
 
-// Generations follow pkg/kubelet/cm/devicemanager: its checkpoint, and from 1.28
-// and 1.34 on, how it decodes what plugins have answered.
+// Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
+// kubelet's pkg/kubelet/cm/devicemanager. New ranges start at 1.28 and 1.34, which decode the responses of device
+// plugins differently.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 const document = "checkpoint.Data"
@@ -78,7 +79,7 @@ var types = &format.Types{Names: checksum.Merge(
 	checksum.Name[PerNUMA]("checkpoint.DevicesPerNUMA"),
 )}
 
-// Refusal returns the kubelet's text.
+// Refusal returns the message that the kubelet logs when it refuses the file because of err.
 func (Kind) Refusal(err error, _ release.Kubelet, _ string) string { return err.Error() }
 
 // Dispensable is true: the kubelet logs an error and starts without the file.
@@ -101,8 +102,8 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	return held, nil
 }
 
-// ToWrite keeps the entries that were dropped: the next kubelet may know what to do
-// with them.
+// ToWrite returns the content to write to a new file, which is all of it. It includes the entries that the kubelet
+// drops when it reads the file, because another release may be able to decode them.
 func (Kind) ToWrite(content, _ *State) *State { return content }
 
 // Lost names each entry that was dropped. format.Lost names only the whole list if its length differs, so the entries
@@ -130,17 +131,21 @@ func (e Entry) isSameEntry(other Entry) bool {
 		bytes.Equal(e.AllocResp, other.AllocResp) && len(e.DeviceIDs) == len(other.DeviceIDs)
 }
 
-// Example has one of two devices in use.
+// Example returns a sample state with two registered devices, of which one is assigned to a container.
 func (Kind) Example(release.Kubelet) *State {
 	return &State{
-		PodDeviceEntries: []Entry{{format.ExamplePod, "app", "example.com/gpu", PerNUMA{1: {"gpu-0"}}, []byte{}}},
+		PodDeviceEntries: []Entry{{
+			PodUID: format.ExamplePod, ContainerName: "app", ResourceName: "example.com/gpu",
+			DeviceIDs: PerNUMA{1: {"gpu-0"}}, AllocResp: []byte{},
+		}},
 		RegisteredDevices: map[string][]string{
 			"example.com/gpu": {"gpu-0", "gpu-1"},
 		},
 	}
 }
 
-// Convert puts all ids on node 0 for v1, as the kubelets do that read it.
+// Convert returns s for the version to. v1 does not record NUMA nodes, so for v1 it moves all device IDs to node 0, as
+// a kubelet does when it reads such a file.
 func (Kind) Convert(s *State, _, to *format.Version[State], _ *format.Node) (*State, error) {
 	if to != versionV1 {
 		return s, nil

@@ -157,7 +157,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 	versions := core.Read(blob)
 	switch {
 	case all: // the two halves can still differ in their content
-		e.halvesDiffer(versions, true)
+		e.halvesDiffer(versions, all)
 	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has no checksum
 	case decides: // only the checksum of the legacy half, which has the index 1, does not match
 		e.explainByOtherHalf(versions)
@@ -165,7 +165,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 			e.search(versions[0], 1)
 		}
 		if !e.done() {
-			e.halvesDiffer(versions, false)
+			e.halvesDiffer(versions, all)
 		}
 		if len(e.found) == 0 {
 			e.explainUnknown(versions)
@@ -225,11 +225,11 @@ func (e *explainer) confidence() Confidence {
 	return Possible
 }
 
-// propose tests whether was is the undamaged file. If its deciding checksum matches, propose records an
-// explanation and returns true.
+// propose tests whether was is the undamaged file. If the checksum that the newest kubelet checks matches, propose
+// records an explanation and returns true.
 //
-// description says what happened; if it is empty, the text is derived from the differences between the two files.
-// evidence, if not empty, is added to the explanation.
+// description says what happened. If it is empty, the text is derived from the differences between the two files.
+// evidence is an optional sentence that tells the user why the explanation is credible.
 func (e *explainer) propose(was []byte, description, evidence string) bool {
 	if len(was) == 0 || bytes.Equal(was, e.blob) || e.stopped() {
 		return false
@@ -253,7 +253,9 @@ func (e *explainer) propose(was []byte, description, evidence string) bool {
 	return true
 }
 
-// search looks for changed values in what the i-th checksum of a version covers.
+// search looks for changed names and values that explain why the i-th checksum of version v does not match. It runs the
+// rules in order until one gives a confirmed match, and adds the explanations to e.found. i is 0 for the checksum that
+// the newest kubelet checks, and 1 for that of the copy for older kubelets.
 func (e *explainer) search(v Version, i int) {
 	if i >= len(v.Sums) || v.Sums[i].Stored == 0 {
 		return

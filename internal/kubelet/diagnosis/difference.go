@@ -85,6 +85,7 @@ func (c *comparison) comparePairs(list []difference) {
 	}
 }
 
+// isExchanged reports whether the values of d and other were swapped: each now has the value that the other had.
 func (d difference) isExchanged(other difference) bool {
 	return d.was != nil && d.now != nil && other.was != nil && other.now != nil && d.was.Raw == other.now.Raw && d.now.Raw == other.was.Raw
 }
@@ -119,8 +120,9 @@ func (c *comparison) elements(was, now *node) {
 	}
 }
 
-// entries returns the differences, with an added or missing map replaced by its entries. The kubelet leaves an
-// empty map out of the file, so such a map really means added or missing entries.
+// entries returns the recorded differences. If a whole map was added or is missing, it returns one difference for each
+// entry instead, because the kubelet leaves an empty map out of the file. A pair of differences that is only a renamed
+// member is returned as it is.
 func (c *comparison) entries() (list []difference) {
 	if len(c.list) == 2 && c.list[0].isRenamed(c.list[1]) {
 		return c.list

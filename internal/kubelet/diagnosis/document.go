@@ -111,6 +111,8 @@ func (d *document) addGroups(n *node, b []byte) {
 	}
 }
 
+// isBase64Group reports whether n stands for up to three bytes of a []byte, which are four base64 characters in the
+// file.
 func isBase64Group(n *node) bool { return n.Element && n.Up.Type == reflect.TypeFor[[]byte]() }
 
 // dumpBytes formats bytes as a dump does: decimal numbers with spaces between them.
@@ -150,26 +152,28 @@ func (d *document) isVerbatim(n *node) bool {
 	return !d.isDump || (!isBase64Group(n) && !d.own[n.Type])
 }
 
-// spell returns the text that the document would have at n if n had the given value.
+// spell returns the text that the document would have at n if n had the given value, and false if the value is invalid
+// there. d.own lists the types, such as cpusets, that a dump of Go values prints differently from the JSON file.
 func (d *document) spell(n *node, value string) (string, bool) {
 	switch {
 	case d.isDump && isBase64Group(n):
 		b, err := base64.StdEncoding.DecodeString(value)
 		return dumpBytes(b), err == nil && len(b) > 0
 	case d.own[n.Type]:
-		return d.dump(dumpKey{n.Type, value, true})
+		return d.dump(dumpKey{t: n.Type, value: value, isString: true})
 	case !d.isDump && n.Kind == '"':
 		return jsontree.Quote(value), true
 	}
 	return value, true
 }
 
-// spellJSON is spell for a value that is given as JSON.
+// spellJSON returns how value, the JSON of a Go value of type t, is written in the document. That is the JSON itself,
+// unless the document is a dump of Go values. It returns false if the value must be decoded and cannot be.
 func (d *document) spellJSON(t reflect.Type, value string) (string, bool) {
 	if !d.isDump {
 		return value, true
 	}
-	return d.dump(dumpKey{t, value, false})
+	return d.dump(dumpKey{t: t, value: value})
 }
 
 // dumpKey identifies a value of type t, given as JSON or as the content of a string.
@@ -179,7 +183,8 @@ type dumpKey struct {
 	isString bool
 }
 
-// dump decodes a value as a kubelet does, and returns its dump without the type.
+// dump decodes the value in key as a kubelet does, and returns it printed as in the text that a checksum covers,
+// without its type name. It returns false if the value does not decode. The results are cached.
 func (d *document) dump(key dumpKey) (string, bool) {
 	const maxCached = 50_000
 	if text, ok := d.dumps[key]; ok {
@@ -255,6 +260,7 @@ func (d *document) undoEdits(list []sumsearch.Edit, changes ...change) (_ []sums
 	return list, true
 }
 
+// appendUndoEdits appends to list the text edits that undo c. It returns false if c cannot be undone.
 func (d *document) appendUndoEdits(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
 	n, text, ok := c.at, c.old, true
 	switch c.what {

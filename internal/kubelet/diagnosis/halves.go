@@ -65,7 +65,8 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	return h, true
 }
 
-// readMembers stores the complete top-level members of t in h. Parts that t lacks keep their value.
+// readMembers stores the complete top-level members of the parsed file t in h: the string with the embedded JSON, the
+// two checksums, and the text of all other members. A field of h keeps its value if t lacks that part.
 func (h *twoHalves) readMembers(t *jsontree.Tree) {
 	var members []string
 	for _, n := range t.Top().Parts {
@@ -86,7 +87,8 @@ func (h *twoHalves) readMembers(t *jsontree.Tree) {
 	}
 }
 
-// file puts the parts together as a kubelet does.
+// file returns the JSON file that has the parts in h, in the kubelet's order: the members for older kubelets, their
+// checksum, the string with the copy for newer kubelets, and the checksum of that string.
 func (h *twoHalves) file() []byte {
 	return []byte("{" + h.members + `,"` + h.v.Fields[1] + `":` + h.sum + `,"` + h.v.Data + `":` + jsontree.Quote(h.data) + `,"` + h.v.Fields[0] + `":` + h.dataSum + "}")
 }
@@ -126,9 +128,9 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 	}
 }
 
-// halvesDiffer records an explanation if the two halves have different content. The file does not show which one
-// was changed, so the data half, which newer kubelets read, is taken as the original. all says whether both
-// checksums match.
+// halvesDiffer records an explanation if the file's two copies of the state, for older and for newer kubelets, have
+// different content. The file does not show which one was changed, so the copy for newer kubelets is taken as the
+// original. all says whether both checksums match.
 func (e *explainer) halvesDiffer(versions []Version, all bool) {
 	because := "only the copy for newer kubelets has a matching checksum"
 	if all {
@@ -155,7 +157,8 @@ func joinMembers(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
-// proposeIfAllSumsMatch is like propose, but requires every checksum of was to match.
+// proposeIfAllSumsMatch tests whether was is the undamaged file. If all of its checksums match, it records an
+// explanation and returns true. because tells the user why the explanation is credible.
 func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
 	if _, all := e.core.Good(was); !all {
 		e.tried++
@@ -164,8 +167,9 @@ func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
 	return e.propose(was, "", because)
 }
 
-// proposeResealed recomputes one checksum and proposes the result. i is 0 for the data half, and 1 for the legacy
-// half.
+// proposeResealed recomputes one of the two checksums in h. If both checksums of the resulting file match, it records
+// that file as the original and returns true. i is 0 for the checksum of the copy for newer kubelets, and 1 for that of
+// the copy for older ones. because tells the user why the explanation is credible.
 func (e *explainer) proposeResealed(h twoHalves, i int, because string) bool {
 	for _, v := range e.core.Read(h.file()) {
 		if v.Type != h.v.Type || i >= len(v.Sums) {

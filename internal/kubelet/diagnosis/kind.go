@@ -57,6 +57,7 @@ func (k *Kind) fits(value string) bool {
 	return k.valid(value)
 }
 
+// matches returns a function that reports whether a whole string matches the regular expression pattern.
 func matches(pattern string) func(string) bool {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("^(" + pattern + ")$") }) // most runs diagnose nothing
 	return func(s string) bool { return compiled().MatchString(s) }
@@ -81,6 +82,7 @@ func isBase64(s string) bool {
 	return err == nil
 }
 
+// upTo returns a function that yields the numbers from 0 to n-1 as candidates, whatever the current value is.
 func upTo(n int) func(string, func(string)) {
 	return func(_ string, yield func(string)) {
 		for i := range n {

@@ -29,8 +29,11 @@ func memoryIn(doc *jsontree.Tree) (tables []table, blocks []block) {
 	for _, n := range doc.Nodes {
 		if total := n.Part("total"); total != nil && n.Key && n.Up.Up != nil {
 			// n is machineState[NUMA node].memoryMap[resource].
-			t := table{n.Up.Up.Name, n.Name, n.Up.Up.Part("numberOfAssignments"), total,
-				n.Part("systemReserved"), n.Part("allocatable"), n.Part("reserved"), n.Part("free")}
+			t := table{
+				node: n.Up.Up.Name, resource: n.Name, assignments: n.Up.Up.Part("numberOfAssignments"),
+				total: total, system: n.Part("systemReserved"), allocatable: n.Part("allocatable"),
+				reserved: n.Part("reserved"), free: n.Part("free"),
+			}
 			if t.assignments != nil && t.system != nil && t.allocatable != nil && t.reserved != nil && t.free != nil {
 				tables = append(tables, t)
 			}

@@ -18,6 +18,7 @@ type Hints struct {
 	Containers []string
 }
 
+// of returns the known pod UIDs or container names, if k is one of these two kinds of value. Otherwise it returns nil.
 func (h *Hints) of(k *Kind) []string {
 	switch k {
 	case uid:

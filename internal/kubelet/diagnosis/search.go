@@ -125,7 +125,8 @@ func (s *search) try(changes ...change) {
 	var ok bool
 	s.buffer, ok = s.doc.undoEdits(s.buffer[:0], changes...)
 	if ok && s.text.Fits(s.buffer...) {
-		s.recordMatch(true, changes...)
+		const likely = true // a kubelet can have written the original
+		s.recordMatch(likely, changes...)
 	}
 }
 
@@ -142,7 +143,8 @@ func (s *search) tryWith(others ...change) func(change) {
 		var ok bool
 		s.buffer, ok = s.doc.appendUndoEdits(s.buffer[:0], c)
 		if ok && beginning.Fits(s.buffer...) {
-			s.recordMatch(true, append(slices.Clip(others), c)...)
+			const likely = true // a kubelet can have written the original
+			s.recordMatch(likely, append(slices.Clip(others), c)...)
 		}
 	}
 }
@@ -160,7 +162,9 @@ func (s *search) recordMatch(likely bool, changes ...change) {
 	}
 }
 
-// tryOldValue tests whether old is the original name or value at p, and records it if so.
+// tryOldValue tests whether old is the original name or value at p, and records it if so. The current value is skipped
+// only if it stands literally in the hashed text (p.plain). Otherwise, as for a quantity, the same value can have
+// several hashed forms.
 func (s *search) tryOldValue(p *place, old string) {
 	if p.plain && old == p.currentValue() { // an amount has several forms
 		return

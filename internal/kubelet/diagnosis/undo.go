@@ -73,8 +73,8 @@ func (s *search) undo(v Version, changes []change) []byte {
 	return file.undo(inFile)
 }
 
-// locate translates a change that was found in a dump into the same change of the file d. It returns false if the file
-// has no place for it.
+// locate takes a change that was found in a dump, the printed Go value that a checksum covers. It returns the same
+// change for d, the JSON file, or false if the file has no place for it.
 func (d *document) locate(c change) (change, bool) {
 	at := c.at
 	if isBase64Group(at) {
@@ -103,7 +103,7 @@ func (d *document) locate(c change) (change, bool) {
 	return c, true
 }
 
-// json is the old value as JSON.
+// json returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.
 func (c *change) json() string {
 	switch {
 	case c.what == missing:

@@ -102,7 +102,8 @@ func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	}
 }
 
-// tryNear tries as the original of p the text now, its single-character edits, and common values.
+// tryNear tests candidates for the original name or value at p: now, which is the text in the file, every
+// single-character edit of now, and common values.
 func (s *search) tryNear(p *place, now string) {
 	const long = 2000
 	if len(now) < long {

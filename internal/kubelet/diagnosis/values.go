@@ -76,7 +76,8 @@ func (s *search) tryWithoutEntries() {
 					for _, n := range up.Parts[i : last.Index+1] {
 						list = append(list, change{what: added, at: n})
 					}
-					s.recordMatch(true, list...)
+					const likely = true // a kubelet can have written the original
+					s.recordMatch(likely, list...)
 				}
 			}
 		}

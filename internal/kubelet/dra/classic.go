@@ -63,6 +63,7 @@ var classicNames = checksum.Merge(
 	checksum.Name[bareClaims]("state.ClaimInfoStateList"),
 )
 
+// classicVersion returns a version of the file of kubelets up to 1.30, whose resource handles have the type H.
 func classicVersion[H handle](a format.About) *format.Version[State] {
 	sum := format.Sum{Field: "checksum", Names: []string{classic}, Own: bare}
 	return format.Plain(a, types, sum, func() format.Document[State] {
@@ -80,7 +81,8 @@ func (d *classicDoc[H]) OwnDump() (string, error) {
 	return checksum.Dump(all, types.Names)
 }
 
-// Others yields the document of a kubelet that never had a claim.
+// Others yields another Go value that a kubelet may have computed the checksum from, with a description of the
+// difference. A kubelet that never had a claim has a nil list of claims, where the decoded file has an empty one.
 func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 	c := *d
 	c.Entries = nil
@@ -110,8 +112,16 @@ func (d *classicDoc[H]) Content() *State {
 func (d *classicDoc[H]) Write(s *State) error {
 	d.Entries = classicClaims[H]{}
 	for _, c := range s.Claims {
-		d.Entries = append(d.Entries, classicClaim[H]{c.DriverName, c.ClassName, uid(c.ClaimUID), c.ClaimName, c.Namespace,
-			c.PodUIDs, collections.MapSlice(c.ResourceHandles, handleOf[H]), c.CDIDevices})
+		d.Entries = append(d.Entries, classicClaim[H]{
+			DriverName:      c.DriverName,
+			ClassName:       c.ClassName,
+			ClaimUID:        uid(c.ClaimUID),
+			ClaimName:       c.ClaimName,
+			Namespace:       c.Namespace,
+			PodUIDs:         c.PodUIDs,
+			ResourceHandles: collections.MapSlice(c.ResourceHandles, handleOf[H]),
+			CDIDevices:      c.CDIDevices,
+		})
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Convert returns s unchanged if both versions record the same facts about a claim. The versions up to 1.30 and
-// the later ones do not, so only an empty state can be converted between them.
+// Convert returns s unchanged if both versions record the same facts about a claim. The versions up to 1.30 record
+// other facts than the later ones, so between those two groups it converts only an empty state, and otherwise fails.
 func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
 	converted, _ := k.Approximate(s, from, to)
 	switch {

@@ -24,20 +24,21 @@ func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "dra_manager_state", Span: release.Span{From: 27}}}
 }
 
-// Versions implements [format.Kind].
+// Versions returns the on-disk versions of the file, the likeliest first.
 func (Kind) Versions() []*format.Version[State] {
 	return []*format.Version[State]{versionV3, versionV2, versionV1}
 }
 
-// Marks implements [format.Kind].
+// Marks returns sets of JSON member names. A file that has all members of one set is likely of this kind.
 func (Kind) Marks() [][]string {
 	return [][]string{{"ClaimInfoStateList"}, {"version", "checksum"}, {"Data", "Checksum"}}
 }
 
-// Signs implements [format.Kind].
+// Signs returns texts of which every file of this kind contains at least one.
 func (Kind) Signs() []string { return []string{"ClaimInfoStateList", "DRACheckpoint", "ClaimUID"} }
 
-// Generations follow pkg/kubelet/cm/dra/state/state_checkpoint.go.
+// Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
+// kubelet's pkg/kubelet/cm/dra/state/state_checkpoint.go.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 const (
@@ -67,7 +68,8 @@ var types = &format.Types{Names: checksum.Merge(
 	classicNames, v3Names,
 )}
 
-// Refusal returns the kubelet's text. The kubelet adds no prefix to an error in the embedded JSON.
+// Refusal returns the message that the kubelet logs when it refuses the file because of err. The kubelet adds no prefix
+// to an error in the embedded JSON.
 func (Kind) Refusal(err error, _ release.Kubelet, _ string) string {
 	var inner *format.InnerError
 	if errors.As(err, &inner) {
@@ -132,7 +134,7 @@ func (c *Claim) mostRepeated() (device string, times int) {
 	return device, times
 }
 
-// Example has one claim with one device.
+// Example returns a sample state for kubelet k, which has one claim with one device.
 func (Kind) Example(k release.Kubelet) *State {
 	pods := NameSet{format.ExamplePod: {}}
 	if k.Release < 31 {
@@ -146,7 +148,10 @@ func (Kind) Example(k release.Kubelet) *State {
 	return &State{ClaimInfoStateList: []Claim{{
 		ClaimUID: "c1", ClaimName: "claim", Namespace: "default", PodUIDs: pods,
 		DriverState: map[string]DriverState{"gpu.example.com": {
-			Devices:            []Device{{"pool", "gpu-0", &share, []string{"request"}, []string{"example.com/gpu=gpu-0"}}},
+			Devices: []Device{{
+				PoolName: "pool", DeviceName: "gpu-0", ShareID: &share,
+				RequestNames: []string{"request"}, CDIDeviceIDs: []string{"example.com/gpu=gpu-0"},
+			}},
 			SkipNodeOperations: []string{"NodePrepareResources"},
 		}},
 	}}}

@@ -100,6 +100,8 @@ var (
 	versionV3      = v3Version[driver137](versionV3Of135, versionV3Of131)
 )
 
+// v3Version returns the version v3 for the releases that store the state of each driver as a D. older lists its
+// variants in earlier releases, which know fewer fields.
 func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 	about := format.About{
 		Name:  "v3",
@@ -114,6 +116,7 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 	}, older...)
 }
 
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 
 // Sure reports whether the file sets Data to a string, which no other version does.

@@ -61,8 +61,8 @@ type compiler struct {
 	escaped bool // quotes in the source have a backslash
 }
 
-// fragment returns the fragment of a text. Places with the same text share the
-// table, which keeps it in the cache.
+// fragment prepares a constant text for hashing, with a lookup table if c.tables is set. Equal texts share one table,
+// which helps to keep it in the processor's cache.
 func (c *compiler) fragment(text string) fragment {
 	if !c.tables || text == "" {
 		return fragment{text: text}
@@ -76,7 +76,8 @@ func (c *compiler) fragment(text string) fragment {
 	return f
 }
 
-// brackets sets the texts of a list or map.
+// brackets sets the constant texts that are hashed for the list or map n: for its start and its end, for an empty one,
+// and for null. pre is the constant text that comes before the value.
 func (c *compiler) brackets(n *node, pre, open, closing string) {
 	n.pre = c.fragment(pre + open)
 	n.empty = c.fragment(pre + open + closing)
@@ -116,7 +117,7 @@ func (c *compiler) value(t reflect.Type, pre string) *node {
 		if c.text {
 			return &node{kind: pointer, null: c.fragment(pre + "null"), elem: c.value(t.Elem(), pre)}
 		}
-		// A nil one takes the type from what is dumped after it.
+		// The node refuses null, because the dump of a nil pointer takes its type from what is dumped after it.
 		return &node{kind: pointer, elem: c.value(t.Elem(), pre+"<*>")}
 	}
 	return &node{}
@@ -134,8 +135,9 @@ func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
 	return c.value(t, pre)
 }
 
-// quoted completes the node of a string. Its quotation marks are summed only if the checksum covers JSON, because a
-// dump has none.
+// quoted sets the constant texts that are hashed before and after the string n, and returns n. pre is the text that
+// comes before the value. The quotation marks are hashed only if the checksum covers JSON (c.text), because a printed
+// Go value has none.
 func (c *compiler) quoted(n *node, pre string) *node {
 	if c.text {
 		pre += `"`
@@ -145,6 +147,9 @@ func (c *compiler) quoted(n *node, pre string) *node {
 	return n
 }
 
+// list compiles the slice type t. pre is the constant text that is hashed before the value. A []byte, which is base64
+// in the file, is supported only if the checksum covers the printed Go value, not JSON (c.text). For an unsupported
+// type, list returns an empty node, which refuses every input.
 func (c *compiler) list(t reflect.Type, pre string) *node {
 	if t.Elem().Kind() == reflect.Uint8 {
 		if c.text || codesItself(t.Elem()) {
@@ -232,7 +237,8 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 	return n
 }
 
-// name is how a member's name stands in the source.
+// name returns a member's name as it stands in the file: in quotes, which are escaped in embedded JSON, and with a
+// colon.
 func (c *compiler) name(name string) string {
 	if c.escaped {
 		return `\"` + name + `\":`
@@ -240,7 +246,8 @@ func (c *compiler) name(name string) string {
 	return `"` + name + `":`
 }
 
-// zeroDump returns the dump of a value that an absent member leaves, with its type.
+// zeroDump returns how v is printed, with its type, in the text that a checksum covers. v is the value that a field
+// keeps if the JSON omits it. zeroDump returns false if it cannot tell that text.
 func (c *compiler) zeroDump(v reflect.Value) (string, bool) {
 	if l, ok := c.doc.Leaves[v.Type()]; ok {
 		if l.Dump == nil {

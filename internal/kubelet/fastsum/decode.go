@@ -12,9 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// Decode is json.Unmarshal for a text that a [Scanner] has passed, and for the
-// document within a string of it. It checks nothing again, and strings share the
-// memory of text.
+// Decode is a faster json.Unmarshal for text that a [Scanner] has accepted, or for the JSON embedded in such a text. It
+// does not validate the text again. The decoded strings share their memory with text.
 func Decode(text string, into any) error {
 	v := reflect.ValueOf(into).Elem()
 	d := decoder{src: text}
@@ -120,8 +119,8 @@ func (d *decoder) str() string {
 	return rest[:end]
 }
 
-// escapedStr is str for a string with escaped quotes, which is embedded JSON. It returns the content without the
-// backslashes. There are so many of them that a plain loop is faster than a search for each.
+// escapedStr reads the JSON string at d.pos, which has escaped quotes because it contains JSON itself. It returns the
+// content without the backslashes. There are so many of them that a plain loop is faster than a search for each.
 func (d *decoder) escapedStr() string {
 	rest, end := d.src[d.pos+1:], 0
 	for rest[end] != '"' {
@@ -165,6 +164,7 @@ func (d *decoder) object(f *form, v reflect.Value) {
 	})
 }
 
+// list decodes the JSON list at d.pos into the slice v, and moves past it.
 func (d *decoder) list(f *form, v reflect.Value) {
 	d.pos++
 	v.SetZero()
@@ -182,6 +182,7 @@ func (d *decoder) list(f *form, v reflect.Value) {
 	}
 }
 
+// mapping decodes the JSON object at d.pos into the map v, and moves past it.
 func (d *decoder) mapping(f *form, v reflect.Value) {
 	if v.IsNil() {
 		v.Set(reflect.MakeMap(v.Type()))
@@ -218,7 +219,8 @@ func (d *decoder) mapping(f *form, v reflect.Value) {
 	})
 }
 
-// scratchFor returns variables for the entries of all maps of a type, none of which is within another.
+// scratchFor returns reusable variables for decoding the keys and values of maps of type t. All maps of one type can
+// share them, because no such map is nested in another one.
 func (d *decoder) scratchFor(t reflect.Type) (key, elem reflect.Value) {
 	for _, s := range d.scratch {
 		if s.of == t {

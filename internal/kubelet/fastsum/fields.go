@@ -26,8 +26,8 @@ func membersOf(t reflect.Type) ([]jsonfields.Field, bool) {
 	return fields, !slices.ContainsFunc(reflect.VisibleFields(t), embedsOther)
 }
 
-// dumpFields returns the fields of a struct as a dump shows them. It reports
-// false if they are not just the members of its JSON.
+// dumpFields returns the fields of the struct t. It returns false unless a dump, the printed Go value that a checksum
+// covers, shows exactly the fields that the JSON has.
 func dumpFields(t reflect.Type) ([]jsonfields.Field, bool) {
 	fields, ok := membersOf(t)
 	isPromoted := func(f jsonfields.Field) bool { return len(f.Index) > 1 } // an embedded struct is nested in a dump

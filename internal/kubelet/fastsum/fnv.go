@@ -11,6 +11,7 @@ const (
 // computes it while it waits for the first.
 type sums struct{ a, b uint32 }
 
+// byte returns both FNV-1a states after hashing c.
 func (h sums) byte(c byte) sums {
 	return sums{(h.a ^ uint32(c)) * prime, (h.b ^ uint32(c)) * prime}
 }
@@ -22,6 +23,7 @@ func (h sums) text(s string) sums {
 	return h
 }
 
+// fnvText returns the FNV-1a state after hashing s, starting from the state h.
 func fnvText(h uint32, s string) uint32 { return sums{a: h}.text(s).a }
 
 // fragment is a constant piece of the summed text.

@@ -22,6 +22,7 @@ const plain = "" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 
+// isPlain reports whether c is a printable ASCII character that encoding/json writes without an escape.
 func isPlain(c byte) bool { return plain[c] != 0 }
 
 // skipQuote returns the position after the quotation mark at i, or -1 if there is none. In embedded JSON, the mark
@@ -39,8 +40,12 @@ func (s *Scanner) skipQuote(i int) int {
 	return i + 1
 }
 
-// sumPlainBytes sums the content of a string or key, from i up to the first byte that is not plain, and returns where
-// that byte is. If the text may be a list of numbers, its weight is taken from s.room (see Document.Weigh).
+// sumPlainBytes adds the content of a string or key to the running checksums h, from offset i up to the first byte that
+// needs an escape, such as a quote, or is not printable ASCII. It returns the offset of that byte and the new
+// checksums.
+//
+// A short text such as "0-999999" can decode into a huge value. So if the text may be a list of numbers, its cost, as
+// s.weigh estimates it, is subtracted from the remaining budget s.room.
 func (s *Scanner) sumPlainBytes(i int, h sums) (int, sums) {
 	src, start := s.src, i
 	var marks byte
@@ -70,6 +75,8 @@ func (h sums) bytes(b []byte) sums {
 	return h
 }
 
+// str adds the JSON string at offset i to the running checksums h. It returns where the string ends and the new
+// checksums, or -1 if there is no string, or if it has an escape or a byte that is not plain ASCII.
 func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {
@@ -104,8 +111,12 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	return i, h
 }
 
-// leaf is value for a string that a type decodes itself, such as a cpuset. If the checksum covers JSON, the string is
-// summed as it stands. If it covers a dump, the dump of the decoded value is summed.
+// leaf handles the JSON string at offset i, whose Go type decodes itself, such as a cpuset. It adds the string to the
+// running checksums h, and returns where it ends and the new checksums, or -1 if it cannot.
+//
+// If the checksum covers JSON, the string is hashed as it stands. If it covers a dump, which is the printed Go value,
+// the dump of the decoded value is hashed. Both can be large, so they are charged to two budgets: s.room for the
+// estimated size of decoded values, and s.leaves for the bytes of dumps.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {

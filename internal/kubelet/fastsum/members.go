@@ -79,7 +79,8 @@ func (c *compiler) beginSum(m *member, i int, s Sum) {
 	m.seed = sums{fnvText(basis, "("+s.Heads[0]+")"), fnvText(basis, "("+s.Heads[len(s.Heads)-1]+")")}
 }
 
-// inner compiles the document within a string, in which quotes are escaped.
+// inner prepares the member m, a string that contains JSON with escaped quotes. It compiles each Go type that this JSON
+// may have. The hashed text of a string starts with "(string)", so the hash of that prefix becomes m's start value.
 func (c *compiler) inner(m *member) {
 	in := *c
 	in.text, in.escaped = true, true

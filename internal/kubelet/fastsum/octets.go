@@ -5,9 +5,12 @@ import (
 	"sync"
 )
 
-// octets is value for a []byte, which is base64 in JSON and decimal numbers in a dump. Each round of the loop decodes
-// four characters into up to three bytes. If there are tables, sumGroups takes over between the first group and a
-// padded last one.
+// octets handles the JSON value at offset i, whose Go type is []byte. The file has it as base64, but the hashed text
+// has decimal numbers. octets adds those to the running checksums h, and returns where the value ends and the new
+// checksums, or -1 if it is invalid.
+//
+// Each round of the loop decodes four characters into up to three bytes. If there are lookup tables, sumGroups takes
+// over between the first group and a padded last one.
 func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '"' {
 		return s.sumNull(n, i, h)
@@ -100,8 +103,9 @@ var digit64 = func() (values [256]uint8) {
 	return values
 }()
 
-// sumGroups sums whole groups of three bytes while there are any. It decodes them itself, which the
-// processor does while it waits for the tables.
+// sumGroups decodes base64 from src[i:], and adds each byte to the FNV-1a state sum as a space and a decimal number. It
+// stops before the first group of four characters that is padded or is not base64, and returns that offset and the new
+// state. Decoding in this loop costs little, because the processor does it while it waits for the table lookups.
 func (t *byteTables) sumGroups(src []byte, i int, sum uint32) (int, uint32) {
 	low := uint8(sum)
 	for ; i+4 <= len(src); i += 4 {
@@ -118,7 +122,8 @@ func (t *byteTables) sumGroups(src []byte, i int, sum uint32) (int, uint32) {
 	return i, sum
 }
 
-// step sums a space and the number c.
+// step returns the FNV-1a state after hashing a space and the decimal digits of c, and the low byte of that state. sum
+// is the state before, and low must be its low byte.
 func (t *byteTables) step(sum uint32, low, c uint8) (uint32, uint8) {
 	return t.power[c]*sum + t.rest[c][low], t.low[c][low]
 }

@@ -88,9 +88,9 @@ type program struct {
 // them takes as long as to sum a tenth of that byte by byte.
 const earned = 64 << 10
 
-// Compile returns the plan of a document. What it cannot foresee (interfaces,
-// types that decode themselves) makes the plan refuse documents in which that
-// occurs; an error means that it would refuse all.
+// Compile returns a plan with which a [Scanner] computes the checksums of files in the format doc. Some Go types are
+// not supported, such as interfaces and most types that decode themselves. The plan refuses a file that has a value of
+// such a type. Compile returns an error if the plan would refuse every file.
 func Compile(doc Document) (*Plan, error) {
 	light, err := compile(doc, false)
 	if err != nil {
@@ -103,7 +103,8 @@ func Compile(doc Document) (*Plan, error) {
 	return &Plan{doc: doc, light: light, full: full}, nil
 }
 
-// program returns what to run on the next n bytes.
+// program returns the program with which to scan the next n bytes. It returns the one without lookup tables until the
+// plan has seen enough bytes to make building the tables worthwhile.
 func (p *Plan) program(n int) *program {
 	if p.seen.Load() < earned && p.seen.Add(int64(n)) < earned {
 		return p.light

@@ -44,11 +44,15 @@ type Found struct {
 	Computed [MaxHeads]uint32
 }
 
-// Run sums src. See the package comment for what its result means.
+// Run computes the checksums of the JSON file src without decoding it, and stores them in s.Sums. It returns true only
+// if src is spelled exactly as encoding/json writes the format that p describes, and is within the size limits. False
+// does not mean that the file is bad. The caller must then decode it to find out.
 func (s *Scanner) Run(p *Plan, src []byte) bool {
 	prog := p.program(len(src))
 	s.src, s.escaped, s.single = src, false, prog.single
-	// A string that is not weighed counts as 1, and takes three bytes at least.
+	// Set the two budgets that limit the size of the decoded file. s.room is for the costs that Weigh estimates.
+	// Any other string costs 1 and takes at least three bytes, so their share is subtracted at once. s.leaves is for
+	// the printed bytes of types that decode themselves, such as cpusets.
 	s.weigh, s.room, s.leaves = p.doc.Weigh, p.doc.MaxWeight-len(src)/3, maxLeaves
 	ok := s.document(prog) && (s.weigh == nil || s.room >= 0)
 	s.src = nil
@@ -115,8 +119,8 @@ func (s *Scanner) document(prog *program) bool {
 	return s.at(i) == '}' && i+1 == len(s.src)
 }
 
-// endsIn reports whether the last member is the number called name. It tells the
-// formats of one kind apart without going through them.
+// endsIn reports whether the last member of the file is a number with the given name, which includes its quotes and
+// colon. This rules out most other formats without scanning the whole file.
 func (s *Scanner) endsIn(name string) bool {
 	i := len(s.src) - 1
 	for i > 0 && s.src[i-1]-'0' < 10 {
@@ -125,8 +129,9 @@ func (s *Scanner) endsIn(name string) bool {
 	return i >= len(name) && string(s.src[i-len(name):i]) == name
 }
 
-// member sums the value at i of a member of the outermost object. It returns where the value ends, or -1 if it is not
-// what m expects. If the value is a stored checksum, member records it in s.Sums.
+// member scans the value at offset i, which belongs to the top-level member m, and adds it to the running checksums h.
+// It returns where the value ends and the new checksums, or -1 if the value is not what m expects. If the value is a
+// stored checksum, member records it in s.Sums.
 func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 	switch {
 	case m.optional && s.isOmittable(i): // encoding/json would have left the member out
@@ -174,8 +179,8 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	return end + 1
 }
 
-// crc returns the CRC-32 of a text in which quotes, and nothing else, have a
-// backslash. It takes it in large pieces, which is what hardware is fast at.
+// crc returns the CRC-32 of escaped after its backslashes are removed. Only quotes may be escaped in it. The bytes are
+// collected into large pieces first, because the hardware CRC is fast only on those.
 func (s *Scanner) crc(escaped []byte) (sum uint32) {
 	const piece = 4096
 	buf := s.buf[:0]

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// value sums the value at i and returns where it ends, or a negative number if
-// it is not what n foresees.
+// value checks the JSON value at offset i against n, and adds it to the running checksums h. It returns where the value
+// ends and the new checksums. The offset is negative if the value is not what n describes.
 func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	switch n.kind {
 	case str:
@@ -32,7 +32,8 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	return -1, h
 }
 
-// sumNull sums the null at i. It returns -1 if something else stands there, or if n allows no null.
+// sumNull adds the JSON null at offset i to the running checksums h, and returns where it ends and the new checksums.
+// It returns -1 if something else stands there, or if n allows no null.
 func (s *Scanner) sumNull(n *node, i int, h sums) (int, sums) {
 	if n.null.text == "" || !s.hasTextAt(i, "null") {
 		return -1, h
@@ -57,10 +58,12 @@ func (s *Scanner) isOmittable(i int) bool {
 	return false
 }
 
-// object is value for a struct. Its members must stand in the order of n.fields, and only optional ones may be absent.
+// object checks the JSON object at offset i against the struct that n describes, and adds it to the running checksums
+// h. It returns where the object ends and the new checksums, or -1 if it does not fit. The members must stand in the
+// order of n.fields, and only optional ones may be absent.
 //
 // The opening brace and the separators are normally part of the constant text before each field. If n.late is set, it
-// is not known beforehand which field comes first, so they are summed here.
+// is not known beforehand which field comes first, so they are hashed here.
 func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '{' {
 		return -1, h
@@ -106,8 +109,9 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	return i + 1, h.byte(n.closing)
 }
 
-// list is value for a slice. The node of the first element sums the opening bracket, and the node of the others,
-// n.rest, sums the separator.
+// list checks the JSON list at offset i against n, and adds it to the running checksums h. It returns where the list
+// ends and the new checksums, or -1 if it does not fit. The node of the first element hashes the opening bracket, and
+// the node of the others, n.rest, hashes the separator.
 func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '[' {
 		return s.sumNull(n, i, h)
@@ -132,8 +136,9 @@ func (s *Scanner) list(n *node, i int, h sums) (int, sums) {
 	}
 }
 
-// mapping is value for a map. It refuses keys that are repeated, or that are not in the order in which the checksum
-// covers them.
+// mapping checks the JSON object at offset i against the map that n describes, and adds it to the running checksums h.
+// It returns where the object ends and the new checksums, or -1 if it does not fit. It refuses keys that are repeated,
+// or that are not in the order in which the checksum covers them.
 func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '{' {
 		return s.sumNull(n, i, h)

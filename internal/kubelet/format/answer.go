@@ -132,7 +132,8 @@ func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
 
 // Restore returns the result of kubelet k restoring content that is already decoded.
 func Restore[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) *Restored[S] {
-	held, err := kind.Restore(content, false, k, node)
+	const canonical = false // content is not known to be in the form that a kubelet writes
+	held, err := kind.Restore(content, canonical, k, node)
 	a := &Restored[S]{}
 	a.setOutcome(kind, held, err, k, node)
 	return a
@@ -162,8 +163,9 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	}
 }
 
-// runAttempts tries the versions that a generation knows, in the kubelet's order. It returns the state restored by
-// the first attempt that passes, or the kubelet's error.
+// runAttempts simulates kubelet k of generation g, which tries to read the file as one version after another. It
+// returns the state restored by the first attempt that passes, or the kubelet's error. It records details of the result
+// in a. An attempt passes if the checksum matches, or if the stored one is 0 and the kubelet then skips the check.
 func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restored[S]) (*S, error) {
 	var err error
 	for i := range g.Attempts {

@@ -49,8 +49,11 @@ func (f *File[S]) AsWritten() bool {
 	return f.exact != nil && f.exact.hasValidChecksum()
 }
 
-// findExact sets f.exact to a version in which the file is exact, if there is one. It prefers the first whose checksum
-// matches. For a file with two halves, it also sets f.older and f.repeated.
+// findExact looks for a version in which the file is byte for byte what a kubelet writes, and stores that reading in
+// f.exact. It prefers the first one whose checksum matches.
+//
+// If the file contains the state twice, it also stores the copy for older kubelets. f.older is that copy as a file of
+// its own, and f.repeated is its text up to the checksum.
 func (f *File[S]) findExact() {
 	f.compared = true
 	for _, v := range f.kind.Versions() {
@@ -71,8 +74,9 @@ func (f *File[S]) findExact() {
 	}
 }
 
-// scan returns the file as v if it is exactly what a kubelet writes in that version, or nil. Once a file is known to
-// have two halves, it scans only the legacy half.
+// scan computes the checksums of the file as version v without decoding it, and returns that reading. It returns nil
+// unless the file is spelled exactly as a kubelet writes v. Once a file is known to contain the state twice, only the
+// copy for older kubelets (f.older) is scanned.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	if !v.Scan(&f.scanner, f.older) {
 		return nil
@@ -84,7 +88,7 @@ func (f *File[S]) scan(v *Version[S]) *reading[S] {
 		r.sums[name] = uint64(found[0].Computed[i])
 	}
 	if v.legacy != nil {
-		r.legacy = &legacySum{found[1].Stored, uint64(found[1].Computed[0]), found[1].At, found[1].End}
+		r.legacy = &legacySum{stored: found[1].Stored, computed: uint64(found[1].Computed[0]), at: found[1].At, end: found[1].End}
 	}
 	return r
 }
@@ -95,8 +99,9 @@ func (f *File[S]) reading(v *Version[S]) *reading[S] {
 	return r
 }
 
-// asVersion returns the file as v reads it. If v is an earlier release's variant of another version, the result may be
-// the reading of that other version, which saves decoding an exact file again.
+// asVersion returns the reading of the file as version v, and caches it. There are shortcuts if the file is byte for
+// byte what a kubelet writes in some version (f.exact). One of them applies if v is an earlier release's variant of
+// another version: the result may then be the reading of that other version.
 func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	r := f.readings[v]
 	if r != nil {

@@ -48,7 +48,7 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 	return found
 }
 
-// findInSums says what is wrong with the stored checksums.
+// findInSums adds findings for embedded JSON that does not decode, and for checksums that are missing or do not match.
 func (j *judging[S]) findInSums() {
 	names := j.is.typeNames()
 	if j.is.badInner != nil {
@@ -90,7 +90,8 @@ func (j *judging[S]) findMismatch(c Checksum) {
 func (j *judging[S]) newFieldInChecksum() string {
 	sum := &j.Version.Sums[0]
 	coversText := len(sum.Names) == 0
-	if coversText || j.is.err != nil || j.is == j.exact {
+	spelledAsWritten := j.is == j.exact // the file is spelled as a kubelet writes it, so it has no unknown field
+	if coversText || j.is.err != nil || spelledAsWritten {
 		return ""
 	}
 	file := j.oddities(j.is)[0] // the file itself, without its embedded JSON
@@ -136,7 +137,8 @@ func (j *judging[S]) findInHalves(legacy Checksum) {
 	}
 }
 
-// halvesDiffer names the members of the older half that the other half contradicts.
+// halvesDiffer compares the file's two copies of the state, for older and for newer kubelets. It returns the names of
+// the members that both have and that differ.
 func (j *judging[S]) halvesDiffer() (paths []string) {
 	j.is.decode()
 	doc := j.is.document.(Halves[S])
@@ -157,8 +159,8 @@ func (j *judging[S]) halvesDiffer() (paths []string) {
 
 // findOddities reports irregularities that encoding/json accepts silently, such as unknown or duplicate keys.
 func (j *judging[S]) findOddities() {
-	if j.is == j.exact {
-		return
+	if spelledAsWritten := j.is == j.exact; spelledAsWritten {
+		return // a kubelet writes no such irregularities
 	}
 	total := 0
 	for _, w := range j.oddities(j.is) {

@@ -39,10 +39,12 @@ func (f *File[S]) identify() *identity[S] {
 	return f.identity
 }
 
-// searchIdentity does the work of identify, without the cache.
+// searchIdentity finds the file's version. It prefers a version that the file clearly claims to be, then one whose
+// checksum matches, and then one that merely decodes. Among equals, it chooses the one with the fewest unknown fields.
+// The result is empty if no version fits.
 func (f *File[S]) searchIdentity() identity[S] {
 	if f.AsWritten() {
-		return identity[S]{f.exact, f.exact.goodName(), true}
+		return identity[S]{is: f.exact, name: f.exact.goodName(), good: true}
 	}
 	var withValidChecksum, decodable []*reading[S]
 	for _, v := range f.kind.Versions() {
@@ -72,7 +74,7 @@ func (f *File[S]) searchIdentity() identity[S] {
 		}
 	}
 	if best != nil {
-		return identity[S]{best, best.goodName(), true}
+		return identity[S]{is: best, name: best.goodName(), good: true}
 	}
 	best = f.bestFit(decodable)
 	if best == nil {

@@ -104,7 +104,8 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 // returns the safe part.
 type careful[S any] interface{ Careful() *S }
 
-// findVersion fills in which version the file is, and what it says.
+// findVersion identifies the file's version, and fills in the version, content, policy and checksums of the verdict. If
+// no version fits, it sets j.Damage instead.
 func (j *judging[S]) findVersion() {
 	j.identity = *j.identify()
 	if j.is == nil {

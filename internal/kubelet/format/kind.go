@@ -93,31 +93,33 @@ type Common[S any] struct{}
 // Approximate returns nil: all versions record the same things.
 func (Common[S]) Approximate(*S, *Version[S], *Version[S]) (*S, []Loss) { return nil, nil }
 
-// Gates returns none.
+// Gates returns the empty set: by default, no feature gate changes how a kubelet reads the file.
 func (Common[S]) Gates() release.Gates { return 0 }
 
-// Policy returns none.
+// Policy returns "": by default, a file names no policy.
 func (Common[S]) Policy(*S) string { return "" }
 
-// Canonical returns content.
+// Canonical returns content unchanged: by default, there is only one way to write each value.
 func (Common[S]) Canonical(content *S) *S { return content }
 
-// Lost compares all fields.
+// Lost returns the paths of the data in full that is missing from held, or different there. It compares all fields.
 func (Common[S]) Lost(full, held *S) []string { return Lost(full, held) }
 
-// ToWrite returns what the kubelet itself writes.
+// ToWrite returns the content to write to a new file. By default that is held, the state that the kubelet has after
+// reading the old file.
 func (Common[S]) ToWrite(_, held *S) *S { return held }
 
-// Strict is false.
+// Strict returns false: by default, an error in the content does not keep the kubelet from starting.
 func (Common[S]) Strict() bool { return false }
 
-// Without says that nothing follows.
+// Without returns two empty strings. By default, a kubelet that ignores a part of the file still starts, and gives no
+// assigned resources to other pods.
 func (Common[S]) Without(*S, *S) (stops, frees string) { return "", "" }
 
-// Dispensable is false.
+// Dispensable returns false: by default, a kubelet that refuses the file does not start.
 func (Common[S]) Dispensable() bool { return false }
 
-// Refused reports nothing.
+// Refused reports nothing: by default, a kind has no further findings for a file that a kubelet refuses.
 func (Common[S]) Refused(*S, *Node, func(finding.Finding)) {}
 
 // TooLarge returns "": the decoded content is not much larger than the file.
@@ -185,7 +187,8 @@ const (
 	ExampleContainer = "a172cedcae47474b615c54d510a5d84a8dea3032e958587430b413538be3f333"
 )
 
-// path returns where k keeps a file of a kind that was found under node.File.
+// path returns where kubelet k keeps a file of this kind. If k has several such files, path chooses the one whose name
+// occurs in node.File, or else the first.
 func path[S any](kind Kind[S], k release.Kubelet, node *Node) string {
 	var found FileName
 	for _, f := range kind.Files() {

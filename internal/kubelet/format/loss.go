@@ -60,8 +60,9 @@ func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kube
 	return losses
 }
 
-// BothHalves returns what the legacy half of a file says, and what it would say if it agreed
-// with content. Both are nil if v has no halves.
+// BothHalves helps to compare the two copies of the state in a file. legacy is the copy that blob has for older
+// kubelets, and agreeing is what that copy would be if it were written from content. Both are nil if v stores the state
+// only once.
 func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, err error) {
 	stored, ok := v.New().(Halves[S])
 	if !ok {

@@ -27,7 +27,8 @@ func Lost[S any](full, held *S) []string {
 // missing is the result for a value that is lost entirely: one empty relative path.
 var missing = []string{""}
 
-// lostPaths is Lost for any two values. The paths are relative, and start with "." or "[".
+// lostPaths returns the paths of the data in full that is missing from held, or different there. The paths are relative
+// and start with "." or "[". If the whole value is lost, the result is a single empty path (the variable missing).
 func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {
@@ -61,6 +62,7 @@ func lostPaths(full, held reflect.Value) []string {
 	return missing
 }
 
+// lostMembers compares the structs full and held, and returns the paths of the data that held lacks or has changed.
 func lostMembers(full, held reflect.Value) (all []string) {
 	for _, m := range jsonfields.ByName(full.Type()) {
 		if !omits(full, m) {
@@ -70,6 +72,8 @@ func lostMembers(full, held reflect.Value) (all []string) {
 	return all
 }
 
+// lostEntries compares the maps full and held, and returns the paths of the data that held lacks or has changed. If
+// held is empty, the whole map counts as lost, and the result is a single empty path.
 func lostEntries(full, held reflect.Value) (all []string) {
 	if full.Pointer() == held.Pointer() {
 		return nil
@@ -89,6 +93,8 @@ func lostEntries(full, held reflect.Value) (all []string) {
 	return all
 }
 
+// lostElements compares the slices full and held, and returns the paths of the data that held lacks or has changed. If
+// their lengths differ, the whole slice counts as lost, and the result is a single empty path.
 func lostElements(full, held reflect.Value) (all []string) {
 	switch {
 	case full.Len() != held.Len():
@@ -163,7 +169,7 @@ func isMarshaler(t reflect.Type) bool { return t.Implements(reflect.TypeFor[json
 // isBytes reports whether a list is written as a string.
 func isBytes(v reflect.Value) bool { return v.Type().Elem().Kind() == reflect.Uint8 }
 
-// asJSON returns v as JSON. Content is plain data and marshals.
+// asJSON returns v as JSON. It ignores the error, because the content of a state file can always be encoded.
 func asJSON(v reflect.Value) []byte {
 	b, _ := json.Marshal(v.Interface())
 	return b

@@ -103,8 +103,9 @@ func (w *walker) members(t reflect.Type, path string) {
 	w.noteUnknown(t, path, unknown, seen)
 }
 
-// noteUnknown records the members of an object that no field of t takes. One whose name is
-// close to that of an absent field is more likely damaged than new.
+// noteUnknown records keys, the members of the JSON object at path for which the struct t has no field. present has the
+// names that the object does contain. If a key resembles the name of an absent field, it is more likely damaged than
+// new, and w.misspelled is set.
 func (w *walker) noteUnknown(t reflect.Type, path string, keys []string, present map[string]bool) {
 	w.unknown += len(keys)
 	for _, key := range keys[:min(len(keys), maxOddities-len(w.newFields))] {
@@ -125,7 +126,8 @@ func isMisspelling(key, name string) bool {
 
 var unmarshalerType = reflect.TypeFor[json.Unmarshaler]()
 
-// structuralType follows pointers, and gives up where a type decodes itself.
+// structuralType returns t without its pointers. It returns nil if the type has its own UnmarshalJSON, because its
+// fields then do not show what JSON it accepts. The types in w.transparent are exempt: they decode as their fields say.
 func (w *walker) structuralType(t reflect.Type) reflect.Type {
 	for t != nil {
 		switch {
@@ -141,7 +143,9 @@ func (w *walker) structuralType(t reflect.Type) reflect.Type {
 	return nil
 }
 
-// oddities walks the file as r's version, and then its embedded JSON, if any. It returns a walker for each.
+// oddities looks for what encoding/json accepts silently, such as unknown or duplicate keys, when it reads the file as
+// r's version. It returns one walker with the results for the file, and a second one if the file has valid embedded
+// JSON.
 func (f *File[S]) oddities(r *reading[S]) (all []*walker) {
 	walk := func(text []byte, t reflect.Type, path string) {
 		in := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))

@@ -36,8 +36,9 @@ type legacySum struct {
 	at, end          int // where it stands in an exact file
 }
 
-// decode fills r.document, unless that has been done, and sets r.err and r.blank. It uses encoding/json only if no
-// fast path for exact files applies.
+// decode decodes the file as r's version into r.document, unless that has been done. It sets r.err, and sets r.blank if
+// the file has no checksum of its own. It uses encoding/json only if no faster way applies. The faster ways need a file
+// that is byte for byte what a kubelet writes in some version, which f.exact then holds.
 func (r *reading[S]) decode() {
 	if r.document != nil {
 		return
@@ -79,9 +80,11 @@ func (r *reading[S]) decodeInner(doc Halves[S]) error {
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact fills r.document from an exact reading of the same file, to avoid decoding it again. If a member has
-// another type in r's version, it decodes a small sample of that member to get the error for r.err. If the sample
-// gives no error, it returns false, and the caller must decode the file.
+// copyFromExact fills r.document by copying from exact, a reading of the same file as the version in which a kubelet
+// wrote it. That avoids decoding the file again. It returns true if the caller need not decode the file.
+//
+// A member that has another Go type in r's version cannot be copied. A small sample of it is decoded instead, and the
+// error is stored in r.err. If the sample gives no error, copyFromExact returns false.
 func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
 	exact.decode()
 	known := true
@@ -133,8 +136,9 @@ func (r *reading[S]) decodeWithin(doc InString[S]) error {
 	return oldjson.Unmarshal([]byte(*text), into)
 }
 
-// exactWithin returns the decoded embedded JSON of the file's exact reading, if r has the same embedded JSON.
-// Otherwise it returns nil.
+// exactWithin lets r reuse embedded JSON that is already decoded. r.file.exact is the reading of the version, if any,
+// in which the file is byte for byte what a kubelet writes. If it has the same embedded JSON as r, exactWithin returns
+// the decoded value. Otherwise, and for files that contain the state twice, it returns nil.
 func (r *reading[S]) exactWithin() any {
 	doc, ok := r.document.(InString[S])
 	exact := r.file.exact
@@ -182,8 +186,8 @@ func (r *reading[S]) typeNames() checksum.Names {
 	return names
 }
 
-// matchingTypeName returns the first of the names under which the checksum that decides
-// matches.
+// matchingTypeName returns the first of the given Go type names with which the computed checksum equals the stored one,
+// and whether there is one. The name matters because it is part of the hashed text.
 func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 	if r.err != nil {
 		return "", false
@@ -196,7 +200,8 @@ func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 	return "", false
 }
 
-// sum returns the deciding checksum, computed with the given Go type name.
+// sum returns the computed value of the checksum that the newest kubelet checks. name is the Go type name with which
+// the hashed text starts. The results are cached.
 func (r *reading[S]) sum(name string) uint64 {
 	sum, known := r.sums[name]
 	if !known {
@@ -224,14 +229,14 @@ func (r *reading[S]) sumOfLegacy() *legacySum {
 	return r.legacy
 }
 
-// goodName returns the name under which the checksum matches.
+// goodName returns the Go type name with which the computed checksum equals the stored one, or "" if there is none.
 func (r *reading[S]) goodName() string {
 	name, _ := r.matchingTypeName(r.version.Sums[0].AllNames())
 	return name
 }
 
-// hasValidChecksum reports whether the deciding checksum matches. A stored 0 never counts, because some kubelets
-// treat it as no checksum.
+// hasValidChecksum reports whether the checksum that the newest kubelet checks matches. It returns false if the file
+// has no checksum (r.blank) or stores 0, which some kubelets treat as no checksum.
 func (r *reading[S]) hasValidChecksum() bool {
 	if r.stored == 0 || r.blank {
 		return false

@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// generationOf returns the code that k runs, or nil if it does not know the file.
+// generationOf returns the generation, a range of releases with the same code, that kubelet k belongs to. It returns
+// nil if k does not use this kind of file.
 func generationOf[S any](all []Generation[S], k release.Kubelet) (found *Generation[S]) {
 	for i := range all {
 		if g := &all[i]; g.Since <= k.Release && (g.Gate == 0 || k.On(g.Gate)) {
@@ -37,20 +38,23 @@ func WrittenBy[S any](kind Kind[S], k release.Kubelet) *Version[S] {
 func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
 	whoTries := func(onlyUnchecked bool) []string {
 		isAttempt := func(a Attempt[S]) bool { return a.Version.Name == v.Name && (a.ZeroPasses || !onlyUnchecked) }
-		return describeGenerations(k.Generations(), true, func(g *Generation[S]) bool { return slices.ContainsFunc(g.Attempts, isAttempt) })
+		tries := func(g *Generation[S]) bool { return slices.ContainsFunc(g.Attempts, isAttempt) }
+		const nameGatesOff = true // a range that needs a gate to be off gets "without GATE"
+		return describeGenerations(k.Generations(), nameGatesOff, tries)
 	}
 	return whoTries(false), whoTries(true)
 }
 
 // Writers returns the release ranges that write v, as text such as "1.18–1.36".
 func Writers[S any](k Kind[S], v *Version[S]) []string {
-	return describeGenerations(k.Generations(), false, func(g *Generation[S]) bool { return g.writes(v) })
+	const nameGatesOff = false // a range does not get "without GATE"
+	return describeGenerations(k.Generations(), nameGatesOff, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
 // describeGenerations returns the release ranges of the generations for which does is true, and merges adjacent
-// ranges. A range that needs a feature gate gets "with GATE". If strictly is set, a range that needs a gate to be
+// ranges. A range that needs a feature gate gets "with GATE". If nameGatesOff is set, a range that needs a gate to be
 // off gets "without GATE".
-func describeGenerations[S any](all []Generation[S], strictly bool, does func(*Generation[S]) bool) []string {
+func describeGenerations[S any](all []Generation[S], nameGatesOff bool, does func(*Generation[S]) bool) []string {
 	ranges := []string{}
 	var pending *release.Span // the range that the next generation may still extend
 	flush := func() {
@@ -77,7 +81,7 @@ func describeGenerations[S any](all []Generation[S], strictly bool, does func(*G
 		case dependsOnGate && g.Gate != 0:
 			flush()
 			ranges = append(ranges, span.String()+" with "+g.Gate.Names()[0])
-		case dependsOnGate && strictly:
+		case dependsOnGate && nameGatesOff:
 			flush()
 			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
 		case pending != nil && pending.Has(span.From): // its twin has covered these releases

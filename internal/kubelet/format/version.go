@@ -175,8 +175,8 @@ func (v *Version[S]) compile() *fastsum.Plan {
 	return plan
 }
 
-// Scan reports whether blob is an exact file of version v. If so, s has its checksums. This is much faster than
-// decoding.
+// Scan reports whether blob is spelled exactly as a kubelet writes version v. If so, s.Sums has its stored and computed
+// checksums. This is much faster than decoding.
 func (v *Version[S]) Scan(s *fastsum.Scanner, blob []byte) bool { return s.Run(v.plan(), blob) }
 
 // field returns the field of a document for a member of its JSON.
@@ -184,7 +184,7 @@ func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 	return reflect.ValueOf(doc).Elem().FieldByIndex(jsonfields.Find(v.typ, name).Index)
 }
 
-// storedChecksum returns the deciding checksum that doc stores.
+// storedChecksum returns the checksum that doc stores. If it has two, that is the one that the newest kubelet checks.
 func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
 	return v.field(doc, v.Sums[0].Field).Uint()
 }
@@ -266,7 +266,8 @@ func (s *Sum) hash(text string) uint64 {
 	return uint64(h.Sum32())
 }
 
-// AllNames returns every Go type name that some kubelet computes the checksum with.
+// AllNames returns every Go type name that some kubelet computes the checksum with. The name is part of the hashed
+// text.
 func (s *Sum) AllNames() []string {
 	if s.Own != "" {
 		return append(slices.Clip(s.Names), s.Own)

@@ -40,12 +40,16 @@ func (f *File[S]) Layouts() (likely, others []Layout) {
 	return likely, others
 }
 
-// fitsAsWell reports whether v fits the file as well as is, its identified version.
+// fitsAsWell reports whether version v fits the file as well as is, the reading of the version that was identified. The
+// file must decode as v with equally many unknown fields, and some release must write v. Neither version may be one
+// that recognises its own files for certain (tells).
 func (f *File[S]) fitsAsWell(v *Version[S], is *reading[S]) bool {
 	r := f.asVersion(v)
 	return r.err == nil && f.hasWriter(v) && !is.version.tells && !v.tells && f.countUnknown(r) == f.countUnknown(is)
 }
 
+// layout describes the structure of v: its Go types, the members that store checksums, and the member with embedded
+// JSON, if any. sums are the checksums of a file that was read as v, or nil.
 func (v *Version[S]) layout(sums []Covered) Layout {
 	l := Layout{Sums: sums}
 	l.Type, l.Within = v.Types()
@@ -102,7 +106,10 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	for i := range v.Sums {
 		s, covers := &v.Sums[i], v.Covers(i, r.document)
 		text, _ := v.text(i, r.document, s.AllNames()[0])
-		c := Covered{text.Stored, text.Sum, s.CRC, covers, v.dumpNames(covers, text.TypeName), s.Member}
+		c := Covered{
+			Stored: text.Stored, Computed: text.Sum, CRC: s.CRC,
+			Covers: covers, Names: v.dumpNames(covers, text.TypeName), Member: s.Member,
+		}
 		if i == 0 && c.Stored == v.storedChecksum(v.New()) {
 			c.Stored = 0 // the file has none
 		}

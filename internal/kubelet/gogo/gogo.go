@@ -37,7 +37,8 @@ type Reader struct {
 	field int // where the last tag begins
 }
 
-// EachField reads the tags of a message of that name. After each, read must read or skip the value.
+// EachField reads the fields of a protobuf message, and calls read with the field number and wire type of each. read
+// must read or skip the value. message is the name of the message type, for errors.
 func (r *Reader) EachField(message string, read func(number int32, wire int) error) error {
 	for r.At < len(r.Data) {
 		tag, err := r.tag()
@@ -57,8 +58,9 @@ func (r *Reader) EachField(message string, read func(number int32, wire int) err
 	return nil
 }
 
-// Entry reads an entry of a map, and calls read with each key (number 1) and value (2) in it.
-// The generated code checks no wire type here, and lets both reach beyond the entry.
+// Entry reads one entry of a protobuf map. It calls read for each key, which has the field number 1, and for each
+// value, which has the number 2. Like the code that gogo/protobuf generates, it does not check their wire types, and
+// lets them extend beyond the end of the entry.
 func (r *Reader) Entry(read func(number int32, value []byte) error) error {
 	end, err := r.End()
 	if err != nil {
@@ -88,12 +90,13 @@ func (r *Reader) Entry(read func(number int32, value []byte) error) error {
 	return nil
 }
 
+// tag reads the tag of a protobuf field, and remembers in r.field where the field starts.
 func (r *Reader) tag() (uint64, error) {
 	r.field = r.At
 	return r.Varint()
 }
 
-// Varint drops what does not fit 64 bits, but takes ten bytes at most.
+// Varint reads a protobuf varint of at most ten bytes. Like gogo/protobuf, it drops the bits beyond the 64th.
 func (r *Reader) Varint() (n uint64, err error) {
 	for shift := 0; shift < 64; shift += 7 {
 		if r.At >= len(r.Data) {
@@ -109,7 +112,7 @@ func (r *Reader) Varint() (n uint64, err error) {
 	return 0, errOverflow
 }
 
-// End reads a length, and returns where the bytes after it end.
+// End reads the length of a protobuf value, and returns the offset at which that value ends.
 func (r *Reader) End() (int, error) {
 	n, err := r.Varint()
 	end := int64(r.At) + int64(n)
@@ -135,9 +138,10 @@ func (r *Reader) Bytes() ([]byte, error) {
 	return value, nil
 }
 
-// Skip passes the field whose tag was read last.
+// Skip moves past the protobuf field whose tag was read last.
 func (r *Reader) Skip() error { return r.skipWithin(len(r.Data)) }
 
+// skipWithin moves past the protobuf field whose tag was read last. It fails if the field ends after the offset limit.
 func (r *Reader) skipWithin(limit int) error {
 	size, err := fieldSize(r.Data[r.field:])
 	end := int64(r.field) + size
@@ -153,8 +157,9 @@ func (r *Reader) skipWithin(limit int) error {
 	return nil
 }
 
-// fieldSize returns the size of the field that data begins with, which may be beyond its end.
-// Groups may be nested to any depth, and their ends need not have the numbers of their starts.
+// fieldSize returns the size of the protobuf field that data begins with, including its tag. The size can exceed
+// len(data), so the caller must check it. As in gogo/protobuf, groups may be nested to any depth, and the end of a
+// group need not have the field number of its start.
 func fieldSize(data []byte) (size int64, err error) {
 	for depth := 0; size < int64(len(data)); {
 		r := Reader{Data: data, At: int(size)}

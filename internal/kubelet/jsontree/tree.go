@@ -68,7 +68,8 @@ func (t *Tree) Top() *Node {
 	return t.Nodes[0]
 }
 
-// Part returns the last member of a name, or nil.
+// Part returns the member of the object n that has the given name, or nil. If the name occurs twice, it returns the
+// last one.
 func (n *Node) Part(name string) *Node {
 	for _, p := range slices.Backward(n.Parts) {
 		if p.Name == name && !p.Element {
@@ -109,6 +110,7 @@ func (t *Tree) Find(n *Node) *Node {
 	return nil
 }
 
+// find returns all nodes of t that have the same path as n, a node of another tree. Duplicate keys can give several.
 func (t *Tree) find(n *Node) (all []*Node) {
 	if n.Up == nil {
 		return []*Node{t.Top()}
@@ -137,7 +139,7 @@ func (p *parser) skipSpace() {
 	}
 }
 
-// accept reports whether c follows, and passes it.
+// accept skips white space and reports whether the next byte is c. If so, it moves past c.
 func (p *parser) accept(c byte) bool {
 	p.skipSpace()
 	if p.End < len(p.Text) && p.Text[p.End] == c {
@@ -232,7 +234,8 @@ func (p *parser) readChildren(up *Node, end byte, depth int) bool {
 	}
 }
 
-// resolveName finds out what a name means in its object.
+// resolveName sets the name and the Go type of n, a member of a JSON object. It marks n as a map key, or as unknown if
+// the object is a struct without such a field. For a known field, n.Name gets the field's own letter case.
 func (n *Node) resolveName(name string) {
 	n.Name, n.Written = name, name
 	t := n.Up.Type
@@ -249,7 +252,7 @@ func (n *Node) resolveName(name string) {
 	}
 }
 
-// skipString passes a string, and reports whether it ends.
+// skipString moves past the JSON string at p.End, and reports whether it found the closing quotation mark.
 func (p *parser) skipString() bool {
 	for p.End++; p.End < len(p.Text); p.End++ {
 		switch p.Text[p.End] {
@@ -274,7 +277,7 @@ func Unquote(raw []byte) string {
 	return s
 }
 
-// Decode is like Unquote, but also reports whether raw is valid.
+// Decode decodes raw, the text between the quotation marks of a JSON string, and reports whether it is valid.
 func Decode(raw []byte) (string, bool) {
 	plain := utf8.Valid(raw)
 	for _, c := range raw {

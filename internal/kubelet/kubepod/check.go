@@ -15,7 +15,8 @@ import (
 // the wrong way, or that is not the amount it should be. The spec is a value of a [yamldoc.Document].
 func CheckSpec(spec any, at *yamldoc.Path) error { return podField("spec").checkValue(spec, at) }
 
-// CheckMetadata is [CheckSpec] for the metadata of an object.
+// CheckMetadata returns an error for the first field in the metadata of an object that no known release has, or that is
+// nested in the wrong way. metadata is a value of a [yamldoc.Document], and at is its path for the error.
 func CheckMetadata(metadata any, at *yamldoc.Path) error {
 	return podField("metadata").checkValue(metadata, at)
 }
@@ -24,6 +25,7 @@ func CheckMetadata(metadata any, at *yamldoc.Path) error {
 // first up to 1.30, and the second in 1.35. They hold no amounts, so their content is not checked.
 var removedFields = []string{"PodResourceClaim.source", "PodSpec.workloadRef"}
 
+// podField returns the top-level field of a pod that has the given JSON name, such as "spec".
 func podField(name string) *field { return podList().jsonFields()["items"].of.jsonFields()[name] }
 
 // jsonFields returns the fields by their names in JSON, with those of embedded messages.

@@ -23,9 +23,13 @@ const (
 	Malformed
 )
 
-// EachText calls visit with each text of a PodList but the keys of maps. The texts are slices of list.
+// EachText calls visit with each text in list, a PodList in protobuf, and with the class of that text. It skips the
+// keys of maps. The texts are slices of list.
 func EachText(list []byte, visit func([]byte, Content)) { podList().eachText(list, visit) }
 
+// eachText calls visit for each text in b, the protobuf encoding of a message m, except for the keys of maps. After
+// each message or map entry, it also calls visit with the bytes that could not be parsed, as Malformed. Normally there
+// are none.
 func (m *message) eachText(b []byte, visit func([]byte, Content)) {
 	visitField := func(number int32, value []byte) {
 		f := m.field(number)
@@ -42,6 +46,8 @@ func (m *message) eachText(b []byte, visit func([]byte, Content)) {
 	visit(eachField(b, visitField), Malformed)
 }
 
+// eachText calls visit for each text in value, the protobuf encoding of the field f, and says whether the text may be
+// secret (FreeText). f is nil for an unknown field, whose whole value counts as free text.
 func (f *field) eachText(value []byte, visit func([]byte, Content)) {
 	switch {
 	case f != nil && f.of != nil:
@@ -53,7 +59,9 @@ func (f *field) eachText(value []byte, visit func([]byte, Content)) {
 	}
 }
 
-// eachField calls visit for each field of a message that has a length, and returns what is left after a fault.
+// eachField calls visit for each field of the protobuf message b, with its field number and its bytes. For a varint,
+// value is nil. It stops at the first field that is malformed or has another wire type, and returns the bytes from that
+// field on. It returns nil if it has read all of b.
 func eachField(b []byte, visit func(number int32, value []byte)) (rest []byte) {
 	for r := (gogo.Reader{Data: b}); r.At < len(b); {
 		rest = b[r.At:]
@@ -84,7 +92,8 @@ func (f *field) isFreeText() bool {
 // describing are the endings of the text fields that no answer needs, but that hold a name or one of a few constants.
 var describing = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
 
-// isDescriptive reports whether a field holds more fields, a number, an identifier, a name or a constant.
+// isDescriptive reports whether the field can be shown without revealing a secret. That is so if it holds a nested
+// message, a number, an amount, an identifier, a name or a constant.
 func (f *field) isDescriptive() bool {
 	describes := slices.ContainsFunc(describing, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
 	return f.of != nil || !f.isFreeText() || describes

@@ -17,8 +17,8 @@ func Encode(pods []*Object) []byte {
 	return list.encode(nil)
 }
 
-// encode writes the fields by number. One that is no pointer is written even if it has
-// no value.
+// encode appends o to dst in protobuf, with its fields in the order of their numbers. Like the kubelet, it writes the
+// zero value for an unset field, unless the field is a pointer, a list or a map.
 func (o *Object) encode(dst []byte) []byte {
 	for _, f := range o.of.byNumber {
 		switch v := o.get(f.name).(type) {
@@ -74,14 +74,14 @@ func (f *field) encode(dst []byte, value any) []byte {
 	return appendBytes(dst, f.number, nil)
 }
 
-// appendTag returns the tag with which a field begins: its number, and how its value is written.
-func appendTag(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
+// tagOf returns the protobuf tag with which a field begins. It combines the field number and the wire type.
+func tagOf(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
 
 func appendNumber(dst []byte, field int32, n uint64) []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(dst, appendTag(field, gogo.Varint)), n)
+	return binary.AppendUvarint(binary.AppendUvarint(dst, tagOf(field, gogo.Varint)), n)
 }
 
 func appendBytes(dst []byte, field int32, b []byte) []byte {
-	dst = binary.AppendUvarint(dst, appendTag(field, gogo.Bytes))
+	dst = binary.AppendUvarint(dst, tagOf(field, gogo.Bytes))
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }

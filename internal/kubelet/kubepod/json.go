@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// JSON returns o as kubectl shows it, without empty members. If hide is not empty, it replaces free text that is
-// neither a name nor a constant.
+// JSON returns o as kubectl shows it, without empty members. If hide is not empty, it stands in for each text that may
+// be secret, which is any text other than a name or a constant.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
 // append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API.
@@ -40,8 +40,9 @@ func (o *Object) append(dst []byte, hide string) []byte {
 	return append(dst, '}')
 }
 
-// appendMembers appends the members of o, each followed by a comma. Those of an embedded message (JSON name "-") are
-// written as members of o. It leaves out unset fields, and plain fields with a zero value. For hide, see JSON.
+// appendMembers appends the members of o to dst as JSON, each followed by a comma. Those of an embedded message (JSON
+// name "-") are written as members of o. It leaves out unset fields, and non-pointer fields with a zero value. If hide
+// is not empty, it stands in for each text that may be secret.
 func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	for i := range o.of.fields {
 		f := &o.of.fields[i]
@@ -72,8 +73,8 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	return dst
 }
 
-// hidden returns the replacement for a text or a list of texts. In a map, it replaces the values and keeps the
-// keys.
+// hidden returns value with its text replaced by the placeholder hide. An empty string stays empty, and a list becomes
+// a single placeholder. In a map, each value is replaced and the keys are kept.
 func hidden(value any, hide string) any {
 	texts, isMap := value.(map[string]any)
 	switch {
@@ -89,6 +90,8 @@ func hidden(value any, hide string) any {
 	return texts
 }
 
+// appendValue appends value to dst as JSON. If hide is not empty, it stands in for each text in nested objects that may
+// be secret.
 func appendValue(dst []byte, value any, hide string) []byte {
 	switch v := value.(type) {
 	case *Object:

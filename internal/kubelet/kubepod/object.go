@@ -6,7 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// get returns the value of a member by the name of its field in Go; nil: none.
+// get returns the value of the field with the given Go name. It returns nil if the field is not set, or if o is nil.
 func (o *Object) get(name string) any {
 	if o != nil {
 		for i := range o.members {
@@ -18,10 +18,10 @@ func (o *Object) get(name string) any {
 	return nil
 }
 
-// Text returns a member that is a string; "": none.
+// Text returns the string in the field with the given Go name, or "" if it is not set.
 func (o *Object) Text(name string) string { s, _ := o.get(name).(string); return s }
 
-// Object returns a member that is an object; nil: none.
+// Object returns the nested object in the field with the given Go name, or nil if it is not set.
 func (o *Object) Object(name string) *Object { inner, _ := o.get(name).(*Object); return inner }
 
 // List returns a member that is a list of objects.
@@ -34,7 +34,7 @@ func (o *Object) List(name string) []*Object {
 	return all
 }
 
-// Amounts returns a member that is a map of amounts; nil: none.
+// Amounts returns the map of resource quantities in the field with the given Go name, or nil if it is not set.
 func (o *Object) Amounts(name string) map[quantity.Resource]quantity.Quantity {
 	entries, ok := o.get(name).(map[string]any)
 	if !ok {
@@ -63,8 +63,8 @@ func (o *Object) Time() time.Time {
 // NewPod returns an empty pod.
 func NewPod() *Object { return (&Object{of: podList()}).Append("Items") }
 
-// memberNamed returns the member of a field, which it adds if there is none yet. The field
-// exists: no name comes from outside.
+// memberNamed returns the member for the field with the given Go name, and adds it if o has none yet. It panics if the
+// message has no such field, because the names come from the code and never from input.
 func (o *Object) memberNamed(name string) *member {
 	for i := range o.of.fields {
 		if f := &o.of.fields[i]; f.name == name {
@@ -74,7 +74,8 @@ func (o *Object) memberNamed(name string) *member {
 	panic("kubepod: " + o.of.name + " has no field " + name)
 }
 
-// Add returns the object that is a member, which it makes if there is none.
+// Add returns the nested object in the field with the given Go name. It first creates the object if the field is not
+// set.
 func (o *Object) Add(name string) *Object {
 	if inner := o.Object(name); inner != nil {
 		return inner
@@ -82,7 +83,8 @@ func (o *Object) Add(name string) *Object {
 	return o.Append(name)
 }
 
-// Append returns a new object at the end of a list.
+// Append creates an empty object in the field with the given Go name, and returns it. If the field is a list, the
+// object is added at its end. Otherwise it replaces the field's value.
 func (o *Object) Append(name string) *Object {
 	m := o.memberNamed(name)
 	inner := &Object{of: m.of}

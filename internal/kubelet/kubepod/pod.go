@@ -24,7 +24,7 @@ var ErrTooLarge = errors.New("the list of pods is too large")
 
 const maxMembers = 2_000_000 // 110 pods have some 20,000
 
-// Pods reads a PodList. Its errors are those of a kubelet.
+// Pods decodes a PodList in protobuf, and returns its pods. It returns the same errors as a kubelet, or [ErrTooLarge].
 func Pods(list []byte) ([]*Object, error) {
 	o, room := &Object{of: podList()}, maxMembers
 	if err := o.read(list, &room); err != nil {
@@ -33,7 +33,8 @@ func Pods(list []byte) ([]*Object, error) {
 	return o.List("Items"), nil
 }
 
-// read adds what is in b. Room is how many members there may still be.
+// read decodes the protobuf message b and adds its fields to o. It skips unknown fields. room is how many more values
+// may be decoded, which limits the memory use.
 func (o *Object) read(b []byte, room *int) error {
 	r := &gogo.Reader{Data: b}
 	return r.EachField(o.of.name, func(number int32, wire int) error {
@@ -56,7 +57,8 @@ func (o *Object) member(f *field) *member {
 	return &o.members[len(o.members)-1]
 }
 
-// read reads one occurrence of the member's field.
+// read reads one occurrence of m's protobuf field from r, whose tag has the wire type wire. room is how many more
+// values may be decoded, which limits the memory use.
 func (m *member) read(r *gogo.Reader, wire int, room *int) error {
 	*room--
 	isPacked := m.isNumber() && m.shape == repeated && wire == gogo.Bytes
@@ -86,6 +88,7 @@ func (m *member) read(r *gogo.Reader, wire int, room *int) error {
 	return err
 }
 
+// set sets the value of m. If the field is a list, it appends value instead.
 func (m *member) set(value any) {
 	if m.shape == repeated {
 		list, _ := m.value.([]any)
@@ -94,6 +97,8 @@ func (m *member) set(value any) {
 	m.value = value
 }
 
+// readNumber reads one protobuf varint from r into m. room is how many more values may be decoded, which limits the
+// memory use. readNumber decrements it.
 func (m *member) readNumber(r *gogo.Reader, room *int) error {
 	*room--
 	if *room < 0 {
@@ -111,8 +116,9 @@ func (m *member) readNumber(r *gogo.Reader, room *int) error {
 	return err
 }
 
-// decode returns the value of a text or message. A message that was there before is
-// continued.
+// decode returns the value of the field f, given its protobuf bytes b: a quantity, a string or a nested message. If the
+// message has occurred before, its fields are merged into before, as protobuf requires. Only a Timestamp is replaced.
+// room is how many more values may be decoded, which limits the memory use.
 func (f *field) decode(b []byte, before *Object, room *int) (any, error) {
 	switch {
 	case f.typ == "amount":
@@ -125,6 +131,8 @@ func (f *field) decode(b []byte, before *Object, room *int) (any, error) {
 	return before, before.read(b, room)
 }
 
+// readEntry reads one entry of a protobuf map from r, and adds it to m. room is how many more values may be decoded,
+// which limits the memory use.
 func (m *member) readEntry(r *gogo.Reader, room *int) error {
 	entries, _ := m.value.(map[string]any)
 	if entries == nil {

@@ -20,24 +20,25 @@ func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "memory_manager_state", Span: release.Span{From: 21}}}
 }
 
-// Versions implements [format.Kind].
+// Versions returns the on-disk versions of the file, the likeliest first.
 func (Kind) Versions() []*format.Version[State] {
 	return []*format.Version[State]{versionV3, versionV1, versionV2}
 }
 
-// Marks implements [format.Kind].
+// Marks returns sets of JSON member names. A file that has all members of one set is likely of this kind.
 func (Kind) Marks() [][]string { return [][]string{{"machineState"}} }
 
-// Signs implements [format.Kind].
+// Signs returns texts of which every file of this kind contains at least one.
 func (Kind) Signs() []string { return []string{`"Static"`, `"None"`, "memoryMap"} }
 
-// Gates says that the gate of pod-level memory matters.
+// Gates returns the feature gate that changes how a kubelet reads the file: the one for pod-level memory.
 func (Kind) Gates() release.Gates { return release.PodLevelResourceManagers }
 
 // Policy implements [format.Kind].
 func (Kind) Policy(s *State) string { return s.PolicyName }
 
-// Generations follow pkg/kubelet/cm/memorymanager/state/state_checkpoint.go.
+// Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
+// kubelet's pkg/kubelet/cm/memorymanager/state/state_checkpoint.go.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 // Names of the document's type.
@@ -89,7 +90,7 @@ func (Kind) Convert(s *State, _, _ *format.Version[State], _ *format.Node) (*Sta
 	return s, nil
 }
 
-// Example has a pod with memory of its own, all of which one container has.
+// Example returns a sample state. One pod has 1 GiB of exclusive memory, and its container has all of it.
 func (Kind) Example(release.Kubelet) *State {
 	const pod = format.ExamplePod
 	block := []Block{{NUMAAffinity: []int{0}, Type: "memory", Size: 1 << 30}}

@@ -7,13 +7,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Refusal returns the kubelet's text.
+// Refusal returns the message that the kubelet logs when it refuses the file at path because of err.
 func (Kind) Refusal(err error, _ release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete the memory manager checkpoint file %q before restarting Kubelet", err, path)
 }
 
-// Restore follows the kubelet's restoreState. It refuses another policy, and crashes on a null memory table. Pod
-// entries are kept only if their feature gate is on.
+// Restore returns the state that kubelet k has after reading s, and follows the kubelet's restoreState. It refuses
+// another policy, and crashes on a null memory table. Pod entries are kept only if their feature gate is on. canonical
+// says that s is known to have no nil maps or lists.
 func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.Node) (*State, error) {
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("[memorymanager] configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
@@ -53,8 +54,9 @@ func (s *State) hasNullTable() bool {
 	return false
 }
 
-// keepPods reproduces a bug in 1.36: the pod entries that a failed attempt has decoded remain in the state after
-// the next attempt.
+// keepPods returns read, the state that kubelet 1.36 has read as an older version, with the pod entries of left. left
+// is what an earlier, failed attempt to read the file has decoded, or nil. This reproduces a bug: that kubelet does not
+// clear the pod entries between its attempts. Like the kubelet, it fails if a memory table is null.
 func keepPods(read, left *State, _ *format.Node) (*State, error) {
 	out := *read
 	if left != nil {

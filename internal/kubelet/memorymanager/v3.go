@@ -35,8 +35,11 @@ var versionV3 = format.InHalves(format.About{
 	}
 })
 
+// Legacy returns the part of the file that older kubelets read.
 func (d *v3) Legacy() format.Document[State] { return &d.v1 }
-func (d *v3) Inner() (*string, any)          { return &d.Data, &d.whole }
+
+// Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
+func (d *v3) Inner() (*string, any) { return &d.Data, &d.whole }
 
 func (d *v3) Content() *State {
 	s := State(d.whole)

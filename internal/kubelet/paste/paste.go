@@ -120,6 +120,7 @@ func objectAt(text, margin []byte) (object []byte, length int, made edits) {
 	return compact.Bytes(), len(text) - len(s.rest), s.edits
 }
 
+// hasChecksum reports whether the JSON object has a checksum or dataChecksum member, in any letter case.
 func hasChecksum(object []byte) bool {
 	var sums struct{ Checksum, DataChecksum json.RawMessage }
 	return json.Unmarshal(object, &sums) == nil && (sums.Checksum != nil || sums.DataChecksum != nil)
@@ -156,7 +157,7 @@ func (t *Text) classifySurroundings(around [][]byte) {
 	}
 }
 
-// Appended reports whether the input starts with an untouched file.
+// Appended reports whether the input starts with an untouched state file, so that any extra text was appended to it.
 func (t *Text) Appended() bool { return !t.ahead && !t.fenced && t.edits == edits{} }
 
 // Ambiguous reports whether the input may stand for more than one state.

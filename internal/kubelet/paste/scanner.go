@@ -141,7 +141,8 @@ func (s *scanner) writeQuote(r rune) {
 	s.out = append(s.out, '"')
 }
 
-// joinLines drops a line break, the margin and the blanks on both sides, and returns those blanks.
+// joinLines joins a wrapped line to the previous one. It drops the line break, the prefix that each line repeats
+// (s.margin), and the blanks on both sides of the break. It returns the dropped blanks.
 func (s *scanner) joinLines() (blanks string) {
 	s.rest = bytes.TrimLeft(s.rest, "\r\n")
 	if rest, found := bytes.CutPrefix(s.rest, s.margin); found {

@@ -109,7 +109,8 @@ func Settings(m Minor, of Gates) (all []Kubelet) {
 			of &^= g.Gates
 		}
 	}
-	for changed := Gates(0); ; changed = (changed - of) & of { // the next subset
+	// changed runs through all subsets of the bits in of. They are the gates that differ from their default.
+	for changed := Gates(0); ; changed = (changed - of) & of {
 		all = append(all, Kubelet{m, usual ^ changed})
 		if changed == of {
 			return all

@@ -34,7 +34,8 @@ func (a Algorithm) initialState() uint32 {
 	return fnvOffset
 }
 
-// finalize turns a sum into the state after the last byte, and back.
+// finalize converts the hash's state after the last byte to the checksum. It is its own inverse, so it also converts a
+// checksum to that state.
 func (a Algorithm) finalize(sum uint32) uint32 {
 	if a == CRC32 {
 		return ^sum
@@ -49,6 +50,7 @@ func (a Algorithm) step(h uint32, c byte) uint32 {
 	return (h ^ uint32(c)) * fnvPrime
 }
 
+// stepBack returns the state that the hash had before it hashed the byte c and reached the state h.
 func (a Algorithm) stepBack(h uint32, c byte) uint32 {
 	if a == CRC32 {
 		i := crcByTop[h>>24]
@@ -78,7 +80,8 @@ func crcMul(a, b uint32) (product uint32) {
 	return product
 }
 
-// crcShift returns what n bytes make of the difference of two states.
+// crcShift takes h, the XOR of two CRC-32 states, and returns their XOR after both have hashed the same n bytes. The
+// result does not depend on which bytes those are.
 func crcShift(h uint32, n int) uint32 {
 	for k := 0; n > 0; k, n = k+1, n>>1 {
 		if n&1 != 0 {
@@ -88,7 +91,7 @@ func crcShift(h uint32, n int) uint32 {
 	return h
 }
 
-// solve returns the byte that leads from h to g.
+// solve returns the byte that takes the hash from the state h to the state g, and whether there is such a byte.
 func (a Algorithm) solve(h, g uint32) (byte, bool) {
 	if a == CRC32 {
 		g ^= h >> 8

@@ -9,8 +9,10 @@ type jump struct {
 	low            [256]uint8  // the old low byte by the new one
 }
 
+// do returns the FNV-1a state after hashing all bytes that j covers, starting from the state h. It takes one step.
 func (j *jump) do(h uint32) uint32 { return (h&^255)*j.power + j.table[h&255] }
 
+// undo is the inverse of do. Given the FNV-1a state h after the bytes that j covers, it returns the state before them.
 func (j *jump) undo(h uint32) uint32 {
 	l := j.low[h&255]
 	return (h-j.table[l])*j.inverse | uint32(l)
@@ -23,9 +25,12 @@ const (
 	leastSpan = 32      // bytes between two jumps
 )
 
-// Pass returns the state after hashing bytes a to b of the text, starting from the state h. It avoids hashing a long
-// range byte by byte. A CRC is linear, so only the difference between h and the known state has to be carried forward.
-// For FNV-1a, it undoes the jump near a and does the jump near b, which leaves the effect of the bytes between them.
+// Pass returns the hash's state after bytes [a:b] of the text, starting from the state h. It avoids hashing a long
+// range byte by byte.
+//
+// A CRC is linear, so only the difference between h and the known state at a has to be carried forward. For FNV-1a,
+// t.jumps holds the precomputed effect of the text from its start up to every t.span-th byte. Undoing the jump near a
+// and applying the jump near b leaves the effect of the bytes between them.
 func (t *Text) Pass(a, b int, h uint32) uint32 {
 	if t.alg == CRC32 {
 		if b-a <= shortCRC {
@@ -48,8 +53,9 @@ func (t *Text) Pass(a, b int, h uint32) uint32 {
 	return hashFrom(t.alg, h, t.Bytes[last*t.span:b])
 }
 
-// prepare computes a jump for every span bytes of the text. It hashes the text in 256 lanes, one for each low byte
-// that a state can start with.
+// prepare fills t.jumps, which let Pass skip long ranges. The n-th jump is the effect of the first n*t.span bytes of
+// the text on an FNV-1a state. That effect depends on the state's low byte, so the text is hashed in 256 lanes, one for
+// each low byte.
 func (t *Text) prepare() {
 	t.span = max(leastSpan, len(t.Bytes)/maxJumps)
 	t.jumps = make([]jump, len(t.Bytes)/t.span+1)

@@ -38,8 +38,8 @@ func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 	return t
 }
 
-// Fits reports whether the text has the sum after these edits, which are in its
-// order and do not overlap. That takes about as long as to hash what is new.
+// Fits reports whether the text has the wanted checksum once the edits are applied. The edits must be sorted by
+// position and must not overlap. The test takes about as long as hashing the inserted text.
 func (t *Text) Fits(edits ...Edit) bool {
 	if len(edits) == 0 {
 		return t.fwd[0] == t.need[0]
@@ -54,7 +54,8 @@ type Beginning struct {
 	end   int
 }
 
-// With returns the text up to the end of the last edit.
+// With hashes the text up to the end of the last edit, with the edits applied. The caller can then test many further
+// edits with [Beginning.Fits], without hashing that part again.
 func (t *Text) With(edits ...Edit) Beginning {
 	b := Beginning{t, t.fwd[0], 0}
 	if len(edits) > 0 {
@@ -64,6 +65,7 @@ func (t *Text) With(edits ...Edit) Beginning {
 	return b
 }
 
+// add applies the edits, which must be sorted by position, and advances the hash state of b to the end of the last one.
 func (b *Beginning) add(edits []Edit) {
 	for i := range edits {
 		e := &edits[i]
@@ -75,27 +77,29 @@ func (b *Beginning) add(edits []Edit) {
 	}
 }
 
-// Fits reports whether the text has the sum after more edits behind the first ones.
+// Fits reports whether the text has the wanted checksum with both the edits that b already includes and the given ones.
+// The given edits must come later in the text.
 func (b Beginning) Fits(edits ...Edit) bool {
 	b.add(edits)
 	return b.state == b.t.need[b.end]
 }
 
-// Replace reports whether the text has the sum with s in place of bytes a to b.
+// Replace reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
 func (t *Text) Replace(a, b int, s string) bool { return hashFrom(t.alg, t.fwd[a], s) == t.need[b] }
 
-// ReplaceBytes is Replace for bytes.
+// ReplaceBytes reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
 func (t *Text) ReplaceBytes(a, b int, s []byte) bool {
 	return hashFrom(t.alg, t.fwd[a], s) == t.need[b]
 }
 
-// Without reports whether the text has the sum without bytes a to b.
+// Without reports whether the text has the wanted checksum once the bytes [a:b] are removed.
 func (t *Text) Without(a, b int) bool { return t.fwd[a] == t.need[b] }
 
-// OneByte returns the byte that gives the sum in place of bytes a to b. With
-// b == a+1 it is a byte that was changed, with b == a one that was lost.
+// OneByte returns the single byte that gives the text its wanted checksum when it replaces the bytes [a:b], and whether
+// there is one. With b == a+1 it finds a byte that was changed, and with b == a one that was lost.
 func (t *Text) OneByte(a, b int) (byte, bool) { return t.alg.solve(t.fwd[a], t.need[b]) }
 
+// hashFrom returns the state of the hash alg after it has hashed s, starting from the state h.
 func hashFrom[T ~string | ~[]byte](alg Algorithm, h uint32, s T) uint32 {
 	if alg == FNV1a {
 		for i := range len(s) {
