@@ -167,6 +167,7 @@ type actionID struct {
 	text  string
 }
 
+// id returns a key that is equal for two actions with the same instruction in the same phase.
 func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
 
 // isLike reports whether two actions are the same, apart from the release that they name.
@@ -237,8 +238,8 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 // instructionTexts returns the text of each action, without the alternatives. Actions that remove keys from the same
 // field share one text.
 func instructionTexts(actions []Action) (texts []string) {
-	// A lead is a text such as "in FILE under featureGates remove ". It gets a line at its first use, and its keys
-	// last.
+	// A lead is the common beginning of such a text, as in "in FILE under featureGates remove ". The first action with
+	// a lead adds a line for it. The keys of all actions with that lead are appended to the line at the end.
 	keysByLead, lineByLead := map[string][]string{}, map[string]int{}
 	for _, a := range actions {
 		switch {

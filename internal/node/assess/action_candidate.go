@@ -50,8 +50,8 @@ const (
 	byFix                   // the problem is gone after ckpt fix
 )
 
-// proof returns how the search checks the candidate, which depends on its most far-reaching action: ckpt fix, an
-// eviction, or another simulated change.
+// proof returns the way in which the search verifies that the candidate works. That depends on its most far-reaching
+// action: ckpt fix, an eviction, or another simulated change. A candidate that cannot be simulated is taken on trust.
 func (c candidate) proof() proof {
 	switch {
 	case c.untested:

@@ -14,10 +14,12 @@ type commands struct{ *Scenario }
 // onNode starts an instruction that cannot be followed where ckpt runs.
 const onNode = "on the node: "
 
-// WithPodList returns a shell line that pipes the pods of node n into a ckpt command. A line that runs on the node uses
-// the kubelet's credentials, which may list only that node's pods. Otherwise kubectl uses the user's own. That includes
-// a command with --root, since the paths in the kubelet's credentials are wrong beside a mount. If n is nil, the line
-// lists all pods.
+// WithPodList returns a shell line in which kubectl pipes the pods of the node n into a ckpt command. If n is nil or
+// its name is unknown, kubectl lists the pods of all nodes.
+//
+// runsOnNode says that the line is run in the node's own file system. kubectl then uses the kubelet's credentials,
+// which may list only that node's pods. Otherwise it uses the user's credentials. A command with --root does not count
+// as running on the node, because the paths in the kubelet's credentials are wrong from outside the mount.
 func WithPodList(command string, n *node.Snapshot, runsOnNode bool) string {
 	kubectl, selector := "kubectl", ""
 	if n != nil && n.Name != "" {
@@ -46,16 +48,19 @@ func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) str
 	return command + " --pods " + termtext.ShellWord(given)
 }
 
-// commandHere completes a ckpt command that runs where this one does, with the same list of pods.
+// commandHere prepares a ckpt command that the user is to run in the same place as the current one. If the current run
+// was given a list of pods with --pods, the returned command gets that list too.
 func (cmd commands) commandHere(command string) string {
 	return RepeatPodList(command, cmd.PodList, cmd.Node, cmd.isOnNode())
 }
 
-// commandOnNode completes a ckpt command that runs on the node while this one reads a copy. Without the list of pods,
-// ckpt fix may refuse there what it has promised here.
+// commandOnNode prepares a ckpt command that the user is to run on the node itself. If the current run was given a list
+// of pods, it puts a kubectl pipe in front that supplies such a list again. Without the list, ckpt fix might refuse a
+// repair that the current answer has promised.
 func (cmd commands) commandOnNode(command string) string {
 	if hasPodList(cmd.Node) {
-		return WithPodList(command, cmd.Node, true)
+		const runsOnNode = true
+		return WithPodList(command, cmd.Node, runsOnNode)
 	}
 	return command
 }
@@ -65,16 +70,19 @@ func (cmd commands) verify() string {
 	return cmd.commandHere(cmd.verifyLine(cmd.Flags))
 }
 
-// verifyOnNode is verify to be run on the node itself, without the flags that locate a copy.
+// verifyOnNode returns an instruction to run ckpt verify on the node itself, with the same question. It leaves out the
+// flags that only say where a copy of the node's files is.
 func (cmd commands) verifyOnNode() string {
 	return onNode + cmd.commandOnNode(cmd.verifyLine(cmd.PortableFlags))
 }
 
-// questionWithPodList returns the line that asks the user's question again, with a new list of pods.
+// questionWithPodList returns a shell line that repeats the user's ckpt command, with kubectl piping a fresh list of
+// pods into it. If that command cannot be repeated, the line runs ckpt verify instead.
 func (cmd commands) questionWithPodList() string {
 	switch {
 	case cmd.Question != "" && cmd.Several:
-		return WithPodList(cmd.Question, nil, false)
+		const runsOnNode = false // the question is about several nodes, so the list has the pods of all nodes
+		return WithPodList(cmd.Question, nil, runsOnNode)
 	case cmd.Question != "":
 		return WithPodList(cmd.Question, cmd.Node, cmd.isOnNode())
 	case cmd.isCopy():
@@ -97,8 +105,11 @@ func (cmd commands) askAgainWithPodList() Action {
 	return a
 }
 
+// questionOnNodeWithPodList returns an instruction to run ckpt verify on the node itself, with the same question and
+// with kubectl piping the list of pods into it.
 func (cmd commands) questionOnNodeWithPodList() string {
-	return onNode + WithPodList(cmd.verifyLine(cmd.PortableFlags), cmd.Node, true)
+	const runsOnNode = true
+	return onNode + WithPodList(cmd.verifyLine(cmd.PortableFlags), cmd.Node, runsOnNode)
 }
 
 // isOnNode reports whether ckpt runs in the node's own file system, and reads neither a copy nor a mount of it.
@@ -134,9 +145,9 @@ func (cmd commands) versionAsked(release string) string {
 	return release
 }
 
-// fix returns the action that runs ckpt fix with flags, each of which has a space before it. The command
-// normally repeats the flags that locate the node's files. For a copy, or if needsNode says that only the node has the
-// evidence, it is to be run "on the node" and lacks them.
+// fix returns the action that runs ckpt fix with flags, each of which has a space before it. The command normally
+// repeats the flags that locate the node's files. It leaves them out, and is meant for the node itself, in two cases:
+// if ckpt reads a copy of the files, or if needsNode says that the fix needs to see the live node.
 func (cmd commands) fix(flags string, needsNode bool) Action {
 	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags, runsOnNode: true}
 	switch {
@@ -150,10 +161,10 @@ func (cmd commands) fix(flags string, needsNode bool) Action {
 	return a.completedBy(cmd.commandOnNode)
 }
 
-// completedBy returns a copy of a ckpt fix action with Command, Run and Text filled in. complete adds the list of pods,
-// if any, to the action's fixLine.
-func (a Action) completedBy(complete func(command string) string) Action {
-	a.Command, a.Run = complete(a.fixLine), complete("sudo "+a.fixLine)
+// completedBy returns a copy of a ckpt fix action with Command, Run and Text filled in from its bare command line,
+// fixLine. addPodList returns a command line with the list of pods added, if there is one.
+func (a Action) completedBy(addPodList func(command string) string) Action {
+	a.Command, a.Run = addPodList(a.fixLine), addPodList("sudo "+a.fixLine)
 	a.Text = a.where + a.Run
 	return a
 }

@@ -122,7 +122,8 @@ func (ev evictor) manifestDir() string {
 	return cmp.Or(ev.Node.Source.StaticPodPath(), "the staticPodPath")
 }
 
-// stopAction returns an instruction after which the given pods are gone.
+// stopAction returns an action with the instruction text that stops the given pods. In a simulation, it removes them
+// from the node.
 func (ev evictor) stopAction(text string, pods []startup.Holder) Action {
 	isAmongThem := func(uid string) bool { return problem.HasPod(pods, uid) }
 	return Action{Kind: StopPods, Text: text, Pods: ev.podsOf(pods), effect: func(n *node.Snapshot) { ev.removePods(n, isAmongThem) }}
@@ -151,17 +152,17 @@ func (ev evictor) changeRequests(pods []startup.Holder) Action {
 	return a
 }
 
-// removePods simulates in n that the kubelet has stopped the pods for which leaves is true. Of the state files, only
-// cpu_manager_state loses their entries; the others may keep them until the next pod is admitted.
-func (ev evictor) removePods(n *node.Snapshot, leaves func(uid string) bool) {
+// removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. Of the
+// state files, only cpu_manager_state loses their entries; the others may keep them until the next pod is admitted.
+func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) {
 	if !n.Running.ListsAllPods() {
 		n.Running = presumedRunning(ev.original().pods())
 	}
-	n.Running = n.Running.Without(leaves)
+	n.Running = n.Running.Without(isRemoved)
 	n.Accepted = nil
 	n.Specs.ByUID = maps.Clone(n.Specs.ByUID)
-	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return leaves(uid) })
-	if blob := ev.cpuFileWithout(n, leaves); blob != nil {
+	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return isRemoved(uid) })
+	if blob := ev.cpuFileWithout(n, isRemoved); blob != nil {
 		n.Files[startup.CPUManagerState] = blob
 	}
 }
@@ -184,14 +185,15 @@ func presumedRunning(inv *inventory.Inventory) *holdings.Observed {
 	return o
 }
 
-// cpuFileWithout returns the bytes of n's cpu_manager_state as the installed kubelet writes it after the pods have
-// ended for which leaves is true. It returns nil if the file is not intact, or cannot be encoded for that kubelet.
-func (ev evictor) cpuFileWithout(n *node.Snapshot, leaves func(uid string) bool) []byte {
+// cpuFileWithout returns the bytes of n's cpu_manager_state as the installed kubelet writes it after some pods have
+// ended. isRemoved selects those pods by UID. It returns nil if the file is not intact, or cannot be encoded for that
+// kubelet.
+func (ev evictor) cpuFileWithout(n *node.Snapshot, isRemoved func(uid string) bool) []byte {
 	old := n.IntactCPUState()
 	if old == nil {
 		return nil
 	}
-	st, _ := remedy.WithoutCPUsOf(*old, leaves)
+	st, _ := remedy.WithoutCPUsOf(*old, isRemoved)
 	st.Baselines = old.Baselines // the simulation frees only the assignments
 	writer := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, ev.Start.Release), n.Gates)
 	blob, _ := kubelet.Encode(st, writer.Release, writer.FormatGates()) // nil if it could not have written this
@@ -202,7 +204,8 @@ func (ev evictor) cpuFileWithout(n *node.Snapshot, leaves func(uid string) bool)
 func (ev evictor) podsOf(held []startup.Holder) (pods []Pod) {
 	for _, h := range held {
 		name := ev.Node.Pods[h.Pod]
-		pods = append(pods, Pod{h.Pod, name.Namespace, name.Name, ev.drainEffect(h.Pod) == inventory.LeavesStatic})
+		isStatic := ev.drainEffect(h.Pod) == inventory.LeavesStatic
+		pods = append(pods, Pod{UID: h.Pod, Namespace: name.Namespace, Name: name.Name, Static: isStatic})
 	}
 	return pods
 }

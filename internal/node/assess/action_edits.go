@@ -23,7 +23,9 @@ func (ed editor) set(field, value string) Action {
 	return ed.setAt(placeOf(ed.Node, field), field, value)
 }
 
-// setAt is [editor.set] for a given place, which need not be the one that decides the field's value.
+// setAt returns the action that sets a configuration field to a YAML value in the given file or flag. That place need
+// not be the one that decides the field's value now. The instruction is worded for the kind of place: a Bottlerocket
+// setting, a flag, or a YAML file.
 func (ed editor) setAt(place config.Place, field, value string) Action {
 	a, where := editAction(ed.Node, SetConfig, place, field, strings.Trim(value, `"`))
 	switch group, key, nested := strings.Cut(field, "."); {
@@ -47,7 +49,8 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 	return a
 }
 
-// setText is [editor.set] for a value that may need quotes in YAML.
+// setText returns the action that sets a configuration field to a plain value. It puts the value in quotes if YAML
+// needs them.
 func (ed editor) setText(field, value string) Action {
 	return ed.set(field, ed.Node.Source.Literal(field, value))
 }
@@ -124,7 +127,8 @@ func (ed editor) enableGates(gates ...string) (actions []Action) {
 	return actions
 }
 
-// lineAction returns the action that makes a change in the kubelet's command line, in the file that has arg.
+// lineAction returns an action that edits the kubelet's command line, in the file that has the argument arg.
+// instruction tells the operator what to do there, and change makes the same edit in a simulation.
 func lineAction(snap *node.Snapshot, arg, instruction string, change func(config.Line) config.Line) Action {
 	where, file := persistentLocation(snap, config.Place{Flag: arg})
 	return Action{Kind: CorrectConfig, File: file, Flag: arg, Text: "in " + where + " " + instruction, effect: func(n *node.Snapshot) {
@@ -234,6 +238,7 @@ func kubeadmConfigAction(n *node.Snapshot) Action {
 }
 
 // mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
+// Talos adds its defaults to systemReserved only while no key is set, so the other keys may lose their values.
 func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
 	return n.Distribution == "Talos" && a.File == "" && a.Flag == "" && strings.HasPrefix(a.Field, "systemReserved.")
 }

@@ -37,8 +37,9 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 	return field, amounts[field]
 }
 
-// reservedCPUEdits returns candidates that set reservedSystemCPUs to unassigned CPUs, and leave some to share.
-// wanted are the CPUs to stay close to, and may be empty; count is how many to reserve otherwise.
+// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, and leave some CPUs for the
+// shared pool. wanted are the CPUs that the operator would like to reserve, and may be empty. count is how many CPUs to
+// reserve if those cannot be used.
 //
 // In order, it tries the state file's strictly reserved CPUs, wanted itself, the free whole cores in wanted, any whole
 // cores with count CPUs, the free part of wanted, one core, and one CPU. Whole cores are preferred because a split core
@@ -111,9 +112,10 @@ func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	const oneCPU = 1000
 	lower := milli - int64(excessCPUs)*oneCPU
 	halved := lower / (2 * oneCPU) * oneCPU
+	const inThousandths = true
 	for _, milliCPUs := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
 		if milliCPUs > 0 {
-			all = append(all, changing(ed.setText(field, quantity.New(milliCPUs, true, quantity.DecimalSI).String())))
+			all = append(all, changing(ed.setText(field, quantity.New(milliCPUs, inThousandths, quantity.DecimalSI).String())))
 		}
 	}
 	return all

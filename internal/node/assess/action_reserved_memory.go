@@ -58,7 +58,8 @@ func (ed editor) usableReservations() reservations {
 	return all
 }
 
-// reservedMemoryEdits returns a candidate for each of the values of reservedMemory that is not empty.
+// reservedMemoryEdits returns one candidate for each of the given values, which sets reservedMemory to that value. It
+// skips empty values.
 func (ed editor) reservedMemoryEdits(values ...reservations) (all []candidate) {
 	for _, r := range values {
 		if len(r) > 0 {
@@ -74,6 +75,7 @@ func mayHaveNUMANode(snap *node.Snapshot, id int) bool {
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n machine.Node) bool { return n.ID == id })
 }
 
+// firstNUMANode returns the ID of the machine's first NUMA node, or 0 if its NUMA nodes are not known.
 func firstNUMANode(n *node.Snapshot) int {
 	if nodes := n.Machine.Nodes; len(nodes) > 0 {
 		return nodes[0].ID

@@ -36,7 +36,9 @@ func (ev evictor) pinningAdvice() (note string, actions []Action) {
 	return note, actions
 }
 
-// pinningNotes is [evictor.pinningAdvice] for an answer that has no steps of its own.
+// pinningNotes returns notes on the running pods whose memory stays unpinned after the first start with the Static
+// memory policy, and on how to recreate them. It is for an answer that lists no actions, so the instructions are part
+// of the notes. It returns nil if there is no such pod.
 func (ev evictor) pinningNotes() []string {
 	note, actions := ev.pinningAdvice()
 	if actions == nil {

@@ -90,7 +90,8 @@ func (a *Answer) IsLike(b *Answer) bool {
 	return slices.EqualFunc(a.Actions, b.Actions, Action.isLike) && reflect.DeepEqual(a.wordingAroundActions(), b.wordingAroundActions())
 }
 
-// wordingAroundActions returns the parts of the wording that quote no action.
+// wordingAroundActions returns a copy of the answer's wording without the instructions (Fix), and without the notes
+// that only quote actions.
 func (a *Answer) wordingAroundActions() Wording {
 	w := a.Wording
 	w.Fix, w.Notes = nil, nil

@@ -128,9 +128,9 @@ func (an answerer) notesOnEditedConfig() (notes []string) {
 	return notes
 }
 
-// adviseOnSpecs adds advice on --pods to w, the wording of the answer a. If the specs of pods could settle an unknown
-// answer, it gives the command that supplies them. If a list of pods was given but is too large or incomplete, it says
-// so.
+// adviseOnSpecs adds advice about --pods to w, the wording of the answer a. If a list of pods was given but could not
+// be fully used, a note says why. Otherwise, if the specs of pods could settle an unknown answer, it gives the command
+// that supplies them.
 func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	specs := an.Node.Specs
 	lacksSpecs := a.Gap != nil && a.Gap.Part == gap.Admission && !specs.Listed

@@ -28,7 +28,8 @@ func fixedFirstLine(sentence string) FirstLine {
 	return FirstLine{Sentence: sentence, SentenceWithReasons: sentence, SentenceAfterStart: sentence}
 }
 
-// firstLine returns the first line of the answer a.
+// firstLine returns the first line of the answer a in all its forms: with one reason, with all reasons, and as it reads
+// once the kubelet has been seen to start.
 func (an answerer) firstLine(a *Answer) FirstLine {
 	line := FirstLine{Sentence: an.sentence(a, a.Basis), SentenceAfterStart: an.sentence(a, ByRunningKubelet)}
 	switch a.Outcome {
@@ -127,8 +128,9 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	return an.starts(basis) + ", but " + reason + "."
 }
 
-// starts returns " will start" for a first line that continues with another matter. Such a line has no room to name its
-// evidence, so it says " should start" if the only evidence is the simulation.
+// starts returns the beginning of a first line that goes on to another matter, as in " will start" followed by ", but
+// ...". Such a line is too long to also say what the prediction rests on. So it says " should start" if only the
+// simulation supports it, unless the question is about a single manager.
 func (an answerer) starts(basis Basis) string {
 	if basis != ByRunningKubelet && an.Node.Only == "" {
 		return " should start" + an.withSettings()

@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// qualifiedAnswerFor is AnswerFor, but no longer good if something that is not simulated may stop the kubelet.
+// qualifiedAnswerFor returns the answer for a scenario, and weakens it if something that ckpt does not simulate may
+// stop the kubelet: an unchecked setting, or whatever has made its service fail. A good outcome then becomes unknown.
 func qualifiedAnswerFor(s *Scenario) Answer {
 	a := AnswerFor(s)
 	an := answerer{newChecker(s)}
@@ -49,9 +50,9 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	a.Causes, a.Next = nil, readLog
 }
 
-// qualifyBySettings adds to the answer a those changes of --set and --gates that can stop the kubelet or pods in a way
-// that ckpt does not simulate. The answer can then no longer be good. An answer about one file or one manager only gets
-// a note.
+// qualifyBySettings amends the answer a if --set or --gates changes something that ckpt does not simulate, and that can
+// stop the kubelet or pods. The answer then names those changes, and can no longer be good. An answer about one file or
+// one manager only gets a note.
 func (an answerer) qualifyBySettings(a *Answer) {
 	byRisk := map[string][]string{}
 	var checks []string

@@ -105,7 +105,8 @@ const (
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
 // causes that lie in the kubelet itself. The details name each pod with its reason.
 func (ch readmissionCheck) describe(p problem.Problem) Problem {
-	var stopped []startup.Holder // for any cause, so that the first line has one clause
+	// Collect the rejected pods of all causes, not only those of p, so that the first line needs only one clause.
+	var stopped []startup.Holder
 	for _, loss := range ch.simulateAdmission().Losses {
 		sameCertainty := loss.Certain != p.Uncertain
 		if loss.Rejection != nil && sameCertainty {

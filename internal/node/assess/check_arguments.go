@@ -102,7 +102,8 @@ func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 	return []candidate{changing(rename), givingUp(remove)}
 }
 
-// quotedFlagFault returns the wording and the correction for a flag whose value has quotes around it, if it has.
+// quotedFlagFault checks whether the value of a kubelet flag has quotes around it. If so, it returns the wording of
+// that fault with the correction that removes the quotes, and true.
 func quotedFlagFault(n *node.Snapshot, flag string) (configFault, bool) {
 	_, isQuoted := n.Source.Line.Unquoted(flag)
 	if !isQuoted {

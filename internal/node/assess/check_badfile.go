@@ -59,6 +59,8 @@ func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 	return ch.standardCandidates(p)
 }
 
+// moveDirectoryAction returns the action that moves away a directory which stands in the place of the state file with
+// this name.
 func (ch badFileCheck) moveDirectoryAction(file string) Action {
 	at := ch.command.statePath(file)
 	return Action{Kind: Manual, File: file, Text: "stop the kubelet and move the directory away", Run: "sudo mv " + at + " " + at + ".old",
@@ -70,7 +72,8 @@ func (ch badFileCheck) moveDirectoryAction(file string) Action {
 		}}
 }
 
-// lacksPodLevelGate reports whether the kubelet ignores entries of pods because their feature gate was turned off.
+// lacksPodLevelGate reports whether the problem p is that the kubelet ignores the pod-level entries in a state file,
+// because the feature gate PodLevelResourceManagers was turned off.
 func (ch badFileCheck) lacksPodLevelGate(p problem.Problem) bool {
 	ignoresPart := p.Cause == problem.FileForeign && p.Code != finding.FileRefused.Code
 	return ignoresPart && hasPodEntries(ch.Node, p.File) && ch.gateTurnedOff(kubelet.GatePodLevelResourceManagers)

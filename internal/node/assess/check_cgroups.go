@@ -36,8 +36,9 @@ func (ch reservedCgroupCheck) unusableCgroups() []unusableCgroup {
 	return slices.DeleteFunc(ch.suspectCgroups(), func(c unusableCgroup) bool { return c.Unreadable })
 }
 
-// suspectCgroups returns the enforced cgroups that have a fault or cannot be read, with every driver that the kubelet
-// may use. A cgroup counts as unreadable if it cannot be read with one of these drivers.
+// suspectCgroups returns the reserved cgroups that the kubelet has to enforce and may be unable to use. A cgroup's path
+// depends on the cgroup driver, so a cgroup is returned only if it is faulty or unreadable under every driver that the
+// kubelet may use. It counts as unreadable if it is unreadable under any of them.
 func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 	faults := ch.Node.ReservedCgroups.Faults
 	if len(faults) == 0 || ch.Node.Only != "" {
@@ -78,8 +79,9 @@ func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
 	return append([]node.CgroupDriver{configured}, node.CgroupDrivers...)
 }
 
-// seesAllCgroups reports whether a cgroup that ckpt does not find is really missing. A copy may leave it out, and a
-// container sees only its own cgroups.
+// seesAllCgroups reports whether ckpt sees the node's whole cgroup tree, so that a cgroup which it does not find is
+// really missing. A copy of the node's files may leave cgroups out, and ckpt in a container sees only that container's
+// cgroups.
 func (ch reservedCgroupCheck) seesAllCgroups() bool { return ch.Node.Live && ch.Node.Running != nil }
 
 // reservedCgroupGap returns a gap if an enforced cgroup cannot be read. It also returns one if such a cgroup seems
@@ -104,6 +106,8 @@ func (e evidence) reservedCgroupGap() *gap.Gap {
 	return nil
 }
 
+// find returns a problem for each reserved cgroup that the kubelet has to enforce, and that is missing or lacks a
+// controller. It returns none if ckpt may see only a part of the node's cgroups.
 func (ch reservedCgroupCheck) find() (all []problem.Problem) {
 	if !ch.seesAllCgroups() {
 		return nil
@@ -114,7 +118,7 @@ func (ch reservedCgroupCheck) find() (all []problem.Problem) {
 	return all
 }
 
-// cgroupOf returns the cgroup of a problem that find has returned.
+// cgroupOf returns the unusable cgroup that the problem p is about, by the configuration field that names the cgroup.
 func (ch reservedCgroupCheck) cgroupOf(p problem.Problem) unusableCgroup {
 	for _, c := range ch.unusableCgroups() {
 		if c.Field == p.Field {
@@ -152,7 +156,8 @@ func (ch reservedCgroupCheck) candidates(p problem.Problem) []candidate {
 	}
 }
 
-// repair tells an operator how to make the cgroup usable.
+// repair returns the instruction that tells an operator how to make the cgroup usable. isV1 says that the node has
+// cgroup v1.
 func (c unusableCgroup) repair(isV1 bool) string {
 	const when = " before each start of the kubelet"
 	switch {

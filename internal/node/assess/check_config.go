@@ -21,10 +21,12 @@ import (
 // configCheck is for a configuration that the kubelet refuses, or that does not fit the machine.
 type configCheck struct{ baseCheck }
 
+// describe returns the headline and cause for a configuration that the kubelet refuses.
 func (ch configCheck) describe(p problem.Problem) Problem {
 	return corrector{ch.Scenario, ch.edit}.faultOf(p).Problem
 }
 
+// candidates returns the corrections to try for a configuration that the kubelet refuses, the preferred one first.
 func (ch configCheck) candidates(p problem.Problem) []candidate {
 	return corrector{ch.Scenario, ch.edit}.faultOf(p).corrections
 }
@@ -72,8 +74,8 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	return co.fieldFault(p)
 }
 
-// fieldFault is the part of faultOf for the value of one field. p.Was is the refused value, if the kubelet names one,
-// and p.Is is what the machine has.
+// fieldFault returns the wording and the corrections for a problem with the value of one configuration field, p.Field.
+// p.Was is the refused value, if the kubelet names one, and p.Is is what the machine has.
 func (co corrector) fieldFault(p problem.Problem) configFault {
 	switch {
 	// What is reserved for the system: nothing, too much, or CPUs that cannot be reserved.
@@ -127,8 +129,9 @@ func (co corrector) invalidValue(p problem.Problem) configFault {
 	return f
 }
 
-// quotingCorrections returns the edit that adds or removes the quotes of a value, if nothing else is wrong with it.
-// There is none for a value that is masked, or that the user wants to replace with --set.
+// quotingCorrections returns the edit that adds or removes the quotes around a value, if that is all that is wrong with
+// it. p.Better is the value with the right quoting. It returns nil if the value may be a secret and so must not be
+// printed, or if the user replaces it with --set.
 func (co corrector) quotingCorrections(p problem.Problem) []candidate {
 	bare := strings.Trim(p.Better, `"-`)
 	isShown := (secret.IsNumbers(bare) || secret.IsName(bare)) && !secret.HasMask(bare)
@@ -138,6 +141,8 @@ func (co corrector) quotingCorrections(p problem.Problem) []candidate {
 	return []candidate{changing(co.edit.setAt(config.Place{File: p.File}, p.Field, p.Better))}
 }
 
+// optionRemovals returns one candidate for each configured option of the CPU manager's policy, which removes that
+// option.
 func (co corrector) optionRemovals() (all []candidate) {
 	for _, option := range sorted.Keys(co.settings().CPUManagerPolicyOptions) {
 		all = append(all, givingUp(co.edit.remove("cpuManagerPolicyOptions."+option)))

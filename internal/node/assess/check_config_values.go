@@ -161,7 +161,9 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 // typography undoes what a word processor or a web page does to a list of CPUs.
 var typography = strings.NewReplacer("“", "", "”", "", "‘", "", "’", "", "–", "-")
 
-// initialCPUReservations returns the ways to reserve CPUs for a static policy that has none. meant may be empty.
+// initialCPUReservations returns the edits that reserve CPUs for a static policy that has no valid reservation. meant
+// are the CPUs that the operator probably wanted to reserve, and may be empty. With a reserved cgroup the kubelet
+// refuses reservedSystemCPUs, so the only edit then sets kubeReserved.cpu.
 func (co corrector) initialCPUReservations(meant cpuset.CPUSet) []candidate {
 	if co.hasReservedCgroup() {
 		return []candidate{changing(co.edit.setText("kubeReserved.cpu", "1"))}

@@ -143,8 +143,9 @@ func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate
 	return slices.DeleteFunc(all, func(c candidate) bool { return c.proof() != byChange || c.loses })
 }
 
-// editsShowingPolicyToTalos returns the edit that repeats a static policy in the configuration file, if only a flag sets
-// it. Talos ignores flags, and so deletes that manager's file at every start.
+// editsShowingPolicyToTalos returns a candidate that also writes the static policy into the configuration file, if only
+// a flag sets it now. Otherwise it returns nil. file is the state file of the CPU or memory manager. Talos ignores
+// flags when it compares that file with the configuration, and so would delete the file at every start.
 func (ch deletedFileCheck) editsShowingPolicyToTalos(file string) []candidate {
 	withoutFlags := *ch.Node
 	withoutFlags.Source.Line = config.Line{}

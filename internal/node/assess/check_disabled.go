@@ -48,8 +48,8 @@ func mayBeStale(n *node.Snapshot, gate string) bool {
 	return !asked && !n.Running.HasRunningPods() && (own == "" || !config.Resolve(n.Configured, own, nil).GateOn(gate))
 }
 
-// describe names the pods whose assignments the kubelet ignores, and the feature gate that turns their
-// manager off.
+// describe names the pods whose assignments the kubelet ignores, because a feature gate turns off the manager of the
+// state file p.File. The cause names that gate.
 func (ch disabledManagerCheck) describe(p problem.Problem) Problem {
 	m := gatedManagers[p.File]
 	return Problem{headline: "ignores the " + m.holds + " of " + podsPhrase(ch.Node, p.Pods),

@@ -25,6 +25,8 @@ func (ch refusedGateCheck) candidates(p problem.Problem) []candidate {
 	return []candidate{changing(ch.edit.enableGates(p.Gate.Needs...)...), givingUp(turnOff)}
 }
 
+// describe words a problem with one feature gate that the kubelet refuses. It keeps p in the result's gates, so that
+// problems of several gates can later be merged into one.
 func (ch refusedGateCheck) describe(p problem.Problem) Problem {
 	d := Problem{gates: []problem.Problem{p}, general: true}
 	d.headline, d.cause = gatesHeadline(d.gates), gatesCause(d.gates)

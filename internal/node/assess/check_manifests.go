@@ -13,6 +13,8 @@ import (
 // missing manifest gets only a note, because removing its manifest is the usual way to stop a static pod.
 type missingManifestsCheck struct{ baseCheck }
 
+// find returns a problem if the directory of static pod manifests is missing, so that the kubelet will stop static
+// pods. The problem's Was is the configured staticPodPath.
 func (ch missingManifestsCheck) find() []problem.Problem {
 	if ch.Node.Specs.ManifestDir != inventory.DirMissing || ch.Node.Only != "" {
 		return nil

@@ -25,6 +25,8 @@ type evictionRule struct {
 	availableHugepages uint64
 }
 
+// evictionRuleOf returns the rule by which a kubelet with the configuration c evicts pods from the node n for lack of
+// memory.
 func evictionRuleOf(n *node.Snapshot, c config.Effective) evictionRule {
 	rule := evictionRule{limitsPods: c.LimitsPodsCgroup(), reserved: c.ReservedMemoryBytes()}
 	rule.thresholdField, rule.threshold = c.MemoryThreshold(n.Machine.MemoryCapacity)
@@ -77,6 +79,7 @@ func (ch checker) memoryLeftToPods() uint64 {
 // memoryUseCheck is for pods that use more memory than the reservations and the eviction threshold leave them.
 type memoryUseCheck struct{ baseCheck }
 
+// find returns a problem if the pods together use more memory now than the started kubelet allows before it evicts one.
 func (ch memoryUseCheck) find() []problem.Problem {
 	used := ch.memoryUsedByPods()
 	if used == 0 || !ch.comparesMemoryUse() || used <= ch.memoryLeftToPods() {
@@ -91,6 +94,8 @@ func (memoryUseCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: "may evict pods for lack of memory", cause: p.Finding.Message}
 }
 
+// candidates returns the only solution for pods that use too much memory: the operator moves pods away, or reserves
+// less.
 func (ch memoryUseCheck) candidates(problem.Problem) []candidate {
 	text := "before the kubelet restarts, move pods away until the rest use less than " + readableBytes(ch.memoryLeftToPods()) +
 		", or choose a lower memory reservation or eviction threshold"
@@ -129,8 +134,9 @@ func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free", threshold, readableBytes(n.UnusedMemory))
 }
 
-// doubtAboutPodMemory returns an error if the pods' use of memory is not known, and the rule leaves them less than
-// before and less than the whole node uses.
+// doubtAboutPodMemory returns an error if ckpt cannot rule out that the kubelet evicts pods because together they use
+// too much memory. That is so if their use is not known, and the eviction rule leaves them both less memory than the
+// previous rule did and less than the whole node uses now.
 func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	n := e.Node
 	if !rule.limitsPods || n.Running.Idle() || e.memoryUsedByPods() > 0 || n.UnusedMemory == 0 {

@@ -25,9 +25,12 @@ func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
-// candidates returns the ways out if the reserved CPUs conflict with cpu_manager_state: the
-// standard candidates, with edits that reserve other CPUs. If a reserved cgroup rules out reservedSystemCPUs,
-// the edits reserve fewer instead. There are no edits if the user has set the reservation with --set.
+// candidates returns the possible solutions if the reserved CPUs conflict with cpu_manager_state. Besides the standard
+// ones (ckpt fix, eviction, accepting a loss), they are edits that set reservedSystemCPUs to other CPUs. If a reserved
+// cgroup rules out that field, the edits reserve fewer CPUs instead. There are no edits if the user has set the
+// reservation with --set.
+//
+// p.Is are all reserved CPUs, and p.CPUs are those of them that the file's shared pool lacks.
 func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	if ch.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
 		return ch.standardCandidates(p)

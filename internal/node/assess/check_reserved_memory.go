@@ -62,8 +62,8 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate)
 	// This one field can make up for the whole difference, provided that it does not fall below zero.
 	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= required {
 		adjust := changing(ch.edit.setText(field, formatAmount(part+total-required)))
-		// A lower reservation protects less. And whoever asks for another sum does not want it made up for in another
-		// of its parts.
+		// This edit is a concession if it lowers a reservation, which then protects the system less. It is also one if
+		// the user changes a reservation with --set, because it would cancel the effect of that change.
 		adjust.concedes = required > total || ch.asksAbout("kubeReserved", "systemReserved", "evictionHard")
 		adjustOthers = append(adjustOthers, adjust)
 	}

@@ -23,8 +23,13 @@ type check interface {
 // baseCheck has the defaults for the methods that a check leaves out.
 type baseCheck struct{ checker }
 
-func (baseCheck) find() []problem.Problem                     { return nil }
-func (baseCheck) describe(p problem.Problem) Problem          { return Problem{headline: p.Finding.Message} }
+// find returns no problems. It is the default for checks whose problems all come from the simulated start.
+func (baseCheck) find() []problem.Problem { return nil }
+
+// describe is the default wording of a problem: the message of its finding becomes the headline.
+func (baseCheck) describe(p problem.Problem) Problem { return Problem{headline: p.Finding.Message} }
+
+// candidates returns the default solutions for a problem: ckpt fix, evicting the pods, or accepting a loss.
 func (ch baseCheck) candidates(p problem.Problem) []candidate { return ch.standardCandidates(p) }
 
 // A checker runs all checks on one scenario. Its fields create the actions that checks propose.
@@ -35,7 +40,9 @@ type checker struct {
 	evict   evictor
 }
 
-func newChecker(s *Scenario) checker { return checker{s, editor{s}, commands{s}, evictor{s}} }
+func newChecker(s *Scenario) checker {
+	return checker{Scenario: s, edit: editor{s}, command: commands{s}, evict: evictor{s}}
+}
 
 // A checkRow says which problems belong to a check: those with one of the findings and, if there are causes, with one
 // of those. A check that only warns needs neither.
@@ -153,7 +160,8 @@ func (ch checker) podsConcerned(p problem.Problem) []startup.Holder {
 	return slices.Concat(requesting, unknown)
 }
 
-// readmissionLosses returns what admission does to running pods, even where another problem hides that.
+// readmissionLosses returns the problems of running pods that the restarted kubelet rejects, moves or leaves unpinned.
+// It includes those that are normally left out as consequences of another problem.
 func (ch checker) readmissionLosses() []problem.Problem {
 	return decisiveProblems(readmissionCheck{baseCheck{ch}}.find())
 }

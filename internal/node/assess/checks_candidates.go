@@ -12,9 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// candidatesFor returns the ways that may solve a problem, the preferred one first: correcting a misspelt field, and
-// those of its check. It leaves out edits that the node would overwrite and, unless the
-// kubelet refuses the configuration, edits that take back a --set change.
+// candidatesFor returns the ways that may solve a problem, the preferred one first. Corrections of misspelt fields come
+// before the candidates of the problem's own check. It leaves out edits that Bottlerocket's API cannot make. It also
+// leaves out edits that take back a --set change, unless the kubelet refuses the configuration.
 func (ch checker) candidatesFor(p problem.Problem) []candidate {
 	all := append(ch.spellingCandidates(p), ch.checkOf(p).candidates(p)...)
 	all = slices.DeleteFunc(all, func(c candidate) bool { return hasImpossibleEdit(ch.Node, c.actions) })
@@ -55,9 +55,11 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 	return c != nil && c.Lossy()
 }
 
-// lossCandidates returns the ways past a problem that may cost running pods something. ckpt fix --allow-loss comes
-// first, if the kubelet does not start or the file can be rebuilt. If the kubelet starts, the pods can be restarted
-// afterwards. If it does not, and ckpt fix has no solution, the file can be deleted.
+// lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first.
+//
+// The first is ckpt fix --allow-loss, if the kubelet does not start, or if the fix rebuilds the file or drops unused
+// entries. If the kubelet starts, another is to let the loss happen and restart the pods afterwards. If it does not
+// start and ckpt fix has no solution, another is to delete the state file.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	change := ch.plannedChange(p) // nil if ckpt fix has no solution
 	if p.Stops || (change != nil && (change.Rebuilds() || remedy.Frees(change))) {
@@ -91,22 +93,23 @@ func (ch checker) needsEvidence(p problem.Problem) bool {
 	return g != nil && g.Part != gap.Model && !ch.onlyRestores(p)
 }
 
-// onlyRestores reports whether ckpt fix solves a problem by undoing damage alone, which works whatever is missing.
+// onlyRestores reports whether ckpt fix solves a problem just by undoing the damage to a file. Such a repair needs no
+// knowledge of the node's release, configuration or machine.
 func (ch checker) onlyRestores(p problem.Problem) bool {
 	c := ch.plannedChange(p)
 	return c != nil && c.OnlyRestores()
 }
 
-// gapActions returns the instruction that supplies the evidence which ckpt fix lacks for a problem. It returns nil if
-// no evidence is lacking. It also returns nil for a copy of the node's files, because the fix runs on the node, which
-// has the evidence.
+// gapActions returns the instruction that supplies what ckpt fix has to know about the node in order to solve the
+// problem p. It returns nil if nothing is lacking. It also returns nil if ckpt reads only a copy of the node's files,
+// because ckpt fix will run on the node itself and see more there.
 func (ch checker) gapActions(p problem.Problem) []Action {
 	if !ch.needsEvidence(p) || !ch.Node.Live || ch.lacksLiveEvidence() {
 		return nil
 	}
 	g := ch.blockingGap()
 	first := "correct this first: " + g.Err.Error()
-	if ch.Node.Collected { // the reason is then the sender's text, and no instruction
+	if ch.Node.Collected { // the error text comes from an archive, so it is not printed as an instruction
 		first = ch.command.verifyOnNode()
 	}
 	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, first)}}
@@ -144,8 +147,9 @@ func (ch checker) fixesWithoutLoss(p problem.Problem) bool {
 	return c != nil && !c.Lossy()
 }
 
-// spellingCandidates returns the corrections of misspelt fields that concern a problem: with the right name, the
-// problem is gone or nearer to its solution. The kubelet ignores such a field, which can cause nearly any problem.
+// spellingCandidates returns a candidate for each misspelt field of the configuration whose correction solves the
+// problem p, or brings it nearer to a solution. The kubelet ignores a misspelt field, which can cause nearly any
+// problem.
 func (ch checker) spellingCandidates(p problem.Problem) (all []candidate) {
 	for _, r := range ch.respellings() {
 		then := newChecker(r.then)
@@ -179,7 +183,8 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 func (ch checker) fixAction(p problem.Problem) Action {
 	release := ""
 	switch own := ch.Node.Kubelet.Minor(); {
-	case own == "" && !ch.Planned && ch.Copied && ch.lacksLiveEvidence(): // a copy may lack the kubelet, which the node has
+	// A copy of the node's files may not show the release. ckpt fix will find it on the node, and so needs no flag.
+	case own == "" && !ch.Planned && ch.Copied && ch.lacksLiveEvidence():
 	case len(ch.Node.Releases) > 0 && ch.Start.Release != own:
 		release = " --kubelet " + ch.command.versionAsked(ch.Start.Release)
 	// Only undoing the damage to a file works without knowing the release.

@@ -17,6 +17,8 @@ type doubtAboutPods string
 
 func (d doubtAboutPods) Error() string { return string(d) }
 
+// isDoubtAboutPods reports whether the gap's error is a doubt about the admission of particular pods, which its text
+// names.
 func isDoubtAboutPods(g *gap.Gap) bool {
 	var doubt doubtAboutPods
 	return errors.As(g.Err, &doubt)

@@ -20,11 +20,12 @@ import (
 // evidence says what the checks of a scenario leave unknown, and whether they show that running pods are safe.
 type evidence struct{ checker }
 
+// evidence returns the helper that works out what ckpt could not find out about the checker's scenario.
 func (ch checker) evidence() evidence { return evidence{ch} }
 
-// gap returns the missing evidence that makes the outcome unknown, or that may hide more problems; nil if there is
-// none. Doubts about admission, eviction and disabled features count only if nothing else is missing, and no file is
-// known to lack assignments.
+// gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
+// Otherwise it returns nil. Doubts about admission, eviction and disabled features count only if nothing else is
+// missing, and no state file is known to lack assignments.
 func (e evidence) gap() *gap.Gap {
 	if g := cmp.Or(e.missingEvidence(), e.reservedCgroupGap()); g != nil {
 		return g
@@ -153,7 +154,8 @@ func (e evidence) specsMaySettle() bool {
 	return e.Node.Running.ListsAllPods()
 }
 
-// mayGetSpecs reports whether a list of pods is still to be given, and could be matched with the cgroups.
+// mayGetSpecs reports whether it makes sense to ask the user for a list of pods (--pods), which has the pods' specs.
+// That is so if no list was given yet, and the cgroups show all pods, so that a list can be matched with them.
 func (e evidence) mayGetSpecs() bool {
 	return !hasPodList(e.Node) && !e.Node.Specs.NamesOnly && e.Node.Running.ListsAllPods()
 }
@@ -194,8 +196,8 @@ func (e evidence) sparesRunningPods() bool {
 	return !hasGap && !slices.ContainsFunc(doubts, func(u admission.UnknownOutcome) bool { return runs(u.Pod) })
 }
 
-// startEndangersPods reports whether the kubelet will start, and may then take something from pods that run now. These
-// are safe for as long as it is down.
+// startEndangersPods reports whether the kubelet will start, and may then take CPUs, memory or devices from running
+// pods, or evict them. Such pods are safe only for as long as the kubelet stays down.
 func (e evidence) startEndangersPods() bool {
 	if !e.Node.Running.HasRunningPods() || e.stops() || e.sparesRunningPods() {
 		return false

@@ -39,7 +39,8 @@ func (p *Problem) Message() string {
 	return strings.Join(parts, "; ")
 }
 
-// lossOnceStarted describes a loss that pods will suffer only after another problem is solved and the kubelet starts.
+// lossOnceStarted returns a sentence such as "once it starts, the kubelet HEADLINE: CAUSES". It is for a loss that pods
+// will suffer only after another problem is solved and the kubelet starts.
 func (p *Problem) lossOnceStarted() string {
 	loss := "once it starts, the kubelet " + p.headline
 	if p.aboutPods {
@@ -64,6 +65,7 @@ func decisiveProblems(found []problem.Problem) []problem.Problem {
 	return filter(found, func(p problem.Problem) bool { return !p.Warning && !p.Consequence })
 }
 
+// isOneOf reports whether the problem p has the code of one of the given findings.
 func isOneOf(p problem.Problem, rows ...finding.Row) bool {
 	return slices.ContainsFunc(rows, func(row finding.Row) bool { return row.Code == p.Code })
 }
@@ -80,18 +82,19 @@ func isReadmission(p problem.Problem) bool {
 	return isOneOf(p, readmissionFindings...)
 }
 
-// startsWithoutAssignments reports whether a problem, other than a warning, is that the kubelet starts without some CPU
-// or memory assignments. Rejections at admission are then only a consequence.
+// startsWithoutAssignments reports whether the problem p means that the kubelet starts without the CPU or memory
+// assignments of some pods. It is false for a mere warning.
 func startsWithoutAssignments(p problem.Problem) bool {
 	return isOneOf(p, finding.FileMissing, finding.FileDeleted, finding.EntryMissing, finding.StateIgnored) &&
 		!p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
 }
 
-// hides reports whether the other problem is only a consequence of own: a file is missing because the node deletes it,
-// or pods are rejected or moved because the kubelet starts without assignments.
-func hides(own, other problem.Problem) bool {
-	isDeletedFile := own.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == own.File
-	return isDeletedFile || (startsWithoutAssignments(own) && isReadmission(other))
+// hides reports whether the problem other is only a consequence of cause, so that it need not be reported. There are
+// two such cases. A file is missing because the node deletes it. Or pods are rejected or moved because the kubelet
+// starts without their assignments.
+func hides(cause, other problem.Problem) bool {
+	isDeletedFile := cause.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == cause.File
+	return isDeletedFile || (startsWithoutAssignments(cause) && isReadmission(other))
 }
 
 // problemID is equal for the same problem in different scenarios, so that the search can tell whether an action has
@@ -102,8 +105,10 @@ type problemID struct {
 	uncertain              bool
 }
 
+// idOf returns a key that is equal for the same problem in different scenarios, so that the search can tell whether an
+// action has solved the problem.
 func idOf(p problem.Problem) problemID {
-	return problemID{p.Code, p.File, p.Field, p.Arg, p.Cause, p.Uncertain}
+	return problemID{code: p.Code, file: p.File, field: p.Field, arg: p.Arg, cause: p.Cause, uncertain: p.Uncertain}
 }
 
 // obstacle is a problem that the search has to solve, with the candidates for that and the scenario in which the

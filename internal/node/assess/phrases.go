@@ -60,7 +60,7 @@ func namedPods(n *node.Snapshot, held []startup.Holder) string {
 	return words.And(slices.Compact(podNames(n, held))...) // a static pod has its name under several UIDs
 }
 
-// podNames returns the names in sorted order.
+// podNames returns the sorted names of the pods. A pod whose name is not known appears with its UID.
 func podNames(n *node.Snapshot, held []startup.Holder) (names []string) {
 	for _, h := range held {
 		names = append(names, podName(n, h.Pod))
@@ -148,5 +148,6 @@ func bytesOf(amount string) (bytes uint64, valid bool) {
 
 // formatAmount writes bytes as a configuration does, such as "1Gi".
 func formatAmount(bytes uint64) string {
-	return quantity.New(int64(bytes), false, quantity.BinarySI).String()
+	const inThousandths = false
+	return quantity.New(int64(bytes), inThousandths, quantity.BinarySI).String()
 }

@@ -45,7 +45,8 @@ type Result struct {
 // Patience is how long callers let the search for what damaged a file run.
 const Patience = 5 * time.Second
 
-// Node assesses a snapshot. The context only limits the search for what damaged a file.
+// Node simulates the next start of the kubelet on the node in snap, and returns whether it starts, what pods lose, and
+// what to do about it. ctx only limits the search for what damaged a state file.
 func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) {
 	return evaluate(snap, o, func(q startup.Input) *remedy.Plan {
 		plan, err := remedy.Find(ctx, q)
@@ -93,10 +94,12 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	return r, nil
 }
 
-// chooseMainAnswer picks the answer that decides, and sets the result's outcome by it. That is the worst one; among
-// equals it prefers the node's own release, and then the newest. If the node's release is unknown and the outcomes
-// differ, the main answer says that it depends on the release, unless one is about a broken file. If the outcome is
-// unknown for lack of permission, it also records the file that was denied.
+// chooseMainAnswer sets r.Main to the answer that decides the outcome, and r.Outcome to that outcome. The main answer
+// is the worst one. Among equally bad ones it is that of the node's own release, or else the newest.
+//
+// If the node's release is unknown and the releases' outcomes differ, the main answer only says that it depends on the
+// release. An answer about a broken file takes precedence over that. If the outcome is unknown because ckpt may not
+// read a file, r.Denied names the file.
 func (r *Result) chooseMainAnswer() {
 	alike := true
 	for i := range r.Answers {

@@ -42,7 +42,8 @@ func (r *Result) Fits(spec *inventory.Spec) (f Fit) {
 	return f
 }
 
-// asCreated returns a spec with the defaults of the API server, which is at least as new as its kubelet's release.
+// asCreated returns a pod's spec with the defaults that the API server would add on creation. The API server is at
+// least as new as the kubelet's release, and from 1.37 on it fills in pod-level limits.
 func asCreated(spec *inventory.Spec, release string) *inventory.Spec {
 	if (kubelet.Span{From: "1.37"}).Has(release) {
 		return spec.WithPodLevelLimits()

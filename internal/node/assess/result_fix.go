@@ -31,9 +31,11 @@ type Fix struct {
 	Planned bool
 }
 
-// PlanFix plans the changes to a node's state files. They only undo damage that the files themselves prove if evidence
-// is missing, or if the outcome is not bad and neither o.Boot nor o.AllowLoss asks for more. Without o.AllowLoss, the
-// plan also goes through [remedy.Plan.DropOptionalChanges].
+// PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
+//
+// The plan only undoes damage to the files in two cases: if ckpt lacks evidence about the node, or if the outcome is
+// not bad and neither o.Boot nor o.AllowLoss is set. Without o.AllowLoss, it also leaves out lossy changes that the
+// kubelet does not need in order to start (see [remedy.Plan.DropOptionalChanges]).
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -61,8 +63,9 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	return Review(before, &plan)
 }
 
-// Review reassesses a node with the changes of a plan applied. If only the losses that the plan accepts remain,
-// the outcome afterwards is good, although its words name them as ckpt verify does.
+// Review assesses a node again as if the changes of plan were written; before is the assessment without them. If the
+// only remaining problems are the losses that the plan accepts, the new outcome is good. Its wording still names those
+// losses, as ckpt verify would.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
 	f := &Fix{Before: before, After: before, Plan: plan, Planned: ch.Planned && ch.Node.Kubelet.Version != ""}
@@ -86,8 +89,9 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	return f, nil
 }
 
-// acceptedLosses returns the accepted losses, by file, that the log of fixes records once the plan is written. earlier
-// are those that it records now.
+// acceptedLosses returns, for each state file, the pods whose loss the user has accepted once the plan is written.
+// earlier is the same before the plan, as the log of fixes records it. A change of a file replaces that file's earlier
+// entry.
 func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	maps.Copy(accepted, earlier)
@@ -124,7 +128,8 @@ func (f *Fix) unsolvedProblems() []problem.Problem {
 	})
 }
 
-// mainChecker is the checker of the main answer, or else of the newest release.
+// mainChecker returns a checker for the scenario of the main answer. A main answer that only says "it depends on the
+// release" has no scenario, so the scenario of the newest release is used then.
 func (r *Result) mainChecker() checker {
 	if r.Main.scenario != nil {
 		return newChecker(r.Main.scenario)
@@ -163,9 +168,11 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// NotesOnRefusal returns notes for a kubelet that does not start, if the advice is something other than ckpt fix
-// --allow-loss. They are for an operator who cannot follow that advice, and say what pods lose by the fix and which
-// command accepts the loss. It returns nil unless the fix lets the kubelet start, and costs pods something.
+// NotesOnRefusal returns notes for an operator whose kubelet does not start, and who cannot follow advice such as
+// bringing CPUs back online. The notes say what pods lose if only ckpt fix is run, and which command accepts that loss.
+//
+// It returns nil if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
+// costs pods nothing.
 func (f *Fix) NotesOnRefusal() (notes []string) {
 	advice := f.Before.Main
 	acceptsLoss := slices.ContainsFunc(advice.Actions, func(a Action) bool { return a.AllowLoss })
@@ -191,10 +198,12 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 	return append(notes, "to accept the loss: "+f.Before.mainChecker().fixAction(problem.Problem{}).allowingLoss().Text)
 }
 
-// OfflineCPUNotes is the released name of NotesOnRefusal.
+// OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of
+// [Fix.NotesOnRefusal], and stays for existing callers.
 func (f *Fix) OfflineCPUNotes() []string { return f.NotesOnRefusal() }
 
-// WithPodNames replaces the UIDs of pods in a text with their names, except where it quotes a file.
+// WithPodNames replaces the UIDs of known pods in a text with their names. A UID that follows a double quote stays,
+// because the text then quotes a state file.
 func (r *Result) WithPodNames(text string) string { return withPodNames(r.Snapshot, text) }
 
 // Readmission describes what happens when the kubelet starts with the fixed files and admits the running pods again.

@@ -56,7 +56,8 @@ func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 	who := fmt.Sprintf("container %s of %s", m.Container, podName(n, m.Pod))
 	// say builds the result. The message of each finding takes the container first, and then args.
 	say := func(file string, row finding.Row, args ...any) Mismatch {
-		return Mismatch{m, file, row.At(fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container), append([]any{who}, args...)...)}
+		at := fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container)
+		return Mismatch{Mismatch: m, File: file, Finding: row.At(at, append([]any{who}, args...)...)}
 	}
 	victims := holdersOf(m.Victims)
 	switch m.Kind {

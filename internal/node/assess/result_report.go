@@ -102,7 +102,7 @@ func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
 	for _, a := range r.Answers {
 		if slices.ContainsFunc(a.found, isReadmission) {
 			for _, loss := range a.scenario.simulateAdmission().Losses {
-				r.Admission = append(r.Admission, Readmission{a.Release, r.Snapshot.PodName(loss.Pod), loss})
+				r.Admission = append(r.Admission, Readmission{Release: a.Release, Name: r.Snapshot.PodName(loss.Pod), Loss: loss})
 			}
 		}
 	}
@@ -122,6 +122,7 @@ func (r *Result) addFinding(f kubelet.Finding, printAsWarning bool) {
 // reportUncertainty adds a finding for each distinct gap in the answers, except for kubelets that fail in any case. It
 // adds another if a start depends on chance, with the severity of a kubelet that does not start.
 func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
+	const printAsWarning = false // the answers say the same
 	var random []string
 	releasesByReason, hintByReason := map[string][]string{}, map[string]string{}
 	for _, a := range r.Answers {
@@ -135,25 +136,26 @@ func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 		}
 	}
 	for why, releases := range sorted.All(releasesByReason) {
-		r.addFinding(finding.Undecided.Hinting(hintByReason[why]).At("", releaseRanges(releases), why), false)
+		r.addFinding(finding.Undecided.Hinting(hintByReason[why]).At("", releaseRanges(releases), why), printAsWarning)
 	}
 	if random != nil {
-		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(random)), false)
+		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(random)), printAsWarning)
 	}
 }
 
 // reportSnapshot adds the findings and notes that do not depend on the release, such as a missing directory or
 // exposed environment variables.
 func (r *Result) reportSnapshot() {
+	const printAsWarning = true
 	snap := r.Snapshot
 	if snap.NoDir {
-		r.addFinding(finding.NoDirectory.At(snap.Dir, snap.Dir), true)
+		r.addFinding(finding.NoDirectory.At(snap.Dir, snap.Dir), printAsWarning)
 	}
 	if snap.StrayPods {
-		r.addFinding(finding.StrayPods.At(snap.Dir, snap.Dir), true)
+		r.addFinding(finding.StrayPods.At(snap.Dir, snap.Dir), printAsWarning)
 	}
 	for _, f := range PlainEnvFindings(snap, r.Options.Copied) {
-		r.addFinding(f, true)
+		r.addFinding(f, printAsWarning)
 		if f.Severity == kubelet.SeverityInfo {
 			r.Notes = append(r.Notes, f.Message)
 		}

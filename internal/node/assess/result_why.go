@@ -72,8 +72,9 @@ func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.
 			}
 		}
 	}
+	const needsLimit = true
 	for name, c := range admitted.ContainerResources {
-		whole[name] = holdings.WholeCPUs(c, true)
+		whole[name] = holdings.WholeCPUs(c, needsLimit)
 	}
 	return whole
 }

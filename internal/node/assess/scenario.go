@@ -49,7 +49,8 @@ type scenarioCache struct {
 // original returns the scenario of the node as it was read, before any simulated action.
 func (s *Scenario) original() *Scenario { return cmp.Or(s.origin, s) }
 
-// beforeDeletion returns the node with the state files that it deletes before a start.
+// beforeDeletion returns the node as it is before it deletes any state file. Some nodes delete such files before each
+// start of the kubelet, and s.Node already lacks them.
 func (s *Scenario) beforeDeletion() *node.Snapshot { return cmp.Or(s.undeleted, s.Node) }
 
 // startInput is the input of a simulated start of this release alone.
@@ -62,6 +63,7 @@ func (s *Scenario) startInput() startup.Input {
 // settings returns the effective configuration of this kubelet: its files, flags and defaults together.
 func (s *Scenario) settings() config.Effective { return s.Node.SettingsIn(s.Start.Release) }
 
+// pods returns what is known about each pod on the node. The result is cached.
 func (s *Scenario) pods() *inventory.Inventory {
 	if s.cache.pods == nil {
 		q := s.startInput()
@@ -99,8 +101,9 @@ func withFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	return &snap
 }
 
-// withConfigOverwritten returns the scenario as a later command sees it. That command runs after the configuration was
-// edited, and so no longer knows the previous configuration.
+// withConfigOverwritten returns the scenario as a later ckpt command would see it, after the operator has edited the
+// configuration file. That command cannot know with which configuration the running pods were admitted. It returns s
+// itself if no pod runs, or if the node already shows such an edit.
 func (s *Scenario) withConfigOverwritten() *Scenario {
 	if !s.Node.Running.HasRunningPods() || s.Node.Since.Config != nil {
 		return s
@@ -110,8 +113,8 @@ func (s *Scenario) withConfigOverwritten() *Scenario {
 	return s.derived(&snap)
 }
 
-// afterFix returns the scenario after ckpt fix has written the files of plan, which has all or some of the changes of
-// s.Plan. It returns s itself if nothing is written.
+// afterFix returns the scenario after ckpt fix has written the files of plan, or s itself if plan changes nothing. plan
+// must have all or some of the changes of s.Plan. The result is cached only if it has all of them.
 func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 	switch {
 	case plan == nil || len(plan.Changes) == 0:
@@ -124,7 +127,8 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 	return s.cache.afterPlan
 }
 
-// withFilesOf returns the scenario with the files of a plan, apart from those that the node deletes before the start.
+// withFilesOf returns the scenario after ckpt fix has written the state files of plan. If the node deletes some of
+// those files before the kubelet starts, the start is simulated again without them.
 func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 	written := s.derived(withFiles(s.Node, plan.Input.Files))
 	written.Start = plan.After
@@ -134,7 +138,8 @@ func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 	return written
 }
 
-// afterRestore returns the scenario once the damage to its files is undone; nil if there is none to undo.
+// afterRestore returns the scenario as it would be if the damage to its state files were undone, and nothing else
+// changed. It returns nil if there is no damage to undo, or if the start cannot be simulated.
 func (s *Scenario) afterRestore() *Scenario {
 	plan := s.fixPlan()
 	switch {
@@ -174,7 +179,8 @@ func (s *Scenario) startProblems() []problem.Problem {
 	return *s.cache.startProblems
 }
 
-// installedScenario returns the scenario of the node's own kubelet and settings; nil if its release is unknown.
+// installedScenario returns the scenario of the kubelet that is installed on the node, with the node's own settings and
+// no --set change. It returns nil if that start cannot be simulated, as when the installed release is unknown.
 func (s *Scenario) installedScenario() *Scenario {
 	own := *s.beforeDeletion()
 	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
@@ -184,8 +190,9 @@ func (s *Scenario) installedScenario() *Scenario {
 	return installed.simulateStart()
 }
 
-// releasesToSimulate returns the releases that are asked about, or else the node's own, or the nearest known one in its
-// place. An empty result stands for all known releases.
+// releasesToSimulate returns the releases that the user asks about, or else the node's own release. If ckpt cannot
+// simulate that one, it returns the newest or the oldest release that it knows, whichever is nearer. An empty result
+// stands for all known releases.
 func releasesToSimulate(snap *node.Snapshot) []string {
 	known := startup.Releases()
 	switch own := snap.Kubelet.Minor(); {
@@ -193,7 +200,7 @@ func releasesToSimulate(snap *node.Snapshot) []string {
 		return snap.Releases
 	case slices.Contains(known, own):
 		return []string{own}
-	// The nearest release stands in for one that cannot be simulated, to read the files.
+	// ckpt does not know the node's release. If that is not older than all known ones, the newest stands in for it.
 	case kubelet.Span{From: known[0]}.Has(own):
 		return known[len(known)-1:]
 	}

@@ -27,8 +27,9 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 	return &out
 }
 
-// doubtAboutRequests returns why the simulated kubelet k may lack room for requests that the node does not record, or
-// "". The running pods prove only that they fit the kubelet that has admitted them.
+// doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt
+// cannot see, or "" if there is no such doubt. That the pods run now proves only that they fit the kubelet which
+// admitted them, and k may have less room.
 func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 	if k.MayGrantPendingResize() {
 		return "this kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
@@ -49,7 +50,7 @@ func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 // isReconfigured reports whether the simulated kubelet may have another configuration than the one that has admitted
 // the running pods. Another release counts too, because it may have other defaults.
 func (s *Scenario) isReconfigured() bool {
-	edited := !reflect.DeepEqual(s.Node.Source, s.original().Node.Source) // a Config has a function, and so equals none
+	edited := !reflect.DeepEqual(s.Node.Source, s.original().Node.Source) // Configs hold a function, so DeepEqual cannot compare them
 	return len(s.Settings) > 0 || edited || isOtherRelease(s.Node, s.Start.Release) || s.isConfigOverwritten()
 }
 
@@ -60,9 +61,11 @@ func (s *Scenario) isConfigOverwritten() bool {
 	return s.Node.Since.Config != nil || admission.OutgrowsObservedReservation(&own, s.Start.Release)
 }
 
-// previousStart simulates the start of the kubelet that has admitted the running pods, without state files, and returns
-// its input and result. That kubelet had the node's own configuration, unless this has been overwritten or is refused.
-// The configuration is then inferred from what the node shows. The result is nil if the start cannot be simulated.
+// previousStart simulates the start of the kubelet that has admitted the running pods, without state files. It returns
+// the input and the result of that simulation. The result is nil if the start cannot be simulated.
+//
+// That kubelet is normally taken to have had the configuration that is on the node now. If this was edited since, or
+// the kubelet refuses it, the earlier configuration is inferred from what the node shows.
 func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 	in := s.startInput()
 	in.Config, in.Files, in.Backups = s.Node.Configured, nil, nil

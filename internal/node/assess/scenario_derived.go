@@ -44,8 +44,9 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 		Next: "pass all of systemReserved to --set as a JSON object, and write all its keys into the machine configuration"}
 }
 
-// bottlerocketDerivationGap returns a gap if the changes add or remove reserved CPUs, or change maxPods without
-// fixing the reserved memory.
+// bottlerocketDerivationGap returns a gap if Bottlerocket would derive further settings from the --set changes, so that
+// the resulting configuration is unknown. That is so if the changes add or remove reservedSystemCPUs, or change maxPods
+// without also setting kubeReserved.memory. Otherwise it returns nil.
 func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.Configured, snap.Config
 	switch {

@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+// respell corrects the misspelt field m in the configuration files of the snapshot n, and loads n.Config again.
 func respell(n *node.Snapshot, m config.Misspelling) {
 	n.Source = n.Source.Corrected(m)
 	n.Config = n.Source.Config()
@@ -40,12 +41,14 @@ func (s *Scenario) hasStaticPolicy() bool {
 	return s.isStatic(startup.CPUManagerState) || s.isStatic(startup.MemoryManagerState)
 }
 
-// isPolicyUnrecorded reports whether the policy of a file's manager is off, and may have been on before: the file,
-// which would say so, is missing or does not decode. Only the containers can then tell. It is false if ckpt could not
-// read the configuration or the file, or if the node deletes the file.
+// isPolicyUnrecorded reports whether a manager's policy is off now, while nothing records whether it was on before.
+// file is the state file of the CPU or memory manager. It would record the earlier policy, but is missing or does not
+// decode, so only the containers can tell.
+//
+// It is false if ckpt could not read the configuration or the file, or if the node deletes the file before each start.
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
-	_, discarded := n.Discarded[file] // what that file says is checked with the launch
+	_, discarded := n.Discarded[file] // the check of deleted files covers such a file
 	isOff := s.policyOf(file) == pinningPolicies[file].off
 	hasEvidence := n.Only == "" && n.FilesOnlyGap() == nil && n.Gaps.File(file) == nil
 	return isOff && hasEvidence && !discarded && s.Start.Reads(file) && n.Content(file) == nil

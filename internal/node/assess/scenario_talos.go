@@ -72,7 +72,7 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 		return ""
 	case len(inFile.Minus(online)) > 0, !strict && len(unlisted) > 0:
 		return otherMachine
-		// With strict reservation, the file must leave out exactly the reserved CPUs, or as many as are reserved.
+	// With strict reservation, the file must leave out exactly the reserved CPUs, or as many as are reserved.
 	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved):
 		return otherReservation
 	case strict && len(reserved) == 0 && len(unlisted) != reservedCount(c):
@@ -81,7 +81,8 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 	return ""
 }
 
-// reservedCount is the number of CPUs that kubeReserved and systemReserved add up to.
+// reservedCount returns the number of CPUs that kubeReserved and systemReserved add up to, rounded up to a whole
+// number.
 func reservedCount(c config.Config) int {
 	kube, _ := quantity.Parse(c.KubeReserved["cpu"]) // zero if it is not set
 	system, _ := quantity.Parse(c.SystemReserved["cpu"])

@@ -57,6 +57,8 @@ func (t *trial) price() price {
 	return total
 }
 
+// newSearch returns a search for the cheapest plan that solves the problems of the scenario s. The search has not run
+// yet.
 func newSearch(s *Scenario) *search {
 	x := &search{node: newChecker(s), prepared: map[string]*Scenario{"": s}, known: map[*Scenario][]obstacle{}}
 	x.accessForDrain = sync.OnceValues(x.findAccessForDrain)
@@ -89,8 +91,8 @@ func (x *search) effortOf(p plan) int {
 }
 
 // cheapest extends the plan p step by step, depth first, and returns the cheapest plan that leaves no obstacle open.
-// best is the cheapest one known so far, or nil; it is returned if no cheaper one is found before the search is
-// exhausted.
+// best is the cheapest complete plan known so far, or nil. It is returned if no cheaper one is found before the search
+// reaches its limit of effort.
 func (x *search) cheapest(p plan, best *trial) *trial {
 	mayBeatBest := best == nil || p.price().isBelow(best.price())
 	isAffordable := !x.onlyFree || p.price() == price{}
@@ -110,7 +112,7 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 		}
 		return t
 	}
-	var workingEdit []string // the fields for which a value has been found
+	var workingEdit []string // the fields of the last edit that led to a plan which harms no pod
 	for _, steps := range t.nextSteps() {
 		fields := steps[0].editedFields()
 		if fields != nil && slices.Equal(fields, workingEdit) {
@@ -207,16 +209,17 @@ func (t *trial) changesHelp() bool {
 	return true
 }
 
-// withoutStep returns those of all that the plan has yet to deal with: it has no step for them that is verified in one
-// of the given ways. Obstacles that the simulation cannot judge (see isUnknowable) are left out too.
+// withoutStep returns those obstacles in all for which the plan has no step yet. A step counts only if the way in which
+// it is verified is among proofs. Obstacles that the simulation cannot judge are left out too.
 func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 	return filter(all, func(o obstacle) bool {
 		return !t.isUnknowable(o) && !t.hasStepFor(o.Problem, proofs...)
 	})
 }
 
-// isUnknowable reports whether o is a conflict with the CPUs that the kubelet picks to reserve, in a plan that brings
-// CPUs online. That pick cannot be predicted: /sys does not say to which core an offline CPU belongs.
+// isUnknowable reports whether the simulation cannot tell if the obstacle o remains after the plan. That is so if o is
+// a conflict with reserved CPUs that the kubelet picks itself, and the plan brings CPUs online. The kubelet picks by
+// core, and /sys does not say to which core an offline CPU belongs.
 func (t *trial) isUnknowable(o obstacle) bool {
 	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
 		return false
@@ -224,9 +227,11 @@ func (t *trial) isUnknowable(o obstacle) bool {
 	return slices.ContainsFunc(t.actions(), Action.bringsCPUsOnline)
 }
 
-// chooseFix picks the one ckpt fix command that the plan needs, and stores it in t.fix. It needs none if other steps
-// have already solved those problems. It reports whether the command solves each problem that is left to it, with a
-// loss only where the step allows one.
+// chooseFix picks the one ckpt fix command that the plan needs, and stores it in t.fix. It prefers a command with
+// --allow-loss. t.fix stays nil if other steps have already solved the problems that were left to ckpt fix.
+//
+// It returns false if the plan does not work: ckpt fix cannot solve one of those problems, or only with a loss that the
+// problem's step does not allow.
 func (t *trial) chooseFix() bool {
 	for _, st := range t.steps {
 		fix := findFirst(st.actions, Action.isFix)
@@ -252,7 +257,7 @@ func (t *trial) chooseFix() bool {
 func (t *trial) runFix() bool {
 	s := t.prepared
 	if s.fixPlan() == nil {
-		return true // then all steps that need it are untested
+		return true // ckpt fix cannot be planned, so the steps that need it are marked as untested
 	}
 	written := *s.Plan
 	if !t.fix.AllowLoss && written.DropOptionalChanges(s.Node.Running.Idle()) != nil {
@@ -262,7 +267,7 @@ func (t *trial) runFix() bool {
 	t.fixed = newChecker(s.afterFix(&written))
 	for _, o := range t.withoutStep(slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss()), byTrust) {
 		switch {
-		case o.at != t.fixed && t.written.Change(o.File) != nil: // it was behind damage, in a file that is now replaced
+		case o.at != t.fixed && t.written.Change(o.File) != nil: // it showed only in a restored file, which the fix replaces
 		case isAcceptedLoss(o.Problem, t.written):
 		case t.hasStepFor(o.Problem, byFix):
 			return false
@@ -277,9 +282,9 @@ func (t *trial) runFix() bool {
 	return true
 }
 
-// rejectionsBehindLoss returns the rejections at admission that follow the trial's ckpt fix, for pods that lose nothing
-// by the fix itself. A loss normally hides all rejections as its consequences, but accepting the loss does not mean
-// accepting these.
+// rejectionsBehindLoss returns obstacles for the pods that the kubelet rejects or moves after the trial's lossy ckpt
+// fix, although the fix itself takes nothing from them. The checks leave such rejections out, because they take them
+// for consequences of the loss. But a user who accepts the loss has not accepted harm to other pods.
 func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 	var losers []startup.Holder
 	for _, c := range t.lossyChanges() {

@@ -27,8 +27,9 @@ func (x *search) obstacles(at checker) []obstacle {
 	return all
 }
 
-// newObstacle returns a problem with its candidates. One that needs a running kubelet begins with the actions that bring
-// it up, and is left out if none can run.
+// newObstacle returns the problem p of the scenario at, together with the candidates that may solve it. A candidate
+// that needs a running kubelet, such as a drain, gets the actions that bring the kubelet up put in front. It is left
+// out if no kubelet can run. Candidates that bring CPUs online are left out if the search is to leave them offline.
 func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 	o := obstacle{Problem: p, at: at}
 	for _, c := range at.candidatesFor(p) {
@@ -78,8 +79,8 @@ func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
 	return recovered || namesOtherPolicy || p.Cause == problem.CPUsOffline
 }
 
-// findAccessForDrain says whether the node can be drained, which needs a running kubelet, and which actions bring that
-// kubelet up first.
+// findAccessForDrain reports whether the node can be drained, which needs a running kubelet. If the kubelet is down but
+// can be brought up, needs are the actions that do so before the drain.
 func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	switch {
 	case x.node.Node.Kubelet.Running:
@@ -87,12 +88,14 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	case x.node.Planned:
 		return x.accessThroughInstalledKubelet()
 	}
-	return nil, x.node.lacksLiveEvidence() && x.node.Start.Error == "" // a copy does not show whether the kubelet runs
+	// A copy of the node's files does not show whether the kubelet runs. It may, unless its simulated start fails.
+	return nil, x.node.lacksLiveEvidence() && x.node.Start.Error == ""
 }
 
-// accessThroughInstalledKubelet says whether the node can be drained before a planned change, with the kubelet and the
-// settings that it has now. If that kubelet cannot start, a drain is only possible if a simulated repair costs nothing.
-// It then needs that repair and the start.
+// accessThroughInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
+// using the kubelet and the settings that it has now. If that kubelet cannot start, a drain is possible only if a
+// simulation finds a repair that costs nothing. needs are then the actions of that repair, followed by starting the
+// kubelet.
 func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down

@@ -86,8 +86,8 @@ func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 	return slices.ContainsFunc(p.steps, func(st step) bool { return idOf(st.Problem) == id && slices.Contains(proofs, st.proof()) })
 }
 
-// isSimulated reports whether the simulation can verify every step of the plan. A step that accepts its problem, and
-// only makes up for it afterwards, needs no verifying.
+// isSimulated reports whether the simulation can verify every step of the plan. A step that lets its problem happen and
+// repairs the harm afterwards, such as by restarting the pods, needs no verifying.
 func (p plan) isSimulated() bool {
 	return !slices.ContainsFunc(p.steps, func(st step) bool { return st.proof() == byTrust && !st.endures })
 }
@@ -101,8 +101,11 @@ type price struct {
 	evictions   int // drains, and what is stopped besides
 }
 
+// sparesPods reports whether a plan with this price solves every problem, takes nothing from a pod, and evicts none.
 func (a price) sparesPods() bool { return a.unsolved+a.losses+a.evictions == 0 }
 
+// isBelow reports whether the price a is lower than b. The fields are compared in order of importance, and the first
+// one that differs decides.
 func (a price) isBelow(b price) bool {
 	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.overrides-b.overrides, a.concessions-b.concessions, a.evictions-b.evictions) < 0
 }

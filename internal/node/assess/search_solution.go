@@ -101,8 +101,9 @@ func (t *trial) rejectionsOnReturn() (costs []string) {
 	return costs
 }
 
-// addPinningAdvice names the pods whose memory is still unpinned after the trial, and adds the actions that recreate
-// them. It leaves that to a later answer if the trial has steps whose result is not known.
+// addPinningAdvice adds a note that names the pods whose memory is still not pinned to NUMA nodes after the simulated
+// plan t. It also adds the actions that recreate those pods. It adds nothing if the plan has a step whose result could
+// not be simulated.
 func (out *solution) addPinningAdvice(t *trial) {
 	if !t.isSimulated() {
 		return
@@ -117,9 +118,10 @@ func (out *solution) problemOf(st step) *Problem {
 	return findFirst(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })
 }
 
-// addAlternatives adds the actions that an operator can take instead of step i of the plan best. They are the
-// alternatives that the step itself has, and each other candidate that is to be offered and works in a simulation. Such
-// a candidate also becomes the note of d, the step's problem.
+// addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. They come
+// from three sources: the step's own alternative actions, each other candidate that has an offer text and works in a
+// simulation, and leaving CPUs offline if the step brings them online. An alternative of the last two kinds also
+// becomes the note of d, the step's problem.
 func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) {
 	st := best.steps[i]
 	out.actions = append(out.actions, filter(st.actions, func(a Action) bool { return a.Instead })...)
@@ -168,9 +170,12 @@ func (x *search) leftToOperator() *trial {
 	return t
 }
 
-// addFixCosts adds what the trial's ckpt fix takes from pods to the solution's costs. It returns that command and any
-// alternative to it, or nil if the trial needs none. The command gets --allow-loss if a change is lossy, or if it starts
-// the kubelet into an outcome that is not good. Where the specs of pods may avoid that, it gets --pods instead.
+// addFixCosts adds to the solution's costs what the ckpt fix of the simulated plan t takes from pods. It returns that
+// command and any alternative to it, or nil if the plan needs no fix.
+//
+// The command gets --allow-loss if a change is lossy, or if it would start a kubelet that may harm running pods. If the
+// specs of pods may avoid the loss, the command gets --pods instead, and the one with --allow-loss becomes the
+// alternative.
 func (out *solution) addFixCosts(t *trial) []Action {
 	if t.fix == nil {
 		return nil
@@ -182,7 +187,7 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		losers = append(losers, t.prepared.withoutEvicted(c.Loses)...)
 		out.costs = addOnce(out.costs, t.prepared.costsOf(&c)...)
 	}
-	// Without --allow-loss, ckpt fix starts a kubelet beside running pods only into a good answer.
+	// While pods run, ckpt fix needs --allow-loss to start a kubelet that may harm them.
 	startsKubelet := !isOtherRelease(t.fixed.Node, t.fixed.Start.Release)
 	isRisky := func() bool {
 		if t.fixed.Node.Kubelet.Running {
@@ -209,8 +214,9 @@ func (out *solution) addFixCosts(t *trial) []Action {
 	return []Action{fix}
 }
 
-// preferEvidence returns a ckpt fix that is given the list of pods, followed by the lossy fix as an alternative. The
-// impact of the first is known only once it has that list.
+// preferEvidence takes lossy, a ckpt fix --allow-loss whose loss a list of pods may avoid. It returns the same command
+// with that list and without --allow-loss, followed by lossy as an alternative, and adds a note that quotes lossy. The
+// solution no longer counts as simulated, because the impact is known only once ckpt fix has the list.
 func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
 	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossy.Text
 	out.notes = append(out.notes, note)
@@ -230,9 +236,9 @@ func (t *trial) lossyChanges() []remedy.Change {
 	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
 }
 
-// addCosts adds what a step takes from pods, other than by ckpt fix, to the solution's costs. That is either a deleted
-// file, or a loss that is accepted and that the answer's first line does not name. For such a loss it clears the cause
-// in d, the step's problem, since the cost now says the same.
+// addCosts adds to the solution's costs what the step st takes from pods, other than by ckpt fix. There are two cases.
+// The step may let a loss happen that the answer's first line does not name; the cause in d, the step's problem, is
+// then cleared, because the cost says the same. Or the step may delete a state file.
 func (out *solution) addCosts(st step, d *Problem) {
 	switch {
 	case st.endures && (d.headline == "" || newChecker(st.at.original()).stops()): // the first line does not say it
@@ -244,9 +250,11 @@ func (out *solution) addCosts(st step, d *Problem) {
 	}
 }
 
-// describe returns the obstacle o as the answer presents it: its wording, the actions and notes of the plan's steps for
-// it, and the pods that lose by the repair of its file. If a step runs ckpt fix, that is replaced by fix, the plan's
-// final command.
+// describe returns the obstacle o as the answer presents it. The result has the problem's wording, the actions and
+// notes of the plan's steps that solve it, and the pods that lose something when its file is repaired.
+//
+// fix is the one ckpt fix command of the whole plan, with any alternative to it. It replaces the steps' own ckpt fix
+// actions.
 func (t *trial) describe(o obstacle, fix []Action) Problem {
 	d := o.at.describe(o.Problem)
 	if o.at != t.search.node {
@@ -269,16 +277,17 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 }
 
 // wordAsHidden rewords a problem d that shows only after other repairs, so that the answer's first line does not
-// present it as the node's present state. stopsNow says whether the kubelet fails to start on the node as it is.
+// present it as the node's present state. d.Stops says whether d would stop the kubelet after those repairs, and
+// stopsNow whether the kubelet fails on the node as it is. The result has Stops set only if both are true.
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
-	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // a harm to pods whose words can stay
+	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // a harm to pods that keeps its wording
 	case !d.Stops: // the first line would claim a harm that pods do not face yet
 		d.headline = ""
 	case d.File == "" || followsFromOther: // drop all wording; only the finding remains
 		d = Problem{Problem: d.Problem}
-	case !stopsNow: // the kubelet starts as long as a file is missing
+	case !stopsNow: // the kubelet starts now, so the headline becomes only a cause
 		d = Problem{Problem: d.Problem, cause: d.headline}
 	}
 	d.Stops = d.Stops && stopsNow
@@ -301,7 +310,9 @@ func (x *search) whatWasTried(st step) string {
 	return "ckpt simulated these steps, and none solves the problem: " + strings.Join(tried, "; ")
 }
 
-// specsMayAvoidLoss reports whether the trial may cost pods something that their specs could rule out or show.
+// specsMayAvoidLoss reports whether a list of pods (--pods) is worth asking for. If the trial's ckpt fix is lossy, that
+// is so if the pods' specs may avoid the loss. Otherwise it is so if they may settle a doubt about the admission of
+// pods after the fix.
 func (t *trial) specsMayAvoidLoss() bool {
 	if lossy := t.lossyChanges(); len(lossy) > 0 {
 		return t.prepared.evidence().specsMayAvoid(lossy)
@@ -310,9 +321,9 @@ func (t *trial) specsMayAvoidLoss() bool {
 	return t.prepared.evidence().mayGetSpecs() && after.admissionGap() != nil && after.specsMaySettle()
 }
 
-// adviceOnBadSettings checks whether the plan t corrects a value that the user gave with --set; blamed reports that. If
-// so, the solution is to correct that flag and ask again. No file on the node has the value, so the plan's own edits
-// would mislead.
+// adviceOnBadSettings checks whether the plan t corrects a value that the user gave with --set. If so, blamed is true,
+// and out tells the user to correct or leave out that --set. The plan's own edits would mislead, because no file on the
+// node has the value. Otherwise blamed is false, and out is empty.
 func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	var wrong, better []string
 	firstField := ""
@@ -360,12 +371,13 @@ func (x *search) settingsBehind(p problem.Problem) []string {
 	return causes
 }
 
-// isCause reports whether a --set change, field=value, gives the value that a problem is about.
+// isCause reports whether setting, a --set change of the form field=value, supplies the value that the problem p is
+// about.
 func isCause(setting string, p problem.Problem) bool {
-	if p.Cause == problem.BadValue { // a file has it
+	if p.Cause == problem.BadValue { // the bad value is in a configuration file
 		return false
 	}
-	if p.Cause == problem.Overcommitted { // its field is a resource
+	if p.Cause == problem.Overcommitted { // p.Field is then a resource, such as "memory"
 		fields := []string{"systemReserved." + p.Field, "kubeReserved." + p.Field, "evictionHard." + p.Field + ".available"}
 		return slices.ContainsFunc(fields, func(field string) bool { return setsField(setting, field) })
 	}

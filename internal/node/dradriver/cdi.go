@@ -62,8 +62,9 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 // CDIDirectory is one directory of CDI files. It maps each device ID to the files there that define the device.
 type CDIDirectory map[string][]string
 
-// FindCDIDevice looks up a CDI device ID in the runtime's directories. Several files for it in one directory
-// conflict, whatever the others have. A device without a file is undefined if allFilesRead, and otherwise unknown.
+// FindCDIDevice looks up a CDI device ID in the container runtime's directories, and returns whether and in which files
+// it is defined. If two files of one directory define it, it is conflicting, whatever the other directories have. If no
+// file defines it, it is undefined if allFilesRead is set, and otherwise its definition is unknown.
 func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice {
 	device := CDIDevice{ID: id}
 	if allFilesRead {
@@ -72,9 +73,9 @@ func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice 
 	for _, dir := range dirs {
 		switch files := dir[id]; {
 		case len(files) > 1:
-			return CDIDevice{id, Conflicting, files}
+			return CDIDevice{ID: id, Definition: Conflicting, Files: files}
 		case len(files) == 1 && device.Definition != Defined:
-			device = CDIDevice{id, Defined, files}
+			device = CDIDevice{ID: id, Definition: Defined, Files: files}
 		}
 	}
 	return device

@@ -81,7 +81,8 @@ func (o object) newestVersion() (name string, content object) {
 	return name, content
 }
 
-// Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one.
+// Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one. It knows two layouts: an API object
+// of the kind Checkpoint, and an object with members v1, v2 and so on, of which it reads the newest.
 func Read(blob []byte) *Checkpoint {
 	file := objectOf(blob)
 	if file == nil {
@@ -108,8 +109,9 @@ func Read(blob []byte) *Checkpoint {
 	return c
 }
 
-// preparedClaims returns the claims in one version of a checkpoint, by UID, from its first member whose name begins
-// with "preparedClaims". Claims that are grouped by pod are merged.
+// preparedClaims returns the claims in content, which is one version of a driver's checkpoint, by UID. It takes them
+// from the first member whose name begins with "preparedClaims" and that decodes as an object; found is false if there
+// is none. Claims that are grouped by pod are merged.
 func preparedClaims(content object) (claims object, found bool) {
 	for member, raw := range sorted.All(content) {
 		if !strings.HasPrefix(member, "preparedClaims") || json.Unmarshal(raw, &claims) != nil {
@@ -147,7 +149,8 @@ func readAPIObject(file object) *Checkpoint {
 		}
 		claims[claim.UID] = raw
 	}
-	return newCheckpoint(path.Base(apiVersion), claims, false)
+	const corrupt = false // this layout has no checksum that could be wrong
+	return newCheckpoint(path.Base(apiVersion), claims, corrupt)
 }
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
@@ -174,7 +177,7 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 		return nil
 	}
 	for key := range claims {
-		if !uuidPattern.MatchString(key) { // the type of a State is up to its program
+		if !uuidPattern.MatchString(key) { // any program can write a checkpoint.State, so only UIDs show that these are claims
 			return nil
 		}
 	}

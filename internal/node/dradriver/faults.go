@@ -21,9 +21,9 @@ type Fault struct {
 }
 
 // Faults returns what is wrong with the claims: a driver that is gone although the kubelet will need it, a CDI device
-// that does not resolve, a driver's checkpoint that is corrupt, or a claim that one checkpoint has and the other lacks.
-// It leaves out claims that may be in the middle of being prepared or released. HasProcess reports whether a pod is
-// known to have a running process.
+// that does not resolve, a driver's checkpoint that is corrupt, or a claim that only one of the kubelet and the driver
+// has recorded. It leaves out claims that may be in the middle of being prepared or released. hasProcess reports
+// whether a pod is known to have a running process.
 func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faults []Fault) {
 	// The kubelet prepares a claim before a pod's first process, and releases it after the last.
 	inUse := func(s Status) bool { return slices.ContainsFunc(s.Pods, hasProcess) }

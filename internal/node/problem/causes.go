@@ -154,8 +154,9 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	}
 }
 
-// reservedByOtherRelease is for a release that refuses cpu_manager_state because it reserves other CPUs. It returns the
-// reserved CPUs of the newest other release that accepts the file, which has presumably written it, or "" if none does.
+// reservedByOtherRelease returns the reserved CPUs of the newest other release that accepts cpu_manager_state, or "" if
+// no other release does. It is called when the simulated release refuses the file because it reserves other CPUs. The
+// release that accepts the file has presumably written it.
 func (f *finder) reservedByOtherRelease() string {
 	in := *f.input
 	in.Releases = nil

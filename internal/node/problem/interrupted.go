@@ -2,17 +2,19 @@ package problem
 
 import "github.com/kubeckpt/ckpt/internal/node/startup"
 
-// isMemoryHalfWritten reports whether memory_manager_state counts memory as used that no entry has. A kubelet leaves
-// such a file if it is killed between two writes.
+// isMemoryHalfWritten reports whether memory_manager_state counts memory as used that no entry has, while no pod seems
+// to have lost its entry. A kubelet leaves such a file if it is killed between two writes.
 func (f *finder) isMemoryHalfWritten() bool {
 	st := f.input.IntactMemoryState()
 	return st != nil && startup.IsMidUpdate(startup.MemoryManagerState, f.input.Files[startup.MemoryManagerState], nil) &&
 		f.input.PodsUnlistedInMemory(st) == nil
 }
 
-// areCPUsHalfWritten reports whether the count CPUs that cpu_manager_state neither assigns nor shares could be those of
-// one container. A kubelet leaves such a file if it is killed between two writes. That is no proof, because CPUs that
-// have come back online are missing too. mayBeNew says that their numbers allow them to be new CPUs.
+// areCPUsHalfWritten reports whether cpu_manager_state looks as if the kubelet was killed between the two writes that
+// assign or release a container's CPUs. count is the number of CPUs that the file neither assigns nor shares. mayBeNew
+// says that their IDs are high enough for them to be newly added CPUs.
+//
+// The result is no proof, because CPUs that have come back online are missing from the file too.
 func (f *finder) areCPUsHalfWritten(count int, mayBeNew bool) bool {
 	st := f.input.IntactCPUState()
 	if st == nil || f.input.Settings().RefusesOwnFile() {

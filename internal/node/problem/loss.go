@@ -31,8 +31,8 @@ func Loss(file string) string {
 	return lossByKind[kubelet.KindOfName(file)]
 }
 
-// LossOf is Loss with the number of pods as its subject, as in "2 pods, if they go on running, may lose their devices
-// to other pods". A count of 0 stands for an unknown number.
+// LossOf returns a clause that says what a number of pods lose with their entries in a state file, such as "2 pods, if
+// they go on running, may lose their devices to other pods". If pods is 0, their number is unknown.
 func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }
 
 // describeLoss returns a clause such as "2 pods, if they go on running, " followed by predicate. An n of 0 stands for

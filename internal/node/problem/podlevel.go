@@ -31,7 +31,8 @@ func (f *finder) podLevelIgnored() []Problem {
 		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(exclusive, c.Pod) {
 			return false
 		}
-		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], false) > 0
+		const needsLimit = false
+		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], needsLimit) > 0
 		lacksMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(r)
 		return getsExclusiveCPUs || lacksMemoryRequest
 	})

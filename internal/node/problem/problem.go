@@ -119,7 +119,8 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	return all
 }
 
-// FollowsFrom reports whether p is only a consequence of the other problem.
+// FollowsFrom reports whether p is only a consequence of the problem other, so that other is the one to solve. For
+// example, the reserved CPUs no longer match cpu_manager_state because some CPUs are offline.
 func (p *Problem) FollowsFrom(other Problem) bool {
 	if other.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
 		return true
@@ -131,7 +132,7 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
 	case finding.ReservedMemory.Code:
 		return other.Code == finding.ReservedSum.Code
-	case finding.ReservedCPUs.Code: // they were chosen among other CPUs, or are missing in the file
+	case finding.ReservedCPUs.Code: // the kubelet picks from a changed set of CPUs, or the file lacks the reserved ones
 		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
 		return cpusChanged && (p.Field == "" || len(p.Pods) == 0)
 	}

@@ -82,9 +82,9 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	return all
 }
 
-// waitingPods returns the pods with a container that has not started yet, for a kubelet that harms such a pod if its
-// entry is missing. It returns nil without a static policy, and for releases that admit the container as a new one;
-// package admission simulates those.
+// waitingPods returns the pods with a container that has not started yet, if this kubelet harms such a pod when its
+// entry is missing from a state file. It returns nil without a static policy. It also returns nil for releases that
+// admit such a container as a new one, because package admission simulates those.
 func (f *finder) waitingPods() []admission.WaitingPod {
 	c := f.input.Settings()
 	if (!c.StaticCPU() && !c.StaticMemory()) || !admission.ReadsUnstartedAsZero(f.input) {
@@ -203,14 +203,15 @@ func hasClaims(r kubelet.PodResources) bool {
 	return false
 }
 
-// SuspectedPods is for a CPU or memory file of the static policy that has no entries. It returns the pods that probably
-// have such assignments all the same, judging by the node's other files.
+// SuspectedPods returns the pods that probably have exclusive CPUs or guaranteed memory, judging by the node's other
+// files. file is cpu_manager_state or memory_manager_state, and is expected to have no entries itself. It returns nil
+// unless that file has the static policy.
 func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	f := &finder{input: in}
 	switch st := in.Content(file).(type) {
 	case *kubelet.CPUState:
 		for pod, cpus := range sorted.All(in.UnlistedPods(st).Pods) {
-			mayHaveNone := cpus < 0
+			mayHaveNone := cpus < 0 // a negative count marks a pod that only has devices or claims
 			if st.PolicyName == config.CPUPolicyStatic && !mayHaveNone {
 				pods = append(pods, startup.Holder{Pod: pod})
 			}

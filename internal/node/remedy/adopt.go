@@ -38,8 +38,8 @@ type Adoption struct {
 }
 
 // Adopt rewrites an intact CPU or memory file for a changed node, or says in Refusal why it does not. It serves
-// deprecated callers, and does less than [Find]: it only follows the changes that the Adopt constants name, and only if
-// no pod loses anything.
+// deprecated callers, and does less than [Find]. It handles only four changes of the node: the static policy was turned
+// on, CPUs were added, the reserved CPUs moved, or the memory totals drifted. It refuses if a pod would lose anything.
 func Adopt(in startup.Input, file string) (a Adoption, err error) {
 	if len(in.Releases) != 1 {
 		return a, fmt.Errorf("a file is adopted for one release, not for %d", len(in.Releases))

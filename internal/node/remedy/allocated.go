@@ -130,10 +130,11 @@ func resizedTo(list, actuated kubelet.ResourceList) kubelet.ResourceList {
 // withDevices returns the requests and limits of r with the counts of devices added to both. A resource that r already
 // has keeps its amount.
 func withDevices(r kubelet.Requirements, devices inventory.Amounts) kubelet.Requirements {
+	const inThousandths = false
 	with := func(list kubelet.ResourceList) kubelet.ResourceList {
 		all := kubelet.ResourceList{}
 		for name, count := range devices {
-			all[name] = quantity.New(count, false, quantity.DecimalSI)
+			all[name] = quantity.New(count, inThousandths, quantity.DecimalSI)
 		}
 		maps.Copy(all, list)
 		return all

@@ -15,8 +15,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// adaptToNode proposes an intact CPU or memory file adapted to the current machine and reservation. It returns nil
-// unless both the file and the configuration have the static policy.
+// adaptToNode proposes a step that adapts an intact cpu_manager_state or memory_manager_state to the current machine
+// and reservation. It returns nil if the file is not intact, or unless both the file and the configuration have the
+// static policy.
 func (p *planner) adaptToNode(file string) *Step {
 	v := p.verdictOf(file, p.input.Files[file])
 	if v.State != kubelet.StateOK || len(v.Kubelets) != 1 {
@@ -96,12 +97,13 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	return p.propose(s, &adapted)
 }
 
-// assessUnlistedCPUs judges whether it is safe to add CPUs to the shared pool that the state st does not list. They may
-// be new, or belong to a pod whose entry is missing. It returns the reasoning for the plan, the pods that may lose the
-// CPUs, and whether unknown pods may.
+// assessUnlistedCPUs judges whether it is safe to add the CPUs in unlisted to the shared pool. The CPU state st does
+// not mention them, so they may be new, or belong to a pod whose entry is missing. listed are the CPUs that st does
+// mention. reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
 //
-// It asks the node's other files first, then backups, and last compares the CPUs' numbers with the listed ones.
-// reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
+// basis is the reasoning that the plan prints, loses are the pods that may lose the CPUs, and lossUnknown is set if
+// pods that cannot be named may lose them. It asks the node's other files first, then backups, and last compares the
+// IDs of the CPUs.
 func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) (
 	basis string, loses []startup.Holder, lossUnknown bool,
 ) {

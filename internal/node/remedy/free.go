@@ -14,9 +14,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// freeUnused drops the CPU and memory entries of all pods without a cgroup, if the kubelet then rejects fewer pods. So
-// a repair is never worse than deleting the files. The kubelet itself keeps such entries until it has heard from the
-// API server, which may be one of the pods that they lock out.
+// freeUnused drops the CPU and memory entries of all pods without a cgroup, if the kubelet then rejects fewer pods. It
+// adds that as a step to changes, which are by file name. This keeps a repair from being worse than deleting the files.
+//
+// The kubelet itself keeps such entries until it has heard from the API server. But the API server may be one of the
+// pods that are rejected because of them.
 func (p *planner) freeUnused(changes map[string]*Change) {
 	cpus, memory := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
 	startIfKept, err := p.simulateWith(p.input.Files)
@@ -76,8 +78,8 @@ func (p *planner) podsAtRisk(start *startup.Result) map[string]*inventory.Pod {
 	return atRisk
 }
 
-// endangersFewerPods reports whether the pods at risk after a change are better than those before it. Static pods
-// count first, because they may be the control plane.
+// endangersFewerPods reports whether fewer pods are at risk after a change than before it. The maps hold the pods at
+// risk by UID. The numbers of static pods are compared first, because those may be the control plane.
 func endangersFewerPods(after, before map[string]*inventory.Pod) bool {
 	if countStatic(after) != countStatic(before) {
 		return countStatic(after) < countStatic(before)
@@ -113,7 +115,9 @@ func WithoutCPUsOf(st kubelet.CPUState, selects func(uid string) bool) (*kubelet
 	return &st, holders
 }
 
-// withoutMemoryOf is like WithoutCPUsOf. It returns old itself if the totals cannot be recomputed.
+// withoutMemoryOf returns the memory state old without the entries of the pods that selects accepts, and with its
+// totals recomputed. It also returns the UIDs of the pods whose entries it dropped. If there are none, or the totals
+// cannot be recomputed, it returns old itself and nil.
 func (p *planner) withoutMemoryOf(old *kubelet.MemoryState, selects func(uid string) bool) (*kubelet.MemoryState, []string) {
 	holders := selectHolders(old.Entries, old.PodEntries, selects)
 	if len(holders) == 0 {

@@ -78,9 +78,11 @@ func (p *planner) computeRestarts(c *Change) {
 	}
 }
 
-// amendBasis adds what computeLosses has found to the basis that the plan prints for the change's last step, not
-// counting a final Assign. If no running container loses anything, that becomes the basis, unless the step lists its
-// own evidence. omitted are the finished pods whose entries are dropped; they are named too.
+// amendBasis updates the reasoning (Basis) that the plan prints for the change, once the pods that lose by it are
+// known. It edits the last step, or the one before it if the last only adds entries for containers that do not run.
+//
+// If no running container loses anything, the reasoning says just that, unless the step lists the sources of its
+// entries. omitted are the UIDs of finished pods whose entries the change drops, and they are named too.
 func (c *Change) amendBasis(omitted []string) {
 	last := &c.Steps[len(c.Steps)-1]
 	if last.Does == Assign && len(c.Steps) > 1 {
@@ -120,8 +122,9 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 	return losers
 }
 
-// losesCPUs reports whether newState takes away the exclusive CPUs that a container has by a. A running container must
-// keep the same CPUs, while any entry will do for one that is about to restart. It is false if newState is nil.
+// losesCPUs reports whether a container loses its exclusive CPUs if cpu_manager_state becomes newState; a is what the
+// container really has. A running container must keep the same CPUs. For one that is about to restart, any entry will
+// do. It is false if newState is nil.
 func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
 	if newState == nil || a.CPUs.IsEmpty() {
 		return false
@@ -130,9 +133,9 @@ func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
 	return (a.Restarts && entry == "") || (a.Runs && !cpulist.Set(entry).Equals(a.CPUs))
 }
 
-// losesMemory reports whether newState takes away the memory blocks that a container has by a. A running container
-// needs its own entry, while for one that is about to restart it is enough that its pod has memory. It is false if
-// newState is nil.
+// losesMemory reports whether a container loses its memory if memory_manager_state becomes newState; a is what the
+// container really has. A running container needs its own entry. For one that is about to restart, it is enough that
+// its pod has memory. It is false if newState is nil.
 func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	if newState == nil || a.Memory == nil {
 		return false
@@ -153,6 +156,7 @@ func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
 	return omitted
 }
 
+// holdsMemory reports whether any container of a pod has a memory block of more than zero bytes.
 func holdsMemory(containers map[string][]kubelet.Block) bool {
 	for _, blocks := range containers {
 		if slices.ContainsFunc(blocks, func(b kubelet.Block) bool { return b.Size > 0 }) {

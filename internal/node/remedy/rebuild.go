@@ -275,8 +275,8 @@ var evidenceSources = []struct{ singular, plural string }{
 	{byActuated, "entries of " + startup.ActuatedPods},
 }
 
-// finishRebuild encodes the content into the step, and sums up its evidence as the basis, such as "the entries are
-// taken from 3 cgroups and 1 old entry". It returns nil if the content cannot be encoded.
+// finishRebuild returns the step s with content encoded as its new file, or nil if content cannot be encoded. It sets
+// s.Basis to a count of the sources in s.Evidence, such as "the assignments are read from 3 cgroups and 1 old entry".
 func (p *planner) finishRebuild(s *Step, content any) *Step {
 	by := map[string]int{}
 	for _, e := range s.Evidence {

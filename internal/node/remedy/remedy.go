@@ -62,14 +62,15 @@ type Change struct {
 // Lossy reports whether a running pod may lose something.
 func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0) }
 
-// Rebuilds reports whether the new file's entries come from the node's containers: the file is rebuilt from those that
-// run, or only gets entries for those that do not.
+// Rebuilds reports whether the change takes the file's entries from the node's containers. Either it rebuilds the file
+// from the running containers, or its only step adds entries for containers that are not running.
 func (c *Change) Rebuilds() bool {
 	onlyAssigns := len(c.Steps) == 1 && c.Steps[0].Does == Assign
 	return onlyAssigns || slices.ContainsFunc(c.Steps, func(s Step) bool { return s.Does == Rebuild })
 }
 
-// Frees reports whether the change drops unused entries, so that the kubelet rejects fewer pods.
+// Frees reports whether the change drops the entries of pods that have no cgroup, so that the kubelet has room for
+// other pods and rejects fewer.
 func Frees(c *Change) bool {
 	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.freed != nil })
 }
@@ -80,7 +81,7 @@ func (c *Change) OnlyRestores() bool { return len(c.Steps) == 1 && c.Steps[0].Do
 // What describes all steps of the change in words, with the UIDs of pods.
 func (c *Change) What() string { return c.joinSteps(func(s Step) string { return s.What }) }
 
-// Basis describes the evidence for all steps of the change.
+// Basis describes in words why each step of the change is believed to be right, such as "every pod keeps its memory".
 func (c *Change) Basis() string { return c.joinSteps(func(s Step) string { return s.Basis }) }
 
 // joinSteps joins one text of each step with semicolons.
@@ -126,13 +127,15 @@ func (p *Plan) Change(file string) *Change {
 // one release, and must be one that [startup.Start] can simulate. If ctx ends, the search for damage stops early, so the
 // plan may have a costlier remedy or none.
 func Find(ctx context.Context, in startup.Input) (Plan, error) {
-	return findPlan(ctx, in, in.FilesOnlyGap() != nil)
+	restoreOnly := in.FilesOnlyGap() != nil
+	return findPlan(ctx, in, restoreOnly)
 }
 
-// FindRestores is like Find, but only undoes damage. Its changes do not depend on knowing the node's release,
-// configuration or machine.
+// FindRestores plans the changes that undo damage to the node's state files, and no others. Unlike those of [Find],
+// they do not depend on knowing the node's configuration or machine. The input must name exactly one release.
 func FindRestores(ctx context.Context, in startup.Input) (Plan, error) {
-	return findPlan(ctx, in, true)
+	const restoreOnly = true
+	return findPlan(ctx, in, restoreOnly)
 }
 
 // findPlan plans the change of each state file in turn, and simulates the start before and after. With restoreOnly
@@ -223,8 +226,9 @@ func problemSteps(a startup.Result) (some []startup.Step) {
 	return some
 }
 
-// FindForFile is Find for a file whose node is not known. It only undoes damage and, if releases names a release,
-// converts the file for it. It returns nil if there is nothing to do, or nothing that is safe.
+// FindForFile plans the change of one state file, with this name and the content blob, whose node is not known. It only
+// undoes damage and, if releases names a release, converts the file for it. It returns nil if there is nothing to do,
+// or nothing that is safe.
 func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
 	p := planner{ctx: ctx, fileOnly: true, input: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	if c := p.planChange(name); c.Steps != nil {
@@ -347,8 +351,9 @@ func (p *planner) acceptStep(c *Change, s *Step) {
 	}
 }
 
-// isFaulty reports whether a file with the content blob would stop the kubelet or cost pods something. If the node is
-// unknown, it only judges the file.
+// isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. If nothing
+// of the node is known but this file, it reports whether the file has an error, or a selected release does not accept
+// it.
 func (p *planner) isFaulty(file string, blob []byte) bool {
 	if p.fileOnly {
 		v := p.verdictOf(file, blob)
