@@ -68,8 +68,9 @@ func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any)
 // numberOrBool matches a JSON number or boolean, with or without quotes.
 var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 
-// retyped corrects the quotes of a number or boolean: it adds them if the field at path takes a string, and removes
-// them otherwise. It returns nil for other values, and for free text, which ckpt sees only in masked form.
+// retyped returns value with its quoting corrected, if it is a number or a boolean: with quotes if the field at path takes a
+// string, and otherwise without. It returns nil for any other value. It also returns nil for a field of free text, because ckpt
+// sees only a masked form of such a value.
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	m := numberOrBool.FindSubmatch(value)

@@ -69,8 +69,8 @@ func (c change) asPatch() map[string]any {
 	return patch.(map[string]any)
 }
 
-// knownSettings maps each field that any of the releases has to its Go type, and each flag to "". Empty releases stand
-// for all.
+// knownSettings returns the valid names of settings in any of the releases, or in all known releases if the list is empty. The
+// name of a field maps to its Go type, and the name of a flag to "".
 func knownSettings(releases []string) map[string]string {
 	fields, flags := fieldTable(), flagTable()
 	if len(releases) > 0 {
@@ -168,7 +168,8 @@ func (l *loader) applyFlags(flags map[string]any) error {
 	return l.decodeLayers(tree)
 }
 
-// applyTo makes the change in a JSON object: a top-level field is replaced, and a key is merged in.
+// applyTo makes the change in tree, a decoded configuration. A change of a top-level field replaces the whole field. A change of a
+// key within a field leaves the other keys as they are.
 func (c change) applyTo(tree map[string]any) {
 	if len(c.path) == 1 {
 		delete(tree, c.path[0])
@@ -190,7 +191,8 @@ func (s *Source) splitChanges() (ofMain, others []change) {
 	return ofMain, others
 }
 
-// applyChanges applies settings that were given to [Source.Change].
+// applyChanges sets or removes fields of the loader's configuration as the changes say, and decodes the result again. It fails if
+// a new value does not fit the type of its field.
 func (l *loader) applyChanges(changes []change) error {
 	if len(changes) == 0 {
 		return nil

@@ -42,7 +42,8 @@ var risks = map[Class]string{
 	"risk:pods":        "change how the kubelet runs pods",
 }
 
-// Risk says what a setting of this class can do, such as "stop static pods"; "" for Modelled and Unrelated.
+// Risk says what harm a setting of this class can do that ckpt does not simulate, such as "stop static pods". It returns "" for
+// the classes Modelled and Unrelated.
 func (c Class) Risk() string { return risks[c] }
 
 // Unchecked is a changed setting whose effect ckpt does not simulate.
@@ -51,9 +52,9 @@ type Unchecked struct {
 	Class Class
 }
 
-// UncheckedChanges returns those of the settings, each given as FIELD=VALUE, whose class has a risk. before and after
-// are the configurations without and with the settings. They are compared to list each switched feature gate, each
-// raised eviction threshold and each raised storage reservation separately.
+// UncheckedChanges returns the settings that may do harm in a way that ckpt does not simulate. Each of settings is FIELD=VALUE,
+// and before and after are the configurations without and with them. The two are compared, so that each switched feature gate,
+// each raised eviction threshold and each raised storage reservation is listed separately.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
@@ -80,8 +81,8 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 	return all
 }
 
-// UncheckedGates returns the feature gates among the keys of gates that have a risk. It leaves out gates
-// that the release lacks or has locked.
+// UncheckedGates returns the feature gates among the keys of gates that may do harm in a way that ckpt does not simulate. It
+// leaves out gates that the release lacks or has locked.
 func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
 	for _, gate := range sorted.Keys(gates) {
 		if state, has := gateOf(release, gate); has && !state.locked && state.class.Risk() != "" {
@@ -148,7 +149,8 @@ func RaisedDiskThresholds(e Effective) (raised []string) {
 // IsThresholdOff reports whether the value of an eviction threshold disables it.
 func IsThresholdOff(threshold string) bool { return threshold == "0%" || threshold == "100%" }
 
-// isAtMost reports whether a threshold is certainly no higher than limit. An amount and a percentage cannot be compared.
+// isAtMost reports whether an eviction threshold is certainly no higher than limit. It is false if one is an amount and the other
+// a percentage, and if limit is "100%", which turns a threshold off.
 func isAtMost(threshold, limit string) bool {
 	a, errA := quantity.Parse(strings.TrimSuffix(threshold, "%"))
 	b, errB := quantity.Parse(strings.TrimSuffix(limit, "%"))

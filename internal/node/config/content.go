@@ -64,8 +64,8 @@ func (f Flag) Content() Content {
 	return Settings
 }
 
-// IsTyped reports whether the flag takes a [Scalar], an IP address or a version, and its value is a
-// valid one.
+// IsTyped reports whether the flag takes a single value with a fixed syntax, such as a number, a boolean, an IP address or a
+// version, and whether its value has that syntax.
 func (f Flag) IsTyped() bool {
 	row := f.tableRow()
 	isSingle := slices.Contains(scalarKinds, row.kind) || row.kind == "ip" || row.kind == "version"
@@ -77,7 +77,8 @@ func (f Flag) Parses() bool {
 	return (&flagValue{row: f.tableRow(), values: map[string]any{}}).Set(f.Value) == nil
 }
 
-// IsInvalidName reports whether the field at path takes a name, and the kubelet refuses text as one.
+// IsInvalidName reports whether path is the key or the value of a taint in registerWithTaints, and text is not a valid name for
+// it. It returns false for all other fields.
 func IsInvalidName(path, text string) bool {
 	switch strings.ToLower(path) {
 	case "registerwithtaints.key":

@@ -168,7 +168,7 @@ func (l Line) Unquoted(flag string) (_ Line, hadQuotes bool) {
 	return l, hadQuotes
 }
 
-// Renamed returns the line with another name for a flag.
+// Renamed returns a copy of the line in which each occurrence of flag has the name to. Both names include their dashes.
 func (l Line) Renamed(flag, to string) Line {
 	l.words = slices.Clone(l.words)
 	for _, f := range l.Flags() {

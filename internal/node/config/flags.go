@@ -97,7 +97,7 @@ func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, 
 	})
 	for _, row := range flagTable().in(release) {
 		short := map[string]string{"v": "v", "help": "h"}[row.name]
-		f := set.VarPF(&flagValue{row, release, binaryVersion, values}, row.name, short, "")
+		f := set.VarPF(&flagValue{row: row, release: release, binaryVersion: binaryVersion, values: values}, row.name, short, "")
 		if row.valueIsOptional() {
 			f.NoOptDefVal = "true"
 		}

@@ -30,9 +30,10 @@ type gateFault struct {
 	last bool // the kubelet checks no further gate after this fault
 }
 
-// validateGates checks the configured feature gates as k8s.io/component-base/featuregate does: for unknown ones, locked
-// ones and missing dependencies. ok is true if there is no fault. Otherwise the refusal has a line, beginning with
-// prefix, for each order in which the kubelet may meet the faults.
+// validateGates checks the configured feature gates as k8s.io/component-base/featuregate does: for unknown ones, locked ones and
+// missing dependencies. ok is true if there is no fault. Otherwise the refusal has a line, beginning with prefix, for each order
+// in which the kubelet may meet the faults. If there are too many orders, it has only one line, and Own is set to say that the
+// kubelet may log a different text.
 func validateGates(release, prefix string, configured map[string]bool) (refusal Refusal, ok bool) {
 	if len(configured) == 0 {
 		return refusal, true // the defaults are consistent

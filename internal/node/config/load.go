@@ -60,8 +60,8 @@ var loadedConfigs recent.Results[Source, Config]
 // release cannot decode the document.
 func Parse(doc []byte) (Config, error) { return ParseEdited(doc, func(*Config) {}) }
 
-// ParseEdited is like [Parse], but calls edit on the decoded configuration of each release, before its defaults are
-// filled in.
+// ParseEdited reads a KubeletConfiguration in JSON for a kubelet without flags or drop-ins. For each release, it calls edit on the
+// decoded configuration before the defaults are filled in. It fails if the newest known release cannot decode the document.
 func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 	c := loadPerRelease(func(l *loader) error {
 		if err := l.decode(doc); err != nil {
@@ -102,7 +102,8 @@ func loadPerRelease(load func(*loader) error) Config {
 	return c
 }
 
-// refusalOf returns the refusal for an error of the loader, with the flag or file that it is about.
+// refusalOf converts an error in loading a configuration to the kubelet's refusal to start. The types that err wraps say which
+// flag, file or field is at fault, and whether the text is ckpt's own wording instead of the kubelet's.
 func refusalOf(err error) Refusal {
 	fault := Fault{Text: err.Error()}
 	if flag, ok := errors.AsType[*pflag.NotExistError](err); ok {
@@ -119,8 +120,8 @@ func refusalOf(err error) Refusal {
 		fault.Path = strings.Join(value.path, ".")
 		fault.Better = value.better
 	}
-	_, own := errors.AsType[rewordedError](err)
-	return Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: own}
+	_, isReworded := errors.AsType[rewordedError](err)
+	return Refusal{Lines: []string{fault.Text}, Faults: []Fault{fault}, Own: isReworded}
 }
 
 // fileError is an error of the kubelet, with the configuration file that causes it.
@@ -246,8 +247,9 @@ const (
 	badGatesInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "
 )
 
-// checkGates adds a refusal that starts with prefix if the kubelet rejects these feature gates. It adds none after
-// an earlier refusal, which it would only repeat.
+// checkGates adds a refusal that starts with prefix if the kubelet rejects these feature gates. It adds none after an earlier
+// refusal, which it would only repeat. For the prefix badGatesInFile, the refusal is marked as a panic, because the kubelet
+// crashes at that check.
 func (l *loader) checkGates(prefix string, configured map[string]bool) {
 	if len(l.config.Refusals) > 0 {
 		return
@@ -296,7 +298,8 @@ func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 	return nil
 }
 
-// completeMain fills in the defaults of the main configuration file, and resolves a path against that file.
+// completeMain finishes loading the main configuration file, whose path is file. It fills in the defaults, and makes a relative
+// podLogsDir absolute, starting from the directory of that file.
 func (l *loader) completeMain(file string) {
 	c := &l.config
 	c.dropZeros(zeroIsDefault...)

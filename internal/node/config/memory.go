@@ -44,7 +44,7 @@ func thresholdBytes(threshold string, capacity uint64) uint64 {
 	return uint64(float64(capacity) * percent / 100)
 }
 
-// parseBytes returns 0 for an amount that is missing or invalid.
+// parseBytes converts an amount such as "1Gi" to bytes. It returns 0 for one that is empty, invalid, negative or too large.
 func parseBytes(amount string) uint64 {
 	q, err := quantity.Parse(amount)
 	bytes, fits := q.Scaled(0)

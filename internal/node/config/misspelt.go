@@ -24,7 +24,8 @@ func IntendedField(name string) string {
 	return near
 }
 
-// IntendedModelledField is [IntendedField] for the top-level fields that ckpt simulates.
+// IntendedModelledField returns the field that name is probably a misspelling of, if that is a top-level field whose effect ckpt
+// simulates. Otherwise it returns "".
 func IntendedModelledField(name string) string {
 	mayBeMeant := func(f row) bool { // a cheap test, since a file can have thousands of unknown fields
 		isClose := max(len(f.name)-len(name), len(name)-len(f.name)) <= maxTypos
@@ -47,7 +48,7 @@ func (s *Source) Misspellings() (all []Misspelling) {
 		fields, _ := Fields(f.Bytes) // none, if it is malformed
 		for _, name := range sorted.Keys(fields) {
 			if meant := IntendedModelledField(name); meant != "" && fields[meant] == nil {
-				all = append(all, Misspelling{f.Name, name, meant})
+				all = append(all, Misspelling{File: f.Name, Name: name, Meant: meant})
 			}
 		}
 	}

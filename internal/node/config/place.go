@@ -84,7 +84,8 @@ func MissingGateDependencies(release, gate string, configured map[string]bool) [
 	return slices.DeleteFunc(slices.Clone(state.needs), func(need string) bool { return GateOn(release, need, configured) })
 }
 
-// StatusOfGate explains a gate that a release does not have: it is misspelt, removed, or newer.
+// StatusOfGate explains why a release does not have a feature gate. If no release has it, Nearest is the gate that may be meant.
+// If it was removed, Always says whether its feature is now always on. Otherwise From is the later version that adds it.
 func StatusOfGate(release, gate string) (status GateStatus) {
 	states := gateTable()[gate]
 	if states == nil {

@@ -21,7 +21,8 @@ type row struct {
 
 type table []row
 
-// tableOf returns a function that parses a table when it is first needed.
+// tableOf returns a function that parses a table when it is first needed. Each line of text has a name and a class. Then may
+// follow the kind of value, the field that a flag sets, and a range of releases such as 1.33-.
 func tableOf(text string) func() table {
 	return sync.OnceValue(func() (t table) {
 		for words := range tableRows(text) {

@@ -47,9 +47,9 @@ func between(field string, least, most int) rule {
 	return refuse(field, outside(least, most), fmt.Sprintf("%s{name} {} must be between %d and %d, inclusive", invalid, least, most))
 }
 
-// oneOf returns the rule that a field has one of the values in list. The values are separated by spaces, and a leading
-// space allows "". A masked value passes if it has the length of a valid one, because old archives masked valid values
-// too.
+// oneOf returns the rule that a field has one of the values in list; otherwise the kubelet fails with the error text. The values
+// are separated by spaces, and a leading space allows "". Old archives of ckpt masked even valid values, so a masked value passes
+// if it has the length of a valid one.
 func oneOf(field, text, list string) rule {
 	valid := strings.Split(list, " ")
 	refuses := func(s setting) bool {
@@ -68,17 +68,20 @@ func (r rule) from(release string) rule { r.span.From = release; return r }
 // until limits a rule to a release and earlier ones.
 func (r rule) until(release string) rule { r.span.To = release; return r }
 
-// or names the field to blame if the rule's own field is not set.
+// or returns the rule with a second field, other. A fault is reported against other if the rule's own field is not set.
 func (r rule) or(other string) rule { r.other = other; return r }
 
-// when makes a rule apply only if the condition is met.
+// when returns the rule restricted so that it refuses a value only if c is met too.
 func (r rule) when(c condition) rule { r.refuses = all(c, r.refuses); return r }
 
-// Violations returns the faults for which the kubelet refuses its configuration at a moment of its start, in the
-// kubelet's order. A rule is skipped if neither of its fields is set. cgroupV1 says whether the machine has cgroup v1.
-func (e *Effective) Violations(at Moment, cgroupV1 bool) (faults []Fault) {
-	for i := range rules[at] {
-		r := &rules[at][i]
+// Violations returns the faults for which the kubelet refuses its configuration, in the kubelet's order. The kubelet validates at
+// several stages of its start, and moment selects the rules of one stage. cgroupV1 says whether the machine has cgroup v1.
+//
+// A fault is reported against the field of its rule or, if that is not set, against the rule's other field. A rule is skipped if
+// neither is set.
+func (e *Effective) Violations(moment Moment, cgroupV1 bool) (faults []Fault) {
+	for i := range rules[moment] {
+		r := &rules[moment][i]
 		blamed := r.field
 		if e.lookUp(blamed) == nil {
 			blamed = r.other
@@ -126,7 +129,7 @@ type setting struct {
 	index    int // for an item of a list, its index
 }
 
-// of returns another field of the same configuration, with its default if it is not set.
+// of returns the setting for the named field of the same configuration. If that field is not set, the value is its default.
 func (s setting) of(field string) setting {
 	s.field = field
 	s.value = s.lookUp(field)
@@ -223,7 +226,8 @@ func (s setting) printed() string {
 	return s.text()
 }
 
-// expand fills in the placeholders of a rule's text. other is the rule's other field.
+// expand returns the error text of a rule with its placeholders, such as {} and {name}, filled in for the value s. other names a
+// second field of the configuration, whose value replaces {other}.
 func (s setting) expand(text, other string) string {
 	name := s.field
 	if flag := FlagFor(s.field); flag != "" {
@@ -263,7 +267,7 @@ func all(conditions ...condition) condition {
 
 func not(c condition) condition { return func(s setting) bool { return !c(s) } }
 
-// of returns the condition that c holds for another field.
+// of returns a condition that tests c on the named field, instead of on the field of the rule.
 func of(field string, c condition) condition { return func(s setting) bool { return c(s.of(field)) } }
 
 // is returns the condition that the setting equals one of the values.
@@ -319,10 +323,16 @@ func isSet(s setting) bool {
 }
 
 func onCgroupV1(s setting) bool { return s.cgroupV1 }
+
+// withoutQOS reports whether cgroupsPerQOS is off in the configuration that s belongs to.
 func withoutQOS(s setting) bool { return !isSet(s.of("cgroupsPerQOS")) }
+
+// hasGracePeriod reports whether the configuration gives ordinary or critical pods any time to end at a shutdown of the node.
 func hasGracePeriod(s setting) bool {
 	return s.of(grace).number() > 0 || s.of(criticalGrace).number() > 0
 }
+
+// isWholeBlocks reports whether a number of user IDs is a multiple of 65536, as the kubelet demands.
 func isWholeBlocks(s setting) bool     { return int64(s.number())%idBlock == 0 }
 func isPreviousRelease(s setting) bool { return s.text() == previousRelease(s) }
 func hasReservedLabels(s setting) bool { return reservedLabels(s) != nil }
@@ -353,6 +363,7 @@ func previousRelease(s setting) string {
 	return "1." + strconv.Itoa(minor-1)
 }
 
+// reservedLabels returns the keys in --node-labels that a kubelet may not set. It uses only the configuration of s, not its value.
 func reservedLabels(s setting) []string {
 	return Flag{Name: "node-labels", Value: s.labels}.ReservedLabels()
 }

@@ -57,9 +57,9 @@ func (c Config) SharesReserved() bool {
 	return !strict && (c.Reserved == ReservedShared || c.Reserved == ReservedCounted)
 }
 
-// RefusesOwnFile reports whether the kubelet refuses the cpu_manager_state that it has written itself. Some OpenShift
-// kubelets do with strict-cpu-reservation: they leave the reserved CPUs out of the file, and expect them there at their
-// next start.
+// RefusesOwnFile reports whether the kubelet refuses the cpu_manager_state that it has written itself. That happens on some
+// OpenShift releases with the option strict-cpu-reservation. Their kubelet leaves the reserved CPUs out of the file, but expects
+// them in it at its next start.
 func (c Config) RefusesOwnFile() bool { return c.Reserved == ReservedCounted && !c.SharesReserved() }
 
 // UpstreamGate reports whether any release in the table has or had a feature gate.
@@ -70,8 +70,8 @@ func (v Vendor) upstreamLine(l Line) Line {
 	return l.withoutFlags(func(f Flag) bool { return slices.Contains(v.Flags, f.Name) })
 }
 
-// upstreamGates returns a copy of gates without the vendor's own: those that the upstream release lacks, but the
-// vendor's kubelet accepts.
+// upstreamGates returns a copy of gates without those that only the vendor's kubelet accepts. Those are the gates that the
+// upstream release lacks, if the vendor lists them or accepts any gate.
 func (v Vendor) upstreamGates(release string, gates map[string]bool) map[string]bool {
 	gates = maps.Clone(gates)
 	maps.DeleteFunc(gates, func(name string, _ bool) bool {

@@ -23,6 +23,7 @@ type Range struct{ From, To int }
 // ParseRanges splits a list such as "0-3,8" into its ranges, in the order written and without expanding them.
 func ParseRanges(text string) ([]Range, error) { return appendRanges(nil, text) }
 
+// appendRanges parses a list such as "0-3,8", and appends its ranges to out in the order written.
 func appendRanges(out []Range, text string) ([]Range, error) {
 	if text == "" {
 		return out, nil

@@ -80,8 +80,11 @@ func Build(src Sources) *Inventory {
 	return inv
 }
 
-// presenceOf decides whether the next kubelet will see a pod. If the static pod manifests or the list of pods are
-// complete, they decide. Otherwise byDirectory decides, which has the pods that have a directory but no cgroup.
+// presenceOf decides whether the next kubelet will see a pod. A pod exists if it has a cgroup or a manifest, or is in a complete
+// list from the API server, unless its status says that it has finished.
+//
+// For the other pods, the directory in the kubelet's root decides. byDirectory has the likely presence of each pod that has a
+// directory but no cgroup. Such a pod has certainly finished if its source (the manifests or the list) is complete and lacks it.
 func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence {
 	isListed := src.Specs.Listed && src.Specs.ByUID[p.UID] != nil && !p.IsStatic()
 	sourceIsComplete := src.Specs.Listed
@@ -106,8 +109,8 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 	return presence
 }
 
-// podLevelOf returns a pod's pod-level resources: as allocated, or else as in its spec, or else as actuated if it
-// has no allocation. It is nil if there are none.
+// podLevelOf returns a pod's pod-level resources, or nil if it has none. It takes them from allocated_pods_state, or else from the
+// spec. If allocated_pods_state does not list the pod, actuated_pods_state is the last resort.
 func podLevelOf(p *Pod) *kubelet.Requirements {
 	candidates := []*kubelet.Requirements{p.Allocated.PodLevelResources}
 	if p.Spec != nil {
@@ -124,9 +127,9 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 	return nil
 }
 
-// containerNames returns the names of a pod's containers: those of its spec, which lacks debug containers,
-// or else all that any source names, sorted. A name that only the device checkpoint has is left out if
-// another file lists all containers.
+// containerNames returns the names of a pod's containers. If the pod has a spec, they are those of the spec, which has no debug
+// containers. Otherwise they are all the names in the state files and on the node, sorted. A name that only the device checkpoint
+// has is left out if another file is sure to list all containers.
 func (src *Sources) containerNames(p *Pod) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
@@ -169,9 +172,9 @@ func (src *Sources) hasMemoryByContainer(p *Pod) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(assigned)), func(a Assignment) bool { return a.Memory != nil })
 }
 
-// containerOf merges what the spec, the runtime and the state files say of one container. Allocated resources win over those of
-// the spec, unless a static pod's manifest was edited. Actuated ones come last. Without any of these, the requests are
-// inferred.
+// containerOf merges what the spec, the runtime and the state files say of one container. Its resources come from the first of
+// these that has them: allocated_pods_state (unless the pod's static manifest was edited), the spec, and actuated_pods_state. If
+// none has them, the requests are estimated from its assignments and the runtime's record.
 func containerOf(p *Pod, name string, assigned Assignment) Container {
 	c := Container{Name: name, Assigned: assigned}
 	var spec *ContainerSpec
@@ -204,8 +207,9 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	return c
 }
 
-// stateOf returns a container's state. The cgroups decide whether it runs, since a status may be out of date, and
-// the pod's status why it does not.
+// stateOf returns the state of a container of p. observed is what the node shows of the container, and is zero if it shows
+// nothing. spec has its status from the API server, and may be nil. The cgroups decide whether the container runs, because a
+// status may be out of date. If it does not run, the status says why.
 func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 	byStatus := StateUnknown
 	if spec != nil {

@@ -34,8 +34,9 @@ func (p *Pod) Controller() string {
 	return p.Spec.Controller
 }
 
-// DrainEffect returns what a drain does to the pod. If the pod's controller is not known, it guesses from name. The
-// result is then MayLeave if name is empty, or looks like the name of a DaemonSet's pod.
+// DrainEffect returns what kubectl drain does to the pod. If the pod's controller is not known, it guesses from name, the name of
+// the pod. The result is then MayLeave (the drain may leave the pod on the node) if name is empty, or looks like that of a
+// DaemonSet's pod.
 func (p *Pod) DrainEffect(name string) DrainEffect {
 	controller := p.Controller()
 	switch {

@@ -42,8 +42,8 @@ func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	}
 }
 
-// whyIncomplete says why a list of pods may not be that of the node at the time it was read; "" if the
-// list agrees with the node's cgroups. disputed are the UIDs of the pods that show it.
+// whyIncomplete compares the API server's list of pods with the node's cgroups. It returns the reason why the list may be out of
+// date or of another node, or "" if the two agree. disputed are the UIDs of the pods on which they disagree.
 func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []string) {
 	if node.Cgroups == nil {
 		return "it cannot be compared with the node's cgroups", nil
@@ -72,8 +72,8 @@ func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []strin
 	return "", nil
 }
 
-// hasEndedSince reports whether a pod had started and not finished when the API server listed it, but has no cgroup on
-// the node now, and is not waiting to start again.
+// hasEndedSince reports whether a pod has ended since the API server listed it as spec. That is so if it had started and not
+// finished then, but now has no cgroup on the node and is not waiting to start again.
 func (node Evidence) hasEndedSince(spec *Spec) bool {
 	hasNoCgroup := node.Cgroups != nil && node.Cgroups[spec.UID] == nil
 	return hasNoCgroup && !spec.Finished && spec.hasStarted() && !slices.Contains(node.Waiting, spec.UID)
@@ -102,12 +102,13 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus removes the status from a pod's spec if the status may be out of date. observed is the pod's
-// cgroup.
+// withoutStaleStatus removes the status from a pod's spec if the status may be out of date. observed is the pod's cgroup.
 //
-// The status is kept if the cgroups confirm which containers are running, or if the pod has finished and the cgroups do
-// not contradict that. Otherwise the result is a copy in which all container states are unknown. That copy is not
-// Finished if any container is running.
+// The status is kept if the cgroups confirm which containers are running, or if the pod has finished and the cgroups do not
+// contradict that. Otherwise the result is a copy in which all container states are unknown. That copy is not Finished if any
+// container is running.
+//
+// cgroupsKnown says whether the node's cgroups could be read. If so, a nil observed means that the pod has no cgroup.
 func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *Spec {
 	runs := map[string]bool{}
 	if observed != nil {

@@ -141,7 +141,7 @@ func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
 		}
 	}
 	if containers, _ := object["containers"].([]any); slices.ContainsFunc(containers, isMapping) {
-		s.found = append(s.found, foundPod{owner, object, at, s.duplicates})
+		s.found = append(s.found, foundPod{owner: owner, spec: object, at: at, duplicates: s.duplicates})
 		return nil
 	}
 	for _, key := range sorted.Keys(object) {
@@ -180,7 +180,7 @@ func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) e
 			return fmt.Errorf("%s has no %s", describe(owner), at)
 		}
 	}
-	s.found = append(s.found, foundPod{owner, object, at, s.duplicates})
+	s.found = append(s.found, foundPod{owner: owner, spec: object, at: at, duplicates: s.duplicates})
 	return nil
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// markInitContainers sets Role to Init for each container that looks like an init container, in a pod without a spec.
-// That is the likeliest role, not a proven one. The evidence cannot distinguish a sidecar from an app container, so all
-// others keep RoleUnknown.
+// markInitContainers sets Role to Init for each container that looks like an init container, in a pod without a spec. That is the
+// likeliest role, not a proven one. The state files and cgroups do not distinguish a sidecar from an app container, so all other
+// containers keep RoleUnknown.
 func (src *Sources) markInitContainers(p *Pod) {
 	// Of two containers that share CPUs, the one that is examined first becomes the init container.
 	// That should be the one that has started, or else the larger one.
@@ -67,7 +67,7 @@ func (p *Pod) hasContainer(match func(Container) bool) bool {
 	return slices.ContainsFunc(p.Containers, match)
 }
 
-// SharesAssignment reports whether another container of the pod is assigned some of the same CPUs or devices.
+// SharesAssignment reports whether c and other are different containers that are assigned some of the same CPUs or devices.
 func (c *Container) SharesAssignment(other *Container) bool {
 	if c.Name == other.Name {
 		return false

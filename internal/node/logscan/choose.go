@@ -10,7 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// choose selects the matches of a record to report: the most informative one, and any further causes that do not overlap it.
+// choose selects which of the known messages that match a record are reported: the most informative one, and any further causes
+// that do not overlap it. who is the program that wrote the record, and isFatal is set if the record is the error with which that
+// program ended.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, func(m match) bool { return !r.isSpeltRight(m) })
 	slices.SortStableFunc(all, func(a, b match) int {
@@ -43,8 +45,8 @@ func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
 	return slices.ContainsFunc(all, func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common })
 }
 
-// isOnly reports whether the input is a single line that begins with the message, as when someone looks it up. If the message
-// begins with a value, one word may come before its first phrase.
+// isOnly reports whether the whole input is a single line that begins with the matched message, as when someone pastes it to look
+// it up. If the message begins with a value, one word may come before its first literal phrase.
 func (r *record) isOnly(m match) bool {
 	from, _ := r.span(m, 0)
 	return r.isAlone && (m.starts[0] == 0 || (m.gaps[0].names != nil && len(bytes.Fields(r.text[:from])) == 1))
@@ -53,7 +55,8 @@ func (r *record) isOnly(m match) bool {
 // beforeStatus matches what comes before the reason of a pod or an event, in a field or a table.
 var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\d/\d+\s)[\s"]*(?:Init:)?$`)
 
-// isStatus reports whether a message is the status of a pod or the reason of an event. Only those are a single word.
+// isStatus reports whether a known message is the status of a pod or the reason of an event. Only those messages consist of a
+// single word.
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
 // isSpeltRight rejects a match that has the right letters only by accident, such as one that starts within a word. A message of rank

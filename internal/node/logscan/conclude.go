@@ -61,18 +61,21 @@ func (r *Report) ResolveBy(runs func(pod string) bool) {
 	}
 }
 
-// delaysStart reports whether the finding is over once all of its Pods have started.
+// delaysStart reports whether the finding only keeps pods from starting, and lists all of those pods. Such a finding is resolved
+// once they have started.
 func (f *Finding) delaysStart() bool {
 	return f.Effect == message.Blocks && len(f.Pods) > 0 && !f.MorePods && !f.Entry.DelaysEnd
 }
 
-// isSupersededBy reports whether other, which is newer, is a later failure of the same kubelet.
+// isSupersededBy reports whether other is a failure that stops the kubelet on the same host as f. The caller must make sure that
+// other is the newer of the two.
 func (f *Finding) isSupersededBy(other *Finding) bool {
 	return other.Effect == message.Stops && other.Newest.Host == f.Newest.Host
 }
 
-// keepUndecidedPods drops the pods for which the same or a later line says whether they were rejected or resized. It
-// reports whether the finding is still needed.
+// keepUndecidedPods narrows f, a message that may mean either a rejection or a waiting resize. It removes each pod for which one
+// of all, at the same or a later time, says which of the two it was. It returns false if that leaves no pod, so that f can be
+// dropped.
 func (f *Finding) keepUndecidedPods(all []*Finding) bool {
 	if len(f.Pods) == 0 || f.MorePods {
 		return true
@@ -87,9 +90,13 @@ func (f *Finding) keepUndecidedPods(all []*Finding) bool {
 	return len(f.Pods) > 0
 }
 
-// isExplainedBy reports whether f is vague, and other says more about the same failure. It is the same failure if other has all
-// of f's pods. If either names no pod, the two must be close in the log. For an f that names no pod and does not stop the
-// kubelet, the same host is enough. A summary of systemd is explained by any other unresolved stop that may be on its host.
+// isExplainedBy reports whether f can be left out, because other says more about the same failure.
+//
+// If f is only systemd's summary that the unit failed, any other unresolved stop of the kubelet that may be on its host explains
+// it. Otherwise f must be vague, and other must be more precise and have the same effect. The two are about the same failure if:
+//   - both name pods, and other has all those of f;
+//   - f names no pod and does not stop the kubelet, and both are on the same host;
+//   - in all other cases, they are close to each other in the log.
 func (f *Finding) isExplainedBy(other *Finding) bool {
 	switch {
 	case f.isSummary:
@@ -104,7 +111,8 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 	return f.Newest.isNear(other.Newest)
 }
 
-// precision ranks a finding by how informative it is. A higher number is more informative.
+// precision ranks a finding by how informative it is. A higher number is more informative. The best is a message with its cause
+// and all its values. A wrapper, which only says what step failed, ranks below any cause.
 func (f *Finding) precision() int {
 	_, hasError := f.Values[message.FreeText]
 	switch {

@@ -54,7 +54,8 @@ type joiner struct {
 	length, width int
 }
 
-// add takes the next line of the text.
+// add takes the next line of the text, which has the given line number. If the line continues the current record, it is appended
+// to that. Otherwise the current record is passed to j.visit, and the line starts a new one.
 func (j *joiner) add(line []byte, number int) {
 	prefix, text := splitLine(line)
 	level := levelOf(text)
@@ -80,6 +81,7 @@ func (j *joiner) add(line []byte, number int) {
 	j.afterEmptyLine = isBlank(text)
 }
 
+// finish completes the record that is being read, if there is one, and passes it to j.visit.
 func (j *joiner) finish() {
 	if j.records > 0 {
 		j.record.setText(j.raw)
@@ -114,7 +116,7 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 	return true
 }
 
-// hasLongValue reports whether the record is an entry of klog with a value of several lines.
+// hasLongValue reports whether the record being read is an entry of klog that has a value of several lines.
 func (j *joiner) hasLongValue() bool {
 	return j.record.level != 0 && bytes.Contains(j.raw, []byte(longValueStart))
 }

@@ -104,7 +104,7 @@ func (n newest) add(name string, p Place) Place {
 	return n[p.origin+name]
 }
 
-// hasAfter reports whether the event is known to have happened after p, at the same origin.
+// hasAfter reports whether the event with this name is known to have happened after p, on the same host or in the same log.
 func (n newest) hasAfter(name string, p Place) bool { return n[p.origin+name].isAfter(p) }
 
 var (
@@ -201,8 +201,8 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 	}
 }
 
-// mayBeResize reports whether a shortage is of CPU or memory, and within the node's capacity. A resize that exceeds
-// the whole node is refused in other words.
+// mayBeResize reports whether the values of a message about a shortage could come from a resize instead of a new pod. Only CPU and
+// memory can be resized. A resize beyond the node's whole capacity is refused with a different message.
 func mayBeResize(values message.Values) bool {
 	requested, _ := strconv.ParseInt(values["requested"], 10, 64)
 	capacity, err := strconv.ParseInt(values["capacity"], 10, 64)
@@ -213,7 +213,9 @@ func mayBeResize(values message.Values) bool {
 // fatalText finds a fatal error after klog's header, and before a stack, the usage or the other fields of an export.
 var fatalText = regexp.MustCompile(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
 
-// addFailure notes a fatal error that the catalogue lacks, or an exit of the kubelet.
+// addFailure records a finding if r, which has no known message, still shows that the kubelet has failed: as a notice of its exit,
+// as a failed systemd unit, or as a fatal error. who is the program that wrote r, and isFatal is set if r is the error with which
+// that program ended.
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, Unattributed: who != kubelet, isVague: true}
 	switch {
@@ -240,8 +242,9 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	s.addFinding(f, "")
 }
 
-// addFinding records one occurrence of a message. The finding keeps the text of the newest occurrence that is not vague, if there is
-// one.
+// addFinding records seen, one occurrence of a message, about a pod or about none if pod is "". Occurrences with the same meaning
+// on the same host are counted in one finding. The finding quotes the newest occurrence, but prefers any complete occurrence to a
+// vague one, which lacks the cause or some of its values.
 func (s *scanner) addFinding(seen Finding, pod string) {
 	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, seen.Newest.Host, seen.Entry.Say(seen.Values))
 	f := s.findings[key]
@@ -254,7 +257,8 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 	_, isOrdered := seen.Newest.since(f.Newest)
 	f.isUnordered = f.isUnordered || !isOrdered || seen.Newest.origin != f.Newest.origin
 	isNewer := seen.Newest.compare(f.Newest) < 0
-	if (isNewer && seen.isVague == f.isVague) || (f.isVague && !seen.isVague) {
+	isMoreComplete := f.isVague && !seen.isVague
+	if isMoreComplete || (isNewer && seen.isVague == f.isVague) {
 		f.Quote, f.Values, f.Cut, f.isVague = seen.Quote, seen.Values, seen.Cut, seen.isVague
 	}
 	if isNewer {
@@ -270,7 +274,8 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 	}
 }
 
-// makeRoom drops the oldest finding if there are too many. One that stops the kubelet goes last.
+// makeRoom drops one finding if the limit is reached. It drops the oldest one that does not stop the kubelet, or the oldest of all
+// if they all do.
 func (s *scanner) makeRoom() {
 	if len(s.findings) < maxFindings {
 		return

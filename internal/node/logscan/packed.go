@@ -14,7 +14,7 @@ import (
 var packedEntry = regexp.MustCompile(`(?:[^\\]\\n|\[")(?:[IWEF]\d{4} \d\d:|` + timePattern + `|\{\\"ts\\":|time=|Namespace:` +
 	`| *(?:[\w./-]+ +){0,3}(?:(?:Warning|Normal) +[A-Z]|\d+/\d+ +[A-Z]))`)
 
-// isPacked reports whether a line has a log within JSON strings. It is false for a single entry of a log that quotes
+// isPacked reports whether a line has a whole log packed into JSON strings. It is false for a single entry of a log that quotes
 // another program's output in its error.
 func isPacked(line []byte) bool {
 	beforeString, _, hasString := bytes.Cut(line, []byte(`"`))
@@ -50,8 +50,9 @@ func (u *unpacker) add(piece []byte, isLast bool) {
 	}
 }
 
-// visitWholeLines visits each part of text that ends at \n or at a quote, and returns the rest. An empty line follows at
-// each quote, so that no record continues into the next string.
+// visitWholeLines calls u.visit with each complete line in text, which has a log within JSON strings, and returns the incomplete
+// rest. A line ends at the escape \n or at a quote. After each quote it also visits an empty line, so that no record continues
+// into the next string.
 func (u *unpacker) visitWholeLines(text []byte) (rest []byte) {
 	start := 0
 	for i := 0; i < len(text); i++ {

@@ -15,7 +15,8 @@ type skeleton struct {
 	offsets []int32 // of each letter in the text
 }
 
-// reset makes s the skeleton of text, reusing its buffers.
+// reset fills s with the letters and digits of text in lower case, and with the offset of each in text. It reuses the buffers of
+// s.
 func (s *skeleton) reset(text []byte) {
 	s.letters, s.offsets = s.letters[:0], s.offsets[:0]
 	for i, c := range text {
@@ -56,7 +57,8 @@ type gap struct {
 	before, after string
 }
 
-// compile turns a message of the catalogue into a pattern. Its anchor is the longest phrase.
+// compile prepares a known message for the search. It splits the text into phrases, which are the letters and digits of its
+// literal parts, and the gaps for values around them. The longest phrase becomes the anchor, which the search looks for first.
 func compile(text message.Text) *pattern {
 	p := &pattern{text: text}
 	literals, names := text.Split()
@@ -84,7 +86,8 @@ func compile(text message.Text) *pattern {
 	return p
 }
 
-// key returns the first letters of a skeleton as an index of the catalogue. No anchor is shorter than keyLength.
+// key hashes the first four letters into the key under which the catalogue lists a message. letters must have at least keyLength
+// bytes, as the anchor phrase of every message has.
 func key(letters []byte) uint16 {
 	return uint16(letters[0])<<12 ^ uint16(letters[1])<<8 ^ uint16(letters[2])<<4 ^ uint16(letters[3])
 }
@@ -119,7 +122,9 @@ type match struct {
 // anchors that are tried in one record.
 const maxValue, maxAnchors = 2048, 64
 
-// findMatches returns the patterns of which a skeleton has all phrases. To bound its time, it stops after maxAnchors.
+// findMatches returns the known messages that occur in letters, which is a text reduced to its lower-case letters and digits. It
+// first looks for the longest phrase of a message, its anchor, and then for the other phrases around that. To bound its time, it
+// stops after it has found maxAnchors anchors.
 func findMatches(letters []byte) (found []match) {
 	byKey := catalogue()
 	tried := 0
@@ -137,8 +142,8 @@ func findMatches(letters []byte) (found []match) {
 	return found
 }
 
-// locate returns the offsets of the pattern's phrases in a skeleton that has the anchor at anchorAt; nil if one is
-// missing.
+// locate returns the offset of each of the pattern's phrases in letters, a text reduced to its letters and digits. The caller has
+// found the longest phrase, the anchor, at anchorAt. The others are sought outward from there. It returns nil if one is missing.
 func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	starts := make([]int, len(p.phrases))
 	starts[p.anchor] = anchorAt
@@ -161,11 +166,12 @@ func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	return starts
 }
 
-// span returns where phrase i of a match begins and ends in the text of its skeleton.
+// span returns where phrase i of a match begins and ends in the original text, which still has its spaces and punctuation.
 func (s *skeleton) span(m match, i int) (from, to int) {
 	return int(s.offsets[m.starts[i]]), int(s.offsets[m.starts[i]+len(m.phrases[i])-1]) + 1
 }
 
+// overlaps reports whether two matches in one record cover some of the same text.
 func (m match) overlaps(other match) bool {
 	end := func(m match) int { return m.starts[len(m.starts)-1] + len(m.phrases[len(m.starts)-1]) }
 	return m.starts[0] < end(other) && other.starts[0] < end(m)

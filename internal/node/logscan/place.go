@@ -36,8 +36,9 @@ var (
 	listed = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// place returns the line, time, host and origin of a record. For comparing times, the program's own clock in a klog header or
-// in JSON wins over the prefix, since an export may give a coarser time. An event of kubectl has only an age.
+// place returns where and when a record was logged. The time for comparisons comes from the program's own klog header or JSON if
+// there is one, because the prefix of an export may be less precise. An event of kubectl has only an age, from which a time is
+// computed. The origin, which says whose times can be compared, is the host or else the prefix without its times.
 func (r *record) place() Place {
 	p := Place{Line: r.line, Time: string(anyTime.Find(r.prefix))}
 	own, klogErr := time.Parse("0102 15:04:05", find(klogTime, r.text))
@@ -90,8 +91,8 @@ func parseAge(text string) time.Duration {
 	return time.Duration(days)*day + age
 }
 
-// since returns how long after other the place is, and whether that is known. Times without a year can be compared only if they are
-// within a month of each other, which may span New Year.
+// since returns how much later p is in time than other, and whether that is known. Times without a year can be compared only if
+// they are within a month of each other, which may span New Year.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
 	a, b := p.at, other.at
 	if a.IsZero() || b.IsZero() {

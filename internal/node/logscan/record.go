@@ -80,5 +80,6 @@ func hasCutMark(text []byte) bool {
 	return endsAtPager || bytes.Contains(text, []byte("...")) || bytes.Contains(text, []byte("…"))
 }
 
-// has reports whether the record has the words with this skeleton.
+// has reports whether the record contains some words, ignoring case, spaces and punctuation. letters must be those words in lower
+// case with only their letters and digits, such as "failedto".
 func (r *record) has(letters string) bool { return bytes.Contains(r.letters, []byte(letters)) }

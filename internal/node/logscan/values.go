@@ -20,8 +20,9 @@ const (
 	maxQuote = 400
 )
 
-// read returns a match as a finding, with its values and the record's own text of it. What may be secret or is
-// truncated is left out of both.
+// read turns m, a known message that was matched in the record, into a finding. It extracts the message's values from the gaps
+// between its phrases, and quotes the message as the record has it. Text that may be secret or is truncated is left out of both
+// the values and the quotation.
 func (r *record) read(m match) Finding {
 	f := Finding{Entry: m.entry, Effect: m.effect, Values: message.Values{}, isVague: m.isShort || m.entry.Rank == message.Wrapper}
 	isMissing := func(name string) bool { _, has := f.Values[name]; return !has && name != "" }
@@ -73,7 +74,9 @@ var fileSigns = []struct{ letters, file string }{
 	{"dramanagerstate", "dra_manager_state"},
 }
 
-// leadingPart returns the part of the text before a message that belongs to it: a value, or else its punctuation.
+// leadingPart returns the end of text that belongs to a message, where text is all that precedes the message's first literal
+// phrase. If the message begins with a value, that is the last word of text. Otherwise it is only the message's opening
+// punctuation.
 func (g gap) leadingPart(text string) string {
 	rest := strings.TrimRight(text, blanks+g.after)
 	if g.names != nil {
@@ -82,7 +85,8 @@ func (g gap) leadingPart(text string) string {
 	return text[max(len(rest), len(text)-len(g.after)):]
 }
 
-// readWords stores the gap's values from text. Each gets one word, except the last, which gets all that is left.
+// readWords extracts the values of a gap from text, which is what a log has at that place of a message, and stores them in values.
+// Each name of the gap gets one word, except the last, which gets all that is left.
 func (g gap) readWords(text string, values message.Values) {
 	text = strings.TrimRight(strings.TrimLeft(text, blanks+quotes+":=-"+g.before), blanks+quotes+","+g.after)
 	for i, name := range g.names {
@@ -155,15 +159,17 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
 var lineBreak = regexp.MustCompile(` *\n[\s>]*`)
 
-// setValue stores a value without the breaks of a wrapped line, unless a part of it is missing.
+// setValue stores value under name, without the line breaks of a wrapped line. It stores nothing if name is empty, or if the value
+// is too long or shows a sign of truncation such as "...".
 func setValue(values message.Values, name, value string) {
 	if name != "" && len(value) <= maxName && !hasCutMark([]byte(value)) {
 		values[name] = lineBreak.ReplaceAllString(value, "")
 	}
 }
 
-// freeText returns the error that text, the rest of the record, begins with. Unless something marks its end, it
-// has all the lines that continue it.
+// freeText returns the error message at the start of text, as one line of limited length. text is the rest of the record's text.
+// The message ends at the first sign of its end, such as a closing quote. Without such a sign, it includes the following lines
+// that continue it.
 func (r *record) freeText(text string) string {
 	before := r.text[:len(r.text)-len(text)]
 	isInLongValue := bytes.Contains(before, []byte(longValueStart))

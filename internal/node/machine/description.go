@@ -54,6 +54,7 @@ type describedCore struct {
 	Uncore  *int  `json:"uncore"` // absent: that of the socket
 }
 
+// uncore returns the ID of the core's uncore (last-level) cache. If the description gives none, each socket has one such cache.
 func (c describedCore) uncore() int {
 	if c.Uncore == nil {
 		return c.Socket
@@ -89,7 +90,7 @@ func Parse(blob []byte) (Machine, error) {
 	return m, nil
 }
 
-// parseMachine is [Parse] without the prefix on its errors.
+// parseMachine decodes and validates the JSON description of a machine, and returns that machine.
 func parseMachine(blob []byte) (Machine, error) {
 	var d description
 	if err := decodeStrict(blob, &d); err != nil {
@@ -118,8 +119,9 @@ func parseMachine(blob []byte) (Machine, error) {
 	return d.buildMachine(nodes, off)
 }
 
-// checkForm returns an error if blob, the JSON of this description, has both forms, and they disagree. It
-// also refuses "numa": [] or null, which would pass for the regular form, unless the topology could not be read.
+// checkForm returns an error if the description both lists its nodes under "numa" and gives counts such as "sockets", and the two
+// disagree. It also refuses "numa": [] or null, unless the description says that the topology could not be read. blob is the JSON
+// of d, which alone shows whether an empty "numa" was given.
 func (d description) checkForm(blob []byte) error {
 	if name := d.regular.contradiction(d.NUMA); name != "" {
 		return fmt.Errorf(`%q contradicts the nodes in "numa"`, name)
@@ -143,8 +145,8 @@ func (d description) lacksTopology() bool {
 	return d.regular.isZero() && d.NumCores != nil && *d.NumCores == 0
 }
 
-// listNodes returns the nodes under "numa", or else those that the regular form describes; none for a machine without
-// a topology.
+// listNodes returns the NUMA nodes of a description. They are those listed under "numa", or else are generated from counts such as
+// "sockets" and "coresPerNuma". A machine without a topology has none.
 func (d description) listNodes() ([]describedNode, error) {
 	if len(d.NUMA) > 0 {
 		return d.NUMA, nil

@@ -54,7 +54,8 @@ func (r regular) expandNodes() ([]describedNode, error) {
 	return nodes, nil
 }
 
-// contradiction returns the name of a given field that is not true of the listed nodes, or "".
+// contradiction compares the counts and sizes in r, such as "coresPerNuma", with a list of NUMA nodes. It returns the JSON name of
+// the first one that is given and does not fit the nodes, or "" if all fit.
 func (r regular) contradiction(nodes []describedNode) string {
 	differs := func(given *int, count int) bool { return given != nil && *given != count }
 	sockets, coresByUncore := map[int]bool{}, map[int]int{}

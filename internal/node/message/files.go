@@ -7,8 +7,8 @@ const verify = "sudo ckpt verify"
 // restoring is what kubelets put before the error of a state file.
 const restoring = "could not restore state from checkpoint: "
 
-// ofFile returns the texts with which a kubelet reports an error of a state file. From 1.37 the file's version comes
-// between.
+// ofFile returns the two messages in which a kubelet wraps err, an error in reading a state file. In the first, {} stands for the
+// version of the file, which kubelets print from 1.37 on.
 func ofFile(err Text) []Text {
 	return []Text{restoring + "{} " + err, "failed to get checkpoint dra_manager_state: " + err}
 }

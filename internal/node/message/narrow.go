@@ -7,7 +7,8 @@ import "strings"
 // hugepagesNeedRestart applies wherever hugepages are short.
 const hugepagesNeedRestart = "hugepages that were added after the kubelet started count only once it restarts; run ckpt verify before you restart it"
 
-// narrowShortage says why a node can be short of the kind of resource in {resource}.
+// narrowShortage returns why a node can be short of the resource that the value "resource" of a message names. It returns "" if it
+// knows no specific cause for that kind of resource.
 func narrowShortage(v Values) string {
 	switch resource := v["resource"]; {
 	case resource == "pods":
@@ -25,7 +26,8 @@ func narrowShortage(v Values) string {
 // unscheduledCause is true of every resource that the scheduler finds insufficient.
 const unscheduledCause = "the scheduler compares the requests of pods, not their use, with the amount that each kubelet reports as allocatable"
 
-// narrowUnscheduled adds why a kubelet may report too little of {resource}, or of the resources in {list}.
+// narrowUnscheduled returns a more specific cause for a pod that cannot be scheduled, if the message's values name hugepages or a
+// device. The cause says why a kubelet may report too little of these. For other resources it returns "".
 func narrowUnscheduled(v Values) string {
 	switch {
 	case strings.Contains(v["resource"]+v[List], "hugepages-"):
@@ -36,8 +38,9 @@ func narrowUnscheduled(v Values) string {
 	return ""
 }
 
-// narrowClaimError says whose error kept a claim from being prepared or unprepared, if the message shows that. Only the
-// texts that wrap a driver's answer have a {claim}.
+// narrowClaimError says whether the kubelet or the DRA driver caused the error that kept a claim from being prepared or
+// unprepared. It returns "" if the values of the message do not show that. Only the messages that wrap a driver's answer have the
+// value "claim".
 func narrowClaimError(v Values) string {
 	switch {
 	case strings.Contains(v[FreeText], "ResourceClaim not created yet"):

@@ -83,9 +83,11 @@ func (r *reader) readCgroups() {
 	}
 }
 
-// checkProcessesVisible returns an error if the process lists of cgroup v1 cannot be trusted, so that a cgroup may only
-// seem empty. The lists omit processes of other PID namespaces, and tar stores them as empty files. In both cases, the
-// list of the root cgroup is empty.
+// checkProcessesVisible returns an error if the process lists of cgroup v1 cannot be trusted, so that a cgroup may only seem
+// empty. The lists omit the processes of other PID namespaces, and tar stores them as empty files. In both cases the list of the
+// root cgroup is empty, so a process in that list proves that all is well.
+//
+// Without one, the lists are still accepted if a live pod was found and no cgroup was judged empty by its list alone.
 func (r *reader) checkProcessesVisible() error {
 	procs, err := r.readText(r.hierarchy + "/cgroup.procs")
 	if procs != "" {
@@ -107,8 +109,9 @@ func (r *reader) checkProcessesVisible() error {
 	return errors.New("the cgroups list no process at all")
 }
 
-// searchForPods looks for kubepods cgroups up to depth levels below dir, and records their pods. It returns the cgroups
-// that it finds for containers that belong to no pod's cgroup.
+// searchForPods looks for kubepods cgroups up to depth levels below dir, and records their pods. If a kubepods cgroup has live
+// pods, it also records that cgroup's CPU request, memory limit and memory use in r.Room. It returns the cgroups that it finds for
+// containers that belong to no pod's cgroup.
 func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
@@ -118,7 +121,8 @@ func (r *reader) searchForPods(dir string, depth int) (outside []string) {
 		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)
 		switch {
 		case name == "kubepods", name == "kubepods.slice", strings.HasSuffix(name, "-kubepods.slice"):
-			if r.readQoSClass(at, true) {
+			const guaranteed = true // the pods directly in kubepods are the Guaranteed ones
+			if hasLivePod := r.readQoSClass(at, guaranteed); hasLivePod {
 				r.Room.MilliCPU, _ = r.readCPURequest(at)
 				r.Room.Memory = r.readMemoryLimit(at)
 				r.Room.UsedMemory = r.readWorkingSet(at)

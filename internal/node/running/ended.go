@@ -13,8 +13,9 @@ import (
 // podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
 const podLogsDir = "/var/log/pods"
 
-// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers.
-// For a pod that is not Guaranteed it adds only their names, from its directory or else from its logs.
+// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers. For the pods in r.Shared,
+// which are not Guaranteed, it adds only the names of those containers. It takes them from the pod's directory, or else from its
+// logs.
 func (r *reader) addEnded() {
 	logDirs := map[string]string{}
 	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
@@ -131,8 +132,8 @@ func (r *reader) loggedStarts(logDir, container string) (starts int) {
 	return starts
 }
 
-// listLogged returns the containers that have logs in logDir, the pod's log directory, but that the pod does not list
-// yet. That happens in a copy without the pod's own directory.
+// listLogged returns the containers that have logs in logDir, the pod's log directory, but are not yet in p.Containers. That
+// happens when the node's files were copied without the pod's directory in the kubelet's root.
 func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	if logDir == "" {
 		return nil

@@ -168,6 +168,7 @@ const sharedCPUsVariable = "OPENSHIFT_SHARED_CPUS="
 // sharedCPUsEnv is an environment of which only sharedCPUsVariable is decoded.
 type sharedCPUsEnv []string
 
+// UnmarshalJSON decodes a container's list of environment variables, and keeps only the one in which CRI-O lists shared CPUs.
 func (env *sharedCPUsEnv) UnmarshalJSON(text []byte) error {
 	if !bytes.Contains(text, []byte(sharedCPUsVariable)) { // environments are large
 		return nil
@@ -178,8 +179,8 @@ func (env *sharedCPUsEnv) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// decodeSpec decodes a container's OCI configuration or state, and the kubelet's labels if CRI-O wrote it. It
-// drops all environment variables but sharedCPUsVariable.
+// decodeSpec decodes a container's OCI configuration or state into s. If CRI-O wrote it, l has the labels that the kubelet gave
+// the container. All environment variables but sharedCPUsVariable are dropped.
 func decodeSpec(blob []byte) (s spec, l labels, err error) {
 	err = json.Unmarshal(blob, &s)
 	if err == nil && s.Annotations.CRIOLabels != "" {

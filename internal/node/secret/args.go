@@ -159,9 +159,10 @@ func isNearlyScalar(text string) bool {
 	return len(text) <= maxLength && (nearlyNumber.MatchString(text) || isNear("true") || isNear("false"))
 }
 
-// addSettings adds to public the words of each item in a list such as cpu=1,memory=1Gi, if the item consists only of
-// names and numbers. Stray quotes and spaces are slips that an answer has to show. A number or a boolean stays under
-// any key, since the kubelet would refuse a mask in its place.
+// addSettings adds the harmless words of a list such as cpu=1,memory=1Gi to public, the set of words that are not masked. An item
+// is harmless if it consists only of names and numbers, and does not look like a credential. Stray quotes and spaces are allowed,
+// because ckpt has to point out such mistakes. A number or a boolean is harmless under any key, since the kubelet would refuse a
+// mask in its place.
 func addSettings(public Words, list string) {
 	isForeign := func(part string) bool {
 		part = strings.TrimFunc(part, isSeparator)

@@ -20,7 +20,8 @@ var (
 	podList   = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)
 )
 
-// Explanation masks what an explanation quotes of pods and plugins.
+// Explanation returns x with the data of pods and plugins masked in its old and new values. If that masks anything, the text of x
+// may quote the data too, so it is replaced by one that only says what was changed.
 func Explanation(x kubelet.Explanation) kubelet.Explanation {
 	masked := x
 	masked.Old, masked.New, masked.Also = maskValue(x.Path, x.Old), maskValue(x.Path, x.New), Changes(x.Also)
@@ -40,9 +41,9 @@ func Changes(changes []kubelet.Change) []kubelet.Change {
 	return masked
 }
 
-// maskValue masks the value at path in a state file: a string without its quotes, or JSON. It hides the value of an opaque
-// field, unless that is empty or only a size. In other values it hides the opaque members, and long runs of base64 that are not
-// an ID.
+// maskValue masks the value at path in a state file. value is JSON, or a string without its quotes. The fields AllocResp, podList
+// and Data are opaque: they have arbitrary data from a plugin or a pod's author. The value of such a field is hidden, unless it is
+// empty or only a size. In any other value, the opaque members are hidden, and so are long runs of base64 that are not an ID.
 func maskValue(path, value string) string {
 	if opaquePath.MatchString(path) && value != "" && !byteCount.MatchString(value) {
 		return Hidden

@@ -22,8 +22,8 @@ func Config(blob []byte) []byte {
 
 var maskedConfigs recent.Results[string, []byte]
 
-// maskConfig is Config without the cache. It replaces words in place, and checks that the result has the same values
-// as the masked JSON form of the file. If not, it returns that JSON instead.
+// maskConfig returns a configuration file with the words that may be secret masked. It masks the file's own text, so that its
+// layout stays. It also masks the JSON form of the file, and returns that instead if the two no longer have the same values.
 func maskConfig(blob []byte) []byte {
 	doc, hasDuplicates, err := config.ToJSON(blob)
 	r := newRedactor(Words{})
@@ -104,8 +104,9 @@ func (c *publicFields) addValue(path string, content config.Content) {
 	}
 }
 
-// addMember is addValue for the next key and value of the object at path. The key is a field's name if the object has
-// subfields, and otherwise data like the value.
+// addMember reads the next key and value of the object at path, and adds their harmless words to c.public, the set of words that
+// are not masked. If content is Subfields, the key names a field, which decides what the value should hold. Otherwise the object
+// is a map, and both its keys and its values should hold content.
 func (c *publicFields) addMember(path string, content config.Content) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
@@ -127,7 +128,8 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	c.addValue(key, config.FieldContent(key))
 }
 
-// addText adds to c.public what is harmless in text, for a field that should hold content.
+// addText adds the harmless words of text to c.public, the set of words that are not masked. content is the sort of value that the
+// field should hold, such as a number or a path. Text that does not look like that sort is not added.
 func (c *publicFields) addText(text string, content config.Content) {
 	switch {
 	case content == config.Settings && timestamp.MatchString(text),

@@ -41,7 +41,8 @@ var (
 	credentialKey = regexp.MustCompile(`(?i)` + credentialName + `$`)
 )
 
-// maskCredentials masks the user of each URL in text, and each value that follows an announcement.
+// maskCredentials masks the user and password of each URL in text, and each value that follows an announcement. An announcement is
+// text that suggests that a secret comes next, such as "token=" or "Bearer ".
 func maskCredentials(text string) string {
 	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
 	var out strings.Builder

@@ -10,7 +10,7 @@ func NewFieldMask() FieldMask { return FieldMask{newRedactor(nil)} }
 // ObjectName masks text unless it is a UID, a DNS name or NAMESPACE/NAME.
 func (m FieldMask) ObjectName(text string) string { return m.keepIf(isObjectName, text) }
 
-// Constant masks text unless it can be a version or the name of a state.
+// Constant returns text if it looks like a name, such as that of a version or a state. Otherwise it masks the words of text.
 func (m FieldMask) Constant(text string) string { return m.keepIf(IsName, text) }
 
 // DeviceID masks text unless it can be the ID of a device.

@@ -103,16 +103,17 @@ func isNearVocabulary(word string) bool {
 // isObjectName reports whether Kubernetes accepts text as the name or UID of an object, such as a pod or a claim.
 func isObjectName(text string) bool { return len(text) <= maxName && objectName.MatchString(text) }
 
-// isResourceName reports whether Kubernetes accepts text as the name of an extended resource, or CDI as that of a device.
-// No vendor's name has a word that alternates between digits and letters of both cases.
+// isResourceName reports whether text is the name of an extended resource, such as nvidia.com/gpu, or of a CDI device, such as
+// nvidia.com/gpu=0. It is false if a word alternates between digits and letters of both cases, as in a token, because no vendor
+// uses such a name.
 func isResourceName(text string) bool {
 	isVendors := func(word string) bool { return hasOneCase(word) || !alternating.MatchString(word) }
 	kind, device, _ := strings.Cut(text, "=")
 	return strings.Contains(kind, "/") && config.IsQualifiedName(kind) && cdiName.MatchString(device) && allWords(text, isVendors)
 }
 
-// IsID reports whether text reads as the name or ID of a node, pod, container, resource or device. Unlike in a name,
-// letters and digits may mix freely, but then in one case.
+// IsID reports whether text looks like the name or ID of a node, pod, container, resource or device, and so need not be masked. A
+// word in it may mix letters and digits freely if all its letters have the same case.
 func IsID(text string) bool {
 	isIDWord := func(word string) bool { return hasOneCase(word) || isNameWord(word) }
 	isPlain := idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, isIDWord)
@@ -122,8 +123,8 @@ func IsID(text string) bool {
 // IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.
 func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 
-// IsPath reports whether text is a path and nothing else. After an unclosed quote, an assignment, a URL or more words
-// can be a part of a value.
+// IsPath reports whether text is a path and nothing else. That needs checking even for the value of a path flag: after an unclosed
+// quote, the value may also contain an assignment, a URL or more words, which can be secret.
 func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an

@@ -48,6 +48,7 @@ func Content(content any) any {
 	return content
 }
 
+// maskedDevices returns a copy of the device state in which what may be secret in each device plugin's response is masked.
 func maskedDevices(s kubelet.DeviceState) *kubelet.DeviceState {
 	public := DeviceWords(&s)
 	s.PodDeviceEntries = slices.Clone(s.PodDeviceEntries)
@@ -59,6 +60,7 @@ func maskedDevices(s kubelet.DeviceState) *kubelet.DeviceState {
 	return &s
 }
 
+// maskedClaims returns a copy of the DRA state in which the data that drivers attached to each claim is hidden.
 func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 	s.Claims = slices.Clone(s.Claims)
 	for i := range s.Claims {
@@ -93,8 +95,8 @@ func maskMessage(field string, text []byte, public Words) {
 	base64.StdEncoding.Encode(text, message)
 }
 
-// maskPodText overwrites one value of an encoded list of pods in place, if content says that it is free text, or if it
-// has control characters. Names and resources stay. Malformed bytes are replaced by others that do not decode either.
+// maskPodText overwrites one value of a protobuf-encoded list of pods in place, if content says that it is free text, or if it has
+// control characters. Names and resources stay. Malformed bytes are replaced by others that do not decode either.
 func maskPodText(text []byte, content kubepod.Content) {
 	isControl := func(c byte) bool { return c < ' ' } // a damaged length has made other fields a part of the text
 	switch {
@@ -108,8 +110,9 @@ func maskPodText(text []byte, content kubepod.Content) {
 // Fields of a ContainerAllocateResponse, and of an entry of its maps.
 const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
-// maskResponse masks the values of environment variables and annotations in a ContainerAllocateResponse, in place. It
-// keeps their keys, mounts and devices, and values that have only public words, as lists of device IDs do.
+// maskResponse masks the values of environment variables and annotations in message, in place. message is a device plugin's
+// ContainerAllocateResponse, encoded as protobuf. Their keys stay, and so do mounts and devices. A value stays too if all its
+// words are in public, as with a list of device IDs.
 func maskResponse(message []byte, public Words) {
 	eachField(message, func(number protowire.Number, entry []byte) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {

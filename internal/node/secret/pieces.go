@@ -35,8 +35,10 @@ type piece struct {
 	messageField string // set if the text is a protobuf message in base64
 }
 
-// cutAtQuotes splits a state file at its quotes, and decides how much of each piece a kubelet can have written: all of
-// a plausible key or value, and of other pieces only the JSON syntax at their start. The pieces share the bytes of blob.
+// cutAtQuotes splits a state file, which may be damaged, into the pieces between its quotes. The pieces share the bytes of blob.
+// For each piece it sets kept, the number of leading bytes that need no mask. That is all of a key or value that a kubelet can
+// have written, and of any other piece only the JSON syntax at its start. A piece with a protobuf message in base64 gets
+// messageField instead.
 //
 // vouched are the words of the file if its checksum is valid. They allow device IDs that IsID would refuse.
 func cutAtQuotes(blob []byte, vouched Words) (pieces []piece) {
@@ -96,7 +98,8 @@ func isValueOf(field, text string) bool {
 	return IsNumbers(text) || resizeStatus.MatchString(text)
 }
 
-// syntaxLength returns how many bytes at the start of a piece are JSON between two strings.
+// syntaxLength returns how many bytes at the start of text are JSON syntax, as it occurs between two strings, and so need no mask.
+// text is a piece of a state file between two quotes.
 func syntaxLength(text string) int {
 	prefix := syntax.FindString(text)
 	if len(prefix) == len(text) && strings.ContainsAny(text, "{}[],:") {

@@ -70,7 +70,8 @@ func (r redactor) redact(text string) string {
 	})
 }
 
-// keepInvalid gives the words of an invalid name a mask that is no valid name either.
+// keepInvalid makes r mask the words of an invalid name with Hidden, instead of a numbered mask. Hidden is not a valid name
+// either, so the masked configuration is still refused.
 func (r redactor) keepInvalid(name string) {
 	for _, run := range settingRun.FindAllString(name, -1) {
 		r.masks[run] = Hidden

@@ -44,7 +44,8 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	return signed
 }
 
-// Unsigned masks a state file without updating its checksums. It is for answers about those checksums.
+// Unsigned masks what may be secret in the state file blob, whose file name is name, and leaves its stored checksums unchanged.
+// Use it where the output explains the checksums of the original file.
 func Unsigned(name string, blob []byte) []byte {
 	v := kubelet.Judge(blob, kubelet.Options{FileName: name})
 	if v.Kind == kubelet.CPU || v.Kind == kubelet.Memory { // which have nothing of pods or plugins
@@ -58,8 +59,8 @@ const layoutFields = "checksum policyName defaultCpuSet machineState entries Pod
 
 var layoutField = regexp.MustCompile(`(?i)["“”](` + strings.ReplaceAll(layoutFields, " ", "|") + `)\\?["“”]`)
 
-// isMisnamed reports whether blob is not of the kind that the verdict v takes it for, not even a damaged one. Malformed JSON
-// counts as a damaged state file if it has any of the layoutFields.
+// isMisnamed reports whether the content of a state file is not of the kind that its verdict v expects, even allowing for damage.
+// Malformed JSON counts as a damaged state file if it has any of the field names by which such files are recognised.
 func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
 		return !layoutField.Match(withoutNULs(blob))
@@ -67,7 +68,8 @@ func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	return v.Kind == kubelet.Unknown || (v.State != kubelet.StateOK && kubelet.Judge(blob, kubelet.Options{}).Kind != v.Kind)
 }
 
-// findOriginal returns what a corrupt file with the verdict v was; nil if it is intact, or the search fails.
+// findOriginal returns the content that a corrupt state file had before it was damaged. v is the verdict on blob. It returns nil
+// if the file is intact, or if the search finds no original.
 func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdict) []byte {
 	if v.State == kubelet.StateOK {
 		return nil
@@ -80,8 +82,11 @@ func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdi
 	return nil
 }
 
-// withSmallDamage returns the masked original with the damage of the file, if that is a few bytes outside the masks.
-// They cannot be a secret, and masking them would hide the cause. Otherwise it returns masked.
+// withSmallDamage chooses the masked form of a damaged state file. damaged is the file and original is what it was before the
+// damage; masked and maskedOriginal are their masked forms.
+//
+// If the damage is a few bytes in a part that needs no mask, it returns maskedOriginal with those bytes copied in. They cannot be
+// a secret, and masking them would hide the cause. Otherwise it returns masked.
 func withSmallDamage(masked, damaged, maskedOriginal, original []byte) []byte {
 	const maxDamagedBytes = 4
 	// The damage begins at the first byte that differs. tail is the file after the damage, and must be original[end:].
@@ -98,8 +103,8 @@ func withSmallDamage(masked, damaged, maskedOriginal, original []byte) []byte {
 	return slices.Concat(maskedOriginal[:start], damaged[start:len(damaged)-len(tail)], maskedOriginal[end:])
 }
 
-// replaceChecksums returns the masked file blob with valid checksums again. was are the checksums before masking, and
-// now those after it. One that did not match before is left as it is.
+// replaceChecksums returns the masked state file blob with valid checksums again. was are the checksums before masking, and now
+// those after it. A checksum that did not match before masking is left as it is, so that a corrupt file stays corrupt.
 func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
 	for i := range min(len(was), len(now)) {
 		if was[i].Stored == was[i].Computed {
@@ -117,6 +122,8 @@ type stateMask struct {
 	masks   map[string]string
 }
 
+// newStateMask returns a mask for the state file blob, whose verdict is v. If the content is not of the kind that v expects, all
+// of it will be masked. If the file is valid, its words are noted, so that even unusual device IDs in it can be kept.
 func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
 	m := stateMask{isWhole: isMisnamed(blob, v), masks: map[string]string{}}
 	if v.State == kubelet.StateOK {
@@ -146,7 +153,8 @@ func (m stateMask) apply(blob []byte) []byte {
 // withoutNULs returns a copy without NUL bytes, which turns ASCII text in UTF-16 into plain ASCII.
 func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, nil) }
 
-// maskPieces masks the messages in the text of a state file, and the words that no kubelet can have written.
+// maskPieces masks the text of a state file in place. It masks what may be secret within its protobuf messages, and any other
+// words that no kubelet can have written.
 func (m stateMask) maskPieces(text []byte) {
 	pieces := cutAtQuotes(text, m.vouched)
 	public := WordsOf(plainValues)

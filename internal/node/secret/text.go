@@ -30,12 +30,13 @@ func (w Words) Add(text string) {
 // Has reports whether the set has a word, in any case.
 func (w Words) Has(word string) bool { return w[strings.ToLower(word)] }
 
+// allows reports whether a word need not be masked: it is in the set, or is an amount that is too short to be a password.
 func (w Words) allows(word string) bool { return w.Has(word) || smallAmount.MatchString(word) }
 
 // Covers reports whether text has only words of the set and small numbers.
 func (w Words) Covers(text string) bool { return allWords(text, w.allows) }
 
-// Mask returns text if the set covers it, and otherwise [Hidden].
+// Mask returns text if it has only words of the set and small numbers, and otherwise [Hidden].
 func (w Words) Mask(text string) string {
 	if w.Covers(text) {
 		return text
@@ -79,7 +80,8 @@ func Text(text string, known ...Words) string {
 	})
 }
 
-// isPlainWord is isNameWord for free text. There, a number that is longer than a checksum has to be an amount of memory.
+// isPlainWord reports whether a word of free text, such as a log line, can be shown. It can if it looks like a part of a name. A
+// number with more digits than a checksum can be shown only if it is a multiple of 1024, as an amount of memory is.
 func isPlainWord(word string) bool {
 	const maxDigits, kibibyte = 10, 1024
 	if len(word) > maxDigits && isDigits(word) {

@@ -49,10 +49,12 @@ var name = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`
 // IsName reports whether a string has the form of a version's name.
 func IsName(s string) bool { return name.MatchString(s) }
 
-// First is migrate.First.
+// First returns the first version of a chain, which has the given name and the Go type T. This implements migrate.First.
 func First[T any](name string) Version[T] { return Version[T]{name: name} }
 
-// Next is migrate.Next.
+// Next returns the version that follows before in a chain, under the given name. up converts an old value to the new type, and
+// down converts a new value to the old type. If down is nil, the older version is read but not written. This implements
+// migrate.Next.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
 	o := &older[New]{links: before.Links()}
 	o.decode = func(d Document) (value New, err error) {
@@ -82,7 +84,8 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 	return Version[New]{name: name, older: o}
 }
 
-// Verified is migrate.Version.Verified.
+// Verified returns v with a function that checks each decoded value of this version, usually against a checksum within the value.
+// A nil verify removes the check. This implements migrate.Version.Verified.
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	v.verify = nil
 	if verify != nil {
@@ -91,7 +94,8 @@ func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	return v
 }
 
-// Checksummed is migrate.Version.Checksummed.
+// Checksummed returns v marked as a version whose JSON has a member "checksum" with the checksum of that same JSON. Encode fills
+// in that member. This implements migrate.Version.Checksummed.
 func (v Version[T]) Checksummed() Version[T] {
 	v.checksummed = true
 	return v
@@ -115,7 +119,8 @@ func (v Version[T]) Links() []Link {
 	return links
 }
 
-// Decode reads a document, which must be of a version in the chain.
+// Decode returns the value in a document, which must be of a version in the chain. A document of an older version is converted to
+// T. Nil maps become empty ones, unless v is Verified: its check may depend on which maps are nil.
 func (v Version[T]) Decode(d Document) (value T, err error) {
 	if d.Version == v.Name() {
 		value, err = v.unmarshal(d.JSON)

@@ -33,7 +33,8 @@ func (l Link) CheckChecksumField() error {
 	return nil
 }
 
-// VerifyOwnChecksum checks the JSON of a Checksummed version.
+// VerifyOwnChecksum returns an error unless the member "checksum" of a JSON object matches the object. The checksum covers the
+// compact JSON, with 0 as the value of that member.
 func VerifyOwnChecksum(data []byte) error {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, data); err != nil {
@@ -46,7 +47,8 @@ func VerifyOwnChecksum(data []byte) error {
 	return stored.Verify(slices.Concat(before, []byte("0"), after))
 }
 
-// setOwnChecksum returns the JSON of a Checksummed version with its checksum filled in. That is computed with 0 in its place.
+// setOwnChecksum returns the JSON of a Checksummed version with its member "checksum" filled in. The checksum covers the same
+// JSON, with 0 as the value of that member.
 func setOwnChecksum(data []byte) ([]byte, error) {
 	before, _, after, err := cutChecksum(data)
 	if err != nil {

@@ -22,8 +22,9 @@ type Cache struct {
 	maps map[string]*entries // by the names of the members that lead to the map
 }
 
-// MarshalCached is [Marshal] with a cache, which may be nil. It returns the given number of decoded
-// values, which share nothing. The JSON is valid until the next call with that cache.
+// MarshalCached returns the JSON of value, and as many independent decoded copies of it as copies asks for. It fails if decoding
+// would not restore the value. With a cache, it encodes only the map entries that have changed; c may be nil. The JSON is valid
+// until the next call with that cache.
 func MarshalCached[T any](c *Cache, value *T, copies int) (data []byte, backs []T, err error) {
 	backs = make([]T, copies)
 	targets := make([]reflect.Value, len(backs))
@@ -41,7 +42,8 @@ func MarshalCached[T any](c *Cache, value *T, copies int) (data []byte, backs []
 	return data, backs, err
 }
 
-// marshalCopies is marshal for any number of decoded values.
+// marshalCopies returns the JSON of value, and sets each of backs to an independent decoded copy of it. It fails if decoding would
+// not restore the value, even if backs is empty.
 func marshalCopies(value reflect.Value, backs []reflect.Value) ([]byte, error) {
 	if len(backs) == 0 {
 		return marshal(value, reflect.New(value.Type()).Elem())
@@ -61,7 +63,10 @@ type largeMap struct {
 	members []string // the member names that lead to the map in the JSON
 }
 
-// marshal first encodes a skeleton of the value, in which each large map has only one entry. That checks everything outside the
+// marshal returns the JSON of value, and sets each of backs to a separate decoded copy. It reuses the JSON of the map entries that
+// have not changed since the last call.
+//
+// It first encodes a skeleton of the value, in which each large map has only one entry. That checks everything outside the
 // entries, and shows where each map is in the JSON. It then inserts the JSON of all entries there.
 func (c *Cache) marshal(value reflect.Value, backs []reflect.Value) ([]byte, error) {
 	known, next := c.maps, map[string]*entries{}
@@ -164,7 +169,8 @@ func fieldAt(v reflect.Value, fields []int) reflect.Value {
 	return fieldAt(v.Field(fields[0]), fields[1:])
 }
 
-// nestedSpan is [MemberSpan] for a path of member names. start equals end if a member is missing.
+// nestedSpan returns where a nested value is in the JSON object data. members are the names that lead to it, the outermost first.
+// start equals end if one of them is missing.
 func nestedSpan(data []byte, members []string) (start, end int) {
 	end = len(data)
 	for _, name := range members {
@@ -224,8 +230,9 @@ func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) erro
 	return nil
 }
 
-// encode encodes one map element and stores the result in e. It adds the decoded value to every map in decoded. It encodes a whole
-// map with one entry, because encoding/json treats a map element differently from a variable.
+// encode stores in e the JSON and the decoded value of one map element. p describes the map. It also adds a separate decoded copy
+// of the element to every map in decoded. It encodes a whole map with one entry, because encoding/json treats a map element
+// differently from a variable.
 func (e *entry) encode(p *plan, key, element reflect.Value, decoded []reflect.Value) error {
 	backs := make([]reflect.Value, max(len(decoded), 1))
 	for i := range backs {
@@ -245,6 +252,7 @@ func (e *entry) encode(p *plan, key, element reflect.Value, decoded []reflect.Va
 	return nil
 }
 
+// dropRemoved forgets the cached entries whose keys the latest update did not find in the map.
 func (e *entries) dropRemoved() {
 	e.sorted = slices.DeleteFunc(e.sorted, func(old *entry) bool {
 		if old.round != e.round {

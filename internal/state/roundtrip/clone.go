@@ -26,32 +26,36 @@ func cloneOrDecode(dst, back reflect.Value, data []byte) error {
 // that, because an UnmarshalJSON method has stored a reference that may be shared on purpose.
 func cloneDecoded(p *plan, dst, src reflect.Value) bool {
 	dst.Set(src)
-	return p.flat || unshare(p, dst, src, false)
+	const inUnmarshaler = false // unshare finds out whether p has its own method for decoding
+	return p.flat || unshare(p, dst, src, inUnmarshaler)
 }
 
-// unshare turns dst, a shallow copy of src, into a deep copy, and reports whether it could. custom is set inside a type that decodes
-// itself. There, only byte slices and empty maps can be copied.
-func unshare(p *plan, dst, src reflect.Value, custom bool) bool {
-	custom = custom || p.unmarshals
+// unshare turns dst, a shallow copy of src, into a deep copy, and reports whether it could. p describes their type. inUnmarshaler
+// is set within a type that has its own method for decoding. Such a method may share references on purpose, so only byte slices
+// and empty maps are copied there.
+func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
+	inUnmarshaler = inUnmarshaler || p.unmarshals
 	switch src.Kind() {
 	case reflect.Struct:
 		for i := range p.fields {
-			if f := p.fields[i].plan; !f.flat && !unshare(f, dst.Field(i), src.Field(i), custom) {
+			if f := p.fields[i].plan; !f.flat && !unshare(f, dst.Field(i), src.Field(i), inUnmarshaler) {
 				return false
 			}
 		}
 		return true
 	case reflect.Array:
-		return unshareElements(p, dst, src, custom)
+		return unshareElements(p, dst, src, inUnmarshaler)
 	}
-	return src.IsNil() || (dst.CanSet() && unshareReference(p, dst, src, custom))
+	return src.IsNil() || (dst.CanSet() && unshareReference(p, dst, src, inUnmarshaler))
 }
 
-// unshareReference is unshare for a slice, map, pointer or interface that is not nil.
-func unshareReference(p *plan, dst, src reflect.Value, custom bool) bool {
+// unshareReference sets dst to a deep copy of src, a slice, map, pointer or interface that is not nil, and reports whether it
+// could. inUnmarshaler is set within a type that has its own method for decoding. Such a method may share references on purpose,
+// so only byte slices, empty maps and scalars in interfaces are copied there.
+func unshareReference(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	switch src.Kind() {
 	case reflect.Slice:
-		if custom && p.elem.typ.Kind() != reflect.Uint8 {
+		if inUnmarshaler && p.elem.typ.Kind() != reflect.Uint8 {
 			return false
 		}
 		if p.typ == stringSlice {
@@ -63,28 +67,30 @@ func unshareReference(p *plan, dst, src reflect.Value, custom bool) bool {
 		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
 		dst.SetLen(src.Len())
 		reflect.Copy(dst, src)
-		return p.elem.flat || unshareElements(p, dst, src, custom)
+		return p.elem.flat || unshareElements(p, dst, src, inUnmarshaler)
 	case reflect.Map:
-		return (!custom || src.Len() == 0) && unshareEntries(p, dst, src)
+		return (!inUnmarshaler || src.Len() == 0) && unshareEntries(p, dst, src)
 	case reflect.Pointer:
 		dst.Set(reflect.New(p.elem.typ))
-		return !custom && cloneDecoded(p.elem, dst.Elem(), src.Elem())
+		return !inUnmarshaler && cloneDecoded(p.elem, dst.Elem(), src.Elem())
 	case reflect.Interface:
 		content := src.Elem()
 		if isScalar(content.Kind()) {
 			return true
 		}
 		clone := reflect.New(content.Type()).Elem()
-		ok := !custom && cloneDecoded(planOf(content.Type()), clone, content)
+		ok := !inUnmarshaler && cloneDecoded(planOf(content.Type()), clone, content)
 		dst.Set(clone)
 		return ok
 	}
 	return false
 }
 
-func unshareElements(p *plan, dst, src reflect.Value, custom bool) bool {
+// unshareElements turns each element of the slice or array dst from a shallow copy of that in src into a deep copy, and reports
+// whether it could. inUnmarshaler is set within a type that has its own method for decoding.
+func unshareElements(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	for i := range src.Len() {
-		if !unshare(p.elem, dst.Index(i), src.Index(i), custom) {
+		if !unshare(p.elem, dst.Index(i), src.Index(i), inUnmarshaler) {
 			return false
 		}
 	}
@@ -154,6 +160,8 @@ func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	return v.Equal(clone)
 }
 
+// identicalElements reports whether the slices or arrays v and clone have identical elements. With storedOnly, struct fields that
+// JSON skips are ignored.
 func identicalElements(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	if v.Len() != clone.Len() {
 		return false
@@ -174,6 +182,8 @@ func identicalElements(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	return true
 }
 
+// identicalEntries reports whether the maps v and clone have the same keys, with identical elements. With storedOnly, struct
+// fields that JSON skips are ignored.
 func identicalEntries(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	if v.Len() != clone.Len() {
 		return false

@@ -108,7 +108,8 @@ func hasHiddenData(p *plan, v reflect.Value) bool {
 	return false
 }
 
-// compareEntries is compare for two maps of the same length.
+// compareEntries returns the first difference between the original map was and the decoded map is, or nil if nothing was lost. The
+// maps have the same length.
 func (c comparer) compareEntries(p *plan, was, is reflect.Value) *loss {
 	// Keys such as times can be the same without being ==.
 	byText := map[string]reflect.Value{}
@@ -144,6 +145,7 @@ func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 		is = is.Elem()
 	}
 	kind := was.Kind()
+	hasStringKeys := kind == reflect.Map && was.Type().Key().Kind() == reflect.String
 	switch {
 	case !is.IsValid() && isNull(was):
 		return nil
@@ -162,7 +164,7 @@ func (c comparer) compareDynamic(was, is reflect.Value) *loss {
 			}
 		}
 		return nil
-	case kind == reflect.Map && was.Type().Key().Kind() == reflect.String && is.Type() == reflect.TypeFor[map[string]any]() && was.Len() == is.Len():
+	case hasStringKeys && is.Type() == reflect.TypeFor[map[string]any]() && was.Len() == is.Len():
 		for it := was.MapRange(); it.Next(); {
 			if l := c.compareDynamic(it.Value(), is.MapIndex(reflect.ValueOf(it.Key().String()))); l != nil {
 				return l.atKey(it.Key())

@@ -11,19 +11,20 @@ import (
 // maxDepth leaves room for the file's own object within the 10,000 levels that encoding/json reads.
 const maxDepth = 9_990
 
-// copyValue copies the parts of src that JSON stores to dst, and replaces nil maps with empty ones. It returns a loss if JSON cannot
-// represent a part.
+// copyValue copies the parts of src that JSON stores to dst, and replaces nil maps with empty ones. It returns a loss if JSON
+// cannot represent a part. p describes the type, and depth counts the values that enclose src.
 //
-// exact is true while all enclosing types are exact (see plan). Otherwise dst also gets a shallow copy of the parts that are not
-// stored, because methods such as IsZero may need them.
-func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+// onlyStored is true while the copy can stand in for the result of encoding and decoding, which holds while all enclosing plans
+// are exact. Otherwise dst also gets a shallow copy of the parts that are not stored, because methods such as IsZero may need
+// them.
+func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	depth++
 	if depth > maxDepth {
 		return &loss{reason: tooDeep}
 	}
 	kind := src.Kind()
-	exact = exact && p.exact
-	if !exact {
+	onlyStored = onlyStored && p.exact
+	if !onlyStored {
 		if p.typ == rawMessage && src.Len() == 0 {
 			dst.SetZero() // encoding/json writes a nil one as null, and rejects an empty one
 			return nil
@@ -54,17 +55,17 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 	case reflect.Pointer:
 		if !src.IsNil() {
 			dst.Set(reflect.New(p.elem.typ))
-			return copyValue(p.elem, dst.Elem(), src.Elem(), depth, exact)
+			return copyValue(p.elem, dst.Elem(), src.Elem(), depth, onlyStored)
 		}
 	case reflect.Struct:
 		if p.typ == timeType {
 			return copyTime(dst, src)
 		}
-		return copyFields(p, dst, src, depth, exact)
+		return copyFields(p, dst, src, depth, onlyStored)
 	case reflect.Slice, reflect.Array:
-		return copyElements(p, dst, src, depth, exact)
+		return copyElements(p, dst, src, depth, onlyStored)
 	case reflect.Map:
-		return copyEntries(p, dst, src, depth, exact)
+		return copyEntries(p, dst, src, depth, onlyStored)
 	default:
 		if !isScalar(kind) {
 			return &loss{reason: fmt.Sprint("JSON cannot represent a ", kind)}
@@ -96,12 +97,13 @@ func copyTime(dst, src reflect.Value) *loss {
 	return nil
 }
 
-// copyFields is copyValue for a struct.
-func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+// copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that JSON cannot
+// represent. With onlyStored, dst starts out as zero, so the maps in its fields tagged "-" are made empty here, as Fill would do.
+func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]
 		from := src.Field(i)
-		if f.role == excluded && exact {
+		if f.role == excluded && onlyStored {
 			fillOwn(f.plan, dst.Field(i))
 			continue
 		}
@@ -109,15 +111,16 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		if f.role != stored || (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice) {
 			continue // the JSON does not contain this field
 		}
-		if l := copyValue(f.plan, dst.Field(i), from, depth, exact); l != nil {
+		if l := copyValue(f.plan, dst.Field(i), from, depth, onlyStored); l != nil {
 			return l.under("." + f.goName)
 		}
 	}
 	return nil
 }
 
-// copyElements is copyValue for a slice or an array.
-func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+// copyElements copies the elements of the slice or array src to dst. It returns a loss for the first one that JSON cannot
+// represent. With onlyStored, the parts that JSON skips are not copied.
+func copyElements(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	if src.Kind() == reflect.Slice && !src.IsNil() {
 		dst.SetZero()
 		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
@@ -128,16 +131,17 @@ func copyElements(p *plan, dst, src reflect.Value, depth int, exact bool) *loss 
 		}
 	}
 	for i := range src.Len() {
-		if l := copyValue(p.elem, dst.Index(i), src.Index(i), depth, exact); l != nil {
+		if l := copyValue(p.elem, dst.Index(i), src.Index(i), depth, onlyStored); l != nil {
 			return l.atIndex(i)
 		}
 	}
 	return nil
 }
 
-// copyEntries is copyValue for a map. It sets dst to a new map with a copy of each element. It returns a loss for a
-// string key that is not UTF-8, because JSON would change that key.
-func copyEntries(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
+// copyEntries sets dst to a new map with a copy of each element of src. It returns a loss for an element that JSON cannot
+// represent, or for a string key that is not UTF-8, because JSON would change that key. With onlyStored, the parts that JSON skips
+// are not copied.
+func copyEntries(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	dst.Set(reflect.MakeMapWithSize(p.typ, src.Len()))
 	// The loop reuses these variables, so that it does not allocate for each entry.
 	key := p.key.newVariable()
@@ -150,7 +154,7 @@ func copyEntries(p *plan, dst, src reflect.Value, depth int, exact bool) *loss {
 		}
 		from.SetIterValue(it)
 		to.SetZero()
-		if l := copyValue(p.elem, to, from, depth, exact); l != nil {
+		if l := copyValue(p.elem, to, from, depth, onlyStored); l != nil {
 			return l.atKey(key)
 		}
 		dst.SetMapIndex(key, to)

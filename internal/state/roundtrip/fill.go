@@ -11,13 +11,16 @@ func Fill[T any](value *T) {
 	fill(planOf(v.Type()), v, visits{})
 }
 
+// allocate makes v point to a new zero value if v is a nil pointer.
 func allocate(v reflect.Value) {
 	if v.Kind() == reflect.Pointer && v.IsNil() {
 		v.Set(reflect.New(v.Type().Elem()))
 	}
 }
 
-// fill does the work of Fill. It reports whether it has changed v itself, as opposed to what v points to.
+// fill replaces the nil maps in v with empty ones, and empties each json.RawMessage that contains null. p describes the type of v,
+// and seen stops the walk at cycles. It reports whether it has changed v itself, as opposed to what v points to. A caller that
+// passed a copy of a map element must then store that copy.
 func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() {
 		return fillOwn(p, v)
@@ -58,8 +61,8 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	return changed
 }
 
-// fillOwn replaces the nil maps in v and in its struct fields with empty ones. It follows no references, because a field that is not
-// stored may point to objects that the state does not own.
+// fillOwn replaces the nil maps in v and in its struct fields with empty ones. It follows no references, because a field that is
+// not stored may point to objects that the state does not own. It reports whether it has replaced any map.
 func fillOwn(p *plan, v reflect.Value) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() && v.CanSet() {
 		v.Set(reflect.MakeMap(p.typ))
@@ -73,6 +76,7 @@ func fillOwn(p *plan, v reflect.Value) (changed bool) {
 
 func isNullMessage(raw reflect.Value) bool { return raw.Len() == 0 || string(raw.Bytes()) == "null" }
 
+// addressable returns v if its address can be taken, and otherwise a copy of v whose address can be taken.
 func addressable(v reflect.Value) reflect.Value {
 	if v.CanAddr() {
 		return v

@@ -21,8 +21,10 @@ var pureMarshalers = map[string][]string{
 	"k8s.io/apimachinery/pkg/util/intstr":  {"IntOrString"},
 }
 
-// callsUnknownMethod reports whether encoding/json may call a method of a type that is not in pureMarshalers. It cannot see the
-// content of an interface. That is safe, because an interface is decoded into plain JSON values only.
+// callsUnknownMethod reports whether encoding or decoding the type of p may call a method whose result could depend on more than
+// the value. Only the types in pureMarshalers are known to have no such method. seen has the plans that were already visited.
+//
+// The content of an interface is not examined. That is safe, because an interface is decoded into plain JSON values only.
 func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	if p == nil || p.exact || seen[p] || isPureMarshaler(p.typ) {
 		return false
@@ -36,10 +38,13 @@ func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	})
 }
 
+// isPureMarshaler reports whether the JSON methods of t are known to depend only on the value, and not on a clock or a setting.
 func isPureMarshaler(t reflect.Type) bool {
 	return t == rawMessage || slices.Contains(pureMarshalers[t.PkgPath()], t.Name())
 }
 
+// hasUnknownIsZero reports whether t has an IsZero method that could depend on more than the value. encoding/json calls that
+// method for a field that is tagged omitzero.
 func hasUnknownIsZero(t reflect.Type) bool {
 	return !isPureMarshaler(t) && implements[interface{ IsZero() bool }](reflect.PointerTo(t))
 }
@@ -84,7 +89,8 @@ func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
 	return c.compareFields(p, was, is)
 }
 
-// callEqual calls the type's own Equal method, if it has one.
+// callEqual calls was.Equal(is), and returns the result as equal. hasEqual is false if the type has no Equal method that takes one
+// value or pointer of that type and returns a bool.
 func callEqual(was, is reflect.Value) (equal, hasEqual bool) {
 	method := was.Addr().MethodByName("Equal")
 	if !method.IsValid() {

@@ -24,7 +24,8 @@ func Dropped[T any](root string, data []byte) ([]string, error) {
 	return differ{}.diffTexts(planOf(reflect.TypeFor[T]()), root, data, again), nil
 }
 
-// Lost returns the members of one JSON text that another lacks or has with a different value.
+// Lost returns the paths of the members that the JSON text before has, and that after lacks or has with a different value. Each
+// path begins with root.
 func Lost(root string, before, after []byte) []string {
 	return differ{changes: true}.diffTexts(nil, root, before, after)
 }
@@ -61,7 +62,8 @@ func MemberSpan(object []byte, name string) (start, end int) {
 	return 0, 0
 }
 
-// member returns the plan of a member or an element, or nil if it is not known.
+// member returns the plan of the struct field that has this JSON name. For a map, slice or array it returns the plan of the
+// elements, whatever the name. It returns nil if p is nil, or has no such field.
 func (p *plan) member(name string) *plan {
 	switch {
 	case p == nil:
@@ -81,7 +83,8 @@ func (p *plan) member(name string) *plan {
 // only an integer that was rounded does.
 type differ struct{ changes bool }
 
-// diffTexts is diffTrees for two JSON texts. If they differ and one is malformed, all of path counts as lost.
+// diffTexts returns the paths of the members and elements of the JSON text before that are lost in after. Each begins with path. p
+// describes the Go type of the texts, and may be nil. If the texts differ and one is malformed, path itself counts as lost.
 func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
 	if bytes.Equal(before, after) {
 		return nil
@@ -148,6 +151,7 @@ func wasRounded(was, is any) bool {
 	return ok && still && !strings.ContainsAny(string(before), ".eE") && !sameNumber(reflect.ValueOf(before), reflect.ValueOf(after))
 }
 
+// isZero reports whether a decoded JSON value is false, 0, or an empty string, list or object.
 func isZero(value any) bool {
 	switch value := value.(type) {
 	case map[string]any:

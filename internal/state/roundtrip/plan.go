@@ -56,6 +56,7 @@ var (
 	locks      = []reflect.Type{reflect.TypeFor[sync.Mutex](), reflect.TypeFor[sync.RWMutex](), reflect.TypeFor[sync.Once](), reflect.TypeFor[sync.WaitGroup]()}
 )
 
+// planOf returns the description of how encoding/json treats a type. It is worked out once for each type.
 func planOf(t reflect.Type) *plan {
 	p, ok := plans.Load(t)
 	if !ok {
@@ -69,6 +70,9 @@ func (p *plan) newVariable() reflect.Value { return reflect.New(p.typ).Elem() }
 // A planner has the plans that one call of planOf has begun, so that planning a recursive type ends.
 type planner map[reflect.Type]*plan
 
+// plan works out how encoding/json treats t and the types within it. It records each plan in known, which also ends the recursion
+// for a type that contains itself. The type is marked as exact if copying a value with copyValue is sure to give the same result
+// as encoding and decoding it.
 func (known planner) plan(t reflect.Type) *plan {
 	if p := known[t]; p != nil {
 		return p
@@ -124,8 +128,11 @@ func isFlat(t reflect.Type) bool {
 	return isScalar(t.Kind())
 }
 
-// planFields fills in the plan of a struct, and reports whether the struct is exact. It is not if a field is not, if it has
-// only unexported data or has lost its JSON methods, or if the names of two members differ at most in case.
+// planFields adds the fields of a struct to its plan p. It reports whether the struct is exact, which means that copying it with
+// copyValue gives the same result as encoding and decoding it.
+//
+// A struct is not exact if one of its fields is not, or if it has only unexported data. Nor is it exact if it lacks the JSON
+// methods of the type that it is defined from, or if two members have the same name apart from case.
 func (known planner) planFields(p *plan) (exact bool) {
 	exact = true
 	var needsFill, hasData, hasPrivate bool

@@ -37,9 +37,10 @@ func marshal(value, back reflect.Value) ([]byte, error) {
 	return data, nil
 }
 
-// marshalAsIs encodes value once, and sets back to the decoded result. It fails if that would differ from value. What it
-// encodes is a copy without nil maps. For an exact type that copy already is the decoded result, so nothing is decoded or
-// compared.
+// marshalAsIs encodes value once, and sets back to the decoded result. It fails if that result would differ from value.
+//
+// It encodes a copy of value in which nil maps are empty ones. If the type's plan is exact, that copy is known to equal the
+// decoded result, so nothing is decoded or compared.
 func marshalAsIs(value, back reflect.Value) ([]byte, error) {
 	p, written := planOf(value.Type()), back
 	if !p.exact {
@@ -48,7 +49,8 @@ func marshalAsIs(value, back reflect.Value) ([]byte, error) {
 	if value.Kind() == reflect.Pointer && value.IsNil() {
 		value = reflect.New(p.elem.typ)
 	}
-	if l := copyValue(p, written, value, 0, true); l != nil {
+	const depth, onlyStored = 0, true
+	if l := copyValue(p, written, value, depth, onlyStored); l != nil {
 		return nil, l
 	}
 	data, err := json.Marshal(written.Addr().Interface())
@@ -93,8 +95,8 @@ func (l *loss) Error() string {
 	return "value" + l.path + " cannot be stored without loss: " + l.reason
 }
 
-// under prepends a step to the path. The path is built this way, from the inside out, so that it costs nothing unless there is a
-// loss.
+// under puts a step, such as ".Name" or "[2]", before the path of the loss, and returns l. The path is built from the inside out,
+// so that it costs nothing unless there is a loss. A very long path is truncated.
 func (l *loss) under(step string) *loss {
 	const longest = 300
 	l.path = step + l.path
@@ -119,7 +121,8 @@ type visit struct {
 	length int
 }
 
-// revisits records a pair of values of one type, and reports whether it was recorded before.
+// revisits records a pair of pointers, maps or slices of one type, and reports whether it was recorded before. That lets a walk
+// stop at a cycle. It returns false for other kinds of values, which cannot form one.
 func (seen visits) revisits(a, b reflect.Value) bool {
 	at := visit{typ: a.Type()}
 	switch a.Kind() {

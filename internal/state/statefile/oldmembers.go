@@ -31,7 +31,9 @@ type Export struct {
 	Intact   bool              `json:"-"`
 }
 
-// EncodeWithExport is [Encode], followed by the members of the old program's file.
+// EncodeWithExport returns the State2 file of docs, which are given newest first, and adds the members of the JSON object oldFile.
+// The old program (the release that had no State yet) can then still read the file. A further member, "exported", has their names
+// and their checksum. It fails if oldFile has a member name that the State needs.
 func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	members := membersOf(oldFile)
 	if members == nil {
@@ -61,8 +63,9 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	return encodeState2(docs, !hasChecksum, tail), nil
 }
 
-// EncodeWithGuards is [Encode], followed by members of these names that the old program cannot
-// decode. It leaves out the names that a State uses itself.
+// EncodeWithGuards returns the State2 file of docs, which are given newest first, and adds a guard under each of the names. A
+// guard is a JSON member with a value that the old program (the release that had no State yet) cannot decode, so that this program
+// fails on the file. Names that a State uses itself get no guard.
 func EncodeWithGuards(docs []chain.Document, names []string) []byte {
 	guards := object{}
 	for _, name := range names {
@@ -75,10 +78,12 @@ func EncodeWithGuards(docs []chain.Document, names []string) []byte {
 		return Encode(docs)
 	}
 	tail := guards.canonical()
-	tail[0] = ','
-	return encodeState2(docs, true, tail[:len(tail)-1])
+	tail[0] = ',' // replaces the opening brace; the closing one is cut off below
+	const withSumMember = true
+	return encodeState2(docs, withSumMember, tail[:len(tail)-1])
 }
 
+// isReserved reports whether the file formats use a member of this lower-case name for their own data.
 func isReserved(name string) bool {
 	return slices.Contains([]string{sumMember, sumsMember, exportMember, EnvelopeMember}, name)
 }
@@ -92,7 +97,8 @@ func (o object) canonical() []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// takeExport removes the export from the members of a file. It returns nil if there is none.
+// takeExport removes the export from members, and returns its description, or nil if there is none. The export is the members that
+// were written for the old program, and the member "exported" that lists them. Intact is set if they match their checksum.
 func takeExport(members object) *Export {
 	var export Export
 	if json.Unmarshal(members[exportMember], &export) != nil || export.Checksum == 0 {
@@ -110,7 +116,8 @@ func takeExport(members object) *Export {
 	return &export
 }
 
-// takeGuards removes the guards from the members of a file, and returns their names.
+// takeGuards removes the guards from members, and returns their names in order. A guard is a member that exists only to make the
+// old program fail on the file.
 func takeGuards(members object) (names []string) {
 	for name, value := range members {
 		if bytes.HasPrefix(value, []byte("[")) && string(compact(value)) == guardValue {

@@ -38,6 +38,7 @@ type envelope struct {
 // for the whole state.
 var envelopeSigns = regexp.MustCompile(`"ckpt":\s*\{\s*"name":\s*"[^"]*",\s*"(boot|versions)"|"sha256":\s*"[0-9a-f]{64}",\s*"fnv32a":`)
 
+// hasEnvelope reports whether a file has the member in which the State1 format keeps its versions and their seal.
 func hasEnvelope(members object) bool {
 	e := membersOf(members[EnvelopeMember])
 	return e["seal"] != nil && e["versions"] != nil

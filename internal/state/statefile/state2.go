@@ -21,9 +21,11 @@ const (
 	sumsMember = "checksums" // the checksums of all versions; only a State writes this member
 )
 
-// parseState2 reads a text that is not a State1 file. members is nil if the text is not a JSON object, and selfChecked is as in
-// [Parse]. If no version is intact, it tries again without indentation, and then searches the raw text for versions. The result
-// is Foreign unless the text shows that a State wrote it.
+// parseState2 reads a text that is not a State1 file. members are its JSON members, or nil if it is not a JSON object. selfChecked
+// names the versions that have a checksum within their own JSON.
+//
+// If no version is intact, it tries again without indentation, and then searches the raw text for versions. The result is Foreign
+// unless the text shows that a State wrote it.
 func parseState2(text []byte, members object, selfChecked []string) File {
 	f := splitMembers(members, selfChecked)
 	if len(f.Intact()) == 0 {
@@ -44,7 +46,8 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 	return f
 }
 
-// splitMembers separates the versions from the other members, and verifies them.
+// splitMembers sorts the members of a State2 file into versions, members for the old program, and others. It verifies each version
+// against the checksums of the file. A version that selfChecked names is also intact if the checksum within its own JSON matches.
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
@@ -129,7 +132,8 @@ func salvage(text []byte) File {
 	return verifyVersions(members, sums, nil)
 }
 
-// firstNumbers returns the checksums, which Encode writes first, and maybe more.
+// firstNumbers returns the 32-bit numbers near the start of a file. Encode writes the checksums there, so they are among the
+// result even if the JSON is damaged. The result may have other numbers too.
 func firstNumbers(text []byte) (sums []checksum.Checksum) {
 	for _, digits := range number.FindAll(text[:min(head, len(text))], -1) {
 		if n, err := strconv.ParseUint(string(digits), 10, 32); err == nil {
@@ -139,8 +143,9 @@ func firstNumbers(text []byte) (sums []checksum.Checksum) {
 	return sums
 }
 
-// isState2 reports whether a State wrote the text that f was read from. Damage to one place leaves
-// either the start of the file as it was, or a checksum that matches.
+// isState2 reports whether a State wrote text in the State2 format, even if the text was damaged since. f is what could be read of
+// it, and badSyntax is set if it is not a JSON object. Damage to one place leaves either the start of the file as it was, or a
+// checksum that matches, so either is enough.
 func isState2(text []byte, badSyntax bool, f File) bool {
 	if f.Export != nil && f.Export.Intact {
 		return true
@@ -164,9 +169,14 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 func Signed(text []byte) bool { return signed.Match(text) }
 
 // Encode returns the State2 file of documents, which are given newest first and written oldest first.
-func Encode(docs []chain.Document) []byte { return encodeState2(docs, true, nil) }
+func Encode(docs []chain.Document) []byte {
+	const withSumMember = true
+	return encodeState2(docs, withSumMember, nil)
+}
 
-// encodeState2 puts tail, which is members with a comma before each, after the versions.
+// encodeState2 returns a State2 file: a JSON object with the list of checksums, then docs from the oldest to the newest, then
+// tail. tail is the text of further members, each with a comma before it. With withSumMember, the file begins with a member
+// "checksum" that repeats the checksum of the oldest document.
 func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte {
 	var sums []string
 	parts := [][]byte{nil} // parts[0] is filled in below, when all checksums are known
@@ -182,7 +192,8 @@ func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte
 	return bytes.Join(append(parts, tail, []byte("}")), nil)
 }
 
-// Newest returns the part of a file that is the JSON of the first of the documents it was encoded from.
+// Newest returns the part of file that is the JSON of docs[0], the newest document. file must have been encoded from docs, because
+// the position is computed from their lengths.
 func Newest(file []byte, docs []chain.Document) []byte {
 	end := bytes.IndexByte(file, ']') + 1 // of the checksums
 	for _, d := range docs {

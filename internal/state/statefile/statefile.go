@@ -113,7 +113,7 @@ func (f File) Check() error {
 
 type object map[string]json.RawMessage
 
-// membersOf returns nil for what is not a JSON object.
+// membersOf returns the members of a JSON object, or nil if text is not a JSON object.
 func membersOf(text []byte) (members object) {
 	if json.Unmarshal(text, &members) != nil {
 		return nil
@@ -121,7 +121,8 @@ func membersOf(text []byte) (members object) {
 	return members
 }
 
-// compact undoes indentation, which does not damage a file.
+// compact returns JSON without its indentation, so that a file that was only reformatted still matches its checksums. It returns
+// malformed JSON unchanged.
 func compact(text []byte) []byte {
 	var b bytes.Buffer
 	if json.Compact(&b, text) != nil {
