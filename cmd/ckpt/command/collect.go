@@ -50,7 +50,8 @@ Exit codes: 0 the archive was written; 2 wrong usage; 3 it was not written.`,
 	return cmd
 }
 
-// run runs ckpt collect: it packs the node's evidence, and writes the archive to a new file or to standard output.
+// run runs ckpt collect: it packs the files that ckpt reads from a node into an archive, and writes that to a new file
+// or to standard output.
 func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
 	given := cmd.Flags().Arg(0)
 	terminal := o.env.Columns > 0

@@ -12,7 +12,7 @@ import (
 // setFlag defines --set, with its shell completion.
 func setFlag(cmd *cobra.Command, settings *[]string, usage string) {
 	cmd.Flags().StringArrayVar(settings, "set", nil, usage)
-	_ = cmd.RegisterFlagCompletionFunc("set", completeSetting) // as in completeFlag
+	_ = cmd.RegisterFlagCompletionFunc("set", completeSetting) // cannot fail: the flag was just defined
 }
 
 // settingValues are the values that the shell offers for the policies of the resource managers.
@@ -38,12 +38,13 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 	return offers, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// completeReleases offers releases for --kubelet, and the keywords for a release relative to the node's. Within a list
-// such as "1.36,1.37" it completes the last one.
+// completeReleases registers the shell completion of --kubelet. It offers releases, and keywords such as "next" that
+// are relative to the node's release. ckpt fix with a PATH gets no keywords, because it may repair files without a
+// node. In a list such as "1.36,1.37", the last element is completed.
 func completeReleases(cmd *cobra.Command, releases []string, keywords ...string) {
 	complete := func(_ *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		values := releases
-		if mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0; !mayFixSingleFiles { // those have no node
+		if mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0; !mayFixSingleFiles {
 			values = slices.Concat(releases, keywords)
 		}
 		earlier := typed[:strings.LastIndex(typed, ",")+1]
@@ -53,5 +54,5 @@ func completeReleases(cmd *cobra.Command, releases []string, keywords ...string)
 		}
 		return offers, cobra.ShellCompDirectiveNoFileComp
 	}
-	_ = cmd.RegisterFlagCompletionFunc("kubelet", complete) // as in completeFlag
+	_ = cmd.RegisterFlagCompletionFunc("kubelet", complete) // fails only if the flag does not exist
 }

@@ -92,7 +92,8 @@ func newPreflight(env Env) *cobra.Command {
 }
 
 // addDeprecatedFlags keeps --quick, -o table and -o wide working for verify, each with a deprecation note. It
-// replaces the check of outputFlag, which knows neither form; run checks the others.
+// overwrites cmd.PreRunE, whose check of -o would reject table and wide. Other values of -o are checked later, when the
+// command runs.
 func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 	quick := hiddenBool(cmd.Flags(), "quick")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {

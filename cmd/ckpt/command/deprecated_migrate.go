@@ -49,8 +49,8 @@ func newMigrate(env Env) *cobra.Command {
 	return cmd
 }
 
-// parseFlags validates the flags for migrating the file or directory at path. It stores in o whether path is a
-// directory, which implies --in-place, what to convert to, and the options for reading the source.
+// parseFlags validates the flags for migrating the file or directory at path. It sets o.isDir, the target o.to, and
+// o.opts, the options for reading the source files. A directory is always migrated in place.
 func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	var formats []string
 	for _, f := range kubelet.Formats() {
@@ -129,9 +129,10 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	return o.printSummary(cmd, s, cmp.Or(code, faultsCode), cause)
 }
 
-// exitCodes returns two exit codes for the converted files. Files are written only if code is exitGood, which needs
-// every conversion to succeed and any loss to be allowed; cause is the message for a loss that is not. faultsCode is
-// exitBad if a conversion has introduced an error, which does not prevent the write.
+// exitCodes decides whether the converted files may be written. code is exitGood, which allows the write, if every
+// conversion succeeded and either nothing is lost or --allow-loss is given. cause is the error to print if a loss
+// forbids the write. faultsCode is exitBad if a converted file has an error that its source did not have. Such an error
+// does not prevent the write.
 func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode exitCode, cause error) {
 	isError := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }
 	for _, f := range files {

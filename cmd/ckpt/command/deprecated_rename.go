@@ -37,7 +37,8 @@ func stateFileAt(path string) (kubelet.File, bool) {
 //
 // If the target has no such file, f is skipped and its content counts as lost. If the target has renamed the file, f is
 // written under the new name, unless that exists. If both names exist, only the file that the target reads is written,
-// and their modification times say which is stale.
+// and their modification times say which is stale. Rewriting f alone therefore counts as a loss if the other file is at
+// least as new.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
 	if release == "" || f.Unused != "" {
@@ -74,17 +75,18 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 
 // deferToOtherFile marks f as skipped, because the target release reads the file at otherPath instead. Nothing is lost
 // if both convert to the same bytes, or if the other file is good and newer. Otherwise f's content counts as lost; if f
-// could not be converted, it keeps that error.
+// could not be converted, it keeps that error. reasonPrefix starts the sentence that tells the user why f is skipped.
 func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, reasonPrefix string) {
 	order, err := compareModTimes(f.File, otherPath)
 	c, readErr := r.ReadFile(otherPath, nil)
 	other := o.convertFile(otherPath, c.Bytes, readErr)
+	otherIsNewer := order < 0
 	switch {
 	case err != nil:
 		f.Error, f.code = err.Error(), exitUndecided
 	case f.code == exitGood && bytes.Equal(f.new, other.new):
 		f.skipWithoutLoss(reasonPrefix + "says the same, as far as its format can")
-	case order < 0 && other.source.State == kubelet.StateOK:
+	case otherIsNewer && other.source.State == kubelet.StateOK:
 		f.skipWithoutLoss(reasonPrefix + "is newer: this one is stale")
 	case f.code == exitGood:
 		f.skipAsLost(reasonPrefix + "differs, and is broken or not newer")
@@ -126,9 +128,10 @@ func (f *migratedFile) skipAsLost(why string) {
 	}
 }
 
-// keepOnlyResizeLosses reduces the losses of f, an actuated_pods_state that the target release does not read, to the
-// resizes that are under way. Those are its differences from allocated_pods_state, which keeps the rest. It does
-// nothing unless earlier has a converted allocated_pods_state.
+// keepOnlyResizeLosses shortens f.Losses for an actuated_pods_state that the target release does not read. That file
+// mostly repeats allocated_pods_state, which the target does read. So only the differences between the two files are
+// lost, and those are the pod resizes that are under way. f stays unchanged unless earlier, the files that were
+// converted before f, has a successfully converted allocated_pods_state.
 func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 	for _, other := range earlier {
 		isAllocatedFile := other.Kind == f.Kind && filepath.Base(other.File) == startup.AllocatedPods

@@ -102,8 +102,9 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	code := assess.Good
 	switch {
-	case s.Reason == undo.Nothing && o.out == "": // with -o, a script waits for the result
-		code = file.Outcome(false)
+	case s.Reason == undo.Nothing && o.out == "":
+		// There was no damage to undo. With -o that counts as a failure, because the output file was not written.
+		code = file.Outcome(false /* strict */)
 	case !s.Repaired || len(s.Faults) > 0:
 		code = exitBad
 	}

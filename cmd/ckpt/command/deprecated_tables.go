@@ -46,11 +46,12 @@ func (t *fileTable) writeRow(cells ...string) {
 	fmt.Fprintln(t.w, strings.Join(cells, "\t")) // only Flush writes
 }
 
-// File adds the row of a file, and flushes after every alignedRows rows.
+// File adds the row for f to the table of the deprecated -o table and -o wide. Findings are counted by severity, as in
+// "1E 2W" for one error and two warnings. The table is flushed after every alignedRows rows.
 func (t *fileTable) File(f report.File) error {
 	v := f.Verdict
 	state := string(v.State)
-	if v.State == kubelet.StateOK && f.Outcome(false) == assess.Bad {
+	if v.State == kubelet.StateOK && f.Outcome(false /* strict */) == assess.Bad {
 		state = "error"
 	}
 	counts := map[kubelet.Severity]int{}

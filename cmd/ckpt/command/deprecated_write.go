@@ -33,7 +33,8 @@ func (o *destination) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.json, "json", false, "report as JSON")
 }
 
-// addFileFlags is addFlags for a command that takes a PATH.
+// addFileFlags defines the flags of a deprecated command that rewrites the file at a PATH: --in-place, --dry-run,
+// --json, --no-color, --show-secrets and --output.
 func (o *destination) addFileFlags(cmd *cobra.Command) {
 	o.addFlags(cmd)
 	showSecretsFlag(cmd, &o.showSecrets)
@@ -50,7 +51,7 @@ func (o *destination) checkDestination(path string) error {
 	default:
 		return fmt.Errorf("%q is an open file, which is not replaced: give -o - or a file's own name", o.out)
 	}
-	source, _ := os.Stat(path) // SameFile is false for one that is missing
+	source, _ := os.Stat(path) // if either file is missing, SameFile is false
 	target, _ := os.Stat(o.out)
 	switch {
 	case !o.dryRun && o.out != input.Stdin && os.SameFile(source, target):

@@ -28,8 +28,9 @@ func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 // diagnoser searches for what damaged blob, the content of the named file.
 type diagnoser func(name string, blob []byte) []kubelet.Explanation
 
-// newDiagnoser returns a diagnoser whose searches each end after patience, except with --deep. The other state files
-// of the node, in the directory of --with, help it to recognise pods.
+// newDiagnoser returns a function that searches for what has damaged a file. Each search ends after the duration
+// patience, unless --deep is given. With --with, r reads the node's other state files from that directory, and the
+// search uses them to recognise pods.
 func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, patience time.Duration, r *input.Reader, opts kubelet.Options) (diagnoser, error) {
 	var otherFiles []any
 	if o.with != "" {

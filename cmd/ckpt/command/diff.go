@@ -140,14 +140,15 @@ func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]nam
 			if err != nil {
 				return nil, nil, err
 			}
-			pair[i] = namedBlob{path, orEmpty(blob)}
+			pair[i] = namedBlob{name: path, blob: orEmpty(blob)} // nil would mean that the file is missing
 		}
 		return [][2]namedBlob{pair}, nil, nil
 	}
 	return readNodePairs(cmd, [2]string{a, b}, [2]host.Options{atA, atB})
 }
 
-// readNodePairs reads two nodes, which the user gave as args, and pairs their state files by name.
+// readNodePairs reads the two nodes at places, and pairs their state files by name. args are the paths by which the
+// user named the nodes, for messages. If only one node has a file, the other half of that pair has a nil blob.
 func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (pairs [][2]namedBlob, nodes []*node.Snapshot, err error) {
 	for i, where := range places {
 		n, err := host.Read(cmd.Context(), where)
@@ -157,7 +158,7 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 		if g := n.Gaps.Denied(); g != nil {
 			return nil, nil, fmt.Errorf("%q: %s cannot be read: permission denied; try sudo", args[i], g.Path)
 		}
-		if g := n.Gaps.Find(gap.StateFile); g != nil { // it must not look like a missing file
+		if g := n.Gaps.Find(gap.StateFile); g != nil { // an unreadable file must not be reported as missing
 			return nil, nil, fmt.Errorf("%q: %w", args[i], g.Err)
 		}
 		nodes = append(nodes, n)
@@ -230,8 +231,9 @@ func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
 	}
 }
 
-// legacyHalfDifferences is for a file that also stores a copy of its state for older kubelets, the legacy half. It
-// returns the fields in which that copy differs, including the copy's checksum if it is wrong.
+// legacyHalfDifferences returns the paths of the fields in which a file contradicts itself. Some formats store a second
+// copy of the state for older kubelets, called the legacy half. The result has the fields in which that copy differs
+// from the main state, and its checksum field if that is wrong.
 func legacyHalfDifferences(v kubelet.Verdict) (paths []string) {
 	for _, f := range v.Findings {
 		if f.Code == finding.HalvesDiffer.Code || f.Code == finding.LegacyMismatch.Code {

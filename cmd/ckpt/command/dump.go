@@ -51,7 +51,7 @@ Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none;
 	showSecretsFlag(cmd, &o.showSecrets)
 	outputFlag(cmd, &o.output, "text", "raw", "json")
 	completeFlag(cmd, "kind", kindNames())
-	_ = cmd.RegisterFlagCompletionFunc("as", completeWith(formatIDs)) // as in completeFlag
+	_ = cmd.RegisterFlagCompletionFunc("as", completeWith(formatIDs)) // cannot fail: the flag is defined above
 	return cmd
 }
 

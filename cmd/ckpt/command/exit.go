@@ -46,7 +46,8 @@ func asUndecided(err error) error {
 	return &exitError{exitUndecided, err}
 }
 
-// exitAfterWrite is exitWith for a command that has printed its answer: if that failed with writeErr, the code is 3.
+// exitAfterWrite returns the error that ends a command after it has printed its answer. That error carries code, and is
+// nil for exitGood. If printing failed with writeErr, the result is that error with exit code 3 instead.
 func exitAfterWrite(code exitCode, writeErr error) error {
 	if writeErr != nil {
 		return asUndecided(writeErr)

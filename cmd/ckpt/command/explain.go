@@ -114,8 +114,8 @@ func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Option
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
-	w.Whole = true
-	result, err := o.assessNode(cmd, w, place, false)
+	w.Whole = true // read all state files, and ask the kubelet where its devices are
+	result, err := o.assessNode(cmd, w, place, false /* oneOfSeveral */)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
@@ -223,15 +223,15 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 	return &pagePrinter{w: out, show: show}, nil
 }
 
-// podNamesForFile returns a function that gives the name of a pod by its UID, or "". If file lies in a kubelet's
-// directory, the names come from that node. They also come from the files of --pods and --containers, which where
-// names.
+// podNamesForFile returns a function that gives the name of a pod by its UID, or "" if the name is unknown. If file
+// lies in a kubelet's directory, the names are read from that node. They are also read from where.Pods and
+// where.Containers, the files of --pods and --containers.
 func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
-	above, _, found := strings.Cut(file, node.StateDir+"/")
-	if !found && where.Pods == "" && where.Containers == "" {
+	nodeRoot, _, inKubeletDir := strings.Cut(file, node.StateDir+"/")
+	if !inKubeletDir && where.Pods == "" && where.Containers == "" {
 		return podNames(), nil
 	}
-	where.Root = path.Join(where.Root, above)
+	where.Root = path.Join(where.Root, nodeRoot)
 	n, err := host.Read(ctx, where)
 	if err != nil {
 		return nil, err
@@ -273,11 +273,13 @@ type whoPrinter struct {
 	faulty   bool
 }
 
-// File prints the verdict of f if that is not good, and keeps its content for the answer in Close. If f is pasted text
-// around one state file, it does the same with that file. Several pasted files each get their own verdict and answer at
-// once.
+// File takes one input file of explain --cpu, --numa or --pod. It prints the file's verdict if that is not good, and
+// keeps the decoded content, from which Close answers the question.
+//
+// If f is pasted text around one state file, that state file is handled in the same way. If the text has several state
+// files, the verdict and the answer for each are printed immediately.
 func (p *whoPrinter) File(f report.File) error {
-	if f.Outcome(false) != assess.Good {
+	if f.Outcome(false /* strict */) != assess.Good {
 		p.faulty = true
 		if err := p.printVerdict(f); err != nil {
 			return err
@@ -289,7 +291,7 @@ func (p *whoPrinter) File(f report.File) error {
 	if len(f.Pasted) == 1 {
 		return p.File(f.Pasted[0])
 	}
-	for _, inner := range f.Pasted { // they may be of other nodes or times, so each answers alone
+	for _, inner := range f.Pasted { // they may be of other nodes or times, so they are not combined
 		if err := errors.Join(p.printVerdict(inner), p.printHolders(inner.Verdict.Content)); err != nil {
 			return err
 		}
@@ -297,8 +299,8 @@ func (p *whoPrinter) File(f report.File) error {
 	return nil
 }
 
-// Close prints the answer from the contents of all files. It prints nothing if there were only bad files without
-// readable content.
+// Close answers --cpu, --numa or --pod from the contents of all files that were passed to File. It prints nothing if a
+// file was not good and no file had readable content.
 func (p *whoPrinter) Close() error {
 	if p.faulty && len(p.contents) == 0 {
 		return nil

@@ -34,8 +34,8 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	w.Whole = admission.NewPod(pod).NeedsDevices()
-	result, err := o.assessNode(cmd, w, *place, false)
+	w.Whole = admission.NewPod(pod).NeedsDevices() // Whole also asks the kubelet for the NUMA nodes of its devices
+	result, err := o.assessNode(cmd, w, *place, false /* oneOfSeveral */)
 	if err != nil {
 		return err
 	}

@@ -35,15 +35,16 @@ func scanLog(blob []byte) *logscan.Report {
 	default:
 		return nil
 	}
-	found, _ := logscan.Read(bytes.NewReader(text)) // which cannot fail
+	found, _ := logscan.Read(bytes.NewReader(text)) // reading from memory cannot fail
 	if !found.IsLog {
 		return nil
 	}
 	return found
 }
 
-// readLog reads the log at path to its end, compressed or not. It returns nil if the path is something else, such as
-// a state file that was pasted with lines of a log; standard input is then still at its start.
+// readLog reads the log at path to its end, compressed or not, and returns the known messages in it. It returns nil if
+// the input is not just a log, as for a state file that was pasted with lines of a log. Any bytes that it took from
+// standard input are then put back, so that the caller can read them again.
 func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Report, error) {
 	var in io.Reader
 	if path == input.Stdin {
@@ -82,6 +83,7 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 // untilInterrupt is a reader that treats Ctrl-C as the end of the input. The output of journalctl -f has no other end.
 type untilInterrupt struct{ io.Reader }
 
+// Read reads from the wrapped reader, and reports an interrupt (Ctrl-C) as the normal end of the input.
 func (r untilInterrupt) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if errors.Is(err, context.Canceled) {
@@ -90,9 +92,11 @@ func (r untilInterrupt) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// openLog opens a file below --root or else outside it, since people save a log beside the copy of its node. If the
-// file cannot be opened, it normally returns nil and no error, because reading the path as a state file reports the
-// failure later. That read does not look outside --root, so a denied permission there is returned.
+// openLog opens the file at path below --root. If it is missing there, path is tried without --root, because people
+// save a log beside the copy of a node.
+//
+// If the file cannot be opened, openLog normally returns nil and no error: the caller then reads path as a state file,
+// which reports the failure. The exception is a denied permission outside --root, which that later read would not see.
 func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, error) {
 	file, err := o.newReader(cmd).Open(path)
 	if o.root != "" && input.ReasonOf(err) == input.Missing {
@@ -121,9 +125,10 @@ func isOnlyALog(path string, head []byte) bool {
 	return scanLog(head[:min(len(head), input.HeadSize)]) != nil || scanLog(head) != nil
 }
 
-// explainIfLog explains paths if they are logs, alone or with one node; without one, they are explained with this
-// node. For other paths, or with --kind or --policy, it prints nothing and returns false. handled is true whenever
-// there is an error.
+// explainIfLog handles ckpt explain if paths are one or more logs, and at most one node. The logs are explained
+// together with that node, or with this machine's node if paths name none. handled reports whether the command is
+// finished, with an answer or an error. For other paths, and with --kind or --policy, nothing is printed and handled is
+// false.
 func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handled bool, err error) {
 	if o.hasSingleFileFlags() {
 		return false, nil
@@ -148,7 +153,7 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 		return false, nil
 	}
 	hasStdin := slices.ContainsFunc(logs, func(f report.File) bool { return f.Name == input.Stdin })
-	if hasStdin { // the interrupt that has ended the input must not end the answer
+	if hasStdin { // Ctrl-C may have ended the input, and must not cancel the answer too
 		cmd.SetContext(context.WithoutCancel(cmd.Context()))
 	}
 	switch place, err := o.oneNodeIn(cmd, others); {
@@ -201,7 +206,8 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 	return exitAfterWrite(code, err)
 }
 
-// runsOn reports whether the pod namespace/name has containers on a node, and none of them waits for a restart.
+// runsOn reports whether the pod called name, given as NAMESPACE/NAME, has a running container on node n and no
+// container that waits for a restart.
 func runsOn(n *node.Snapshot, name string) bool {
 	if n == nil || n.Running == nil {
 		return false

@@ -36,7 +36,7 @@ func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 // readBytes returns the bytes of one file below --root, or of standard input for "-".
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	r := o.newReader(cmd)
-	r.Known = nil
+	r.Known = nil // the names to look for in a directory are not needed for one file
 	// Only Expand reads standard input. Other paths avoid it, because it would list a directory.
 	if path == input.Stdin {
 		for item := range r.Expand([]string{path}) {
@@ -112,8 +112,9 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	return f
 }
 
-// recogniseOtherOwner checks whether blob, the content of f, belongs to a DRA driver or to a program that uses
-// checkpoint.State. If so, it records that in f.
+// recogniseOtherOwner checks whether blob, the content of f, was written by a program other than the kubelet. It sets
+// f.Driver for the checkpoint of a DRA driver, and f.StateFile for a file of the library type checkpoint.State. In both
+// cases it drops the findings that came from reading blob as a kubelet's file.
 func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 	if f.Verdict.Kind == kubelet.Unknown {
 		f.Driver = dradriver.Read(blob)
@@ -132,15 +133,16 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 	}
 }
 
-// mayBeExport reports whether f may be a checkpoint.State that has the same JSON fields as a kubelet's file. That is
-// possible if its kind was guessed from its content alone, and it has findings.
+// mayBeExport reports whether f, which looks like a kubelet's file, may really have been written by another program
+// with the library type checkpoint.State. The two can have the same JSON fields. That is possible if f has findings,
+// and its kind was guessed from its content alone: not from --kind, its node or its name.
 func (how judgeOptions) mayBeExport(f report.File) bool {
 	return len(f.Verdict.Findings) > 0 && how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
 }
 
 // addLog checks whether blob, the content of f, is a log. If so, it stores the known messages in f.Log, and makes the
-// hint of f's first finding suggest ckpt explain. Unless logs are to be judged, it scans only the start, which is
-// enough to recognise one.
+// hint of f's first finding suggest ckpt explain. It scans all of blob only if how.judgeLogs is set. Otherwise it scans
+// the start, which is enough to recognise a log.
 func (how judgeOptions) addLog(f *report.File, blob []byte) {
 	if !how.judgeLogs {
 		blob = blob[:min(len(blob), input.HeadSize)]

@@ -156,11 +156,12 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	return o.confirmAndApply(cmd, job)
 }
 
-// newPlanner returns a function that reads the node and plans its repair. It can be called
-// again: w.Cache has what it has read from standard input.
+// newPlanner returns a function that reads the node with the options w, and plans its repair. The function can be
+// called more than once, even if a flag reads standard input, because w.Cache keeps that input.
 func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Plan, error) {
 	return func(ctx context.Context) (repair.Plan, error) {
-		if o.boot { // leaves time for another remedy if the search for a file's damage finds nothing
+		if o.boot {
+			// The search for a file's damage may find nothing. Half of the time limit is kept for another remedy.
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, bootLimit/2)
 			defer cancel()

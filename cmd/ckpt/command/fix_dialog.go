@@ -106,8 +106,9 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 
 const nothingChanged = "Nothing was changed."
 
-// whyNothingChanged returns the last line for a job that was not carried out. It returns "" if the job was carried out,
-// or if the output already says that nothing was changed.
+// whyNothingChanged returns the closing line of ckpt fix that says that nothing was changed. There is such a line for a
+// dry run with work to do, and for an ordinary fix with nothing to do. The result is "" in all other cases: the job was
+// begun, was not confirmed, or had work to do and was not a dry run, or --undo or --boot found nothing to do.
 func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	switch {
 	case job.Applied.Begun, job.Applied.Written, job.Plan.Refusal == repair.NotConfirmed:
@@ -183,7 +184,8 @@ func logToJournal(env Env, f report.Fix) {
 	}
 }
 
-// commandWithYes returns the command as it was given, with --yes.
+// commandWithYes returns a shell line that repeats the current command with sudo and --yes. If --pods was given, the
+// line supplies the list of pods again, for the node of plan.
 func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string {
 	var snap *node.Snapshot
 	if plan.Assessment != nil {
@@ -193,7 +195,8 @@ func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string
 	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, runsOnNode) + " --yes"
 }
 
-// commandWithSudo returns the command as it was given, for these paths and as root, but without --pods.
+// commandWithSudo returns a shell line that repeats the current command with sudo, for the given paths. It has all
+// flags that the user gave, except --yes and --pods.
 func commandWithSudo(cmd *cobra.Command, paths ...string) string {
 	return "sudo ckpt " + cmd.Name() + rerunArgs(cmd, paths)
 }
@@ -225,8 +228,9 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 	return strings.Join(words, " ")
 }
 
-// openKeyboard returns where a person types the answer: standard input or, if that brings a file, the controlling
-// terminal. It returns nil if nobody can be asked.
+// openKeyboard returns the reader from which to take the user's confirmation, or nil if nobody can be asked. That is
+// normally standard input. If a flag such as --pods - already reads standard input, it is the controlling terminal. The
+// caller must call done to close it.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
 	if usesStdin(cmd, nil) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {

@@ -23,7 +23,7 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 	switch {
 	case err != nil:
 		return nil, err
-	case found == nil || (found.Bare && found.Archive == nil):
+	case found == nil || (found.Bare && found.Archive == nil): // no node, or only a copy of the kubelet's directory
 		return o.stateFilesIn(cmd, dir)
 	case found.Archive != nil:
 		return nil, fmt.Errorf("the node in %q is in an archive: run ckpt fix on the node itself", dir)

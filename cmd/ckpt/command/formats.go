@@ -72,7 +72,7 @@ func listFormats(p *page.Page, all []kubelet.FormatInfo) {
 	t := page.Table{Columns: "lll"}
 	t.Head("FORMAT", "WRITTEN BY", "CONTENT")
 	for _, f := range all {
-		written, _, _ := strings.Cut(joinReleases(f.Written), " with ") // describeFormats names gates
+		written, _, _ := strings.Cut(joinReleases(f.Written), " with ") // the list leaves out the feature gates after "with"
 		t.Row(f.ID, written, f.Title)
 	}
 	p.Table(&t)

@@ -59,7 +59,7 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 		return asUndecided(err)
 	}
 	m := report.Machine{Machine: read.Machine, NoNUMA: read.NoNUMA, Notes: read.Notes}
-	if read.Lost != nil {
+	if read.Lost != nil { // the kubelet would fail to read the CPU topology
 		m.Lost = read.Lost.Error()
 	}
 	if err := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); err != nil && !read.NoNUMA {

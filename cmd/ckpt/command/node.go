@@ -117,7 +117,8 @@ func readNode(ctx context.Context, w host.Options) (*node.Snapshot, error) {
 	return snap, readError(err)
 }
 
-// readError gives an error from reading a node its exit code. Only a wrong setting is a usage error.
+// readError gives exit code 3 to an error from reading a node. A host.SettingError is returned without an exit code,
+// which makes it a usage error. It returns nil for nil.
 func readError(err error) error {
 	if _, isUsage := errors.AsType[*host.SettingError](err); isUsage {
 		return err
@@ -142,8 +143,8 @@ func onlyNode(cmd *cobra.Command, root, path string) (*host.Options, error) {
 	return &only, nil
 }
 
-// sameNodeArgs returns the flags that another command needs to find the same node, with a
-// space before each. They lack --pods, which may need a pipe.
+// sameNodeArgs returns the flags that a suggested command needs to read the same node, such as " --root /host". Each
+// flag has a space before it. --pods is left out, because its value may have come through a pipe.
 func (o *nodeFlags) sameNodeArgs() string {
 	var b strings.Builder
 	givenEmpty := map[string]bool{"config": o.noConfig, "kubelet-flags": o.noFlags}
@@ -179,8 +180,8 @@ func parseSimulatedReleases(names []string, keywords ...string) (found []string,
 	return found, nil
 }
 
-// checkNodeGate returns an error if no simulated release has a feature gate of this name. A gate that only some
-// releases lack passes, since the answers for those releases report it.
+// checkNodeGate returns an error if none of the kubelet releases that ckpt simulates has a feature gate of this name.
+// If only some releases lack the gate, there is no error, because the answers for those releases report it.
 func checkNodeGate(name string) error {
 	all := startup.Releases()
 	if !slices.ContainsFunc(all, func(release string) bool { return config.KnowsGate(release, name) }) {
@@ -189,7 +190,9 @@ func checkNodeGate(name string) error {
 	return nil
 }
 
-// oneNodeIn returns this node if there are no paths, or else the node at the only path. It returns nil for any others.
+// oneNodeIn returns the options for reading the one node that paths stand for. Without paths, that is this machine's
+// node, below --root. It returns nil if there are several paths, or if the only path has no node. A path with several
+// nodes is an error.
 func (o *rootFlag) oneNodeIn(cmd *cobra.Command, paths []string) (*host.Options, error) {
 	switch len(paths) {
 	case 0:

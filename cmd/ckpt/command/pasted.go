@@ -37,8 +37,9 @@ func readablePart(blob []byte) *kubelet.Verdict {
 	return nil
 }
 
-// addPasted stores in f what it finds in blob, if that is pasted text: whole state files, of which it diagnoses the
-// first few, or else the readable part of a truncated one, and any log messages around them.
+// addPasted looks for state files within blob, the content of f, which may be text that a user has pasted. It stores
+// whole state files in f.Pasted, and diagnoses the first few. If there is none and blob could not be decoded, it stores
+// the readable part of a truncated file in f.Readable. In both cases, the log messages in the text go into f.Log.
 func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 	const maxDiagnosed = 5 // each search may take seconds
 	files := pastedIn(f.Verdict, blob)
@@ -57,7 +58,7 @@ func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 			inner.Explanations = how.diagnose(inner.Name, file)
 		}
 		for j := range inner.Explanations {
-			inner.Explanations[j].Was = nil // it has no path to give to ckpt fix
+			inner.Explanations[j].Was = nil // offer no repaired file: an embedded file has no path for ckpt fix
 		}
 		f.Pasted = append(f.Pasted, inner)
 	}

@@ -21,23 +21,24 @@ func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 // error and stops, without waiting for a call that hangs.
 func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func(*worker, T) R) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
-		// Results are checked against ctx, not working. A derived context ends a moment later than its parent, and by
-		// then an interrupt may already have cut a read short.
-		working, stop := context.WithCancel(ctx)
+		// workerCtx only stops the workers. Results are checked against ctx itself, because a derived context ends a
+		// moment later than its parent, and by then an interrupt may already have cut a read short.
+		workerCtx, stop := context.WithCancel(ctx)
 		defer stop()
 		type job struct {
 			item   T
 			result chan R
 		}
-		// Each further goroutine may get three items ahead. Each channel has room for all jobs, so no send waits.
-		underWay := 1 + 3*(n-1)
-		idle := make(chan *job, underWay)
+		// One job is under way at a time, plus three for each goroutine after the first. Each channel has room for
+		// all jobs, so no send waits.
+		maxJobs := 1 + 3*(n-1)
+		idle := make(chan *job, maxJobs)
 		defer close(idle)
-		for range underWay {
+		for range maxJobs {
 			idle <- &job{result: make(chan R, 1)}
 		}
-		jobs := make(chan *job, underWay)
-		order := make(chan *job, underWay) // the same jobs, in the order in which to yield them
+		jobs := make(chan *job, maxJobs)
+		order := make(chan *job, maxJobs) // the same jobs, in the order in which to yield them
 		go func() {
 			defer close(jobs)
 			for item := range items {
@@ -55,7 +56,7 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 			go func() {
 				var w worker
 				for j := range jobs {
-					if working.Err() != nil {
+					if workerCtx.Err() != nil {
 						return
 					}
 					j.result <- judge(&w, j.item)
@@ -67,11 +68,11 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 			if !more {
 				return
 			}
-			var f R
+			var result R
 			if err == nil {
-				f, _, err = receiveOrCancel(ctx, j.result)
+				result, _, err = receiveOrCancel(ctx, j.result)
 			}
-			if !yield(f, err) || err != nil {
+			if !yield(result, err) || err != nil {
 				return
 			}
 			idle <- j
@@ -79,11 +80,12 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func
 	}
 }
 
-// receiveOrCancel receives from c until ctx ends; more is false only if c is closed. A value that
-// arrives after ctx has ended comes with ctx's error, since its read may have been cut short.
+// receiveOrCancel waits for a value from c, or for ctx to end. If c is closed, more is false and err is nil. Otherwise
+// more is true, and err is the error of ctx. So even a value that was received comes with an error if ctx has ended,
+// because the work that produced it may have been cut short.
 func receiveOrCancel[T any](ctx context.Context, c <-chan T) (v T, more bool, err error) {
 	select {
-	case v, more = <-c:
+	case v, more = <-c: // c comes first if both are ready
 	default:
 		select {
 		case v, more = <-c:

@@ -29,8 +29,9 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *host.Pla
 	return host.FindPlaces(where, stdin, paths)
 }
 
-// markMultiple yields the same places, with the field several set if there is more than one node. To know that, it
-// holds the first node back until a second one comes or the sequence ends.
+// markMultiple yields each element of all, which is a node or an error from searching for nodes. It sets the field
+// several if there is more than one node. To know that, it holds the first node back until a second one comes or the
+// sequence ends.
 func markMultiple(all iter.Seq[host.Place]) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		several := false

@@ -53,8 +53,8 @@ func (p *progress) advance() {
 	}
 	p.last, p.shown = now, true
 	left := ""
-	if part := p.part(p.done); part > 0 {
-		left = fmt.Sprintf(", %v left", time.Duration(float64(spent)*(1/part-1)).Round(time.Second))
+	if fraction := p.part(p.done); fraction > 0 {
+		left = fmt.Sprintf(", %v left", time.Duration(float64(spent)*(1/fraction-1)).Round(time.Second))
 	}
 	count := page.Count(p.done, strings.TrimSuffix(p.what, "s"), p.what)
 	fmt.Fprintf(p.w, "\r%s, %.0f/s%s\x1b[K", count, float64(p.done)/spent.Seconds(), left)

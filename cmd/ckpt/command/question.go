@@ -55,7 +55,7 @@ func completeWith(words func() []string) cobra.CompletionFunc {
 	}
 }
 
-// completeFlag offers words to the shell for a flag that addFlags has defined.
+// completeFlag makes the shell offer words as the values of a flag. The flag must already be defined on cmd.
 func completeFlag(cmd *cobra.Command, flag string, words []string) {
 	// This fails only if the flag does not exist, which the test of completions would notice.
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
@@ -122,7 +122,7 @@ func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict 
 	return v
 }
 
-// withFileName returns opts for the file at path. Standard input has no name.
+// withFileName returns opts with FileName set to path. If path is "-", for standard input, it returns opts unchanged.
 func withFileName(opts kubelet.Options, path string) kubelet.Options {
 	if path != input.Stdin {
 		opts.FileName = path
@@ -172,8 +172,8 @@ func gateNames() []string {
 	return []string{kubelet.GateExclusiveCPUResize, kubelet.GatePodLevelResourceManagers}
 }
 
-// parseRelease finds the minor release in 1.35, v1.35 or v1.35.4. It ignores spaces,
-// which may follow the commas of a list.
+// parseRelease returns the minor release, such as "1.35", for a value of --kubelet such as 1.35, v1.35 or v1.35.4. It
+// ignores surrounding spaces, which may follow the commas of a list. It fails for a release that ckpt does not know.
 func parseRelease(text string) (string, error) {
 	if r, ok := kubelet.ParseRelease(strings.TrimSpace(text)); ok {
 		return r.Name, nil
@@ -204,7 +204,7 @@ func parseGates(list []string, checkName func(name string) error) (gates map[str
 	return gates, nil
 }
 
-// checkFileGate refuses a gate that changes no state file.
+// checkFileGate returns an error unless name is one of the feature gates that affect a state file.
 func checkFileGate(name string) error { return checkValue("--gates", name, gateNames()) }
 
 func unknownValueError(flag, value string, known []string) error {

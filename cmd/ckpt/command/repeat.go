@@ -77,8 +77,8 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answe
 	}
 }
 
-// replaceFile replaces a file atomically, since others read it at any time. It does not sync:
-// the file may be lost in a power cut.
+// replaceFile atomically replaces the content of the named file with text, because other programs may read it at any
+// time. It does not sync, so the file may be lost in a power cut.
 func replaceFile(name string, text []byte) error {
 	if info, err := os.Lstat(name); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("--write: %q is not a regular file", name)

@@ -35,6 +35,7 @@ type maskWatcher struct {
 	hasMask, namesFlag *atomic.Bool
 }
 
+// Write passes p on unchanged. It records whether p has masked text, and whether p mentions --show-secrets.
 func (w maskWatcher) Write(p []byte) (int, error) {
 	text := string(p)
 	if secret.HasMask(text) {
@@ -46,8 +47,9 @@ func (w maskWatcher) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// explainMasks watches the output of root. The function that it returns adds a note on --show-secrets, if the command
-// that has run printed a mask for people to read.
+// explainMasks wraps the output streams of root to notice when masked text is printed. The caller calls the returned
+// function with the command that has run. That function prints a note about --show-secrets if the output is for people,
+// has masked text, and does not already mention the flag.
 func explainMasks(root *cobra.Command) func(*cobra.Command) {
 	var hasMask, namesFlag atomic.Bool
 	root.SetOut(maskWatcher{root.OutOrStdout(), &hasMask, &namesFlag})

@@ -80,13 +80,13 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 
 // printSorted prints state as indented JSON with sorted keys. It is masked, unless --show-secrets is given.
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
-	hide := ""
+	mask := ""
 	if !o.secrets {
 		state = secret.Content(state)
-		hide = secret.Hidden
+		mask = secret.Hidden
 	}
 	if s, ok := state.(*kubelet.AllocatedState); ok {
-		if pods := s.Objects(hide); pods != nil {
+		if pods := s.Objects(mask); pods != nil { // kubelets from 1.38 on store whole pods
 			state = map[string]any{"pods": pods}
 		}
 	}

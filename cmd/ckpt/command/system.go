@@ -64,8 +64,8 @@ type cancellableReader struct {
 	ended bool
 }
 
-// Read reads in another goroutine, and returns the context's error as soon as that ends. What the abandoned read gets
-// is lost.
+// Read reads from the wrapped reader in another goroutine, so that it can return the error of s.ctx as soon as that
+// context ends. The unfinished read is then abandoned, and any bytes that it gets are lost.
 func (s *cancellableReader) Read(p []byte) (int, error) {
 	if err := s.ctx.Err(); err != nil { // an abandoned read may still be running
 		return 0, err
@@ -79,15 +79,15 @@ func (s *cancellableReader) Read(p []byte) (int, error) {
 	}
 	done := make(chan result, 1)
 	// The reader may still write into its buffer after Read has returned.
-	own := make([]byte, len(p))
+	buf := make([]byte, len(p))
 	go func() {
-		n, err := s.r.Read(own)
+		n, err := s.r.Read(buf)
 		done <- result{n, err}
 	}()
 	select {
 	case r := <-done:
 		s.ended = r.err == io.EOF
-		return copy(p, own[:r.n]), r.err
+		return copy(p, buf[:r.n]), r.err
 	case <-s.ctx.Done():
 		return 0, s.ctx.Err()
 	}

@@ -159,18 +159,19 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 	return o.judgeAll(cmd, r, paths, p, how)
 }
 
-// fileOptions returns the options for printing single files. Suggested commands repeat the user's flags.
+// fileOptions returns the options for printing single files, including the user's flags that suggested commands repeat.
+// releases are the kubelet releases that the user asked about.
 func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) report.Options {
 	show := o.reportOptions()
 	show.Root = o.root
-	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil, false)
+	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil, false /* runsOnNode */)
 	withoutRoot := o.nodeFlags
 	withoutRoot.root = ""
 	show.Asked.Flags = withoutRoot.sameNodeArgs()
-	if o.pods != input.Stdin { // flags cannot bring a pipe with them
-		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil, false)
+	if o.pods != input.Stdin { // --pods - needs a pipe, which a list of flags cannot express
+		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil, false /* runsOnNode */)
 	}
-	if known, _ := parseSimulatedReleases(releases); len(known) == 1 { // ckpt fix takes one, which it can simulate
+	if known, _ := parseSimulatedReleases(releases); len(known) == 1 { // ckpt fix takes only one simulated release
 		show.Asked.Release = known[0]
 	}
 	return show

@@ -42,9 +42,9 @@ func (o *verifyOptions) flagsRuleOutNode() bool {
 // file. The snapshot is nil if there is no such node, or if the flags say to judge files alone. judgeOnNode reports
 // whether the node's assessment covers this file.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
-	at, file, ok := host.NodeOfFile(host.Options{Root: n.o.root}, name)
-	if !ok || n.o.flagsRuleOutNode() {
-		n.detached = n.detached || ok
+	at, file, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, name)
+	if !inKubeletDir || n.o.flagsRuleOutNode() {
+		n.detached = n.detached || inKubeletDir // for the note that a flag kept a file from its node
 		return nil, false, nil
 	}
 	if n.snap == nil {
@@ -68,22 +68,24 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	snap, covers, err := n.readNodeOf(name)
-	if !covers {
+	snap, judgeOnNode, err := n.readNodeOf(name)
+	if !judgeOnNode {
 		return nil, err
 	}
-	how := n.o.assessOptions(n.where, snap, false)
+	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
 	how.File = filepath.Base(name)
 	return n.o.assessInTime(n.cmd, snap, how)
 }
 
-// flagsForFiles returns the flags for judging the content of each file at paths. If all files lie on one node, a
-// release such as "next" becomes a number by that node's kubelet. Feature gates that change no file are then left out,
-// since the assessment of the node takes them into account.
+// flagsForFiles returns the flags for judging the content of each file at paths, and sets n.settings.
+//
+// If all files lie on one node, and the first is judged as part of it, the releases are taken from that node, so that
+// "next" becomes a number. Feature gates that affect no state file are then left out, because the assessment of the
+// node takes them into account. Otherwise the result has the user's flags, with the feature gates of --set added.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
-	q := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
-	snap, covers, err := n.readNodeOf(paths[0])
+	flags := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
+	snap, judgeOnNode, err := n.readNodeOf(paths[0])
 	elsewhere := func(name string) bool {
 		at, _, ok := host.NodeOfFile(host.Options{Root: o.root}, name)
 		return !ok || at.Root != n.where.Root
@@ -92,16 +94,16 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 		return nil, err
 	}
 	n.settings, err = o.fileSettings(n.cmd)
-	if !covers || slices.ContainsFunc(paths, elsewhere) {
-		q.gates = slices.Concat(q.gates, n.settings.gates)
-		return q, err
+	if !judgeOnNode || slices.ContainsFunc(paths, elsewhere) {
+		flags.gates = slices.Concat(flags.gates, n.settings.gates)
+		return flags, err
 	}
-	q.releases = snap.Releases
-	q.gates = slices.DeleteFunc(slices.Clone(o.gates), func(gate string) bool {
+	flags.releases = snap.Releases
+	flags.gates = slices.DeleteFunc(slices.Clone(o.gates), func(gate string) bool {
 		name, _, _ := strings.Cut(gate, "=")
 		return checkFileGate(name) != nil
 	})
-	return q, err
+	return flags, err
 }
 
 // noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.

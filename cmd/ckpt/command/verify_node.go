@@ -121,8 +121,8 @@ type unreadError struct {
 	parts int
 }
 
-// add counts one more unreadable part. It prints the error of the previous one, since the command ends with only the
-// last.
+// add records err, the error for one more part of the input that cannot be read. Only the last such error is kept for
+// the end of the command, so add prints the previous one now.
 func (e *unreadError) add(cmd *cobra.Command, err error) {
 	if e.last != nil {
 		printNote(cmd, e.last.Error())
@@ -158,8 +158,9 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err err
 	return o.hostOptions(cmd, o.set)
 }
 
-// assessNode reads the node at a place with the options in where, and assesses it. oneOfSeveral says that the command
-// checks other nodes too, which changes the commands that the answer suggests.
+// assessNode reads one node and assesses it. where has the options from the command line, and at gives the node's
+// location, which replaces the location in where. oneOfSeveral says that the command checks other nodes too, which
+// changes the commands that the answer suggests.
 func (o *verifyOptions) assessNode(cmd *cobra.Command, where, at host.Options, oneOfSeveral bool) (*assess.Result, error) {
 	where.Archive, where.Root, where.Bare = at.Archive, at.Root, at.Bare
 	snap, err := readNode(cmd.Context(), where)
@@ -172,7 +173,9 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, where, at host.Options, o
 		}
 	}
 	how := o.assessOptions(where, snap, oneOfSeveral)
-	if cmd.Flag("pods") != nil && !stdinIsTaken(cmd, cmd.Flags().Args()) { // deprecated commands lack the flag
+	// The answer may suggest running this command again with a list of pods piped in. That needs the flag --pods,
+	// which deprecated commands lack, and a standard input that nothing else reads.
+	if cmd.Flag("pods") != nil && !stdinIsTaken(cmd, cmd.Flags().Args()) {
 		how.Question = o.commandLine
 		if !how.Copied && !oneOfSeveral {
 			how.Question = "sudo " + o.commandLine
@@ -181,7 +184,8 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, where, at host.Options, o
 	return o.assessInTime(cmd, snap, how)
 }
 
-// assessInTime assesses a snapshot, and limits the search for the damage of its files. An error has exit code 3.
+// assessInTime assesses the node in snap, with a time limit on the search for what has damaged its files. Any error
+// that it returns carries exit code 3.
 func (o *verifyOptions) assessInTime(cmd *cobra.Command, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), o.patience())
 	defer cancel()
@@ -202,8 +206,9 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 	return how
 }
 
-// nodeAnswer converts a result for output. It adds the sudo command if access was denied and, for JSON, each file's
-// own verdict.
+// nodeAnswer converts the assessment of a node to the form that package report prints. If access was denied, it adds
+// the command to repeat with sudo. For JSON, it adds each file's own verdict. For the deprecated preflight command, it
+// says why the answer is unknown if the machine could not be read.
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	a := report.AnswerOf(result)
 	if a.Denied != "" {

@@ -37,8 +37,9 @@ var policySettings = map[string]kubelet.Kind{
 	"memoryManagerPolicy": kubelet.Memory, "memory-manager-policy": kubelet.Memory,
 }
 
-// fileSettings sorts the flags about a node by their meaning for a single file. It fails for a setting that no kubelet
-// has.
+// fileSettings works out which of the flags that describe a node, such as --set and --machine, also apply to a file
+// without its node, and which cannot be checked there. It fails if a value of --set is malformed, or is a setting that
+// no kubelet has.
 func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 	s := fileSettings{policies: map[kubelet.Kind]string{}, policyFlags: map[kubelet.Kind]string{}, policy: o.policy}
 	for _, setting := range o.set {
@@ -52,7 +53,7 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 		s.add(name, value)
 	}
 	nodeOnly := []string{"config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"}
-	if cmd.Name() == "verify" { // explain takes the names of pods from the list
+	if cmd.Name() == "verify" { // explain can use --pods without a node, for the names of pods
 		nodeOnly = append(nodeOnly, "pods")
 	}
 	for _, name := range nodeOnly {
@@ -63,7 +64,9 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 	return s, nil
 }
 
-// add records one setting of --set.
+// add records what --set name=value means for a file that is judged without its node. A valid policy applies to the
+// files of its manager, unless it contradicts --policy. A feature gate applies if it affects a state file. Any other
+// setting can be checked only on a node, and goes into s.needNode.
 func (s *fileSettings) add(name, value string) {
 	kind := policySettings[name]
 	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)

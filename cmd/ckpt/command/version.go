@@ -22,8 +22,8 @@ func printVersion(cmd *cobra.Command) error {
 	return asUndecided(err)
 }
 
-// versionLine returns what the Go tool recorded in this binary: a tag, or the commit
-// and whether it was changed.
+// versionLine returns the line that ckpt version prints: the version of ckpt, the Go version, and the platform. ckpt's
+// version is the one that the Go tool recorded in the binary, which is a tag or is derived from the commit.
 func versionLine() string {
 	v := "unknown"
 	if info, ok := debug.ReadBuildInfo(); ok {

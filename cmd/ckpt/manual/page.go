@@ -49,7 +49,8 @@ func writeCommands(page *strings.Builder, commands []*cobra.Command) {
 	}
 }
 
-// roffParagraphs marks up text as the help shows it: indented lines stay as they are.
+// roffParagraphs converts help text to paragraphs in roff, the markup of man pages. A paragraph that starts with a
+// space, such as an example, keeps its line breaks and indentation.
 func roffParagraphs(text string) string {
 	var page strings.Builder
 	for paragraph := range strings.SplitSeq(strings.Trim(text, "\n"), "\n\n") {
@@ -62,7 +63,7 @@ func roffParagraphs(text string) string {
 	return page.String()
 }
 
-// escapeRoff writes text so that nothing in it is a command of roff.
+// escapeRoff escapes text for a man page, so that roff, the formatter, takes none of it for a command.
 func escapeRoff(text string) string {
 	lines := strings.Split(strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text), "\n")
 	for i, line := range lines {

@@ -61,17 +61,17 @@ func (p *Page) Answer(s Style, sentence string, rows ...Row) {
 	p.Rows(rows...)
 }
 
-// Rows writes labelled rows whose texts are aligned. It skips rows without text, and wraps those that people do not
-// copy.
+// Rows writes labelled rows whose texts are aligned. It skips rows without text. Long text is wrapped, except in rows
+// that people copy, such as a command.
 func (p *Page) Rows(rows ...Row) {
-	label := len("cause")
+	labelWidth := len("cause") // at least this wide, so that the rows of different answers line up
 	for _, r := range rows {
 		if r.Text != "" {
-			label = max(label, termtext.Width(r.Label))
+			labelWidth = max(labelWidth, termtext.Width(r.Label))
 		}
 	}
 	for _, r := range rows {
-		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, label)), {Text: "  "}}
+		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, labelWidth)), {Text: "  "}}
 		switch {
 		case r.Text == "":
 		case r.isCopyable():

@@ -17,8 +17,12 @@ const (
 var sgr = [...]string{Plain: "", Strong: "1", Faint: "2", Good: "32", Caution: "33", Bad: "31",
 	"1;36", "1;35", "1;32", "1;33", "1;34"}
 
-// Series returns a colour for the nth of several things. The colours repeat.
-func Series(n int) Style { return Bad + 1 + Style(n%(len(sgr)-int(Bad)-1)) }
+// Series returns the colour for item n of a series, such as the pods on a map, counted from 0. The colours repeat.
+func Series(n int) Style {
+	const first = Bad + 1 // in the table sgr, the colours for series follow the named styles
+	colours := len(sgr) - int(first)
+	return first + Style(n%colours)
+}
 
 // Span is a piece of a line in one style.
 type Span struct {

@@ -92,7 +92,8 @@ func (t *Table) widths() []int {
 	return widths
 }
 
-// writeTableRow writes one row, with each cell padded to the width of its column. Columns of width 0 are skipped.
+// writeTableRow writes one row, with each cell padded to the width of its column. Columns of width 0 are skipped. A
+// column of type 'r' is aligned right. A column of type 'p' is prose: its text is wrapped, and it ends the row.
 func (p *Page) writeTableRow(t *Table, widths []int, cells []Span) {
 	line := []Span{{Text: strings.Repeat(" ", t.Indent)}}
 	between := 0

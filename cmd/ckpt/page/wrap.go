@@ -13,28 +13,28 @@ const minWrapWidth = 24
 // very little room, it returns one line.
 func (p *Page) wrap(text string, indent int) []string {
 	text = termtext.Sanitize(text)
-	room := p.columns - indent
-	if room < minWrapWidth {
+	maxWidth := p.columns - indent
+	if maxWidth < minWrapWidth {
 		return []string{text}
 	}
 	var lines []string
-	line, used := "", 0
+	line, lineWidth := "", 0
 	list := splitWords(text)
 	for i, word := range list {
-		n := termtext.Width(word)
-		need := used + 1 + n
+		wordWidth := termtext.Width(word)
+		widthNeeded := lineWidth + 1 + wordWidth
 		if i+1 < len(list) && belongTogether(word, list[i+1]) {
-			need += 1 + termtext.Width(list[i+1])
+			widthNeeded += 1 + termtext.Width(list[i+1])
 		}
 		mayBreak := i == 0 || !belongTogether(list[i-1], word)
-		if line != "" && need > room && mayBreak {
+		if line != "" && widthNeeded > maxWidth && mayBreak {
 			lines = append(lines, line)
-			line, used = "", 0
+			line, lineWidth = "", 0
 		}
 		if line != "" {
-			line, used = line+" ", used+1
+			line, lineWidth = line+" ", lineWidth+1
 		}
-		line, used = line+word, used+n
+		line, lineWidth = line+word, lineWidth+wordWidth
 	}
 	return append(lines, line)
 }

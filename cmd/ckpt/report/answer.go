@@ -45,7 +45,9 @@ type Told struct {
 	undecided bool   // it is not known whether the kubelet starts
 }
 
-// isLike reports whether two answers are printed as one. The rows of a group may name their own release.
+// isLike reports whether the answers for two releases can be printed as one. They need the same group, outcome and
+// sentence. A group above 0 was assigned by AnswerOf, which has already compared the answers; their rows may then
+// differ in the release that they name. Without a group, the rows must be equal too.
 func (t Told) isLike(other Told) bool {
 	sameRows := t.group > 0 || slices.Equal(t.Rows, other.Rows)
 	return t.group == other.group && t.Outcome == other.Outcome && t.Sentence == other.Sentence && sameRows
@@ -85,7 +87,7 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
 		t := toldOf(&r.Answers[i])
-		t.group = firstLikeAnswer(r.Answers, i) + 1
+		t.group = firstLikeAnswer(r.Answers, i) + 1 // 0 would mean no group
 		a.Told = append(a.Told, t)
 	}
 	return a
@@ -132,7 +134,8 @@ func firstOfEachCode(all []kubelet.Finding) (shown []kubelet.Finding, rest []str
 	return shown, rest
 }
 
-// warningHints returns what to do about the warnings, with each hint once. A bad answer has its own steps instead.
+// warningHints returns the advice for the node's warnings, without duplicates. It returns nil if the node's main answer
+// is bad, because that answer already says what to do.
 func (a *NodeAnswer) warningHints() (hints []string) {
 	if a.result == nil || a.result.Main.Outcome == assess.Bad {
 		return nil

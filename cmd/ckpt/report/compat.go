@@ -35,7 +35,8 @@ func (s *Start) assessOptions() assess.Options {
 	return assess.Options{Settings: s.Settings, File: s.File, Copied: s.Copied, Several: s.Several, Flags: s.Flags}
 }
 
-// assessStart assesses the start with package assess, and returns its answer.
+// assessStart returns the answer for the simulated start s: whether the kubelet starts, what the problems are, and what
+// to do about them.
 func (s *Start) assessStart() *assess.Answer {
 	subject := assess.Scenario{Options: s.assessOptions(), Node: s.Node, Start: s.Answer, Plan: s.Plan, Find: s.Find, Planned: s.Planned}
 	return new(assess.AnswerFor(&subject))
@@ -47,9 +48,9 @@ func (s *Start) Tell() Told { return toldOf(s.assessStart()) }
 // Advised reports whether ckpt verify would recommend ckpt fix for this start, at least as an alternative.
 func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 
-// Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken, or
-// is a dry run with work to do. Otherwise it is the node's outcome after the plan, or Good for files alone.
-// The command takes its exit code from the repair itself.
+// Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken,
+// found a backup that it cannot restore, or is a dry run with work to do. Otherwise it is the node's outcome after the
+// plan, or Good for a fix of single files. ckpt fix does not use this method for its exit code.
 func (f *Fix) Outcome() Outcome {
 	blocked := f.Obstacle != "" && !f.Undo
 	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
@@ -89,5 +90,6 @@ func PlainEnv(n *node.Snapshot, copied bool) []kubelet.Finding {
 	return assess.PlainEnvFindings(n, copied)
 }
 
-// HidePods hides the whole pods in the text of an allocated_pods_state.
+// HidePods masks the podList field in the text of an allocated_pods_state, because the pod specs in it may have
+// secrets.
 func HidePods(text string) string { return secret.HidePods(text) }

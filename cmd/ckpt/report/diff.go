@@ -42,7 +42,8 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	return d
 }
 
-// DiffOfMissing returns the Diff for a file that only one of two nodes has: b if aIsMissing is set, else a.
+// DiffOfMissing returns the Diff for a state file that only one of two nodes has. a and b are the paths of the file on
+// the two nodes. aIsMissing is true if the file at a is missing, and false if the file at b is.
 func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
 	if aIsMissing {
@@ -147,26 +148,32 @@ func (h Holdings) comparableFacts() (all []fact) {
 		if c.Container != "" {
 			who += ", container " + c.Container
 		}
-		all = append(all, fact{who + ": CPUs", c.CPUs, 0}, fact{who + ": memory", describeMemory(c.Memory), 0},
-			fact{who + ": devices", describeDevices(c.Devices), 0}, fact{who + ": requests", c.describeRequests(), 0})
+		all = append(all,
+			fact{what: who + ": CPUs", value: c.CPUs},
+			fact{what: who + ": memory", value: describeMemory(c.Memory)},
+			fact{what: who + ": devices", value: describeDevices(c.Devices)},
+			fact{what: who + ": requests", value: c.describeRequests()})
 	}
-	all = append(all, fact{"all other pods: CPUs", h.Shared, 0})
+	all = append(all, fact{what: "all other pods: CPUs", value: h.Shared})
 	for _, n := range h.NUMA {
 		for name, t := range n.memoryTables {
 			what := fmt.Sprintf("NUMA node %d: %s", n.ID, name)
-			all = append(all, fact{what, page.Size(t.TotalMemSize), t.TotalMemSize})
+			all = append(all, fact{what: what, value: page.Size(t.TotalMemSize), bytes: t.TotalMemSize})
 			if t.SystemReserved > 0 {
-				all = append(all, fact{what + " reserved for the system", page.Size(t.SystemReserved), t.SystemReserved})
+				reserved := what + " reserved for the system"
+				all = append(all, fact{what: reserved, value: page.Size(t.SystemReserved), bytes: t.SystemReserved})
 			}
 		}
 	}
 	for _, d := range h.Plugins {
-		all = append(all, fact{d.Resource + ": registered devices", fmt.Sprint(d.Registered), 0})
+		all = append(all, fact{what: d.Resource + ": registered devices", value: fmt.Sprint(d.Registered)})
 	}
 	return slices.DeleteFunc(all, func(f fact) bool { return f.value == "" })
 }
 
-// diffFacts returns a line for each fact that is not the same in both.
+// diffFacts compares the old facts a with the new facts b, which are matched by their labels. It returns a line "LABEL
+// OLD → NEW" for each fact that was changed, removed or added. For an amount of memory, the line also says how much
+// more or less there is.
 func diffFacts(a, b []fact) (lines []string) {
 	byWhat := func(list []fact) map[string]fact {
 		m := map[string]fact{}
@@ -177,17 +184,17 @@ func diffFacts(a, b []fact) (lines []string) {
 	}
 	old, now := byWhat(a), byWhat(b)
 	for _, f := range a {
-		n, found := now[f.what]
-		if n == f {
+		updated, found := now[f.what]
+		if updated == f {
 			continue
 		}
-		line := formatChange(f.what, f.value, n.value)
+		line := formatChange(f.what, f.value, updated.value)
 		switch {
-		case !found:
-		case n.bytes > f.bytes:
-			line += ", " + page.Size(n.bytes-f.bytes) + " more"
-		case n.bytes < f.bytes:
-			line += ", " + page.Size(f.bytes-n.bytes) + " less"
+		case !found: // the fact was removed, so there is no amount to compare
+		case updated.bytes > f.bytes:
+			line += ", " + page.Size(updated.bytes-f.bytes) + " more"
+		case updated.bytes < f.bytes:
+			line += ", " + page.Size(f.bytes-updated.bytes) + " less"
 		}
 		lines = append(lines, line)
 	}

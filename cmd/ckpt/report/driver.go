@@ -20,9 +20,10 @@ type Driver struct {
 	Missing  []string `json:"missing"`
 }
 
-// DriverOf compares c, the checkpoint that a DRA driver keeps in file, with the claims in the kubelet's state. The
-// result lists the claims that only one side has. Its Claims are those of both sides, with the names that the kubelet
-// knows; one that the driver lacks has no state.
+// DriverOf compares c, the checkpoint that a DRA driver keeps in file, with the resource claims in the kubelet's state.
+// In the result, OnlyHere has the UIDs of the claims that only the driver has. Missing has those that only the kubelet
+// has for this driver. Claims has the claims of both sides, with the names that the kubelet knows; a missing claim has
+// an empty State.
 func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Driver {
 	d := Driver{File: file, Checkpoint: c, OnlyHere: []string{}, Missing: []string{}}
 	for _, claim := range c.Claims {

@@ -24,6 +24,9 @@ func Explain(w io.Writer, f File, o Options) error {
 	return writePage(w, p)
 }
 
+// writeExplanation writes what ckpt explain shows for one file: the messages of any log in it, the answer for the file,
+// its assignments, and then the same for each state file that was pasted into it. If the file has no error of its own
+// but its node's outcome is not good, the node's answer replaces the file's.
 func (f File) writeExplanation(p *page.Page, o Options) {
 	if f.isOnlyALog() {
 		f.writeLog(p, o)
@@ -94,7 +97,8 @@ func (f File) formatRows() (rows output.Rows) {
 	return rows
 }
 
-// intactEntries names the pods whose entries lie before the place where the file breaks off.
+// intactEntries returns a phrase such as "the entries of pods a and b" for the pods whose entries are still complete in
+// a truncated file. It returns "" if there are none, or if the file is not truncated.
 func (f File) intactEntries(o Options) string {
 	if len(f.Explanations) == 0 {
 		return ""
@@ -127,22 +131,22 @@ const maxAlike = 5
 func (f File) addFindings(rows *output.Rows) {
 	inAnswer := []string{finding.Mismatch.Code, finding.LegacyMismatch.Code, finding.NoChecksum.Code, finding.Unverifiable.Code,
 		finding.Refused.Code, finding.NeedsContainers.Code, finding.NeedsNode.Code, finding.StartsEmpty.Code}
-	isInAnswer := func(x kubelet.Finding) bool { return slices.Contains(inAnswer, x.Code) }
+	isInAnswer := func(item kubelet.Finding) bool { return slices.Contains(inAnswer, item.Code) }
 	shown, rest := firstOfEachCode(slices.DeleteFunc(f.worstFirst(), isInAnswer))
-	hint := ""
-	for _, x := range shown {
-		if x.Severity == kubelet.SeverityError {
-			x.Hint = ""
+	hint := "" // of the previous finding; it is added once the next finding has a different one
+	for _, item := range shown {
+		if item.Severity == kubelet.SeverityError {
+			item.Hint = ""
 		}
-		if x.Hint != hint {
+		if item.Hint != hint {
 			rows.Add("", hint)
 		}
-		hint = x.Hint
-		text := x.Message + " (" + x.Code + ")"
-		if x.Path != "" {
-			text = x.Path + ": " + text
+		hint = item.Hint
+		text := item.Message + " (" + item.Code + ")"
+		if item.Path != "" {
+			text = item.Path + ": " + text
 		}
-		rows.Add(string(x.Severity), text)
+		rows.Add(string(item.Severity), text)
 	}
 	rows.Add("", hint)
 	rows.Add("", rest...)

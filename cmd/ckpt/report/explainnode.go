@@ -63,6 +63,7 @@ type explainedObject struct {
 	Claims  []dradriver.Status `json:"claims,omitempty"`
 }
 
+// object returns the JSON form of the explained node: its answer, assignments, DRA drivers and claims.
 func (e Explained) object(o Options) *explainedObject {
-	return &explainedObject{e.jsonObject(o), e.Holdings, notNil(e.Drivers), e.claims()}
+	return &explainedObject{nodeObject: e.jsonObject(o), Holdings: e.Holdings, Drivers: notNil(e.Drivers), Claims: e.claims()}
 }

@@ -96,7 +96,9 @@ func (f File) Outcome(strict bool) assess.Outcome {
 	return f.facts().Outcome(strict)
 }
 
-// isBad reports whether the file is bad for its node or, without one, is a driver's corrupt checkpoint or has an error.
+// isBad reports whether the file has a fault. If the file was checked on its node, the node's outcome decides.
+// Otherwise a DRA driver's checkpoint is bad if it is corrupt, and any other file is bad if it has a finding of
+// severity error.
 func (f File) isBad() bool {
 	switch {
 	case f.OnNode != nil:
@@ -119,7 +121,9 @@ func (f File) isUnreadable() bool {
 	return f.Failure != nil || f.Verdict.State == kubelet.StateMissing || f.Verdict.State == kubelet.StateUnreadable
 }
 
-// allFindings returns the findings that only the node shows, and the file's own.
+// allFindings returns the findings from checking the file on its node, if it was, followed by the findings about the
+// file itself. A finding from the node is left out if the file has one with the same code, or if it only says that the
+// kubelet refuses a file that has errors of its own.
 func (f File) allFindings() []kubelet.Finding {
 	if f.OnNode == nil {
 		return f.Verdict.Findings
@@ -136,7 +140,8 @@ func (f File) hasFinding(code string) bool {
 	return slices.ContainsFunc(f.Verdict.Findings, func(x kubelet.Finding) bool { return x.Code == code })
 }
 
-// hasErrors reports whether the file has an error of its own, not only one that its node shows.
+// hasErrors reports whether the verdict on the file's own bytes has a finding of severity error. Findings from checking
+// the file on its node do not count.
 func (f File) hasErrors() bool { return countBySeverity(f.Verdict.Findings, kubelet.SeverityError) > 0 }
 
 func countBySeverity(findings []kubelet.Finding, s kubelet.Severity) (n int) {
@@ -157,7 +162,7 @@ func baseName(path string) string {
 // severities lists the severities, the worst first.
 var severities = []kubelet.Severity{kubelet.SeverityError, kubelet.SeverityWarning, kubelet.SeverityInfo}
 
-// worstFirst returns the file's own findings by their severity.
+// worstFirst returns a copy of the findings in the file's verdict, sorted with the most severe first.
 func (f File) worstFirst() []kubelet.Finding {
 	return slices.SortedStableFunc(slices.Values(f.Verdict.Findings), finding.WorstFirst)
 }

@@ -41,7 +41,8 @@ func (f File) facts() *fileanswer.File {
 	return facts
 }
 
-// answer returns the answer for the file without its node.
+// answer returns the answer for the file, judged without its node. d is brief for ckpt verify and detailed for ckpt
+// explain. The commands that the answer suggests repeat the user's flags, which o has.
 func (f File) answer(o Options, d detail) fileanswer.Answer {
 	facts := f.facts()
 	facts.Explanations = output.MaskExplanations(f.Explanations, o.ShowSecrets)
@@ -62,7 +63,8 @@ func (f File) answer(o Options, d detail) fileanswer.Answer {
 
 func (f File) firstLine(a *fileanswer.Answer) string { return DisplayName(f.Name) + a.Sentence }
 
-// styleOf returns the style of the answer's first line. A good outcome for a file that is not valid calls for caution.
+// styleOf returns the style of the first line of a file's answer: Bad for a bad outcome, Good if the file is known to
+// be valid, and Caution for anything else.
 func styleOf(a *fileanswer.Answer) page.Style {
 	switch {
 	case a.Outcome == assess.Bad:
@@ -108,7 +110,8 @@ type textPrinter struct {
 	generalSteps map[string]bool
 }
 
-// addFile writes the answer for the file, or its node's answer if it was checked on a node.
+// addFile writes the answer for the file, or its node's answer if it was checked on a node. A next step that is the
+// same for many files is printed only for the first of them.
 func (t *textPrinter) addFile(f File) error {
 	p := t.o.newPage()
 	if f.OnNode != nil {

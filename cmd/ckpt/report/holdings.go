@@ -102,14 +102,14 @@ func withNamesFromFiles(contents []any, fallback func(uid string) string) func(u
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = withNamesFromFiles(contents, name)
-	byName := map[[2]string]*Holder{}
+	byContainer := map[[2]string]*Holder{} // by pod UID and container name
 	holder := func(uid, container string) *Holder {
 		key := [2]string{uid, container}
-		if byName[key] == nil {
-			byName[key] = &Holder{Pod: cmp.Or(name(uid), uid), UID: uid, Container: container}
-			h.Holders = append(h.Holders, byName[key])
+		if byContainer[key] == nil {
+			byContainer[key] = &Holder{Pod: cmp.Or(name(uid), uid), UID: uid, Container: container}
+			h.Holders = append(h.Holders, byContainer[key])
 		}
-		return byName[key]
+		return byContainer[key]
 	}
 	nodes := map[int]*NUMANode{}
 	node := func(id int) *NUMANode {

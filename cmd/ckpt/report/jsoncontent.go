@@ -61,19 +61,21 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 		return result
 	}
 	for _, e := range s.PodDeviceEntries {
-		j := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}
+		entry := jsonDeviceEntry{PodUID: e.PodUID, ContainerName: e.ContainerName, ResourceName: e.ResourceName, DeviceIDs: e.DeviceIDs}
 		if o.ShowSecrets {
-			j.AllocResp = e.AllocResp
+			entry.AllocResp = e.AllocResp
 		}
 		r, err := allocresp.Decode(e.AllocResp, allocresp.Google)
 		if err != nil {
-			j.Error = err.Error()
+			entry.Error = err.Error()
+			// Kubelets from 1.34 on reject this response. The protobuf decoder of older kubelets may still read it.
 			r, _ = allocresp.Decode(e.AllocResp, allocresp.Gogo)
 		}
 		if r != nil {
-			j.Response = &jsonAllocResp{masked(r.Envs), notNil(r.Mounts), notNil(r.Devices), masked(r.Annotations), notNil(r.CDIDevices)}
+			entry.Response = &jsonAllocResp{Envs: masked(r.Envs), Mounts: notNil(r.Mounts), Devices: notNil(r.Devices),
+				Annotations: masked(r.Annotations), CDIDevices: notNil(r.CDIDevices)}
 		}
-		out.PodDeviceEntries = append(out.PodDeviceEntries, j)
+		out.PodDeviceEntries = append(out.PodDeviceEntries, entry)
 	}
 	return out
 }

@@ -26,8 +26,9 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 	return assess.Unknown
 }
 
-// LogOutcomeOn combines a log with the outcome of its node. If the log shows a possible fault or may hide one, the
-// result is the worse of LogOutcome and node. Otherwise it is node.
+// LogOutcomeOn returns the outcome for a log that was checked together with its node, whose outcome is node. That is
+// normally just node. If the log is empty, has an unknown error, or has a message that may be a fault, the result is
+// the worse of node and the outcome of the log alone.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	showsNothing := log.Lines == 0 || log.NoEntries
 	if log.Unknown == nil && !showsNothing && !slices.ContainsFunc(log.Findings, mayBeFault) {
@@ -119,8 +120,9 @@ func answerSentence(f *logscan.Finding, values message.Values) string {
 	return strings.TrimSuffix(sentenceStart(f)+f.Entry.Say(values), ".") + "."
 }
 
-// splitAnswer returns the answer about a message without the error that it ends with, and that error. An error can be
-// long and have many colons, so a page gives it a row of its own.
+// splitAnswer splits m.Answer, the sentence that explains the log message f. Some of these sentences end with an error
+// that is quoted from the log. headline is the sentence without that error, and errorText is the error, or "" if there
+// is none. An error can be long and have many colons, so it is printed in a row of its own.
 func splitAnswer(f *logscan.Finding, m messageObject) (headline, errorText string) {
 	values := maps.Clone(m.Values)
 	delete(values, message.FreeText)
@@ -152,7 +154,9 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 	return values
 }
 
-// maskQuote returns the text of a message, masked if any of its values is masked.
+// maskQuote returns the original text of the log message f for printing. masked are the variable parts of the message,
+// such as paths and amounts, after masking. If masking changed none of them, the text is returned as it is. Otherwise
+// possible secrets in the text are masked too.
 func (o Options) maskQuote(f *logscan.Finding, masked message.Values) string {
 	if maps.Equal(masked, f.Values) {
 		return f.Quote
@@ -160,8 +164,9 @@ func (o Options) maskQuote(f *logscan.Finding, masked message.Values) string {
 	return o.maskText(f.Quote, f.Pods...)
 }
 
-// sentenceStart returns the words that begin the sentence about a log message, by its effect: for example
-// "the kubelet did not start: ". A log shows only the past.
+// sentenceStart returns the words that begin the sentence about a log message, such as "the kubelet did not start: ".
+// They depend on the effect of the message, and on whether a later line shows it resolved. They are in the past tense,
+// because a log does not show the present state.
 func sentenceStart(f *logscan.Finding) string {
 	pods := "a pod"
 	if len(f.Pods) > 0 {
@@ -213,9 +218,9 @@ func nextCommand(f *logscan.Finding) string {
 	return f.Entry.Next.Fill(message.Values{"pod": pod})
 }
 
-// removeCommand returns the command that removes the pods of a message about a rejection, and "" for other messages. It
-// selects only failed pods, because a healthy pod may have taken the name of a rejected one since. Like nextCommand, it
-// is for the namespace of the last pod.
+// removeCommand returns the kubectl command that deletes the pods that a log message reports as rejected, or "" for any
+// other message. The command selects only failed pods, because a healthy pod may since have taken the name of a
+// rejected one. If the message has several pods, the command is for the namespace of the last.
 func removeCommand(f *logscan.Finding) string {
 	if f.Effect != message.Rejects {
 		return ""
@@ -274,17 +279,19 @@ func (f File) writeLog(p *page.Page, o Options) {
 // ownCommand matches the start of a command of ckpt in the catalogue.
 var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 
-// commandForLogNode adapts a ckpt command that a log message suggests to the node of that log. If the node was not
-// checked, it adds the comment "# on the node". Otherwise it adds the flags that locate the node, or returns "" for a
-// command without arguments, whose answer is printed anyway. Commands of other programs are unchanged.
+// commandForLogNode adapts a suggested ckpt command to the node that the log f is from. Commands of other programs are
+// returned unchanged.
+//
+// If the node was not checked, the command gets the comment "# on the node". If it was checked, the command gets the
+// flags that locate the node. A command without arguments then becomes "", because the node's answer is printed anyway.
 func (f File) commandForLogNode(command string, o Options) string {
-	start := ownCommand.FindString(command)
+	ckptPrefix := ownCommand.FindString(command)
 	switch {
-	case start == "":
+	case ckptPrefix == "":
 		return command
 	case f.LogNode == nil:
 		return command + "    # on the node"
-	case start == command:
+	case ckptPrefix == command:
 		return ""
 	}
 	return command + o.rootFlag() + o.Asked.Flags
@@ -305,6 +312,7 @@ func failureSentence(e *logscan.Finding) string {
 
 const cutNote = "the text is truncated; journalctl --no-pager and systemctl status --full print whole lines"
 
+// noteIf returns a "note" row with text if applies is true. Otherwise it returns an empty row, which is not printed.
 func noteIf(applies bool, text string) page.Row {
 	if !applies {
 		return page.Row{}
@@ -312,6 +320,8 @@ func noteIf(applies bool, text string) page.Row {
 	return page.Row{Label: "note", Text: text}
 }
 
+// maskNote returns a note about --show-secrets if quote has masked words. Otherwise it returns an empty row, which is
+// not printed.
 func maskNote(quote string) page.Row {
 	return noteIf(strings.Contains(quote, secret.Hidden), "words that may be secret are masked; --show-secrets shows them")
 }
@@ -320,6 +330,8 @@ func maskNote(quote string) page.Row {
 const kubeletLogs = "journalctl -u kubelet shows the kubelet's log. With k3s, use -u k3s or -u k3s-agent. " +
 	"With RKE2, read /var/lib/rancher/rke2/agent/logs/kubelet.log"
 
+// writeUnknownError writes e, a fatal error in the log f that is not among the messages that ckpt knows. It suggests
+// ckpt verify, unless the error may come from a program other than the kubelet.
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	found, next := f.Log.Unknown, ""
 	if !found.Unattributed {
@@ -369,7 +381,9 @@ func (f File) seenRow(m *logscan.Finding) page.Row {
 	return page.Row{Label: "seen", Text: text}
 }
 
-// writeNodeOfLog writes the node's answer, with its assignments if the log is about pods.
+// writeNodeOfLog writes the current answer for the node that the log f is from. If the log is about pods, the node's
+// assignments follow. A note is added if ckpt does not find the logged fault on the node, or cannot check whether an
+// unknown error will recur.
 func (f File) writeNodeOfLog(p *page.Page) {
 	node := f.nodeOfLog()
 	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
@@ -383,7 +397,7 @@ func (f File) writeNodeOfLog(p *page.Page) {
 		const note = "ckpt does not find the logged fault on this node. " +
 			"Possibly it has been fixed, the log is from another node, or ckpt does not check that setting"
 		p.Rows(page.Row{Label: "note", Text: note})
-	case f.Log.Unknown != nil && node.result.Main.Basis != "":
+	case f.Log.Unknown != nil && node.result.Main.Basis != "": // Basis is set if ckpt expects the kubelet to start
 		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})
 	}
 }

@@ -68,10 +68,10 @@ func newNodeMap(h Holdings) *nodeMap {
 func (m *nodeMap) drawNodes(p *page.Page) {
 	p.Line()
 	p.Line(page.Faint.Say("Each column is a core. A number is a CPU, and a letter is a pod in the table."))
-	var folded []int
+	var withoutCPUs []int
 	for _, n := range m.NUMA {
 		if n.CPUs == "" && !n.hasHeldMemory() {
-			folded = append(folded, n.ID)
+			withoutCPUs = append(withoutCPUs, n.ID)
 			continue
 		}
 		var cores []machine.Core
@@ -87,7 +87,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		m.drawMemory(p, n)
 		m.drawDevices(p, n.Devices)
 	}
-	m.drawNodesWithoutCPUs(p, folded)
+	m.drawNodesWithoutCPUs(p, withoutCPUs)
 	legend := []page.Span{}
 	for _, key := range []struct {
 		mark  page.Span
@@ -140,11 +140,12 @@ func (m *nodeMap) drawNodesWithoutCPUs(p *page.Page, ids []int) {
 
 // drawCores draws a column for each core, and a line for each of its threads.
 func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
-	perNumber, perLine := 1, 8 // cores for each printed CPU number, and in a line
+	// With few cores, each has its CPU number in front. With many, only every eighth has.
+	coresPerNumber, coresPerLine := 1, 8
 	if len(cores) > fewCores {
-		perNumber, perLine = 8, 32
+		coresPerNumber, coresPerLine = 8, 32
 	}
-	for some := range slices.Chunk(cores, perLine) {
+	for some := range slices.Chunk(cores, coresPerLine) {
 		threads := len(slices.MaxFunc(some, func(a, b machine.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
 		for thread := range threads {
 			label := "CPUs"
@@ -157,7 +158,7 @@ func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
 				if thread < len(core.Threads) {
 					number, mark = fmt.Sprint(core.Threads[thread]), m.cpuMark(core.Threads[thread])
 				}
-				if i%perNumber == 0 {
+				if i%coresPerNumber == 0 {
 					line = append(line, page.Faint.Say(fmt.Sprintf("%5s ", number)))
 				}
 				line = append(line, mark)
@@ -197,29 +198,30 @@ func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for name, t := range n.memoryTables {
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}
 		total := float64(t.SystemReserved) + float64(t.Reserved) + float64(t.Free)
-		sum, drawn := 0.0, 0
+		bytesSoFar, cellsDrawn := 0.0, 0
+		// draw extends the bar by bytes. It rounds the running total, so that rounding errors do not add up.
 		draw := func(mark page.Span, bytes uint64) {
-			sum += float64(bytes)
-			if to := int(math.Ceil(min(sum/max(total, 1), 1) * barWidth)); to > drawn {
-				line = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-drawn)))
-				drawn = to
+			bytesSoFar += float64(bytes)
+			if to := int(math.Ceil(min(bytesSoFar/max(total, 1), 1) * barWidth)); to > cellsDrawn {
+				line = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-cellsDrawn)))
+				cellsDrawn = to
 				m.used[mark] = true
 			}
 		}
 		draw(markReserved, t.SystemReserved)
-		held := t.Reserved
+		assignedLeft := t.Reserved // the memory manager's word for what is assigned to pods
 		for _, c := range m.Holders {
 			for _, b := range c.Memory {
 				// The file does not say how a block on several NUMA nodes is split.
 				onlyHere := slices.Equal(b.NUMAAffinity, []int{n.ID})
 				if b.Type == name && onlyHere && !m.memoryIsPodLevel(c) {
-					size := min(b.Size, held)
+					size := min(b.Size, assignedLeft)
 					draw(m.marks[c.UID], size)
-					held -= size
+					assignedLeft -= size
 				}
 			}
 		}
-		draw(markHeld, held)
+		draw(markHeld, assignedLeft)
 		draw(markFree, t.Free)
 		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s allocatable", words.Size(t.Free), words.Size(t.Allocatable))})...)
 	}

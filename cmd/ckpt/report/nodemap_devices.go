@@ -27,9 +27,12 @@ type pluginDevice struct {
 	pods  []string // UIDs
 }
 
-// placeDevices works out the NUMA nodes and pods of each plugin's devices, and lists the devices under their NUMA
-// nodes. The device checkpoint only locates assigned devices. located, which may be nil, is what a running kubelet says: it
-// also locates the free devices, and corrects the file's counts, which lag behind.
+// placeDevices works out the NUMA nodes and the pods of each device of a device plugin. It stores them in h.devices,
+// and lists the devices under their nodes in h.NUMA.
+//
+// The device checkpoint has NUMA nodes only for assigned devices. located has them for all devices, as a running
+// kubelet reports them, or is nil. If it is given, it also replaces the counts in h.Plugins, since those from the file
+// may be out of date.
 func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	h.devices = map[string]map[string]*pluginDevice{}
 	h.located = located
@@ -68,8 +71,9 @@ func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 	}
 }
 
-// devicesWhere returns the assigned and free devices for whose list of NUMA nodes matches returns true, grouped by
-// resource. Devices without a NUMA node are left out.
+// devicesWhere returns the assigned and free devices that matches selects, grouped by resource. matches is called with
+// the NUMA nodes of each device. Devices without a NUMA node are left out. The lists of free devices are nil if no
+// running kubelet has said where those are.
 func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
 	for resource, devices := range sorted.All(h.devices) {
 		here := NUMADevices{Resource: resource, Held: []string{}}
@@ -94,7 +98,7 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 
 // hasUnplacedFreeDevices reports whether the map shows assigned devices of a resource, but cannot show its free ones.
 func (h Holdings) hasUnplacedFreeDevices() bool {
-	if h.located != nil {
+	if h.located != nil { // a running kubelet has told the NUMA nodes of all devices
 		return false
 	}
 	drawn := h.devicesWhere(func([]int) bool { return true })

@@ -76,11 +76,12 @@ func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 		unknown: map[string][]nodeRow{}, names: map[string]int{}, paths: map[string]int{}}
 }
 
-// Add takes the answer for one node, and the path of its directory or archive. Machine forms are written at once; for
-// text the node is counted, and Close lists it if it needs attention.
+// Add takes the answer for one node, and the path of its directory or archive. JSON, JSONL and TSV are written
+// immediately. For text, the node is only counted and sorted by its outcome; Close prints the summary, and lists the
+// nodes that need attention.
 func (n *Nodes) Add(a NodeAnswer, path string) error {
 	switch n.form {
-	case Text:
+	case Text: // handled below
 	case JSON:
 		return n.json.writeElement(a.jsonObject(Options{}))
 	default:
@@ -118,7 +119,7 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 		if a.result == nil || a.result.Main.Basis != assess.ByRunningKubelet {
 			n.onlySimulated = true
 		}
-	case t.Outcome == Unknown && t.Unseen:
+	case t.Outcome == Unknown && t.Unseen: // the machine is not known, as in a copy without /sys
 		n.unseen++
 		n.unseenNext = t.next
 	case t.Outcome == Unknown:
@@ -131,14 +132,15 @@ func (n *Nodes) Add(a NodeAnswer, path string) error {
 	return nil
 }
 
-// stepsForTable returns the steps that fix a node with the answer t or, if the answer is unknown, the step that settles it.
+// stepsForTable returns what the table of nodes tells the user to do about a node with the answer t. That is the fix,
+// if t has one. For an unknown answer without a fix, it is the step that finds out more.
 func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 	var steps output.Rows
 	switch {
 	case len(t.Fix) > 0:
 		steps.Add("fix", t.Fix[0])
 		steps.Add("then", t.Fix[1:]...)
-	case t.Outcome != Unknown:
+	case t.Outcome != Unknown: // the answer is known and has no fix
 	case a.Denied != "":
 		steps.Add("next", "run ckpt with sudo")
 	case t.next != "":
@@ -169,8 +171,9 @@ func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
 // maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
 const maxEqualRows = 3
 
-// unknownNodes returns the table rows for the nodes whose answer is unknown. If many share a reason, they get no rows
-// but one clause in counted, such as "7 nodes could not be checked: REASON". total includes both.
+// unknownNodes describes the nodes whose answer is unknown. Each normally gets a table row in rows. If more than
+// maxEqualRows nodes have the same reason, they get one clause in counted instead, such as "7 nodes could not be
+// checked: REASON". total is the number of nodes in both.
 func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 	for why, some := range sorted.All(n.unknown) {
 		total += len(some)
@@ -247,7 +250,8 @@ func (n *Nodes) Close(unread error) error {
 	return writePage(n.w, p)
 }
 
-// stepsForCountedNodes returns the next steps for the unknown nodes that are only counted, and not in the table.
+// stepsForCountedNodes returns the next steps for the nodes that could not be checked and have no row in the table.
+// Those are the copies without /sys, and any group of more than maxEqualRows nodes with the same reason.
 func (n *Nodes) stepsForCountedNodes() []page.Row {
 	var steps output.Rows
 	steps.Add("next", n.unseenNext)
@@ -262,7 +266,8 @@ func (n *Nodes) stepsForCountedNodes() []page.Row {
 	return steps
 }
 
-// summary counts the nodes by their answers, with one sentence for each kind of answer.
+// summary returns the text above the table of nodes. It has one sentence with the number of nodes for each kind of
+// answer, followed by notes about the input. unread says why part of the input could not be read, or is nil.
 func (n *Nodes) summary(unread error) string {
 	listed, counted, unknown := n.unknownNodes()
 	var sentences []string
@@ -296,8 +301,9 @@ func (n *Nodes) summary(unread error) string {
 	return strings.Join(sentences, " ")
 }
 
-// mainSentence says how many kubelets will not start or, if there are none, how many will. It returns "" if neither is
-// known of any node. It says "all" only if the whole input was read.
+// mainSentence says how many kubelets will not start or, if there are none, how many will. Failing that, it speaks of
+// the copies without /sys, or returns "". unknown is the number of other nodes that could not be checked. The sentence
+// says "all" or "both" only if wholeInputRead is true.
 func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 	kubelets := func(some int) string {
 		switch {

@@ -58,8 +58,10 @@ func nodeTable(lines []nodeCells) *page.Table {
 	return table
 }
 
-// moveLongTextBelow changes the cells of lines so that the table fits into width. The name may take a third of the
-// width, the fix a quarter, and the problem the rest. A path or a command is never shortened, only moved.
+// moveLongTextBelow shortens the cells of lines so that the table fits into width. lines[i] is the table line of
+// nodes[i]. A name with a path may take a third of the width; a longer one is replaced by the host name and a number,
+// and its path goes below the table. A fix may take a quarter; a longer one is replaced by seeBelow, because a command
+// must not be cut. The problem is cut to the width that remains.
 func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int) {
 	nameWidth, fixWidth := len("NODE"), len("FIX")
 	for i, node := range nodes {
@@ -84,13 +86,14 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 func (r nodeRow) problemsAndSteps() []page.Row {
 	var rows output.Rows
 	rows.Add("problem", r.problems...)
-	if len(rows) == 0 {
+	if len(rows) == 0 { // no list of problems, so use the one reason that the table shows
 		rows.Add("problem", r.problem)
 	}
 	return append(rows, r.steps...)
 }
 
-// firstWords returns text if it fits into width, and otherwise as many whole words as fit before an ellipsis.
+// firstWords returns text if it fits into width, and otherwise as many whole words as fit before an ellipsis. If not
+// even one word fits, it returns seeBelow, which points to the details below the table.
 func firstWords(text string, width int) string {
 	if printedWidth(text) <= width {
 		return text

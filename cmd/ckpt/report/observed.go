@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Observed returns h with what r, the assessment of the node, knows beyond its state files: whether each holder runs,
-// where the devices are, and which containers differ from their assignments. The holders are updated in place.
+// Observed returns h with facts added that the state files do not have: whether each container runs, which NUMA nodes
+// the devices are on, and which containers differ from their assignments. It takes them from r, the assessment of the
+// node. The holders in h are updated in place.
 func (h Holdings) Observed(r *assess.Result) Holdings {
 	pods := r.Snapshot.Inventory()
 	for _, c := range h.Holders {
@@ -58,14 +59,14 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	if text := h.explainUnusedCPU(q.CPU); text != "" {
 		p.Prose(text)
 	}
-	asked := func(uid string) bool { return q.Pod != "" && q.namesPod(uid, h.observed.Snapshot.PodName(uid)) }
+	isAskedPod := func(uid string) bool { return q.Pod != "" && q.namesPod(uid, h.observed.Snapshot.PodName(uid)) }
 	for _, m := range h.observed.Mismatches {
-		id := q.NUMA
+		id := q.NUMA // a mismatch lists CPUs if it is about the CPU manager, and NUMA nodes otherwise
 		if m.File == startup.CPUManagerState {
 			id = q.CPU
 		}
 		misplaced := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
-		aboutPod := asked(m.Pod) || slices.ContainsFunc(m.Victims, asked)
+		aboutPod := isAskedPod(m.Pod) || slices.ContainsFunc(m.Victims, isAskedPod)
 		aboutID := m.Recorded.Contains(id) || (misplaced && m.Observed.Contains(id))
 		if aboutPod || aboutID {
 			p.Prose("warning: " + m.Finding.Message)

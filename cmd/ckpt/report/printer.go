@@ -18,7 +18,8 @@ type formatPrinter struct {
 	close func() error // nil if the format writes everything at once
 }
 
-// NewPrinter returns a Printer to w.
+// NewPrinter returns a Printer that writes the answers for single files to w in the given format. It fails if the
+// format is unknown.
 func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 	var form formatPrinter
 	switch format {
@@ -64,7 +65,8 @@ func writePage(w io.Writer, p *page.Page) error {
 	return err
 }
 
-// newTable returns an empty table with a head. columns has a letter for each, as in page.Table.
+// newTable returns an empty table whose columns have the names in head. columns has one letter for each column: 'l'
+// aligns it left, 'r' aligns it right, and 'p' wraps it as prose.
 func newTable(columns string, head ...string) *page.Table {
 	t := &page.Table{Columns: columns}
 	t.Head(head...)

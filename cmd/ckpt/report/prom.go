@@ -63,7 +63,8 @@ func (m *promPrinter) addFile(f File) error {
 	return nil
 }
 
-// addVersions adds a sample for each version in the file of a checkpoint.State: whether its checksum matches.
+// addVersions adds metrics for f, a file of the library type checkpoint.State, which stores its value in several
+// versions. Each version name gets one sample, which says whether the checksum of that version matches.
 func (m *promPrinter) addVersions(f File) {
 	if m.versions == nil {
 		m.versions = newGaugeFamily("ckpt_file_version_valid", "Whether the checksum of a version in the file of a checkpoint.State matches.")

@@ -48,7 +48,8 @@ func (f *File) CheckState(blob []byte) {
 	}
 }
 
-// summary returns what the answer for the file needs to know; nil if s is nil.
+// summary returns the facts about s that package fileanswer puts into words: the format, whether the file is corrupt,
+// and the names of the versions from the last write. It returns nil if s is nil.
 func (s *StateFile) summary() *fileanswer.ProgramState {
 	if s == nil {
 		return nil

@@ -16,9 +16,10 @@ const (
 	statusGone = "gone"
 )
 
-// setStatus records whether the holder is running, has ended, is not running or is gone, by what was observed on the
-// node. The status stays empty if that is unknown. A pod only counts as gone if the list of pods is complete, and the
-// kubelet cannot be admitting it just now.
+// setStatus sets c.Status to say whether the container, or the whole pod, is running, has ended, is not running or is
+// gone. It also sets c.NotStarted. pods has what is known about each pod, and observed is what was seen running on the
+// node. The status stays empty if it is unknown. A pod counts as gone only if observed lists all pods, and the kubelet
+// cannot be admitting the pod just now.
 func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
 	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
 		return

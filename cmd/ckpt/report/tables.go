@@ -13,7 +13,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// writeHoldings shows the assignments: on a map if the machine is known, and in tables.
+// writeHoldings writes the assignments. If the machine is known, it draws a map of the NUMA nodes first. Then come the
+// tables of what each container has, the counts of each plugin's devices, and the memory manager's groups of NUMA
+// nodes.
 func (h Holdings) writeHoldings(p *page.Page) {
 	// Without the cores, a map would show each CPU as a separate core.
 	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
@@ -33,7 +35,8 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		}
 	}
 	p.Section(plugins)
-	h.writeMemoryPools(p, -1)
+	const allNUMANodes = -1
+	h.writeMemoryPools(p, allNUMANodes)
 }
 
 func (h Holdings) writeMemoryTable(p *page.Page) {
@@ -127,8 +130,8 @@ type deviceUser struct {
 	pod, container, resource string
 }
 
-// writeDevices writes a table. If long IDs, such as those of GPUs, make it too wide for the terminal, it lists
-// the devices below their container instead.
+// writeDevices writes a table of the devices that containers have from device plugins. If long IDs, such as those of
+// GPUs, make the table too wide for the terminal, it lists the devices below their container instead.
 func writeDevices(p *page.Page, rows []deviceRow) {
 	table := newTable("llllll", "", "POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
 	for _, r := range rows {
@@ -177,7 +180,8 @@ func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 		}
 	}
 	for _, d := range order {
-		rows = append(rows, deviceRow{deviceUser{mark, pod, c.containerLabel(), d.resource}, cpuList(nodes[d]), d.id})
+		user := deviceUser{mark: mark, pod: pod, container: c.containerLabel(), resource: d.resource}
+		rows = append(rows, deviceRow{deviceUser: user, numa: cpuList(nodes[d]), id: d.id})
 	}
 	return rows
 }
@@ -205,7 +209,8 @@ func (d Devices) labels() []string {
 	return countRepeats(d.IDs)
 }
 
-// describeRequests lists the requests, with the limits where those differ: "cpu 2, memory 1Gi".
+// describeRequests lists the container's resource requests, as in "cpu 2, memory 1Gi". If a limit differs from its
+// request, both are shown, as in "cpu 2 to 4". A resource without a request is shown with its limit.
 func (c *Holder) describeRequests() string {
 	var parts []string
 	all := maps.Clone(c.Limits)

@@ -42,9 +42,9 @@ func tsvField(text string, limit int) string {
 	return text
 }
 
-// tsvLines returns the node's lines for -o tsv: first that of the release which decides the outcome, then those of
-// other releases as long as they fit the size limit. If the node's release is unknown, there is only the first line,
-// with "?" as its release.
+// tsvLines returns the node's lines for -o tsv, one for each kubelet release. The first line is for the release that
+// decides the outcome. The others are added only if the total stays within maxTSV bytes. If the node's release is
+// unknown, there is only the first line, with "?" as its release.
 func (a *NodeAnswer) tsvLines() string {
 	row := func(t Told) tsvRow {
 		r := tsvRow{name: a.Name, outcome: assess.Outcome(t.Outcome), release: t.Release,

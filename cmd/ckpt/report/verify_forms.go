@@ -77,23 +77,23 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 		p.Answer(page.Caution, "The kubelet's files cannot be read: permission denied.", page.Row{Label: "next", Text: a.Denied})
 		return
 	}
-	var once output.Rows
-	once.Add("warning", a.warningMessages()...)
-	once.Add("note", a.warningHints()...)
+	var nodeRows output.Rows
+	nodeRows.Add("warning", a.warningMessages()...)
+	nodeRows.Add("note", a.warningHints()...)
 	for _, f := range a.Notes {
-		once.Add("note", f.Message)
+		nodeRows.Add("note", f.Message)
 	}
 	if a.result != nil {
-		once.Add("note", a.result.Notes...)
+		nodeRows.Add("note", a.result.Notes...)
 	}
-	for i, t := range a.groupReleases() {
+	for i, group := range a.groupReleases() {
 		if i == 0 {
-			t.Rows = append(a.askedFileRows(), t.Rows...)
+			group.Rows = append(a.askedFileRows(), group.Rows...)
 		} else {
 			p.Line()
-			once = nil
+			nodeRows = nil
 		}
-		p.Answer(t.outcomeStyle(), a.prefix+t.subject+t.Sentence, append(t.Rows, once...)...)
+		p.Answer(group.outcomeStyle(), a.prefix+group.subject+group.Sentence, append(group.Rows, nodeRows...)...)
 	}
 	if a.Steps {
 		a.writeSteps(p)
@@ -111,28 +111,29 @@ type releaseGroup struct {
 	releases []string
 }
 
-// groupReleases groups the releases that have the same answer, the newest first. If the node's release
-// is unknown, the answer that decides comes before them.
+// groupReleases groups the kubelet releases that have the same answer. The group with the newest release comes first.
+// If the node's own release is unknown, the group that decides the node's outcome is moved to the front.
 func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 	for _, t := range slices.Backward(a.Told) {
-		i := slices.IndexFunc(all, func(j releaseGroup) bool { return j.isLike(t) })
+		i := slices.IndexFunc(all, func(group releaseGroup) bool { return group.isLike(t) })
 		if i < 0 {
 			i = len(all)
 			all = append(all, releaseGroup{Told: t})
 		}
-		j := &all[i]
-		j.releases = slices.Insert(j.releases, 0, t.Release)
-		j.subject = fileanswer.Kubelets(j.releases)
+		group := &all[i]
+		group.releases = slices.Insert(group.releases, 0, t.Release)
+		group.subject = fileanswer.Kubelets(group.releases)
 	}
 	if !a.OwnUnknown {
 		return all
 	}
 	first := a.decidingGroup(all)
-	return append([]releaseGroup{first}, slices.DeleteFunc(all, func(j releaseGroup) bool { return j.Release == first.Release })...)
+	others := slices.DeleteFunc(all, func(group releaseGroup) bool { return group.Release == first.Release })
+	return append([]releaseGroup{first}, others...)
 }
 
-// decidingGroup returns the one of groups whose answer decides the node's outcome. If none has that release, it returns
-// the deciding answer alone, with "this node" as the subject of its sentence.
+// decidingGroup returns the group that has the release whose answer decides the node's outcome. If no group has that
+// release, it returns a new group with only that answer, and with "this node" as the subject of its sentence.
 func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 	main := a.mainAnswer()
 	for _, group := range groups {
@@ -143,9 +144,10 @@ func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 	return releaseGroup{Told: main, subject: "this node"}
 }
 
-// Line returns the deciding answer in one line. The problems come first, as in "cpu_manager_state is corrupt: kubelet
-// 1.36 will not start". An answer without problems, or about a loss after a successful start, keeps its usual
-// sentence.
+// Line returns the answer that decides the node's outcome, in one line. The problems normally come first, as in
+// "cpu_manager_state is corrupt: kubelet 1.36 will not start". If the outcome is bad only because of warnings, the
+// first warning is the problem. The line starts with the kubelet instead if there is no problem, or if the kubelet
+// starts but pods lose something.
 func (a *NodeAnswer) Line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
@@ -153,26 +155,26 @@ func (a *NodeAnswer) Line() string {
 	if len(a.Told) == 0 {
 		return "it is unknown whether the kubelet will start: " + a.Undecided
 	}
-	j := a.decidingGroup(a.groupReleases())
+	group := a.decidingGroup(a.groupReleases())
 	if a.onlyWarns() {
-		j.Problems = a.warningMessages()[:1]
+		group.Problems = a.warningMessages()[:1]
 	}
 	predicate := " will start"
 	switch {
-	case len(j.Problems) == 0:
-		return j.subject + strings.TrimSuffix(j.Sentence, ".")
-	case j.Outcome == Unknown:
+	case len(group.Problems) == 0:
+		return group.subject + strings.TrimSuffix(group.Sentence, ".")
+	case group.Outcome == Unknown:
 		predicate = " cannot be judged"
-	case j.Stops:
+	case group.Stops:
 		predicate = " will not start"
-	case !a.onlyWarns(): // "LOSS: kubelet will start" would read as cause and effect
-		return j.subject + strings.TrimSuffix(cmp.Or(j.oneLine, j.Sentence), ".")
-	case j.undecided:
+	case !a.onlyWarns(): // pods lose something; with the loss first, it would read as the reason why the kubelet starts
+		return group.subject + strings.TrimSuffix(cmp.Or(group.oneLine, group.Sentence), ".")
+	case group.undecided:
 		predicate = " may start"
 	case a.result.Main.Basis == assess.BySimulation:
 		predicate = " should start"
 	}
-	return strings.Join(j.Problems, ", and ") + ": " + j.subject + predicate
+	return strings.Join(group.Problems, ", and ") + ": " + group.subject + predicate
 }
 
 // nodeObject is the JSON of a node: names and order are a contract; new fields go to

@@ -27,8 +27,9 @@ var stageDescriptions = map[string]string{
 	startup.StageDevices:         "reads the device checkpoint",
 }
 
-// writeSteps lists the checks of each kubelet's start, with the errors that it logs. Beyond maxSteps of one stage, it
-// only says "and more".
+// writeSteps lists the checks that each kubelet release makes when it starts, with the errors that it would log. Checks
+// belong to stages of the start. At most maxSteps checks of one stage are listed, followed by a line "and more" if
+// there are others.
 func (a *NodeAnswer) writeSteps(p *page.Page) {
 	for _, answer := range a.Answers {
 		title := "Kubelet " + answer.Release
@@ -36,27 +37,27 @@ func (a *NodeAnswer) writeSteps(p *page.Page) {
 			title += " reserves CPUs " + answer.ReservedCPUs
 		}
 		p.Heading(title)
-		ofStage := map[string]int{}
-		for _, st := range answer.Steps {
-			ofStage[st.Stage]++
-			result, text := page.Good.Say("ok    "), stageDescriptions[st.Stage]
+		countByStage := map[string]int{}
+		for _, step := range answer.Steps {
+			countByStage[step.Stage]++
+			result, text := page.Good.Say("ok    "), stageDescriptions[step.Stage]
 			switch {
-			case ofStage[st.Stage] == maxSteps+1:
+			case countByStage[step.Stage] == maxSteps+1:
 				result, text = page.Plain.Say("      "), "and more"
-			case ofStage[st.Stage] > maxSteps:
+			case countByStage[step.Stage] > maxSteps:
 				continue
-			case !st.Reached:
+			case !step.Reached:
 				result, text = page.Faint.Say("-     "), "not reached, because an earlier step failed"
-			case st.Error != "":
-				result, text = page.Bad.Say("FAILS "), st.Prefix+st.Error
-			case !st.OK:
-				result, text = page.Caution.Say("?     "), st.Warning
-			case st.Warning != "":
-				text += "; " + st.Warning
+			case step.Error != "":
+				result, text = page.Bad.Say("FAILS "), step.Prefix+step.Error
+			case !step.OK:
+				result, text = page.Caution.Say("?     "), step.Warning
+			case step.Warning != "":
+				text += "; " + step.Warning
 			}
-			p.Line(page.Span{Text: fmt.Sprintf("  %-17s ", st.Stage)}, result, page.Span{Text: " " + text})
-			errorShown := st.Error != "" && ofStage[st.Stage] <= maxSteps
-			if because := st.Because(); because != "" && errorShown {
+			p.Line(page.Span{Text: fmt.Sprintf("  %-17s ", step.Stage)}, result, page.Span{Text: " " + text})
+			errorShown := step.Error != "" && countByStage[step.Stage] <= maxSteps
+			if because := step.Because(); because != "" && errorShown {
 				p.Line(page.Span{Text: fmt.Sprintf("  %-17s         because %s", "", because)})
 			}
 		}

@@ -149,11 +149,11 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 // writePod writes the assignments of the pods that q asks about. If the node is known, it first says why any of their
 // containers has only shared CPUs or memory, or that there is no such pod.
 func (h Holdings) writePod(p *page.Page, q Who) {
-	var only Holdings
+	var selected Holdings
 	uids := map[string]bool{}
 	for _, c := range h.Holders {
 		if q.namesPod(c.UID, c.Pod) {
-			only.Holders = append(only.Holders, c)
+			selected.Holders = append(selected.Holders, c)
 			uids[c.UID] = true
 		}
 	}
@@ -171,13 +171,13 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 	switch {
 	case h.observed != nil && len(uids) == 0:
 		lines = []string{"No pod " + q.Pod + " was found in the state files or the pod logs."}
-	case only.Holders == nil && lines == nil:
+	case selected.Holders == nil && lines == nil:
 		lines = []string{q.Pod + " has no exclusive CPUs, memory or devices."}
 	}
 	for _, line := range lines {
 		p.Prose(line)
 	}
-	only.writeHoldings(p)
+	selected.writeHoldings(p)
 }
 
 // localCPUs returns which CPUs of a list are on the node.
