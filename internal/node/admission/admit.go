@@ -143,8 +143,12 @@ func (a *attempt) podHints() []hints {
 	return slices.Concat(a.podDeviceHints(), a.podCPUHints(), a.podMemoryHints())
 }
 
-// alignTopology simulates the topology manager on the hints from gather. It returns a function that yields the
-// chosen NUMA affinity, or a rejection if the policy finds none.
+// alignTopology simulates how the topology manager chooses NUMA nodes. gather returns the resource managers' hints,
+// which say on which nodes each resource fits.
+//
+// It returns a rejection if the policy accepts no set of nodes. Otherwise it returns a function that yields the chosen
+// nodes. That is a function so that the choice can be put off, because most pods need no new assignment after a
+// restart.
 func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Rejection) {
 	if a.policy == noPolicy {
 		return func() affinity { return affinity{} }, nil
@@ -173,8 +177,8 @@ func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Reje
 	}, nil
 }
 
-// managesPodLevel reports whether the pod has pod-level resources, and feature gate PodLevelResourceManagers is
-// on.
+// managesPodLevel reports whether the CPU and memory managers take the pod's pod-level resources (spec.resources) into
+// account. The pod must have such resources, and feature gate PodLevelResourceManagers must be on.
 func (a *attempt) managesPodLevel() bool { return a.pod.podLevel != nil && a.podManagersGate }
 
 // isManaged reports whether the CPU and memory managers assign anything to the pod: it is

@@ -87,14 +87,12 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 	return out
 }
 
-// findCramped returns the pods that may have an init container that no file lists, if such a container would not fit
-// into free. The result is grouped by the kind of state file.
+// findCramped returns the UIDs of the pods that the kubelet may reject because of an init container that no file lists.
+// They are grouped by the kind of state file, CPU or memory, and only the kinds whose file is lost are checked.
 //
-// The kubelet would give such a container a new assignment, without reusing anything. The container's size is not
-// recorded, so it is assumed to be as large as its pod.
-//
-// Only the kinds of file that are lost are tried. Each such container uses up its share of free before the next is
-// tried.
+// The kubelet would give such a container a new assignment out of free, without reusing anything. The container's size
+// is not recorded, so it is assumed to be as large as its pod. A pod is returned if that does not fit. Each such
+// container uses up its share of free before the next is tried.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -138,6 +136,7 @@ func (w *WaitingPod) toPod(held assignments) *Pod {
 	return pod
 }
 
+// peakRequests returns the most exclusive CPUs and memory that the pod's containers request at one time.
 func (w *WaitingPod) peakRequests() amounts { return w.toPod(assignments{}).totalRequests() }
 
 // assignMissing assigns CPUs and memory to those containers of a waiting pod that lack an entry and whose request is
@@ -246,7 +245,7 @@ func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	if i < 0 || !w.lostMemory {
 		return
 	}
-	placeholder := blocks{a.held.memory[w.containers[i].name].nodes, amounts{memory: 0}}
+	placeholder := blocks{nodes: a.held.memory[w.containers[i].name].nodes, sizes: amounts{memory: 0}}
 	for _, c := range w.containers {
 		if _, assigned := a.held.memory[c.name]; c.init && !assigned {
 			a.held.memory = withEntry(a.held.memory, c.name, placeholder)

@@ -44,7 +44,7 @@ func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 			if !slices.Contains(l.socketsByNode[i], core.Socket) {
 				l.socketsByNode[i] = append(l.socketsByNode[i], core.Socket)
 			}
-			p := place{i, core.Socket, slices.ContainsFunc(core.Threads, reserved.Contains)}
+			p := place{node: i, socket: core.Socket, reservedCore: slices.ContainsFunc(core.Threads, reserved.Contains)}
 			for _, id := range core.Threads {
 				l.places[id] = p
 			}
@@ -74,8 +74,8 @@ type freeCPUs struct {
 	onUnreservedCores int
 }
 
-// countCPUs returns set together with its counts by NUMA node and on cores without a reserved thread. Offline CPUs
-// are not counted.
+// countCPUs returns set together with two counts: how many of its CPUs are on each NUMA node, and how many are on cores
+// that have no reserved thread. Offline CPUs are not counted.
 func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 	f := freeCPUs{set: set, byNode: make([]int64, len(l.cpusByNode))}
 	for _, id := range set.UnsortedList() {
@@ -99,7 +99,8 @@ func (a *attempt) exclusiveCPUCount(c container) int {
 	return c.requests.wholeCPUs()
 }
 
-// cpuNeed returns exclusiveCPUCount as a request in millicores; nil if that is 0.
+// cpuNeed returns the exclusive CPUs that the static policy gives a container, as a request in millicores. It returns
+// nil if the container runs on shared CPUs.
 func (a *attempt) cpuNeed(c container) amounts {
 	if n := a.exclusiveCPUCount(c); n > 0 {
 		return amounts{cpu: int64(n) * 1000}
@@ -107,8 +108,8 @@ func (a *attempt) cpuNeed(c container) amounts {
 	return nil
 }
 
-// podCPUCount returns how many exclusive CPUs the pod needs: its pod-level request where that is managed, or else
-// its containers' peak need.
+// podCPUCount returns how many exclusive CPUs the pod needs. If the CPU manager takes pod-level resources into account,
+// that is the pod-level request. Otherwise it is the most that the pod's containers need at one time.
 func (a *attempt) podCPUCount() int {
 	if a.staticCPUs && a.isManaged() && a.managesPodLevel() {
 		return a.pod.podLevel.wholeCPUs()
@@ -122,8 +123,9 @@ func (a *attempt) exhaustsSharedCPUs() bool {
 	return a.managesPodLevel() && a.exhaustsSharedPool(amounts{cpu: a.pod.podLevel[cpu]}, a.cpuNeed)
 }
 
-// containerCPUHints returns the CPU manager's topology hints for a container, bound to its CPUs if it has some
-// already; nil if it needs no exclusive CPUs.
+// containerCPUHints returns the CPU manager's topology hints for a container: the sets of NUMA nodes that can provide
+// its exclusive CPUs. Each set must contain the CPUs that the container has already, or else those that it can reuse
+// from init containers. It returns nil if the container needs no exclusive CPUs.
 func (a *attempt) containerCPUHints(c container) []hints {
 	need := a.exclusiveCPUCount(c)
 	if need == 0 {
@@ -162,8 +164,9 @@ func (a *attempt) podCPUHints() []hints {
 	return a.cpuHints(ofContainers, need)
 }
 
-// assignedCPUHints returns the topology hints for a container or pod that requests need CPUs and has some assigned
-// already. If it has another number, no hint fits; where exclusive CPUs can be resized, the simulation also gives up.
+// assignedCPUHints returns the topology hints for a container or pod that requests need CPUs, and already has the CPUs
+// in assigned. If their number is not need, no set of NUMA nodes fits. If exclusive CPUs can be resized in place, such
+// a difference also makes the answer unknown, because ckpt does not simulate a resize.
 func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
 	if assigned.Size() == need {
 		return a.cpuHints(assigned, need)
@@ -289,8 +292,12 @@ func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CP
 	return set
 }
 
-// assignPodCPUs assigns CPUs to the pod as a whole, unless this release restores those that it has.
-// Exclusive containers each get a part, and the others share the rest.
+// assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers. Each container with
+// exclusive CPUs gets a part, and the others share the rest. It returns a rejection if the CPUs cannot be assigned, and
+// nil otherwise.
+//
+// It does nothing if the pod needs no exclusive CPUs, or if it has pod-level CPUs already and this release keeps them
+// after a restart.
 func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	need := a.podCPUCount()
 	_, assigned := a.held.cpus[holdings.WholePod]

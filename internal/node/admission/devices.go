@@ -26,6 +26,7 @@ func countDevicesOn(devices []device, nodes mask) (count int64) {
 	return count
 }
 
+// nodesOf returns the NUMA nodes to which any of the devices is attached.
 func nodesOf(devices []device) (nodes mask) {
 	for _, d := range devices {
 		nodes |= d.nodes
@@ -33,6 +34,7 @@ func nodesOf(devices []device) (nodes mask) {
 	return nodes
 }
 
+// devicesExcept returns a copy of devices without those whose ID is in excluded.
 func devicesExcept(devices, excluded []device) []device {
 	drop := make(map[string]bool, len(excluded))
 	for _, d := range excluded {

@@ -15,6 +15,7 @@ type memoryEstimate struct {
 	suspected, most int64
 }
 
+// add adds the likely amount and the upper bound of other to those of e. Sums stop at maxAmount.
 func (e *memoryEstimate) add(other memoryEstimate) {
 	e.suspected = min(e.suspected+other.suspected, maxAmount)
 	e.most = min(e.most+other.most, maxAmount)
@@ -55,7 +56,7 @@ func (k *Kubelet) UnknownOfUnrecordedMemory() string {
 func (k *Kubelet) totalMemoryEstimate() (total memoryEstimate) {
 	for _, r := range k.residents {
 		switch {
-		case !r.MayExist() || r.LacksManifest:
+		case !r.MayExist() || r.LacksManifest: // the pod is gone, or is a static pod whose manifest is gone
 		case k.needsMemoryEstimate(r):
 			total.add(k.estimatePodMemory(r))
 		default:
@@ -76,9 +77,11 @@ func (k *Kubelet) needsMemoryEstimate(r *resident) bool {
 	return r.Observed.Memory == 0 && r.Observed.Unknown == "" && r.HasRunningContainer()
 }
 
-// estimatePodMemory adds up the estimates for a pod's containers, except init containers. The largest init container
-// can only raise the upper bound, and one without any evidence counts as usualRequest. A BestEffort pod requests
-// nothing.
+// estimatePodMemory estimates a pod's memory request as a likely amount and an upper bound. It adds up the estimates
+// for all containers except init containers.
+//
+// Init containers run before the others, so the largest can only raise the upper bound. One whose request has no known
+// bound is assumed to request usualRequest. A BestEffort pod requests nothing.
 func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
 	var largestInit int64
 	for _, c := range r.Containers {

@@ -94,9 +94,10 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	return fit
 }
 
-// mergeDeviceNodes takes two placements of the same pod, and gives each container the union of its devices' NUMA nodes
-// in both, because a plugin may choose either. If nodesKnown is false it clears them instead: only a running kubelet
-// knows the NUMA nodes of free devices.
+// mergeDeviceNodes takes two possible placements a and b of the same pod's containers. It sets each container's
+// DeviceNodes, in both, to the union of the two, because a device plugin may choose either.
+//
+// If nodesKnown is false, it clears DeviceNodes instead. Only a running kubelet knows the NUMA nodes of free devices.
 func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 	for i := range min(len(a), len(b)) {
 		var either []int
@@ -144,7 +145,8 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 	return k.poolWithout(func(r *resident) bool { return !r.MayExist() })
 }
 
-// poolWithout returns what is free after releasing the assignments of each pod for which hasLeft is true.
+// poolWithout returns the CPUs, memory and devices that are free after some pods have released their assignments.
+// hasLeft selects those pods.
 func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 	free := k.initial
 	for _, r := range k.residents {
@@ -186,8 +188,9 @@ func (k *Kubelet) FitInTurn(pods []*Pod) []*Rejection {
 	return rejections
 }
 
-// NeverFits reports whether the kubelet would reject a new copy of one of its pods even on an empty node. It is false
-// if the evidence leaves that open, as it may for a pod with devices.
+// NeverFits reports whether the kubelet would reject the pod with this UID even if the pod were created anew on an
+// empty node. It returns false if ckpt cannot tell, as when the pod's spec is not known or the rejection may depend on
+// devices.
 func (k *Kubelet) NeverFits(uid string) bool {
 	i := slices.IndexFunc(k.residents, func(r *resident) bool { return r.UID == uid })
 	if i < 0 || k.residents[i].specUnknown != "" {

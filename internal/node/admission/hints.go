@@ -34,7 +34,10 @@ var (
 // mask is a set of NUMA nodes, by their index in the machine.
 type mask uint64
 
-func (m mask) count() int           { return bits.OnesCount64(uint64(m)) }
+// count returns the number of NUMA nodes in the set.
+func (m mask) count() int { return bits.OnesCount64(uint64(m)) }
+
+// contains reports whether every NUMA node in o is also in m.
 func (m mask) contains(o mask) bool { return m&o == o }
 
 // each yields the indices of the NUMA nodes in the set, in ascending order.
@@ -75,6 +78,8 @@ type hints struct {
 	shortfall func() string
 }
 
+// isPreferred reports whether the resource's manager prefers the set of NUMA nodes m: the resource fits there, and an
+// empty machine would need a set of the same size.
 func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
 
 // isPreferredByAll reports whether every resource prefers the set of NUMA nodes m.
@@ -120,9 +125,11 @@ func (k *Kubelet) subsetsOf(within mask) []mask {
 	return k.subsets[within]
 }
 
+// allNodes returns the set of all the machine's NUMA nodes.
 func (k *Kubelet) allNodes() mask { return 1<<len(k.machine.Nodes) - 1 }
 
-// spendEffort counts steps against maxEffort, and reports whether the simulation may go on.
+// spendEffort adds steps to the work that the simulation has done, and reports whether it may go on. Once the work
+// exceeds maxEffort, the simulation gives up and its answer is unknown.
 func (k *Kubelet) spendEffort(steps int) bool {
 	if k.err != nil {
 		return false
@@ -212,7 +219,7 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	case single && nodes == k.allNodes(): // the kubelet treats this as no affinity
 		return affinity{preferred: true}, true
 	case nodes != 0:
-		return affinity{nodes, true}, true
+		return affinity{nodes: nodes, preferred: true}, true
 	case k.policy == bestEffort:
 		return affinity{nodes: k.bestEffortAffinity(all)}, true
 	}
@@ -250,9 +257,12 @@ func (k *Kubelet) bestEffortAffinity(all []hints) mask {
 	return k.allNodes()
 }
 
-// intersectWithHints does one step of merging hints: it returns the intersections of each set of NUMA nodes in reached
-// with each set that h allows. Both reached and the result have a flag for each subset of common, at the index that
-// [mask.indexAmong] gives.
+// intersectWithHints does one step of merging topology hints. It intersects each set of NUMA nodes in reached with each
+// set on which the resource of h fits, and returns the resulting sets.
+//
+// All these sets are subsets of common. reached and the result are tables with one flag for each subset, which is true
+// if the subset is included. [mask.indexAmong] numbers the subsets so that the AND of two indices is the index of their
+// intersection.
 func (k *Kubelet) intersectWithHints(reached []bool, h hints, common mask) []bool {
 	var possible []int
 	for _, m := range k.subsetsOf(h.within) {

@@ -76,6 +76,7 @@ type settings struct {
 	recordsPodLevel bool // allocated_pods_state has pod-level requests
 }
 
+// settingsOf returns the parts of the configuration that affect admission, as they apply to one release.
 func settingsOf(in *startup.Input, release string) settings {
 	c := in.SettingsIn(release)
 	strategy := c.TopologyManagerPolicyOptions["numa-allocation-strategy"]
@@ -167,6 +168,8 @@ func (k *Kubelet) maskOf(ids ...int) (m mask) {
 	return m
 }
 
+// numaIDs returns the IDs of the NUMA nodes in m. A mask itself has the nodes' indices in the machine, which can differ
+// from their IDs.
 func (k *Kubelet) numaIDs(m mask) (ids []int) {
 	for i := range m.each {
 		ids = append(ids, k.machine.Nodes[i].ID)

@@ -49,8 +49,9 @@ func (f *freeMemory) canCombine(nodes mask) bool {
 	return true
 }
 
-// reserve subtracts b's sizes, less what is reused from init containers, from its NUMA nodes, the lowest first. It
-// also ties those nodes into a group.
+// reserve subtracts the memory blocks b from the free memory of their NUMA nodes, starting with the lowest node. reused
+// is memory that is taken over from init containers, and is not subtracted again. It also ties the nodes into a group,
+// which can then only be used together.
 func (f *freeMemory) reserve(b blocks, reused amounts) {
 	for name, size := range b.sizes {
 		size = max(0, size-reused[name])
@@ -93,9 +94,9 @@ func (a *attempt) memoryNeed(c container) amounts {
 	return c.requests.memoryOnly()
 }
 
-// podMemoryNeed returns the memory for which hints are computed in pod scope: the pod-level request where
-// that is managed, or else the containers' peak need. Older releases count only the types of memory that
-// an app container requests.
+// podMemoryNeed returns the memory that the pod needs as a whole. If the memory manager takes pod-level resources into
+// account, that is the pod-level request. Otherwise it is the most that the pod's containers need at one time. Releases
+// before 1.38 (without exactPodHints) then count only the types of memory that an app container requests.
 func (a *attempt) podMemoryNeed() amounts {
 	if a.staticMemory && a.isManaged() && a.managesPodLevel() {
 		return a.pod.podLevel.memoryOnly()
@@ -116,9 +117,11 @@ func (a *attempt) containerMemoryHints(c container) []hints {
 	return a.memoryHints(a.memoryNeed(c))
 }
 
-// podMemoryHints returns the memory manager's topology hints for the whole pod: the NUMA nodes of the pod's
-// entry or of its first container that has one, or else those with room. Nothing fits if exclusive
-// containers use up the pod-level memory.
+// podMemoryHints returns the memory manager's topology hints for the whole pod. If the pod has a pod-level entry that
+// this release keeps, the hint is the NUMA nodes of that entry. Otherwise it is those of the first container that has
+// an entry. Without entries, the hints are the sets of nodes with enough free memory.
+//
+// No set fits if the containers with exclusive memory leave none of the pod-level memory for the others.
 func (a *attempt) podMemoryHints() []hints {
 	need := a.podMemoryNeed()
 	if a.managesPodLevel() {
@@ -131,7 +134,7 @@ func (a *attempt) podMemoryHints() []hints {
 	}
 	for _, c := range a.pod.containers {
 		if own, assigned := a.held.memory[c.name]; assigned {
-			if a.exactPodHints {
+			if a.exactPodHints { // from 1.38 on, the entry is compared with the container's request, not the pod's
 				need = a.memoryNeed(c)
 			}
 			return own.hintsFor(need)
@@ -194,15 +197,18 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 	if a.checksGroups && nodes.count() > 1 && !a.free.memory.canCombine(nodes) {
 		return a.rejectForMemory(need, nodes)
 	}
-	own := blocks{nodes, need}
+	own := blocks{nodes: nodes, sizes: need}
 	a.free.memory.reserve(own, a.reusableMemory[nodes])
 	a.held.memory = withEntry(a.held.memory, name, own)
 	a.tookFromPool = true
 	return nil
 }
 
-// extendForMemory returns the narrowest set of NUMA nodes that contains the chosen ones and has room for
-// need. It is 0 if there is none, or if the choice was preferred and that set is not.
+// extendForMemory returns the smallest set of NUMA nodes that contains the nodes which the topology manager has chosen,
+// and has enough free memory for need. It returns 0 if there is none.
+//
+// If the topology manager's choice was a preferred one, the set must be preferred too, or the result is 0. A preferred
+// set has as few nodes as an empty machine would need.
 func (a *attempt) extendForMemory(chosen affinity, need amounts) mask {
 	all := a.memoryHints(need)
 	if all == nil {
@@ -266,8 +272,11 @@ func (a *attempt) updateReusableMemory(c container) {
 	a.reusableMemory = withEntry(a.reusableMemory, own.nodes, reusable)
 }
 
-// assignPodMemory assigns memory to the pod as a whole, unless this release restores what it has. All its
-// containers use the same NUMA nodes.
+// assignPodMemory assigns memory to the pod as a whole, and gives all its containers the same NUMA nodes. It returns a
+// rejection if the memory cannot be assigned, and nil otherwise.
+//
+// It does nothing if the pod needs no memory assignment, or if it has one already and this release keeps it after a
+// restart.
 func (a *attempt) assignPodMemory(aligned alignment) *Rejection {
 	need := a.podMemoryNeed()
 	_, assigned := a.held.memory[holdings.WholePod]

@@ -51,7 +51,8 @@ func (a amounts) add(b amounts) {
 // maxWholeCPUs is more than any machine has, and fits an int of 32 bits.
 const maxWholeCPUs = 1 << 20
 
-// wholeCPUs is the CPU request in CPUs if it is an integer, up to maxWholeCPUs, or else 0.
+// wholeCPUs returns the CPU request as a number of CPUs, capped at maxWholeCPUs. It returns 0 if the request is not a
+// whole number of CPUs.
 func (a amounts) wholeCPUs() int {
 	if a[cpu]%1000 != 0 {
 		return 0
@@ -137,8 +138,9 @@ func (p *Pod) appContainerRequests(name kubelet.ResourceName) bool {
 // isGuaranteed reports whether requirements are those of the QoS class Guaranteed.
 func isGuaranteed(r kubelet.Requirements) bool { return holdings.FirstNonGuaranteedResource(r) == "" }
 
-// peakNeed is the most that the pod's containers need at one time. An init container runs
-// beside the sidecars before it.
+// peakNeed returns the most of each resource that the pod's containers need at one time. need returns what one
+// container needs. App containers and sidecars all run together. An init container runs together with only the sidecars
+// that come before it.
 func (p *Pod) peakNeed(need func(container) amounts) amounts {
 	if !slices.ContainsFunc(p.containers, isInit) {
 		total := amounts{}
@@ -165,7 +167,7 @@ func (p *Pod) peakNeed(need func(container) amounts) amounts {
 // and one of the node's pod slots. A pod-level request replaces the containers' need for that resource.
 func (p *Pod) totalRequests() amounts {
 	total := p.peakNeed(func(c container) amounts {
-		if c.desired != nil {
+		if c.desired != nil { // c.requests is then from the pod's status, but the total uses the spec
 			return c.desired
 		}
 		return c.requests

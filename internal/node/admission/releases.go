@@ -75,6 +75,6 @@ func rulesOf(minor, version string) rules {
 // KeepsPartialCores reports whether a release exempts containers that have their CPUs from full-pcpus-only.
 func KeepsPartialCores(minor string) bool { return rulesOf(minor, "").keepsPartialCores }
 
-// SkipsPodLevel reports whether the CPU and memory managers of a release skip a pod with pod-level
-// resources, unless feature gate PodLevelResourceManagers is on.
+// SkipsPodLevel reports whether, in a minor release such as "1.34", a pod with pod-level resources gets no exclusive
+// CPUs or memory while feature gate PodLevelResourceManagers is off.
 func SkipsPodLevel(minor string) bool { return rulesOf(minor, "").skipsPodLevel }

@@ -46,6 +46,8 @@ func (r *resident) isKnownToExist() bool {
 // heldByPod is the assignments that the managers have restored from their state files, by pod UID.
 type heldByPod map[string]assignments
 
+// getOrAdd returns the assignments of the pod with this UID, and first adds empty ones if it has none. The caller can
+// fill in their maps.
 func (all heldByPod) getOrAdd(uid string) assignments {
 	if _, found := all[uid]; !found {
 		all[uid] = assignments{
@@ -101,9 +103,12 @@ func (k *Kubelet) inferSpecs(r *resident) {
 	}
 }
 
-// specWithoutContainers begins a spec for the pod: whether it is Guaranteed, and its pod-level requests. If none are
-// recorded, its pod-level CPU and memory assignments stand in for them. The pod then counts as Guaranteed if it has any
-// CPU or memory assignment, or if it is in that QoS class and the managers do not seem to have skipped it.
+// specWithoutContainers returns a spec for pod r that says only whether it is Guaranteed, and what it requests at pod
+// level. The caller adds the containers.
+//
+// If no pod-level requests are recorded, the pod's pod-level CPU and memory assignments are used in their place. The
+// pod then counts as Guaranteed if it has any CPU or memory assignment. It also does if it is in that QoS class, and
+// the managers do not seem to have skipped it.
 func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
@@ -134,7 +139,9 @@ func (k *Kubelet) seemsSkipped(r *resident) bool {
 	return k.mayBeSkipped(r) && !isStarting && !k.hasEmptyManager
 }
 
-// mayBeSkipped reports whether the pod has no assignments, and the managers would skip it for pod-level resources.
+// mayBeSkipped reports whether the CPU and memory managers may have skipped the pod because it has pod-level resources.
+// That is possible if this release skips such pods, feature gate PodLevelResources is on, and the pod has no CPU or
+// memory assignment.
 func (k *Kubelet) mayBeSkipped(r *resident) bool {
 	return k.skipsPodLevel && k.podLevelGate && len(r.held.cpus)+len(r.held.memory) == 0
 }
@@ -173,9 +180,11 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	}
 }
 
-// needsPodLevelRequests reports whether the admission of r may depend on pod-level requests. pod is a candidate spec of
-// r. The requests matter if the managers use them and the pod may be Guaranteed, unless this release restores the pod's
-// existing pod-level assignment.
+// needsPodLevelRequests reports whether the admission of r cannot be simulated without knowing its pod-level requests.
+// pod is a possible spec of r.
+//
+// The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
+// pod-level assignment that this release keeps after a restart.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
@@ -200,14 +209,16 @@ func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 	return false
 }
 
-// containerOf converts a container of the inventory to what the starting kubelet's managers see. Without
-// recorded resources it has its inferred requests, and counts as Guaranteed. An init container in an
-// unknown state counts as stopped.
+// containerOf converts known, a container of pod r in the inventory, to the form in which the starting kubelet's
+// managers see it.
+//
+// If the container's resources are not recorded, it gets the requests that the inventory has inferred, and counts as
+// Guaranteed. An init container in an unknown state counts as stopped.
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: cmp.Or(known.Role, inventory.App), requests: amounts(known.Inferred), guaranteed: true}
 	c.stopped = known.State.IsStopped() || (known.State == inventory.StateUnknown && c.role == inventory.Init)
-	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt
-	c.readsAsZero = known.State == inventory.NotStarted && k.readsStatusOf(r, c)
+	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt                // older releases may look at an earlier, stopped instance
+	c.readsAsZero = known.State == inventory.NotStarted && k.readsStatusOf(r, c) // its status has no requests yet
 	if resources := k.admittedResources(r, known); resources != nil {
 		c.requests = amountsOf(resources.Requests)
 		c.guaranteed = isGuaranteed(*resources)
@@ -256,6 +267,7 @@ func (r *resident) knowsCreationTimes(pod *Pod) bool {
 
 func isInit(c container) bool { return c.role == inventory.Init }
 
+// mostCPUFirst compares containers so that sorting puts the largest CPU request first.
 func mostCPUFirst(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) }
 
 // orderByCreation sorts the containers of a pod without a known spec as they were created. The inventory

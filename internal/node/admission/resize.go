@@ -16,7 +16,9 @@ type Restarts struct {
 	Resized, PolicyUnknown []string
 }
 
-// FindRestarts returns the restarts that follow if the kubelet admits all pods.
+// FindRestarts returns which running containers the kubelet restarts after it has admitted all pods. It restarts all if
+// it hashes containers differently from the previous release. It also restarts those that it resizes, if their
+// resizePolicy says so.
 func (k *Kubelet) FindRestarts() (restarts Restarts) {
 	for _, p := range k.residents {
 		if p.AwaitsStart || !p.MayExist() {
@@ -27,7 +29,7 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 		switch {
 		case slices.Contains(policies, inventory.ResizeRestarts):
 			restarts.Resized = append(restarts.Resized, p.UID)
-		case slices.Contains(policies, ""):
+		case slices.Contains(policies, ""): // "" stands for an unknown policy
 			restarts.PolicyUnknown = append(restarts.PolicyUnknown, p.UID)
 		}
 	}
@@ -42,7 +44,7 @@ func (k *Kubelet) policiesOfUnrecorded(r *resident) (policies []inventory.Resize
 	}
 	for _, c := range r.Containers {
 		switch {
-		case c.State != inventory.Running:
+		case c.State != inventory.Running: // only a running container is resized
 		case r.Spec == nil:
 			policies = append(policies, "")
 		case len(c.Resources.Requests) > 0:

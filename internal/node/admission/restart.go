@@ -119,12 +119,13 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	return pods
 }
 
-// simulateEmptyStatuses simulates the first start after an upgrade, if this release reads requests from pod statuses
-// and the previous kubelet wrote none there. results come from an ordinary restart of the same pods, and are updated in
-// place.
+// simulateEmptyStatuses simulates the first start after an upgrade to a release that reads requests from pod statuses,
+// if the previous kubelet wrote none there. The new kubelet then reads the requests as zero. In any other case it does
+// nothing.
 //
-// If the first start rejects or moves a pod, that becomes the pod's result. Any other pod is marked as kept, so that a
-// loss at a later start is reported as uncertain.
+// results come from an ordinary restart of the same pods, and are updated in place. If the first start rejects or moves
+// a pod, that becomes the pod's result. Any other pod is marked as kept, so that a loss at a later start is reported as
+// uncertain.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesEmpty || !k.readsStatus {
 		return
@@ -161,6 +162,9 @@ func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != 
 
 // whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can. It also returns the pod's
 // rejection if the only doubt is whether the pod is still on the node.
+//
+// p.sizeDecides and p.specDecides say that the outcome depends on an unknown memory request, or on the unknown order of
+// the containers. p.specUnknown says what is not known of the pod's spec.
 func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	switch {
 	case p.sizeDecides && !p.isRejectedOrMoved():
@@ -181,9 +185,11 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	return "if it is still running, it may get different CPUs or memory", nil
 }
 
-// dependsOnHiddenPodLevel reports whether a rejection by the CPU or memory manager would be wrong if the pod had
-// pod-level resources, for which the manager skips a pod. That cannot be ruled out if the pod's resources are not
-// recorded and the manager has no entries for other pods.
+// dependsOnHiddenPodLevel reports whether a pod's simulated rejection by the CPU or memory manager may be wrong,
+// because the pod may have pod-level resources that nothing records. The managers would skip such a pod instead of
+// rejecting it.
+//
+// That cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at all.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	byManager := p.rejection != nil && p.rejection.Cause != PluginLate && p.rejection.Cause != Overcommitted
 	return p.IsUnrecorded() && byManager && k.hasEmptyManager && k.mayBeSkipped(p.resident)
@@ -249,8 +255,9 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	return false
 }
 
-// assignsToUnpinnedContainer reports whether the admission has newly assigned only some of the NUMA nodes to a running
-// container of the pod, whose memory is not pinned.
+// assignsToUnpinnedContainer reports whether this admission has made a memory entry that a running container of the pod
+// does not follow. That is so if the entry is new and names only some of the NUMA nodes, while the container's memory
+// is not pinned to any.
 func (a *attempt) assignsToUnpinnedContainer(pod *resident) bool {
 	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
 		nodes := a.held.memory[c.Name].nodes
@@ -348,9 +355,11 @@ func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
 	return results
 }
 
-// sampleOrders calls restart with a sample of the orders of pods, when there are too many to try all. It first tries
-// sampledOrders seeded shuffles. Then it tries each pod in tight in the last place, which is the worst, unless that pod
-// has already lost something.
+// sampleOrders calls restart with some orders of pods, when there are too many orders to try all. It first tries
+// sampledOrders shuffles with a fixed seed. It reorders pods in place.
+//
+// tight are the pods that only just fit. Each of them is also tried in the last place, where the least is free, unless
+// it has been rejected or moved already.
 func sampleOrders(pods, tight []*podResult, restart func(order []*podResult) pool) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range sampledOrders {
@@ -387,7 +396,7 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 			state := r.Container(c.name).State
 			isDone := c.role == inventory.Init && state != inventory.NotStarted && state != inventory.Running
 			if isDone && nodes != 0 && !slices.Contains(names, c.name) {
-				patched[i].held.memory = withEntry(patched[i].held.memory, c.name, blocks{nodes, amounts{memory: 0}})
+				patched[i].held.memory = withEntry(patched[i].held.memory, c.name, blocks{nodes: nodes, sizes: amounts{memory: 0}})
 				placeholders[r.UID] = withEntry(placeholders[r.UID], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
 			}
 		}

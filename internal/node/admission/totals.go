@@ -24,10 +24,11 @@ type Room struct{ allocatable amounts }
 func RoomOf(in *startup.Input, start *startup.Result) Room {
 	m := &in.Machine
 	c := in.SettingsIn(start.Release)
+	const inThousandths = false // page sizes are whole bytes
 	all := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
 	for _, n := range m.Nodes {
 		for _, h := range n.Hugepages {
-			name := "hugepages-" + quantity.New(inventory.ClampAmount(h.PageSizeKiB<<10), false, quantity.BinarySI).String()
+			name := "hugepages-" + quantity.New(inventory.ClampAmount(h.PageSizeKiB<<10), inThousandths, quantity.BinarySI).String()
 			bytes := inventory.ClampAmount(h.PageSizeKiB << 10 * h.NumPages)
 			all.add(amounts{kubelet.ResourceName(name): bytes, memory: -bytes})
 		}
@@ -47,20 +48,21 @@ func RoomOf(in *startup.Input, start *startup.Result) Room {
 func ObservedConfig(in *startup.Input) config.Config {
 	reserved := map[string]string{}
 	if in.Running != nil {
-		room := in.Running.Room
+		podsCgroup := in.Running.Room // what the parent cgroup of all pods allows
 		capacity := int64(in.Machine.CPUs) * 1000
-		if room.MilliCPU > 0 && room.MilliCPU < capacity {
-			reserved[string(cpu)] = fmt.Sprint(capacity-room.MilliCPU, "m")
+		if podsCgroup.MilliCPU > 0 && podsCgroup.MilliCPU < capacity {
+			reserved[string(cpu)] = fmt.Sprint(capacity-podsCgroup.MilliCPU, "m")
 		}
-		if room.Memory > 0 && room.Memory < in.Machine.MemoryCapacity {
-			reserved[string(memory)] = fmt.Sprint(in.Machine.MemoryCapacity - room.Memory)
+		if podsCgroup.Memory > 0 && podsCgroup.Memory < in.Machine.MemoryCapacity {
+			reserved[string(memory)] = fmt.Sprint(in.Machine.MemoryCapacity - podsCgroup.Memory)
 		}
 	}
 	return config.Config{SystemReserved: reserved}
 }
 
-// OutgrowsObservedReservation reports whether the configuration reserves more memory than the parent cgroup of all pods
-// shows. If so, the pods were admitted under another configuration, regardless of the files' timestamps.
+// OutgrowsObservedReservation reports whether the configuration reserves more memory than is reserved on the running
+// node. The latter is the machine's memory less the limit of the parent cgroup of all pods. If so, the pods were
+// admitted under another configuration, regardless of the files' timestamps.
 func OutgrowsObservedReservation(in *startup.Input, release string) bool {
 	c := in.SettingsIn(release)
 	reserved := inventory.ClampAmount(c.ReservedMemoryBytes())
@@ -68,10 +70,12 @@ func OutgrowsObservedReservation(in *startup.Input, release string) bool {
 	return isObserved && reserved > parseAmounts(ObservedConfig(in).SystemReserved)[memory]
 }
 
+// parseAmounts converts quantities such as "500m" or "1Gi", by resource name, to integers. CPU is in millicores. The
+// texts must be valid.
 func parseAmounts(texts map[string]string) amounts {
 	list := kubelet.ResourceList{}
 	for name, text := range texts {
-		list[kubelet.ResourceName(name)], _ = kubelet.ParseQuantity(text) // the start has checked it
+		list[kubelet.ResourceName(name)], _ = kubelet.ParseQuantity(text) // the simulated start has validated the text
 	}
 	return amountsOf(list)
 }
@@ -108,8 +112,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 	return b
 }
 
-// correctByCgroup moves the bounds into the range of CPU requests that the weight of the pod's cgroup
-// allows, and sets those of memory to the cgroup's limit, as far as these are known.
+// correctByCgroup adjusts the lower and upper bound of a pod's requests to what the pod's cgroup shows. The CPU weight
+// corresponds to a range of CPU requests, and both CPU bounds are moved into that range. If the cgroup has a memory
+// limit, both memory bounds become that limit.
 func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 	if low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU; high > 0 {
 		if low > b.most[cpu] { // it has overhead or pod-level requests, which may include memory
@@ -159,9 +164,9 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
 }
 
-// totalRequestBounds adds up the requestBounds of all pods that may still exist.
+// totalRequestBounds returns a lower and an upper bound for what all pods that may still exist request together.
 func (k *Kubelet) totalRequestBounds() bounds {
-	total := bounds{amounts{}, amounts{}}
+	total := bounds{least: amounts{}, most: amounts{}}
 	for _, r := range k.residents {
 		if r.MayExist() && !r.LacksManifest {
 			own := k.requestBounds(r)
@@ -194,15 +199,15 @@ var usualOverhead = amounts{cpu: 250, memory: 160 << 20}
 // leaving room for all pods would make too many answers unknown.
 const maxSandboxedPods = 4
 
-// mayHideOverhead reports whether a pod with a cgroup may have a RuntimeClass overhead that the evidence does not show.
-// That is the case if the pod's spec is not known, and the CPU weight of its cgroup is unknown or the minimum. A
-// BestEffort pod has the minimum weight regardless of its overhead.
+// mayHideOverhead reports whether a pod with a cgroup may have a RuntimeClass overhead that ckpt cannot see. That is so
+// if the pod's spec is not known, and the CPU weight of its cgroup is unknown or the minimum. A BestEffort pod has the
+// minimum weight regardless of its overhead.
 func (r *resident) mayHideOverhead() bool {
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
 
-// unseenOverhead returns the room to leave for overhead that nothing shows: usualOverhead for each pod
-// that may hide some, up to maxSandboxedPods.
+// unseenOverhead returns the CPU and memory to allow for RuntimeClass overhead that the node does not record. It counts
+// usualOverhead for each pod that may have such overhead, but for at most maxSandboxedPods pods.
 func (k *Kubelet) unseenOverhead() amounts {
 	total, count := amounts{}, 0
 	for _, r := range k.residents {
@@ -300,12 +305,12 @@ func admissionBatches(results []*podResult) (batches [][]*podResult) {
 }
 
 // rejectForTotal returns the rejection for a resource of which all pods together request total, which is more than the
-// node has room for.
+// node can allocate.
 func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Rejection {
-	room := k.room.allocatable[name]
-	allocatable := FormatBytes(room) + " is"
+	limit := k.room.allocatable[name]
+	allocatable := FormatBytes(limit) + " is"
 	if name == cpu {
-		cpus := strconv.FormatFloat(float64(room)/1000, 'f', -1, 64)
+		cpus := strconv.FormatFloat(float64(limit)/1000, 'f', -1, 64)
 		allocatable = cpus + " are"
 		if cpus == "1" {
 			allocatable = "1 is"
@@ -313,7 +318,7 @@ func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Reject
 	}
 	detail := fmt.Sprintf("pods request %s, and only %s allocatable", formatAmount(name, total), allocatable)
 	if name == podCount {
-		detail = fmt.Sprintf("the node has %s, and its limit is %d", words.Count(int(total), "pod", "pods"), room)
+		detail = fmt.Sprintf("the node has %s, and its limit is %d", words.Count(int(total), "pod", "pods"), limit)
 	}
 	return &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}
 }

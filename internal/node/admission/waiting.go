@@ -69,14 +69,15 @@ func WaitingPods(in *startup.Input) (pods []WaitingPod) {
 	return pods
 }
 
-// mayNeedEntries reports whether a known container of the pod needs an entry, or the pod may have unknown containers.
+// mayNeedEntries reports whether the pod may need entries in the CPU or memory state file for containers that are not
+// running. That is so if a known container needs one, or if the pod may have containers that no file lists.
 func (w *WaitingPod) mayNeedEntries() bool {
 	needsEntry := func(c waitingContainer) bool { return c.needsCPUs || c.needsMemory }
 	return w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry)
 }
 
-// hasLostContainerList reports whether the node seems to have had an allocated_pods_state, so that a pod that is
-// missing from it must have been lost. A node that was just upgraded from 1.32 never had that file.
+// hasLostContainerList reports whether the node seems to have had an allocated_pods_state. If so, a pod that the file
+// does not list must have been lost from it. A node that was just upgraded from 1.32 never had the file.
 //
 // The node had the file if it or actuated_pods_state exists. The same is assumed if cpu_manager_state is missing too,
 // because someone has then deleted all state files.
@@ -125,8 +126,11 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 }
 
 // wasAdmitted reports whether an earlier kubelet admitted the pod, and the next kubelet will see it again with the same
-// containers. A pod without a cgroup counts only if it has never started, as while it waits for the network, and this
-// release cannot create its entries.
+// containers.
+//
+// A pod that waits to start, for example for the network, has no cgroup. It counts only if it is not a static pod, none
+// of its containers has started, and this release cannot create its entries. Such a release reads the requests of
+// unstarted containers as zero (f.readsZero).
 func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
 	if p.AwaitsStart {
 		hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
@@ -173,10 +177,11 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int {
 		return cmp.Or(sorted.TrueFirst(a.started, b.started), sorted.TrueFirst(a.init, b.init))
 	})
+	// Decide whether the pod may have containers that no file lists.
 	switch {
 	case f.memoryEntries[p.UID] != nil: // these name every container that has yet to start
 	case !w.lostCPUs && !w.lostMemory: // no entry is lost
-	case p.IsAllocated():
+	case p.IsAllocated(): // allocated_pods_state lists the pod, but older releases leave out its init containers
 		w.mayHaveUnlistedInit = !f.recordsInit && slices.ContainsFunc(p.Containers, isUnstarted)
 	default:
 		w.mayHaveUnlisted = (f.readsZero && f.listLost) || p.AwaitsStart || f.showsUnlistedContainers(p)
@@ -209,7 +214,8 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 	case c.Resources != nil && !isGuaranteed(*c.Resources):
 		return w
 	case c.Resources != nil:
-		w.cpus = holdings.WholeCPUs(*c.Resources, true)
+		const needsLimit = true // a request counts only if it has an equal limit
+		w.cpus = holdings.WholeCPUs(*c.Resources, needsLimit)
 		w.memory = amountsOf(c.Resources.Requests).memoryOnly()
 	default:
 		w.cpus = cmp.Or(len(cpulist.Of(cpuEntry)), c.Observed.Asked)
@@ -244,8 +250,8 @@ func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	return !mayBeSkipped && !f.input.Running.MayBeChanging()
 }
 
-// provenRole returns whether a container is an init or an app container as far as firm evidence shows, and otherwise
-// RoleUnknown.
+// provenRole returns the role of a container, such as init or app, if the pod's spec, the state files or the
+// container's state prove it. Otherwise it returns RoleUnknown.
 //
 // It is stricter than the inventory's guess because new entries let later containers reuse the CPUs and memory of an
 // init container. A wrong guess would give two running containers the same CPUs.

@@ -111,8 +111,9 @@ func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) d
 	return d
 }
 
-// nodeCountRange returns the fewest and the most NUMA nodes over which the request can be spread. The fewest would
-// suffice if all nodes were free and of average size; with the most, each gives one chunk.
+// nodeCountRange returns the fewest and the most NUMA nodes over which the request can be spread. CPUs are given out in
+// chunks of d.chunk. fewest is how many nodes would suffice if all were free and of average size. most is reached when
+// each node gives only one chunk, or when all nodes with free CPUs are used.
 func (d *distributor) nodeCountRange() (fewest, most int) {
 	ceilDiv := func(n, by int) int { return (n-1)/by + 1 }
 	perNode := ceilDiv(ceilDiv(len(d.places), d.chunk), d.NumNodes)
@@ -144,7 +145,8 @@ func (d *distributor) bestChoice(k int) (choice, error) {
 	return best, nil
 }
 
-// spendBudget counts one combination against the budget, and reports false once that is used up.
+// spendBudget charges the search for evaluating one combination of NUMA nodes, which costs one step for each node with
+// free CPUs. It returns false once the budget of steps is used up.
 func (d *distributor) spendBudget() bool {
 	d.budget -= len(d.ids)
 	return d.budget >= 0
@@ -188,9 +190,11 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	return c, nil
 }
 
-// placeRemainder decides which NUMA nodes of a choice give the remainder, the CPUs still needed after the equal shares.
-// It stores in c the subset that leaves the free CPUs most even, with that balance. If no subset has enough, c stays as
-// it is.
+// placeRemainder decides which of the NUMA nodes in c give the remainder: the CPUs that are still needed after each
+// node has given an equal share. It looks for the subset that leaves the free CPUs most evenly spread, and stores it in
+// c.rest and its rating in c.balance.
+//
+// If no subset has enough CPUs, c stays as it is. It fails if the search is too large, or if the kubelet would hang.
 func (d *distributor) placeRemainder(c *choice, remainder int) error {
 	var able []int // the nodes that can give some of the remainder
 	for _, n := range c.nodes {
@@ -227,14 +231,17 @@ func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 	return each
 }
 
-// tryRemainder simulates taking the remainder from a subset of the NUMA nodes, a chunk from each in turn, and returns the
-// resulting balance; the worst if the subset has too few CPUs. If it has enough, but not in whole chunks, the kubelet
-// loops forever, which is errNeverEnd.
+// tryRemainder rates taking remainder CPUs from a subset of the NUMA nodes, d.chunk CPUs from each node in turn. It
+// changes no counts of free CPUs. d.left is what each node has free beforehand.
+//
+// balance is the standard deviation of the CPUs that stay free on each node, so lower is better. It is math.MaxFloat64
+// if the subset has too few CPUs. If the subset has enough, but not in whole chunks, the kubelet loops forever and the
+// error is errNeverEnd.
 func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64, err error) {
 	sum := 0
 	for _, n := range subset {
 		sum += d.left[n]
-		if d.exact { // a partial chunk cannot be taken
+		if d.exact { // from 1.38 on, the kubelet counts only whole chunks
 			sum -= d.left[n] % d.chunk
 		}
 	}
@@ -324,7 +331,7 @@ func (d *distributor) combinations(list []int, k int) iter.Seq[[]int] {
 		extend = func(chosen []int, from int) bool {
 			more := k - len(chosen)
 			if more == 0 {
-				if d.exact {
+				if d.exact { // 1.38 and later do not have the bug
 					chosen = slices.Clone(chosen)
 				}
 				return yield(chosen)

@@ -32,6 +32,7 @@ type takeOptions struct {
 	exact bool
 }
 
+// newAccumulator returns an accumulator that is to collect need CPUs out of free. It has taken none yet.
 func (t *Topology) newAccumulator(free []cpuPlace, need int, o takeOptions) *accumulator {
 	a := &accumulator{Topology: t, free: free, need: need, takeOptions: o}
 	a.countFreeCPUs()
@@ -60,13 +61,15 @@ func (a *accumulator) takeCPUs(cpus []int) {
 	a.countFreeCPUs()
 }
 
-// sortByFreeCPUs sorts groups of a level in place, and returns them: those with the fewest free CPUs first, then by ID.
+// sortByFreeCPUs sorts the IDs of NUMA nodes, sockets, uncore caches or cores in place, and returns them. level says
+// which of these they are. Those with the fewest free CPUs come first, and the lower ID breaks a tie.
 func (a *accumulator) sortByFreeCPUs(level int, ids []int) []int {
 	slices.SortFunc(ids, func(x, y int) int { return cmp.Or(a.counts[level][x]-a.counts[level][y], cmp.Compare(x, y)) })
 	return ids
 }
 
-// freeIn returns the free CPUs of one group.
+// freeIn returns the free CPUs of the NUMA node, socket, uncore cache or core with this ID. level says which of these,
+// such as byCore.
 func (a *accumulator) freeIn(level, id int) (free []cpuPlace) {
 	for _, p := range a.free {
 		if p.group[level] == id {
@@ -85,9 +88,11 @@ func (a *accumulator) outerLevels() (first, second int) {
 	return bySocket, byNode
 }
 
-// visitOrder returns the groups of a level that have free CPUs, in the order in which the kubelet visits them: from
-// the outermost level inwards, those with the fewest free CPUs first. A group that spans two outer groups can appear
-// twice.
+// visitOrder returns the IDs of the NUMA nodes, sockets, uncore caches or cores that have free CPUs, in the order in
+// which the kubelet visits them. level says which of these.
+//
+// The kubelet sorts the largest units first, and then the smaller ones within each, always with the fewest free CPUs
+// first. A unit that spans two larger ones can therefore appear twice.
 func (a *accumulator) visitOrder(level int) []int {
 	first, second := a.outerLevels()
 	switch level {
@@ -97,7 +102,7 @@ func (a *accumulator) visitOrder(level int) []int {
 		return a.visitOrderWithin(first, second)
 	case byUncore:
 		ids := a.visitOrderWithin(byNode, byUncore)
-		if a.exact { // a group in two nodes is visited once
+		if a.exact { // from 1.38 on, an uncore cache that spans two NUMA nodes is visited once
 			ids = withoutRepeats(ids)
 		}
 		return ids
@@ -105,8 +110,9 @@ func (a *accumulator) visitOrder(level int) []int {
 	return a.visitOrderWithin(second, byCore)
 }
 
-// visitOrderWithin returns the groups of level inner that have free CPUs, outer group by outer group in visit
-// order.
+// visitOrderWithin returns the IDs of the units of level inner, such as cores, that have free CPUs. It goes through the
+// units of level outer, such as sockets, in the kubelet's order. Within each, the inner units with the fewest free CPUs
+// come first.
 func (a *accumulator) visitOrderWithin(outer, inner int) (ids []int) {
 	within := map[int][]int{}
 	for _, p := range a.free {
@@ -148,8 +154,11 @@ func (a *accumulator) takeWholeGroups(level int) {
 	}
 }
 
-// groupSize returns how many CPUs the kubelet believes a group to have. Before 1.38 that is the machine's average for a
-// socket or core; otherwise it is the true number.
+// groupSize returns how many CPUs the kubelet believes a NUMA node, socket, uncore cache or core to have. level says
+// which of these id names.
+//
+// From 1.38 on (a.exact), that is always the true number. Older releases use the machine's average for sockets and
+// cores.
 func (a *accumulator) groupSize(level, id int) int {
 	switch {
 	case level == bySocket && !a.exact:
@@ -160,9 +169,12 @@ func (a *accumulator) groupSize(level, id int) int {
 	return len(a.members[level]()[id])
 }
 
-// takeUncore takes CPUs for prefer-align-cpus-by-uncorecache: whole uncore cache groups first, and then the rest from
-// the first group that can supply exactly that many. Before 1.38 the kubelet looks for whole groups again before it
-// tries each group.
+// takeUncore takes CPUs as the option prefer-align-cpus-by-uncorecache does. An uncore group is the CPUs that share a
+// last-level cache. It takes whole groups first, and then the rest from the first group that can supply exactly that
+// many.
+//
+// From 1.38 on (a.exact), the kubelet looks for whole groups once. Older releases look again before they try each
+// group.
 func (a *accumulator) takeUncore() {
 	order := a.visitOrder(byUncore)
 	if a.exact {
@@ -179,9 +191,11 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes the free CPUs of the lowest-numbered cores of an uncore cache group, but only if they are
-// exactly as many as are still needed. With roundsUp, an odd need is met by leaving out the last thread. Where the
-// kubelet would divide by zero, it records a crash.
+// takePartOfUncore takes the CPUs that are still needed from the lowest-numbered free cores that share one uncore
+// (last-level) cache. It takes nothing unless the free CPUs of those cores are exactly as many as needed.
+//
+// Newer releases (a.roundsUp) round the number of cores up, and leave out the last thread to meet an odd need. Where
+// the kubelet would divide by zero, it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	perCore := a.cpusPerCore()
 	if perCore == 0 {
@@ -220,7 +234,7 @@ func (a *accumulator) takeSingleCPUs() {
 	groups := groupCPUs(a.free, level)
 	var order []int
 	for _, id := range a.visitOrder(level) {
-		if a.spread && a.exact {
+		if a.spread && a.exact { // from 1.38 on, the kubelet takes one thread of each core before any second thread
 			order = append(order, a.freeCPUsAcrossCores(id)...)
 		} else {
 			order = append(order, groups[id]...)
@@ -246,9 +260,10 @@ func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
 	return cpus
 }
 
-// takePacked takes need CPUs close together: whole NUMA nodes and sockets, then uncore cache groups and whole cores as
-// the options say, then single CPUs. It returns none if there are too few. It fails where the kubelet would divide
-// by zero.
+// takePacked chooses need of the free CPUs, as close together as possible. It takes whole NUMA nodes and sockets first.
+// Then it takes CPUs by uncore cache if o.uncore is set, whole cores unless o.spread is set, and finally single CPUs.
+//
+// It returns nil if too few CPUs are free, and an error where the kubelet would divide by zero.
 func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) ([]int, error) {
 	a := t.newAccumulator(free, need, o)
 	if need > len(free) {

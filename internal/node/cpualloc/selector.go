@@ -19,6 +19,9 @@ type Selector struct {
 }
 
 // Selector returns the selector of a release, given the policy options that are on.
+//
+// A selector chooses CPUs as the static policy of that release does. The exact fields are set for releases that use the
+// real size of each core and socket, where older ones use averages.
 func (t *Topology) Selector(release string, options map[string]bool) Selector {
 	exact := takesExactly.Has(release)
 	socketAware := distributesBySocket.Has(release)

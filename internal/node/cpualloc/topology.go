@@ -75,7 +75,8 @@ func NewTopology(m *machine.Machine) *Topology {
 	return t
 }
 
-// groupCPUs returns the CPUs by their group of a level.
+// groupCPUs returns the CPUs in places by the ID of their NUMA node, socket, uncore cache or core. level says which of
+// these, such as byCore.
 func groupCPUs(places []cpuPlace, level int) map[int][]int {
 	groups := map[int][]int{}
 	for _, p := range places {
@@ -88,7 +89,10 @@ func groupCPUs(places []cpuPlace, level int) map[int][]int {
 // with one thread offline, 15 CPUs on 8 cores give 1.
 func (t *Topology) cpusPerCore() int { return average(t.numCPUs, t.numCores) }
 
+// cpusPerSocket returns the average number of CPUs in a socket, rounded down.
 func (t *Topology) cpusPerSocket() int { return average(t.numCPUs, t.NumSockets) }
+
+// cpusPerUncore returns the average number of CPUs that share an uncore (last-level) cache, rounded down.
 func (t *Topology) cpusPerUncore() int { return average(t.numCPUs, t.numUncores) }
 
 // average returns n/groups rounded down, or 0 if there are no groups.

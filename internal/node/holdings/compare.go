@@ -156,7 +156,8 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 	assigned := c.exclusiveCPUs(pod, ctr.Name)
 	asked := ctr.Asked
 	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // the runtime's record is not updated by a resize
-		asked = WholeCPUs(r, false)
+		const needsLimit = false // a request without a recorded limit counts too
+		asked = WholeCPUs(r, needsLimit)
 	}
 	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
 		Requested: uint64(asked), Assigned: uint64(assigned.Size())}
@@ -189,8 +190,9 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 	}
 }
 
-// findIntrusion returns the exclusive CPUs of other containers on which the container of a mismatch runs, and the UIDs
-// of the pods that own them. Containers of a pod with pod-level CPUs do not intrude on each other.
+// findIntrusion checks whether the container that m describes runs on exclusive CPUs of other containers. It returns
+// those CPUs, and the UIDs of the pods that own them. If the container's pod has pod-level CPUs, the CPUs of its other
+// containers do not count.
 func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []string) {
 	var cpus []int
 	for _, o := range c.owners {

@@ -21,8 +21,9 @@ func (n DeviceNodes) IsUnhealthy(resource, id string) bool {
 	return n != nil && !listed
 }
 
-// DeviceFiles are the files in /dev that a device plugin's stored response names. The kubelet
-// passes them to the runtime at each start of the container.
+// DeviceFiles returns the host's files under /dev that response names, sorted. response is the protobuf
+// AllocateResponse of a device plugin, as the device checkpoint stores it. The kubelet passes these files to the
+// runtime at each start of the container.
 func DeviceFiles(response []byte) (files []string) {
 	r, err := allocresp.Decode(response, allocresp.Google)
 	if err != nil { // the file's own check reports it

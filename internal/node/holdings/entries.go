@@ -48,6 +48,8 @@ func Entries(content any) iter.Seq[Entry] {
 	}
 }
 
+// visitEntries calls visit for each entry in the decoded content of a state file of any kind, in no fixed order. It
+// does nothing for content of another type.
 func visitEntries(content any, visit func(Entry)) {
 	switch st := content.(type) {
 	case *kubelet.CPUState:

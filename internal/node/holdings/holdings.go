@@ -46,14 +46,15 @@ func (rec Recorded) Covers(uid string) bool {
 		return true
 	}
 	for _, r := range requests.ContainerResources {
-		if WholeCPUs(r, true) > 0 {
+		const needsLimit = true // a request counts only if it has an equal limit
+		if WholeCPUs(r, needsLimit) > 0 {
 			return false
 		}
 	}
 	return admitted
 }
 
-// PodCPUs are the CPUs that a file assigns to a pod and its containers.
+// PodCPUs returns all CPUs that the CPU state st assigns to a pod, either as a whole or to any of its containers.
 func PodCPUs(st *kubelet.CPUState, pod string) cpuset.CPUSet {
 	all := cpulist.Of(st.PodEntries[pod]) // the file's own check reports a bad list
 	for _, list := range st.Entries[pod] {

@@ -44,7 +44,8 @@ type Ambiguity struct {
 	only                kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
 }
 
-// Concerns reports whether the ambiguity is about this state file.
+// Concerns reports whether the ambiguity affects the state file with this name. An ambiguity that is not limited to one
+// kind of file affects any.
 func (d Ambiguity) Concerns(file string) bool {
 	return d.only == "" || d.only == kubelet.KindOfName(file)
 }
@@ -70,8 +71,11 @@ func Infer(o *Observed, s Setup) *Inferred {
 	return o.inferred[s]
 }
 
-// infer derives the assignments of the Guaranteed pods: first of running containers, then of ended ones, then their
-// hugepages. If the kubelet assigns to whole pods, a pod with pod-level resources gets only an ambiguity. A pod that
+// infer derives the CPU and memory assignments of the Guaranteed pods from what o shows of their containers. It handles
+// running containers first, then ended ones, and then hugepages. Where an assignment cannot be derived, it records the
+// reason as an ambiguity.
+//
+// If the kubelet assigns to whole pods, a pod with pod-level resources gets only an ambiguity. A pod that
 // allocated_pods_state does not list may have such resources, so it gets that ambiguity as well as its assignments.
 func (s Setup) infer(o *Observed) *Inferred {
 	c := &Inferred{}
@@ -114,8 +118,9 @@ func (c *Inferred) addAmbiguity(pod, container, why string) {
 	c.Ambiguities = collections.AppendUnique(c.Ambiguities, Ambiguity{Pod: pod, Container: container, Why: why})
 }
 
-// InCPUState reports whether the CPU state has an entry for the container of an inferred assignment. If the container
-// runs and no kubelet does, the entry must also have the same CPUs; a running kubelet may be changing them.
+// InCPUState reports whether the CPU state st has an entry for the container of an inferred assignment. If the
+// container is running and the kubelet is stopped, the entry must also have the inferred CPUs. While a kubelet runs,
+// the CPUs are not compared, because it may be changing them.
 func (o *Observed) InCPUState(st *kubelet.CPUState, inferred Assignment) bool {
 	_, listed := st.Entries[inferred.Pod][inferred.Container]
 	if listed && inferred.Runs && o.OverridesFiles() {

@@ -29,8 +29,8 @@ func (c *Inferred) isKnownSharedSet(cpus cpuset.CPUSet) bool {
 	return slices.ContainsFunc(c.shared, cpus.Equals)
 }
 
-// isAssignable reports whether a kubelet could assign cpus to a container that asks for so many: the number is right,
-// and all are online and not reserved.
+// isAssignable reports whether a kubelet could assign cpus exclusively to a container that requests asked CPUs. The
+// number must match, and all of them must be online and not reserved.
 func (c *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 	return cpus.Size() == asked && cpus.IsSubsetOf(c.CPUs) && cpus.Intersection(c.Reserved).IsEmpty()
 }
@@ -112,11 +112,12 @@ func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 // addCPUAmbiguity records why a container's CPUs are unknown. Its memory is not affected.
 func (c *Inferred) addCPUAmbiguity(of Assignment, format string, args ...any) {
 	why := "container " + of.Container + " " + fmt.Sprintf(format, args...)
-	c.Ambiguities = append(c.Ambiguities, Ambiguity{of.Pod, of.Container, why, kubelet.CPU})
+	c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: of.Pod, Container: of.Container, Why: why, only: kubelet.CPU})
 }
 
-// certainlyShared returns the CPUs that all known shared cpusets have in common; none if there is no such cpuset. One
-// that overlaps exclusive CPUs is out of date, and is ignored.
+// certainlyShared returns the CPUs that are certainly in the shared pool: those that the cpusets of all containers
+// without exclusive CPUs have in common. It ignores a cpuset that is empty, or that overlaps exclusive CPUs and so is
+// out of date. If no cpuset remains, the result is empty.
 func (c *Inferred) certainlyShared() (cpus cpuset.CPUSet) {
 	for _, set := range c.shared {
 		switch {
@@ -182,8 +183,9 @@ func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodR
 // The result is false if the container had no assignment, or if its assignment is unknown. In the second case, it
 // records an ambiguity.
 func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (Assignment, bool) {
+	const needsLimit = true // a request counts only if it has an equal limit
 	asked, listed := admitted.ContainerResources[ctr.Name]
-	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, they are not listed
+	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs })
 	a := Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	switch {
@@ -197,9 +199,9 @@ func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted k
 	case a.Restarts:
 		c.addAmbiguity(pod.UID, ctr.Name, "container "+ctr.Name+" is waiting to restart, and the runtime has no record of its CPUs and memory")
 		return a, false
-	case listed && WholeCPUs(asked, true) == 0: // it ran in the shared pool
+	case listed && WholeCPUs(asked, needsLimit) == 0: // it ran in the shared pool
 		return a, false
-	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, true) > c.pool.Difference(c.Reserved).Size():
+	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, needsLimit) > c.pool.Difference(c.Reserved).Size():
 		// A container that requests more CPUs than are unassigned must be an init container too: the CPUs of any other
 		// container would not have been reused, and would still be unassigned.
 		a.CPUs = podCPUs // any CPUs will do

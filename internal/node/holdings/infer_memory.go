@@ -71,7 +71,7 @@ func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
 	return true
 }
 
-// Amount is how much a container has of a type of memory.
+// Amount returns how many bytes of one type of memory, such as "hugepages-2Mi", the assignment has.
 func (c *Assignment) Amount(kind string) (n uint64) {
 	for _, b := range c.Memory {
 		if string(b.Type) == kind {

@@ -9,8 +9,9 @@ import (
 // maxCPUs is the most that Linux supports.
 const maxCPUs = 8192
 
-// IsGuaranteed reports whether a pod's recorded resources are those of the QoS class Guaranteed. Pod-level
-// resources decide if it has any. Init containers are not listed.
+// IsGuaranteed reports whether a pod's recorded resources are those of the QoS class Guaranteed. If the pod has
+// pod-level resources, they alone decide. Otherwise each recorded container must qualify. Older releases do not record
+// init containers, so those may go unchecked.
 func IsGuaranteed(r kubelet.PodResources) bool {
 	if r.PodLevelResources != nil {
 		return FirstNonGuaranteedResource(*r.PodLevelResources) == ""
@@ -33,8 +34,9 @@ func FirstNonGuaranteedResource(r kubelet.Requirements) kubelet.ResourceName {
 	return ""
 }
 
-// WholeCPUs returns the CPU request if it is a whole number and equals its limit, as the static
-// policy requires, or else 0. A request without a limit counts unless needsLimit is set.
+// WholeCPUs returns the number of CPUs that r requests, if the static policy could assign them exclusively, and 0
+// otherwise. The request must be a whole number and equal to the CPU limit. If r has no CPU limit, the result is 0 if
+// needsLimit is set, and the request otherwise.
 func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
 	request, asked := r.Requests["cpu"]
 	limit, limited := r.Limits["cpu"]

@@ -6,17 +6,17 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// Without returns what would be observed after a kubelet has started and has stopped some pods. leaves selects those
-// pods by UID.
-func (o *Observed) Without(leaves func(uid string) bool) *Observed {
-	podLeaves := func(p running.Pod) bool { return leaves(p.UID) }
-	then := *o
-	then.Pods = slices.DeleteFunc(slices.Clone(o.Pods), podLeaves)
-	then.Shared = slices.DeleteFunc(slices.Clone(o.Shared), podLeaves)
-	then.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), leaves)
-	then.Alive = len(then.Pods)+len(then.Shared) > 0
-	then.KubeletRuns = true
-	then.NoNetwork = false // or the entries of the pods that have left would look like those of waiting ones
-	then.inferred = nil
-	return &then
+// Without returns a copy of o that shows the node after a kubelet has started and has stopped some pods. isStopped
+// selects those pods by UID.
+func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
+	isPodStopped := func(p running.Pod) bool { return isStopped(p.UID) }
+	after := *o
+	after.Pods = slices.DeleteFunc(slices.Clone(o.Pods), isPodStopped)
+	after.Shared = slices.DeleteFunc(slices.Clone(o.Shared), isPodStopped)
+	after.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), isStopped)
+	after.Alive = len(after.Pods)+len(after.Shared) > 0
+	after.KubeletRuns = true
+	after.NoNetwork = false // or the entries of the pods that have left would look like those of waiting ones
+	after.inferred = nil
+	return &after
 }

@@ -55,6 +55,8 @@ func (in *Input) openFile(name string) *openedFile { return in.cache().open(name
 // cache returns in.Cache or, without one, an empty cache.
 func (in *Input) cache() *Cache { return cmp.Or(in.Cache, new(Cache)) }
 
+// open returns the decoded form of blob, which is a content of the state file called name. Each distinct content is
+// decoded once, and then taken from the cache.
 func (c *Cache) open(name string, blob []byte) *openedFile {
 	for _, f := range c.files[name] {
 		if bytes.Equal(f.blob, blob) {
@@ -82,9 +84,11 @@ func (in *Input) IntactContent(name string) any {
 	return v.Content
 }
 
-// Verdict returns whether a state file is intact, corrupt or damaged, with its decoded content. The verdict of a
-// missing file is zero. For an intact file, the verdict's Kubelets may cover only some releases. For any other file,
-// they cover all.
+// Verdict returns whether a state file is intact, corrupt or damaged, with its decoded content. It returns the zero
+// Verdict for a missing file.
+//
+// The field Kubelets says what each release does with the file. For an intact file it may list only some releases. For
+// any other file it lists all.
 func (in *Input) Verdict(name string) kubelet.Verdict {
 	if _, found := in.Files[name]; !found {
 		return kubelet.Verdict{}
@@ -104,7 +108,8 @@ func (in *Input) Findings(name string) []kubelet.Finding {
 	return in.openFile(name).Judge(in.optionsFor(name, in.Releases)).Findings
 }
 
-// optionsFor returns the options for judging a state file of this node. Empty releases stand for all.
+// optionsFor returns the options with which package kubelet checks the state file called name against the given
+// releases. An empty list of releases stands for all.
 func (in *Input) optionsFor(name string, releases []string) kubelet.Options {
 	return kubelet.Options{FileName: name, Releases: releases, Containers: in.Containers}
 }
@@ -127,8 +132,9 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 	return slices.Clone(f.explanations)
 }
 
-// startCPUManagerWithoutFile simulates the CPU manager of the one selected release without its file, once for each
-// configuration and machine. Its CPU state is nil if the manager does not start.
+// startCPUManagerWithoutFile simulates how the CPU manager of the one selected release starts without
+// cpu_manager_state. The CPU field of the result is nil if the manager does not start. The result is cached by release,
+// configuration and machine.
 func (in *Input) startCPUManagerWithoutFile() Result {
 	return in.cache().cpuStarts.get(cpuStartKey{in.Releases[0], in.Settings().Config, in.Machine}, func() Result {
 		withoutFiles := *in
@@ -153,8 +159,8 @@ func (in *Input) topology() *cpualloc.Topology {
 	return in.cache().topologies.get(in.Machine, func() *cpualloc.Topology { return cpualloc.NewTopology(&in.Machine) })
 }
 
-// Judge returns the verdict of the selected releases, with these feature gates, on a state file with the content blob.
-// Callers must not change it.
+// Judge returns what the selected releases do with the state file called name, if its bytes are blob and they run with
+// these feature gates. The verdict is cached, so callers must not change it.
 func (in *Input) Judge(name string, blob []byte, gates map[string]bool) kubelet.Verdict {
 	f := in.cache().open(name, blob)
 	o := in.optionsFor(name, in.Releases)
@@ -174,7 +180,8 @@ func (in *Input) Changes(name string, old, new []byte) []kubelet.Change {
 	})
 }
 
-// ContentOf is [Input.Content] for a state file with the bytes blob. Callers must not change it.
+// ContentOf decodes blob as if it were the state file called name, even if its checksum is wrong. It returns nil if
+// blob cannot be decoded. The result is cached, so callers must not change it.
 func (in *Input) ContentOf(name string, blob []byte) any {
 	other := *in
 	other.Files = Files{name: blob}
@@ -192,14 +199,16 @@ type encodingKey struct {
 	content any
 }
 
-// Encode is [kubelet.Encode] for the first selected release. Neither content nor the result may change afterwards.
+// Encode returns the bytes that the first selected release, with these feature gates, writes for the decoded content of
+// a state file. The cache keeps both content and the result, so callers must not change either afterwards.
 func (in *Input) Encode(content any, gates map[string]bool) ([]byte, error) {
 	return in.cache().encodings.try(encodingKey{writer{in.Releases[0], gates}, content}, func() ([]byte, error) {
 		return kubelet.Encode(content, in.Releases[0], gates)
 	})
 }
 
-// Convert is [kubelet.Convert] of a state file for the first selected release. Callers must not change the result.
+// Convert returns the bytes of a state file in the format that the first selected release writes with these feature
+// gates. The result is cached, so callers must not change it.
 func (in *Input) Convert(name string, gates map[string]bool) ([]byte, error) {
 	f := in.openFile(name)
 	return f.conversions.try(writer{in.Releases[0], gates}, func() ([]byte, error) {
@@ -214,7 +223,7 @@ type memo[K, V any] struct {
 	errs   []error
 }
 
-// try returns the result for key, which compute supplies the first time.
+// try returns the cached value and error for key. If key is new, it calls compute and caches both of its results.
 func (m *memo[K, V]) try(key K, compute func() (V, error)) (V, error) {
 	for i := range m.keys {
 		if reflect.DeepEqual(&m.keys[i], &key) {
@@ -228,7 +237,7 @@ func (m *memo[K, V]) try(key K, compute func() (V, error)) (V, error) {
 	return value, err
 }
 
-// get is like try, for a computation that cannot fail.
+// get returns the cached value for key. If there is none yet, it calls compute and caches the result.
 func (m *memo[K, V]) get(key K, compute func() V) V {
 	value, _ := m.try(key, func() (V, error) { return compute(), nil })
 	return value

@@ -2,43 +2,47 @@ package startup
 
 import "github.com/kubeckpt/ckpt/checkpoint/kubelet"
 
-// CPUState is [Input.Content] of cpu_manager_state.
+// CPUState returns the decoded content of cpu_manager_state, even if its checksum is wrong. It returns nil if the file
+// is missing or cannot be decoded.
 func (in *Input) CPUState() *kubelet.CPUState {
 	st, _ := in.Content(CPUManagerState).(*kubelet.CPUState)
 	return st
 }
 
-// IntactCPUState is [Input.IntactContent] of cpu_manager_state.
+// IntactCPUState returns the decoded content of cpu_manager_state, or nil if the file is missing or damaged.
 func (in *Input) IntactCPUState() *kubelet.CPUState {
 	st, _ := in.IntactContent(CPUManagerState).(*kubelet.CPUState)
 	return st
 }
 
-// MemoryState is [Input.Content] of memory_manager_state.
+// MemoryState returns the decoded content of memory_manager_state, even if its checksum is wrong. It returns nil if the
+// file is missing or cannot be decoded.
 func (in *Input) MemoryState() *kubelet.MemoryState {
 	st, _ := in.Content(MemoryManagerState).(*kubelet.MemoryState)
 	return st
 }
 
-// IntactMemoryState is [Input.IntactContent] of memory_manager_state.
+// IntactMemoryState returns the decoded content of memory_manager_state, or nil if the file is missing or damaged.
 func (in *Input) IntactMemoryState() *kubelet.MemoryState {
 	st, _ := in.IntactContent(MemoryManagerState).(*kubelet.MemoryState)
 	return st
 }
 
-// AllocatedState is [Input.Content] of allocated_pods_state.
+// AllocatedState returns the decoded content of allocated_pods_state, even if its checksum is wrong. It returns nil if
+// the file is missing or cannot be decoded.
 func (in *Input) AllocatedState() *kubelet.AllocatedState {
 	st, _ := in.Content(AllocatedPods).(*kubelet.AllocatedState)
 	return st
 }
 
-// IntactAllocatedState is [Input.IntactContent] of allocated_pods_state.
+// IntactAllocatedState returns the decoded content of allocated_pods_state, or nil if the file is missing or damaged.
 func (in *Input) IntactAllocatedState() *kubelet.AllocatedState {
 	st, _ := in.IntactContent(AllocatedPods).(*kubelet.AllocatedState)
 	return st
 }
 
-// DeviceState is [Input.Content] of the device manager's file.
+// DeviceState returns the decoded content of the device manager's checkpoint, even if its checksum is wrong. It returns
+// nil if the file is missing or cannot be decoded.
 func (in *Input) DeviceState() *kubelet.DeviceState {
 	st, _ := in.Content(DeviceCheckpoint).(*kubelet.DeviceState)
 	return st

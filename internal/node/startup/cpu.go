@@ -125,8 +125,8 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 	}
 }
 
-// selectReservedCPUs chooses the reserved CPUs where only their number is given. Releases that choose alike share a
-// cached result.
+// selectReservedCPUs chooses which CPUs the kubelet reserves if the configuration gives only their number. Releases
+// that use the same algorithm share a cached result.
 func (s *start) selectReservedCPUs(number int) (cpulist.List, error) {
 	key := selectionKey{number, s.topology.Selector(s.release, s.options)}
 	return s.selections.try(key, func() (cpulist.List, error) { return key.selector.SelectReserved(number) })

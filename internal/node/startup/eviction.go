@@ -20,9 +20,11 @@ const signalMemory = "memory.available"
 var evictionSignals = []string{signalMemory, "allocatableMemory.available", "nodefs.available", "nodefs.inodesFree",
 	"imagefs.available", "imagefs.inodesFree", "containerfs.available", "containerfs.inodesFree", "pid.available"}
 
-// checkEviction validates evictionHard and returns the memory that it reserves. ok is false if that is unknown: the
-// threshold is invalid, may be misspelt, or is a percentage of an unknown machine. Of several bad thresholds, the
-// kubelet may print any.
+// checkEviction validates evictionHard, and fails the start for bad thresholds. If there are several, the kubelet may
+// print any of them.
+//
+// It returns the memory that the memory.available threshold reserves. ok is false if that amount is unknown, because
+// the threshold is invalid, may be misspelt, or is a percentage of an unknown machine's memory.
 func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
 	c := &s.config
 	if c.IgnoreEvictionThreshold { // nothing is validated or reserved

@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// FilesOnlyGap returns the gap that rules out a full simulation: the configuration is unknown, or the kubelet is one
-// that cannot be simulated. With such a gap only the state files themselves are checked. It returns nil if there is
-// none.
+// FilesOnlyGap returns the missing information (the gap) that rules out a full simulation, or nil if there is none.
+// Either the configuration is unknown, or ckpt cannot simulate this kubelet. With such a gap, only the state files
+// themselves are checked.
 func (in *Input) FilesOnlyGap() *gap.Gap { return in.Gaps.Find(gap.Model, gap.Config) }
 
 // IsBroken reports whether a state file is refused under any configuration and on any machine. That is the case if it
@@ -36,7 +36,8 @@ func (in *Input) IsBroken(name string) bool {
 	return v.State == kubelet.StateCorrupt || allRefuse(v)
 }
 
-// allRefuse reports whether a verdict has answers, and every release in it refuses the file.
+// allRefuse reports whether the verdict on a state file lists at least one kubelet release, and all that it lists
+// refuse the file.
 func allRefuse(v kubelet.Verdict) bool {
 	for _, a := range v.Kubelets {
 		if a.Verdict != kubelet.Refused {
@@ -62,8 +63,9 @@ func (in *Input) AllFilesIntact() bool {
 	return len(in.Files) > 0
 }
 
-// runFilesOnly simulates the start of a kubelet whose configuration or behaviour is unknown. why is the gap that causes
-// this. The start fails if a state file is refused under any configuration, and is undecided otherwise.
+// runFilesOnly simulates the start of a kubelet whose configuration or behaviour is unknown, by checking only its state
+// files. why describes the missing information. The start fails if a state file is refused under any configuration, and
+// is undecided otherwise.
 func (s *start) runFilesOnly(why *gap.Gap) Result {
 	s.result.Gap = why
 	s.addStep(StageConfig, Step{Warning: why.Err.Error()})
@@ -127,7 +129,8 @@ func (s *start) stopIfUnreadable(stage, name string) bool {
 	return g != nil
 }
 
-// stopAtGap records that evidence is missing in a stage, and leaves the start undecided unless it has already ended.
+// stopAtGap records that a stage cannot be simulated because the information that g describes is missing. It leaves the
+// start undecided, unless the start has already ended.
 func (s *start) stopAtGap(stage string, g *gap.Gap) {
 	if s.result.Gap == nil {
 		s.result.Gap = g
@@ -135,8 +138,8 @@ func (s *start) stopAtGap(stage string, g *gap.Gap) {
 	s.stopUndecided(stage, g.Err.Error())
 }
 
-// machineGap returns the gap in the machine that matters to this kubelet, or nil. Unknown memory matters only if the
-// Static memory manager is simulated.
+// machineGap returns the missing information about the machine (the gap) that affects this start, or nil if there is
+// none. Unknown memory sizes affect it only if the Static memory manager is simulated.
 func (s *start) machineGap() *gap.Gap {
 	if s.config.StaticMemory() && s.input.Only != kubelet.CPU {
 		return s.input.Gaps.Find(gap.Machine, gap.Memory)
@@ -144,8 +147,8 @@ func (s *start) machineGap() *gap.Gap {
 	return s.input.Gaps.Find(gap.Machine)
 }
 
-// checkStageWithoutConfig runs checkFileWithoutConfig on the files of a stage. If that records nothing, the stage
-// is marked as not reached.
+// checkStageWithoutConfig checks the state files that the kubelet reads in a stage, but only for faults that they have
+// under any configuration, such as damage. If that records no step, it marks the stage as not reached.
 func (s *start) checkStageWithoutConfig(stage string) {
 	before := len(s.result.Steps)
 	for _, f := range StateFiles {

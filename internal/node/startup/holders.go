@@ -69,7 +69,8 @@ func holdersOf(content any) (held []Holder) {
 	return held
 }
 
-// holderID is the pod of an entry, or its container's ID if the file is too old to name pods.
+// holderID returns the UID of the pod that a state file's entry belongs to. If the file is too old to name pods, it
+// returns the container's ID.
 func holderID(e holdings.Entry) string { return cmp.Or(e.Pod, e.Container) }
 
 // heldDevice is a device of a pod. A file lists it for each of its NUMA nodes, and again if a
@@ -115,8 +116,8 @@ func (in *Input) AssignedPods(name string) (pods []string) {
 	return pods
 }
 
-// sumRequests adds up the requests of a pod's containers by resource, in the notation of the first. Pod-level
-// requests replace those sums.
+// sumRequests adds up the requests of a pod's containers by resource, and formats each sum in the notation of its first
+// term, such as Gi or G. A pod-level request replaces the sum for its resource.
 func sumRequests(pod kubelet.PodResources) map[string]string {
 	sums := map[kubelet.ResourceName]quantity.Quantity{}
 	for _, container := range sorted.All(pod.ContainerResources) {

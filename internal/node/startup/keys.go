@@ -1,6 +1,7 @@
 package startup
 
-// KnownKeys returns the keys that a release accepts in a map of the configuration, if ckpt simulates that.
+// KnownKeys returns the keys that a release accepts in a field of the configuration that is a map, such as
+// evictionHard. It returns nil for a field whose keys ckpt does not know.
 func KnownKeys(release, field string) (keys []string) {
 	switch field {
 	case "evictionHard":

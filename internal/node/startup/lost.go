@@ -46,6 +46,8 @@ func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 	return pods, unknown
 }
 
+// requestsExtendedResource reports whether a container is known to request an extended resource, such as
+// nvidia.com/gpu.
 func requestsExtendedResource(c inventory.Container) bool {
 	if c.Resources != nil {
 		for name, amount := range c.Resources.Requests {
@@ -62,8 +64,8 @@ func (in *Input) UsesAllocatedPods() bool {
 	return usesFile(in.Releases[0], AllocatedPods) && in.RecordsAllocations()
 }
 
-// PodsAwaitingResize returns the pods that may ask for other CPUs or memory than they were given.
-// Without allocated_pods_state, a kubelet admits them with what they ask for.
+// PodsAwaitingResize returns the pods that may have a pending resize, so that their spec requests other CPU or memory
+// than they have. If allocated_pods_state is lost, the kubelet admits them with the requests in their spec.
 func (in *Input) PodsAwaitingResize() (pods []Holder) {
 	for _, p := range in.Inventory().Pods {
 		if MayAwaitResize(p) {

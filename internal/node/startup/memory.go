@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager: it records a failure for a policy that is
-// unknown or only for Windows or, with Static, for a bad reservedMemory.
+// newMemoryManager simulates NewManager in pkg/kubelet/cm/memorymanager. It fails the start if the policy is unknown,
+// or exists only on Windows. With the Static policy, it also checks reservedMemory, and that the release can read the
+// machine's topology.
 func (s *start) newMemoryManager() {
 	switch policy := s.config.MemoryManagerPolicy; {
 	case policy == config.MemoryPolicyNone: // has nothing to check

@@ -48,8 +48,11 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 	return limitFaults(faults), slices.Contains(roundEqual, true)
 }
 
-// comparePartition does the work of compareWithFile for the NUMA nodes of one partition. It returns the differences
-// and, for each round of the replay, whether some outcome matches the file.
+// comparePartition compares the NUMA nodes of one partition in the file with each state in which the replay can leave
+// them. With byGroup, free and reserved memory are compared as sums over each group of nodes.
+//
+// It returns the differences as faults. mayEqual has an element for each round of the replay, that is, for each choice
+// of the pod that the kubelet restores first. The element is true if some state of that round matches the file.
 func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
 	mayEqual = make([]bool, len(p.outcomes))
 	judged := map[string]bool{} // whether an outcome matches the file, by its key; rounds often share outcomes
@@ -85,7 +88,8 @@ func mergeFaults(faults, more []Step) []Step {
 	return faults
 }
 
-// limitFaults keeps the first maxDifferences faults, and the first with each error text.
+// limitFaults shortens a list of faults. It keeps the first maxDifferences, and after those only the faults with an
+// error text that has not occurred yet.
 func limitFaults(faults []Step) []Step {
 	seen := map[string]bool{}
 	var kept []Step
@@ -159,6 +163,9 @@ func (c *comparison) compareNode(id int) {
 
 // compareTable records a fault for each field of one memory table of a NUMA node that differs from the expected value.
 // In releases that compare by group, free and reserved memory are left to compareGroupSums.
+//
+// got is the table in the file, and want is that of the machine before any assignment. If the file has a nil table, it
+// records that the kubelet crashes.
 func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 	path := tablePath(id, memoryType)
 	got, want := tableOf(c.file, id, memoryType), tableOf(c.machine, id, memoryType)
@@ -244,5 +251,5 @@ func commaList[T any](values []T) string {
 	return strings.Join(texts, ", ")
 }
 
-// listKeys is commaList of the sorted keys of m.
+// listKeys formats the sorted keys of m as a list, such as "0, 1".
 func listKeys[K cmp.Ordered, V any](m map[K]V) string { return commaList(sorted.Keys(m)) }

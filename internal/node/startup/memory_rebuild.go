@@ -41,9 +41,11 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	return &content, nil
 }
 
-// applyOutcome writes one outcome of replaying a partition into the replay's machine state: free and reserved memory,
-// groups and counts. It subtracts the assigned memory from replay.needed. It fails if a NUMA node has less memory than
-// is reserved for the system.
+// applyOutcome writes outcome, a simulated final state of the NUMA nodes of p, into replay.machine. It sets each node's
+// free and reserved memory, its group and its number of assignments.
+//
+// It subtracts the assigned memory from replay.needed, the total of all blocks, so that the caller can see whether all
+// of it fitted. It fails if a NUMA node has less memory than is reserved for the system.
 func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error {
 	for _, id := range p.nodes {
 		node := replay.machine[id]

@@ -67,14 +67,15 @@ type partition struct {
 	outcomes []stateSet // the states that the nodes can end in, by round
 }
 
-// replayMemory returns the states that the machine may be in after the assignments of st, or the faults of blocks that
-// do not fit it. The result is cached for all releases.
+// replayMemory simulates how a restarting kubelet subtracts the memory assignments in st from the empty machine. The
+// result has the states in which the NUMA nodes can end. If a memory block names a node or a type of memory that the
+// machine lacks, it has faults instead. Releases with the same settings share a cached result.
 func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 	podLevel := s.gateOn(gatePodManagers)
-	return s.replays.get(replayKey{st, s.systemReserved, podLevel}, func() *memoryReplay {
+	return s.replays.get(replayKey{state: st, reserved: s.systemReserved, pods: podLevel}, func() *memoryReplay {
 		replay := newMemoryReplay(s.emptyMachineState(s.systemReserved))
 		pods := replay.readPods(st, podLevel, kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory))
-		if replay.rotates {
+		if replay.rotates { // the order of the pods is fixed except for the first, so try each as the first
 			replay.rounds = max(1, len(pods))
 		}
 		if len(replay.faults) == 0 {
@@ -87,12 +88,14 @@ func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 	})
 }
 
+// newMemoryReplay prepares a replay, which simulates how a restarting kubelet subtracts the assigned memory from an
+// empty machine. machine is the state of the NUMA nodes before any assignment.
 func newMemoryReplay(machine kubelet.NUMANodes) *memoryReplay {
 	replay := &memoryReplay{machine: machine, count: map[int]int{}, needed: map[kubelet.ResourceName]uint64{},
 		local: map[int]int{}, rounds: 1, parent: map[int]int{}, intern: map[string]int{}, budget: maxReplaySteps}
 	kinds := map[kubelet.ResourceName]bool{}
 	for id, node := range machine {
-		replay.parent[id] = id
+		replay.parent[id] = id // at first, each NUMA node is a partition of its own
 		for name := range node.MemoryMap {
 			kinds[name] = true
 		}
@@ -104,9 +107,12 @@ func newMemoryReplay(machine kubelet.NUMANodes) *memoryReplay {
 // smallMap is the largest Go map that is iterated in insertion order, starting at a random entry.
 const smallMap = 8
 
-// readPods converts the assignments in st to the replay's form, and leaves out pods without memory. With podLevel,
-// pod-level blocks replace those of containers. asWritten says that the file has the sorted keys that a kubelet writes,
-// so that a small map can only be walked in rotations of that order.
+// readPods converts the memory assignments in st to the form in which they are replayed, and leaves out pods without
+// memory. If podLevel is set, a pod's own blocks replace those of its containers.
+//
+// asWritten says that the file has sorted keys, as a kubelet writes them. Go iterates over a small map in insertion
+// order, starting at a random entry. So in such a file, the kubelet visits a few pods or containers in sorted order,
+// and only the first is random. The rotates fields record where that applies.
 func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, asWritten bool) (pods []pod) {
 	replay.rotates = asWritten && len(st.Entries) <= smallMap
 	for uid, containers := range sorted.All(st.Entries) {
@@ -157,13 +163,14 @@ func (replay *memoryReplay) readAssignment(uid, container string, blocks []kubel
 	return converted
 }
 
-// kindOf returns the place of a type of memory among the machine's kinds.
+// kindOf returns the index of a type of memory in replay.kinds, the sorted list of the types that the machine has.
 func (replay *memoryReplay) kindOf(memoryType kubelet.ResourceName) int {
 	kind, _ := slices.BinarySearch(replay.kinds, memoryType)
 	return kind
 }
 
-// internNodes returns the same number for the same nodes in the same order.
+// internNodes returns a number that identifies a list of NUMA node IDs, so that lists are cheap to compare. Lists with
+// the same IDs in the same order get the same number, which is their index in replay.nodeLists.
 func (replay *memoryReplay) internNodes(ids []int) int {
 	key := string(appendNumbers(nil, ids))
 	if _, known := replay.intern[key]; !known {

@@ -48,10 +48,11 @@ const noGroup = -1
 // stateSet is a set of distinct states, indexed by [nodesState.key].
 type stateSet map[string]nodesState
 
+// add puts st into the set, unless an equal state is in it already.
 func (set stateSet) add(st nodesState) { set[st.key()] = st }
 
-// freeIndex returns the index in nodesState.free for a NUMA node and a type of memory, which is given by its place in
-// the replay's kinds.
+// freeIndex returns the index in nodesState.free of the free memory of one type on one NUMA node. node is the node's
+// ID, and kind is the index of the type in replay.kinds.
 func (replay *memoryReplay) freeIndex(node, kind int) int {
 	return replay.local[node]*len(replay.kinds) + kind
 }
@@ -84,10 +85,11 @@ func (replay *memoryReplay) initialState(p *partition) nodesState {
 	return st
 }
 
-// stateAfter returns what becomes of st if the blocks of assignments are subtracted from its free memory. Each block
-// takes as much as it can from each of its NUMA nodes in turn. The work counts against the replay's budget.
+// stateAfter returns a copy of st in which the memory blocks of assignments are subtracted from the free memory. Each
+// block takes as much as it can from each of its NUMA nodes in turn, and ties those nodes into a group. The work is
+// subtracted from replay.budget, which limits the search.
 func (replay *memoryReplay) stateAfter(st nodesState, assignments ...assignment) nodesState {
-	st = nodesState{slices.Clone(st.free), slices.Clone(st.group)}
+	st = nodesState{free: slices.Clone(st.free), group: slices.Clone(st.group)}
 	replay.budget -= len(st.free) + len(st.group)
 	for _, bl := range slices.Concat(assignments...) {
 		want := bl.size
@@ -111,10 +113,10 @@ func assignmentsOf(pods []pod) (all []assignment) {
 	return all
 }
 
-// isOrderIndependent reports whether all blocks on each node name the same nodes in the same order. If so, every order
-// of the pods gives the same outcome.
+// isOrderIndependent reports whether the order in which the kubelet restores the memory of the partition's pods cannot
+// affect the outcome. That is so if any two memory blocks that share a NUMA node list the same nodes in the same order.
 func (p *partition) isOrderIndependent() bool {
-	seqOfNode := map[int]int{}
+	seqOfNode := map[int]int{} // by NUMA node: the number that identifies the node list of its blocks
 	for _, bl := range slices.Concat(assignmentsOf(p.pods)...) {
 		for _, n := range bl.nodes {
 			if s, known := seqOfNode[n]; known && s != bl.seq {
@@ -129,6 +131,10 @@ func (p *partition) isOrderIndependent() bool {
 // findOutcomes replays the pods of a partition in every order that the kubelet may choose, and stores the resulting
 // states in the partition. If the replay's budget runs out, it tries only some orders and marks the replay as
 // incomplete.
+//
+// A partition is a set of NUMA nodes with the pods that have memory on them. The states are stored by round. If the
+// kubelet's order is fixed except for the first pod, there is a round for each pod that can come first. Otherwise there
+// is one round.
 func (replay *memoryReplay) findOutcomes(p *partition) {
 	st := replay.initialState(p)
 	if p.isOrderIndependent() {
@@ -147,7 +153,8 @@ func (replay *memoryReplay) findOutcomes(p *partition) {
 	}
 }
 
-// onlyOutcome returns the state in which every order of the partition's pods ends, and false if orders end differently.
+// onlyOutcome returns a state in which the partition's NUMA nodes can end after the memory of all its pods is restored.
+// The bool is true if that is the only such state, and false if the state depends on the order of the pods.
 func (p *partition) onlyOutcome() (nodesState, bool) {
 	all := stateSet{}
 	for _, outcomes := range p.outcomes {
@@ -156,9 +163,11 @@ func (p *partition) onlyOutcome() (nodesState, bool) {
 	return all[sorted.Keys(all)[0]], len(all) == 1
 }
 
-// walkPods returns the states that a partition can reach from st with its pods. It uses the given order if
-// replay.rotates is set, and all orders otherwise. As with all walks, the result is invalid once the budget is
-// negative.
+// walkPods returns the states of the NUMA nodes that can result from st when the kubelet restores the memory of pods.
+// If replay.rotates is set, the caller has chosen the order of the pods, and only that order is used. Otherwise all
+// orders are tried.
+//
+// If replay.budget is negative afterwards, the search was abandoned and the result is invalid.
 func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 	if !replay.rotates {
 		shapes, counts := countByShape(pods)
@@ -182,7 +191,8 @@ func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 	return reached
 }
 
-// countByShape returns one pod of each shape, and how many pods have that shape.
+// countByShape groups pods that have identical memory assignments, which is called having the same shape. shapes has
+// one pod of each group, and counts[i] is the size of the group of shapes[i].
 func countByShape(pods []pod) (shapes []pod, counts []int) {
 	index := map[string]int{}
 	for _, pd := range pods {
@@ -197,8 +207,9 @@ func countByShape(pods []pod) (shapes []pod, counts []int) {
 	return shapes, counts
 }
 
-// rotatedPods returns pods, rotated to begin with the first one whose position in the file is at least first. That
-// exact position may belong to a pod of another partition.
+// rotatedPods returns pods in the same circular order, but beginning with the first pod whose position in the file is
+// at least first. If there is no such pod, the order is unchanged. The positions can have holes, because pods may be
+// only some of the file's pods.
 func rotatedPods(pods []pod, first int) []pod {
 	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= first })
 	if from < 0 {
@@ -242,8 +253,12 @@ func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, place fun
 	return outcomes
 }
 
-// walkContainers returns the states that can be reached from st with the assignments of one pod, in each order in which
-// the kubelet may take them. More than maxUnordered use up the budget at once.
+// walkContainers returns the states of the NUMA nodes that can result from st when the kubelet restores the memory of
+// one pod's containers, in any order that it may choose.
+//
+// If pd.rotates is set, the order is fixed and only the first container is random. Otherwise all orders are tried. If
+// that would be for more than maxUnordered containers, it makes replay.budget negative to abandon the search, and
+// returns nil.
 func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 	count := len(pd.assignments)
 	switch {
@@ -263,8 +278,11 @@ func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 	})
 }
 
-// sampleOrders returns the outcomes of some orders of a partition's pods, for when there are too many to try all. It
-// tries the given order. If the kubelet can take the pods in any, it also tries the reverse and some seeded shuffles.
+// sampleOrders returns the states that result from st when the memory of pods is restored in a few orders. It is used
+// when there are too many orders to try all.
+//
+// It always tries the given order. If replay.rotates is set, the caller has chosen that order, and no other is tried.
+// Otherwise it also tries the reverse order, and some shuffles with a fixed seed.
 func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	outcomes := stateSet{}
 	try := func(pods []pod) { outcomes.add(replay.stateAfter(st, assignmentsOf(pods)...)) }

@@ -11,11 +11,13 @@ import (
 // ignoresSystemZ are the releases whose cadvisor reads no topology on s390x.
 var ignoresSystemZ = kubelet.Span{To: "1.31"}
 
-// checkSystemZ fails the start on an s390x mainframe if the release cannot read its topology. Call it for a static CPU
-// or memory policy; the fault names the configuration's field and its value, policy.
+// checkSystemZ fails the start if the machine is an s390x mainframe, and this release cannot read the topology of such
+// machines. Call it only for a static CPU or memory policy. field is the configuration field that selects the policy,
+// and policy is its value.
 func (s *start) checkSystemZ(stage, field, policy string) {
 	if s.input.Machine.SystemZ && ignoresSystemZ.Has(s.release) {
-		s.fail(stage, Step{Path: field, File: policy, Machine: "an s390x topology, which only kubelets 1.32 and later can read", Own: true,
+		s.fail(stage, Step{Path: field, File: policy, Machine: "an s390x topology, which only kubelets 1.32 and later can read",
+			Own:   true, // the error is in ckpt's own words, not the kubelet's
 			Error: "the static policy finds no CPUs and no NUMA nodes on s390x"})
 	}
 }

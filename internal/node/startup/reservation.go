@@ -192,7 +192,7 @@ func (s *start) checkNodeAllocatable() {
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
 			name, s.formatAsStruct(amount), s.formatAsStruct(available))
 		texts = append(texts, text)
-		// If neither amount could be printed as a Go struct, the text is not the kubelet's.
+		// The kubelet prints the amounts as Go structs. If neither could be printed so, Own marks the text as ckpt's own wording.
 		printedAsStruct := strings.Contains(text, "of {{")
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
 			Own: !printedAsStruct})
@@ -219,7 +219,7 @@ func (s *start) formatAsStruct(q quantity.Quantity) string {
 	case strings.Contains(text, "0x"):
 		return q.String()
 	case keepsFormat.Has(s.release):
-		return strings.Replace(text, "}  ", "} { 0} ", 1) // the cached string is a struct there
+		return strings.Replace(text, "}  ", "} { 0} ", 1) // in these releases, the quantity's cached text is a struct too
 	}
 	return text
 }

@@ -38,8 +38,11 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	})
 }
 
-// answerOn returns what this kubelet does with an existing state file. If that is not known, it returns nil, and damage
-// may give the reason.
+// answerOn returns what this release does with the existing state file called name. policy is the configured policy of
+// the file's manager, or "" to accept any.
+//
+// If the answer is not known, a is nil. If that is because the file is too damaged to be checked, damage describes the
+// damage.
 func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string) {
 	v := s.judgeForReleases(name, policy)
 	for i := range v.Kubelets {

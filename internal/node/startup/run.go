@@ -15,8 +15,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
-// Start simulates the start of each selected release. An assumed machine stands in for what is unknown of the real
-// one. It fails for an unknown release or manager, and for a machine that is larger than Linux supports.
+// Start simulates the start of the kubelet for each selected release, and returns a result for each. If the machine or
+// its memory is not known, it assumes one that fits the state files and the configuration.
+//
+// It returns an error for an unknown release or manager, and for a machine that is larger than Linux supports.
 func Start(in Input) ([]Result, error) {
 	switch {
 	case in.Gaps.Has(gap.Machine):
@@ -85,6 +87,7 @@ type shared struct {
 	selections  memo[selectionKey, cpulist.List]
 }
 
+// newShared computes the data that the simulated starts of all releases have in common.
 func newShared(in *Input) *shared {
 	return &shared{input: in, topology: in.topology(), capacity: capacityOf(&in.Machine)}
 }
@@ -110,6 +113,8 @@ type start struct {
 	systemReserved map[int]map[string]uint64 // nil if not known
 }
 
+// newStart prepares the simulated start of one release. sh is the input, with the data that all releases have in
+// common.
 func newStart(sh *shared, release string) *start {
 	return &start{shared: sh, release: release, config: sh.input.SettingsIn(release), result: Result{Release: release, Steps: []Step{}}}
 }
@@ -229,8 +234,8 @@ func (s *start) mayFail(stage string, faults []Step) {
 	}
 }
 
-// failTogether ends the start with faults that the kubelet prints in one line. Each fault becomes a step. lines are the
-// texts that this line can have, one for each order of the faults.
+// failTogether ends the start with several faults that the kubelet prints in a single log line. Each fault is recorded
+// as a step. The kubelet may print the faults in varying order, so lines has each text that the log line can have.
 func (s *start) failTogether(stage string, faults []Step, lines []string) {
 	for _, line := range lines {
 		s.addPossibleEnd(Step{Stage: stage, Error: line, Prefix: faults[0].Prefix})
@@ -257,9 +262,11 @@ func (s *start) stopUndecided(stage, text string) {
 	s.addStep(stage, Step{Warning: text})
 }
 
-// buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on chance. A
-// possible failure outranks an undecided step, and a gap turns success into undecided. successStage is the stage of a
-// start that succeeds.
+// buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on chance.
+// s.ends are the errors with which it may have exited.
+//
+// If there is such an error, the result reports it even if a later step is undecided. If there is none but information
+// was missing (r.Gap), the result is undecided. successStage is the stage to report if the kubelet starts.
 func (s *start) buildResult(successStage string) Result {
 	r := &s.result
 	r.Gates = s.nonDefaultGates()

@@ -133,8 +133,8 @@ type Result struct {
 	MemoryWritten bool `json:"-"`
 }
 
-// Checked reports whether the start made all checks of the stage that reads a state file. It is also true if no
-// stage reads it.
+// Checked reports whether the simulated start skipped none of the checks in the stage that reads a state file. It is
+// also true if no stage reads the file.
 func (r *Result) Checked(file string) bool {
 	for _, st := range r.Steps {
 		if StageReads(st.Stage, file) && !st.Reached {

@@ -30,19 +30,23 @@ const (
 	mayHaveNone  = -1 // the pod only has devices or claims
 )
 
-// IsHalfWritten reports whether unassigned CPUs in cpu_manager_state can be explained by a kubelet that was killed
-// while it started or removed one container. There must be exactly one unlisted pod. That pod must have a container
-// with unassignedCPUs CPUs, or a single container of unknown size.
+// IsHalfWritten reports whether a kubelet that was killed while it started or removed one container can explain why
+// cpu_manager_state does not account for some CPUs. unassignedCPUs is their number.
+//
+// That requires that u has exactly one pod, and that all other state files could be read. The pod must have a container
+// with that number of CPUs, or a single container of unknown size.
 func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	onlyOnePod := len(u.Pods) == 1 && !u.Unread
 	sizeFits := slices.Contains(u.containers, unassignedCPUs) || slices.Equal(u.containers, []int{countUnknown})
 	return onlyOnePod && sizeFits
 }
 
-// PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. If st counts more
-// memory as used than its entries add up to, these are the Guaranteed pods of allocated_pods_state that have no entry.
-// It returns none if the surplus equals the request of one of their containers, which is what an interrupted update
-// leaves.
+// PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. The sign of a loss
+// is a surplus: st counts more memory as used than its entries add up to. The result is then the Guaranteed pods that
+// allocated_pods_state lists and st does not.
+//
+// It returns nil if the surplus equals the request of one container of those pods, because an interrupted update
+// explains that.
 func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	allocated := in.IntactAllocatedState()
 	if allocated == nil {
@@ -144,8 +148,12 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated
 	return cpus
 }
 
-// addOtherHolders records the pods that have memory, devices or claims, but no CPUs in st. It skips the pods in
-// admitted, because their recorded requests already show whether they have exclusive CPUs.
+// addOtherHolders adds to u the pods that have memory, devices or claims in other state files, but no CPUs in the CPU
+// state st. It skips the pods in admitted, because their recorded requests already show whether they have exclusive
+// CPUs.
+//
+// A pod with a memory entry is Guaranteed, so it gets countUnknown as its number of CPUs. Any other pod gets
+// mayHaveNone.
 func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)

@@ -59,8 +59,9 @@ func (s *start) failAtFirst(faults []Step) {
 	}
 }
 
-// recordValidation fails the validation stage if there are faults. The kubelet prints them all in one line: first the
-// fixed faults in their order, and then the groups. Each possible variant of that line is recorded.
+// recordValidation fails the validation stage if there are any faults. The kubelet prints them all in one log line. The
+// faults in fixed come first, always in that order. Each of groups follows, in a random order within the group, because
+// the kubelet finds those faults in a map. The possible variants of the line are recorded, up to a limit.
 func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 	all := slices.Clone(fixed)
 	for _, group := range groups {
@@ -97,8 +98,9 @@ func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 // come in random order, and each keeps its own order.
 type faultGroup [][]Step
 
-// possibleOrders returns up to config.MaxLines orders in which the kubelet may print validation faults: first the fixed
-// ones, and then each group in turn.
+// possibleOrders returns up to config.MaxLines orders in which the kubelet may print validation faults. The faults in
+// fixed come first, always in that order, and each group follows in turn. A group consists of lists of faults, and
+// those lists can come in any order.
 func possibleOrders(fixed []Step, groups []faultGroup) [][]Step {
 	orders := [][]Step{fixed}
 	for _, group := range groups {
@@ -113,8 +115,9 @@ func possibleOrders(fixed []Step, groups []faultGroup) [][]Step {
 	return orders
 }
 
-// validateReservedMemory returns the faults of reservedMemory: unsupported types, zero amounts and duplicates. Each
-// faulty list entry has a group, since the kubelet checks its types of memory in random order.
+// validateReservedMemory returns the faults of reservedMemory: unsupported types, zero amounts and duplicates. The
+// result has a group for each faulty entry of list, and the group has a list of faults for each type of memory. The
+// faults are grouped so because the kubelet checks the types of one entry in random order.
 func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 	type place struct {
 		node     int32

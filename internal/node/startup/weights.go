@@ -44,8 +44,8 @@ func checkScoreWeights(list string) error {
 
 const quotaPrefix = "requests."
 
-// isExtendedResource reports whether a device plugin could register this resource. The
-// domain must leave room for the quota prefix.
+// isExtendedResource reports whether a name is valid for an extended resource, such as nvidia.com/gpu. It must have a
+// domain outside kubernetes.io, and must remain a valid name with "requests." in front, as resource quotas write it.
 func isExtendedResource(resource string) bool {
 	domain, _, hasDomain := strings.Cut(resource, "/")
 	return hasDomain && !strings.HasSuffix(domain, "kubernetes.io") && config.IsQualifiedName(quotaPrefix+resource)
