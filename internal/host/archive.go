@@ -65,7 +65,9 @@ type archive struct {
 	firstIgnored error    // of the first file that could not be taken into account
 }
 
-// yieldNodes yields the nodes of one archive, and reports whether to continue with the next.
+// yieldNodes reads all members of one archive, and yields the nodes in it. To bound memory, it yields the oldest nodes
+// before the end of the archive if it has to. It returns false if the consumer has stopped or reading has failed, so that
+// no further archive should be read.
 func (a *archive) yieldNodes(members unpack.Reader) bool {
 	for {
 		h, err := members.Next()
@@ -98,8 +100,11 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 	}
 }
 
-// addMember adds a member to the archive in memory, and queues its node. It skips the metadata of macOS,
-// and records the first member that cannot be placed. After an error, the archive cannot be read any further.
+// addMember adds the member h, whose content is in src, to the archive in memory. If the member suggests a node, it queues
+// that node for yielding. It skips the metadata of macOS.
+//
+// A member that cannot be added is skipped too, and the first such case is described in a.firstIgnored. addMember returns
+// an error only if reading src fails; the archive cannot be read any further then.
 func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	h.Name = path.Clean("/" + h.Name)
 	if isWithin(h.Name, "/"+finderMetadata) {
@@ -130,9 +135,11 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 	return nil
 }
 
-// queueIfNode adds the directory of a probable node to the queue, if the member called name is in a kubelet's
-// directory, a state file or a manifest. The queue only serves to yield nodes early and in order: yieldRemaining finds
-// any others.
+// queueIfNode takes the path of an archive member, and adds the directory of its node to the queue a.waiting. It does so
+// only if the member suggests a node: it lies below var/lib/kubelet, is a state file, or is the manifest of ckpt collect.
+//
+// The queue only serves to yield nodes early and in order. So nothing is lost when it is full: yieldRemaining finds the
+// other nodes at the end.
 func (a *archive) queueIfNode(name string) {
 	dir, _, found := strings.Cut(name+"/", node.StateDir+"/")
 	switch {
@@ -157,9 +164,12 @@ func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// yieldWaiting yields the oldest queued nodes until at most maxBytes bytes and maxBehind nodes remain in memory; a
-// maxBytes of 0 empties the queue. The node of the member that was read last stays, as more of its files may follow. It
-// returns false if the consumer has stopped.
+// yieldWaiting passes the oldest nodes in the queue a.waiting to the consumer, which frees their memory. It goes on until
+// the archive holds at most maxBytes bytes and the queue has at most maxBehind nodes. If maxBytes is 0, it goes through the
+// whole queue.
+//
+// The node of the member that was read last (a.current) always stays, because more of its files may follow. The result is
+// false if the consumer has stopped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
 	holdsTooMuch := func() bool { return maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind }
 	for i := 0; i < len(a.waiting) && holdsTooMuch(); {
@@ -180,7 +190,8 @@ func (a *archive) yieldWaiting(maxBytes int) bool {
 	return true
 }
 
-// takeAndYield moves the files of a node into an archive of their own, and yields that node. It returns false if the
+// takeAndYield moves the files of the node found into an in-memory archive of their own, and yields that node. It marks the
+// directories above the node in a.nodeParents, so that later searches know that they had a node. It returns false if the
 // consumer has stopped.
 func (a *archive) takeAndYield(found Options) bool {
 	found.Archive = a.Take(found.Root)
@@ -190,8 +201,9 @@ func (a *archive) takeAndYield(found Options) bool {
 	return a.yield(found, nil)
 }
 
-// makeRoom keeps a large node within the limits: it drops the contents of files first, then whole directories. It
-// yields an error for a directory whose state files go, and reports whether to continue.
+// makeRoom frees memory when the archive holds too much. It first drops the contents of less important files, and then
+// whole directories. If it has to drop a directory with state files, it yields an error that says so. It returns false if
+// the consumer has stopped, or if nothing of the archive remains.
 func (a *archive) makeRoom() bool {
 	// Trim visits all files, so it runs again only after the archive has grown by another maxOrdinary bytes.
 	a.trimmed = min(a.trimmed, a.Held())
@@ -215,8 +227,8 @@ func (a *archive) makeRoom() bool {
 	return true
 }
 
-// yieldRemaining yields the nodes in what remains of the archive, searched like a directory, or an error if there are
-// none. It reports whether to continue.
+// yieldRemaining is called at the end of an archive. It searches what is still in memory like a directory, and yields the
+// nodes that it finds, or an error if there are none. It returns false if the consumer has stopped.
 func (a *archive) yieldRemaining() bool {
 	if one, ok := a.nodeAtRoot("/"); ok {
 		return a.takeAndYield(one)

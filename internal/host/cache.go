@@ -22,6 +22,7 @@ type once[T any] struct {
 	err   error
 }
 
+// get returns the result of read. Only the first call runs read; later calls return the same value and error.
 func (o *once[T]) get(read func() (T, error)) (T, error) {
 	o.done.Do(func() { o.value, o.err = read() })
 	return o.value, o.err

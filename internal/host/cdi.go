@@ -22,8 +22,9 @@ func cdiDirs(files nodeFiles) []string {
 	return configuredDirs(files, dradriver.CDIDirsIn, append(slices.Clone(dynamicCDIDirs), "/etc/cdi")...)
 }
 
-// findCDIDevices looks up the CDI devices with these IDs in the CDI files of dirs. It leaves out a device if it is
-// unknown whether any file defines it.
+// findCDIDevices looks for the definitions of the CDI devices with these IDs in the CDI files of the directories dirs. The
+// result says for each device what was found, and lists the files that are invalid or unreadable. A device is left out if
+// ckpt cannot tell whether any file defines it.
 func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	if len(ids) == 0 {
 		return dradriver.Evidence{}
@@ -80,7 +81,8 @@ func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 	return devices
 }
 
-// readSpec returns the IDs of the devices that a file defines.
+// readSpec returns the IDs of the devices that a CDI file defines. If the file is unreadable or invalid, it records that in
+// s.found.
 func (s *cdiScan) readSpec(file string) []string {
 	c, err := s.specs.ReadFile(s.files.pathInRoot(file), nil)
 	switch {

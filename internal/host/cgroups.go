@@ -27,9 +27,10 @@ type cgroupReader struct {
 	opts  Options
 }
 
-// readReservedCgroups looks for faults of the reserved cgroups that the configuration names. It finds none if it
-// sees no hierarchy of cgroups. The path of a cgroup depends on the cgroup driver, so it checks the path for each driver.
-// It ignores a cgroup that the start of the kubelet's unit may still create.
+// readReservedCgroups checks the cgroups that kubeReservedCgroup and systemReservedCgroup name, and returns their faults
+// together with the cgroup driver in use. The path of a cgroup depends on the driver, so it checks the path for each
+// driver. It ignores a cgroup that the start of the kubelet's unit may still create. If no cgroup hierarchy is visible, it
+// finds no faults.
 func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 	names := r.reservedCgroupNames()
 	if len(names) == 0 {
@@ -72,7 +73,8 @@ func (r cgroupReader) reservedCgroupNames() (names []string) {
 	return names
 }
 
-// cgroupFault checks a cgroup as the kubelet does.
+// cgroupFault returns what the kubelet would find wrong with a cgroup: that it is missing, or lacks needed controllers. The
+// result is zero if nothing is wrong, and has Unreadable set if ckpt cannot tell. It works for both cgroup v1 and v2.
 func (r cgroupReader) cgroupFault(cgroup string) node.CgroupFault {
 	available, err := r.files.readFile(cgroupMount + "/cgroup.controllers") // only cgroup v2 has this file
 	switch {
@@ -170,8 +172,11 @@ func (r cgroupReader) observedCgroupDriver() node.CgroupDriver {
 	return seen[0]
 }
 
-// cgroupsOfNextStart returns a function that reports whether starting the kubelet's unit may create a cgroup or give it
-// controllers. The cgroup's present state then proves nothing.
+// cgroupsOfNextStart returns a function that reports whether starting the kubelet's systemd unit may create a cgroup, or
+// give it controllers. A fault that such a cgroup has now may be gone when the kubelet runs.
+//
+// That applies to the unit's own cgroup and to the slices that start with it. It applies to every cgroup if a command that
+// runs before the kubelet mentions cgroups.
 func (r cgroupReader) cgroupsOfNextStart() func(cgroup string) bool {
 	if r.snap.Service == "" {
 		return func(string) bool { return false }

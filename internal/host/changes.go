@@ -31,7 +31,8 @@ func (r *reader) configPaths() (paths []string) {
 	return slices.DeleteFunc(sorted.Unique(paths), func(path string) bool { return path == "" })
 }
 
-// changesSinceStart returns what was modified after the kubelet that admitted the running pods had started.
+// changesSinceStart returns which of the kubelet's binary and configuration files were modified after its last start, when
+// it admitted the running pods. The result is empty if the time of that start is unknown, or if no pod runs.
 func (r *reader) changesSinceStart() startup.Changes {
 	if !r.knowsLastStart() || r.snap.Running.Idle() {
 		return startup.Changes{}
@@ -50,7 +51,8 @@ func (r *reader) startedAsConfigured() bool {
 	return since.Config == nil && !since.Binary
 }
 
-// knowsLastStart reports whether the times of files can be compared with lastStart. The times of a copy say nothing.
+// knowsLastStart reports whether it is known when the kubelet last started, so that the times of files can be compared with
+// that. It is false for a copy of a node, because copying changes the times of files.
 func (r *reader) knowsLastStart() bool {
 	return r.snap.Live && r.opts.Archive == nil && !lastStart(r.files).IsZero()
 }

@@ -76,7 +76,9 @@ type SettingError struct {
 
 func (e *SettingError) Error() string { return fmt.Sprintf("--set %s: %v", e.Setting, e.Err) }
 
-// readsConfigFile reports whether the kubelet has a configuration file, or is presumed to have the usual one.
+// readsConfigFile reports whether a configuration file of the kubelet should be read. That is so if the caller or the
+// kubelet's flags name one. It is also so if ckpt may not know all flags; the file is then presumed to be at the usual
+// path.
 func (r *reader) readsConfigFile() bool {
 	switch {
 	case r.opts.NoConfig:
@@ -91,8 +93,9 @@ func (r *reader) readsConfigFile() bool {
 	return r.snap.Source.Line.Config != "" || flagsMayBePartial
 }
 
-// readConfigFile reads the kubelet's configuration file into Snapshot.Source.Main, or adds a gap or a note. If the
-// kubelet's own flag names a missing file, that is part of the answer and not a gap.
+// readConfigFile reads the kubelet's configuration file into Snapshot.Source.Main. If ckpt cannot read the file and the
+// kubelet would fail in the same way, the kubelet's error is stored there instead, so that the simulated start fails too.
+// Any other failure adds a gap, or only a note if no flag names the file and the defaults can be assumed.
 func (r *reader) readConfigFile() {
 	if !r.readsConfigFile() {
 		return
@@ -133,9 +136,9 @@ func (r *reader) readConfigFile() {
 	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: fault}
 }
 
-// kubeletOpenError returns the message that the kubelet would print where reading the file name has failed with err; op
-// is the system call in that message. It returns "" if the kubelet might succeed, as for a file that only a copy of the
-// node lacks.
+// kubeletOpenError returns the message that the kubelet would print when it reads the file name, given that ckpt has failed
+// to read it with err. op is the system call that the message names. It returns "" if the kubelet might succeed where ckpt
+// has failed, for example because only a copy of the node lacks the file.
 func (r *reader) kubeletOpenError(op, name string, err error) string {
 	if !r.snap.Live || r.snap.IsGenerated(name) {
 		return ""
@@ -209,9 +212,9 @@ func (r *reader) readDropIns() error {
 	return nil
 }
 
-// replaceCopiesBySources returns the paths of the drop-ins to read, in the kubelet's order, given the paths (names)
-// found in dir. Some distributions copy files into dir at each start; it returns the originals of those, because the
-// copies may be out of date.
+// replaceCopiesBySources takes the paths of the drop-ins that were found in dir (names), and returns the paths to read
+// instead, in the kubelet's order. Some distributions copy files into dir at each start. The copies may be out of date, so
+// the result has the paths of their originals.
 func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, error) {
 	sources := map[string]string{} // the file to read, by the path that the kubelet will see
 	for _, name := range names {

@@ -47,8 +47,8 @@ func (ch crossChecker) crossCheck() {
 	}
 }
 
-// checkRelease adds a gap if the node's kubelet is older or newer than the simulated releases, and no release is
-// asked about.
+// checkRelease adds a gap if the node's kubelet is older or newer than all releases that ckpt can simulate. It adds none if
+// the caller has asked for particular releases, since those are then simulated instead.
 func (ch crossChecker) checkRelease() {
 	if ch.snap.Kubelet.Version == "" || ch.snap.Kubelet.Release != "" || len(ch.snap.Input.Releases) > 0 {
 		return
@@ -83,8 +83,9 @@ func (ch crossChecker) checkOmittedConfig() {
 	}
 }
 
-// missingSetting names a setting that the configuration lacks although the state files or flags show that the kubelet
-// needs it, such as cpuManagerPolicy beside a state file of the static policy. It returns "" if there is none.
+// missingSetting returns the name of a setting that the kubelet evidently had, but that the configuration lacks. For
+// example, a state file of the static CPU policy shows that cpuManagerPolicy was set. It returns "" if no setting seems to
+// be missing.
 func (ch crossChecker) missingSetting() string {
 	// A damaged file may have had any policy.
 	hadStaticCPU := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
@@ -93,6 +94,7 @@ func (ch crossChecker) missingSetting() string {
 	if ch.snap.Kubelet.Release != "" {
 		c = c.In(ch.snap.Kubelet.Release)
 	}
+	reservesNoCPU := c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == ""
 	switch {
 	case c.Unreadable:
 		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
@@ -104,7 +106,7 @@ func (ch crossChecker) missingSetting() string {
 		}
 	case hadStaticCPU && c.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
 		return "cpuManagerPolicy"
-	case hadStaticCPU && c.StaticCPU() && c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == "":
+	case hadStaticCPU && c.StaticCPU() && reservesNoCPU:
 		return "the reserved CPUs"
 	case hadStaticMemory && c.MemoryManagerPolicy == config.MemoryPolicyNone && !ch.snap.Source.Sets("memoryManagerPolicy"):
 		return "memoryManagerPolicy"
@@ -114,8 +116,9 @@ func (ch crossChecker) missingSetting() string {
 	return ""
 }
 
-// checkGatedDropIns handles distributions that pass their drop-in directory to the kubelet only in newer releases. It
-// adds a gap if a simulated release would start or stop using that directory, and the directory has a user's files.
+// checkGatedDropIns adds a gap if the user's drop-in files would be applied differently by a simulated release than by the
+// installed one. That can happen with k3s and RKE2, which pass their drop-in directory to the kubelet only from a certain
+// release on. The files that the distribution itself writes into that directory do not count.
 func (ch crossChecker) checkGatedDropIns() {
 	gated := ch.snap.GatedDropIns
 	if gated == nil || ch.opts.isConfigOverridden() {
@@ -145,10 +148,12 @@ func (ch crossChecker) checkGatedDropIns() {
 	}
 }
 
-// checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories
-// are in the default place instead, the flag was changed, and checkMovedDir adds a gap. If Guaranteed pods have a
-// directory in neither place, it sets Snapshot.StrayPods. In a copy, it does so only if a container also has CPUs of its
-// own that no static policy explains.
+// checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories are
+// in the default place instead, the flag was changed, and checkMovedDir adds a gap.
+//
+// If Guaranteed pods run and no pod has a directory in either place, it sets Snapshot.StrayPods. A copy of a node may
+// simply have left the directories out. There it needs a second sign: a container with exclusive CPUs, although no static
+// policy is in use.
 func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
@@ -170,7 +175,8 @@ func (ch crossChecker) checkMovedDir() {
 	}
 }
 
-// hasPinnedContainer reports whether a container of the pod runs on just as many CPUs as it asked for.
+// hasPinnedContainer reports whether the pod has a running container that is restricted to exactly as many CPUs as it has
+// requested. That is a sign that the container has exclusive CPUs.
 func hasPinnedContainer(p running.Pod) bool {
 	return slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Runs && c.Asked > 0 && c.CPUs.Size() == c.Asked })
 }
@@ -212,8 +218,9 @@ func (ch crossChecker) checkVendorSettings() {
 	}
 }
 
-// addMaybePatchedGap adds a gap for a kubelet that a vendor may have patched, with the hint to name a release if it
-// is not.
+// addMaybePatchedGap adds a gap because a vendor may have patched the kubelet, so that the simulation may not apply. err
+// says what suggests that. The gap advises a user who knows that the kubelet is not patched to name its release with
+// --kubelet.
 func (ch crossChecker) addMaybePatchedGap(err error) {
 	asked := cmp.Or(strings.Join(ch.snap.Input.Releases, ","), ch.snap.Kubelet.Release)
 	ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Model, Err: err, Next: "if this kubelet is not patched, add --kubelet " + asked})
@@ -222,9 +229,12 @@ func (ch crossChecker) addMaybePatchedGap(err error) {
 // strictReservation are the releases that can keep reserved CPUs out of the shared pool.
 var strictReservation = kubelet.Span{From: "1.32"}
 
-// mayBePatched reports whether the node's kubelet may keep reserved CPUs out of the shared pool by a vendor's patch.
-// That is assumed for a vendor's build, for a distribution that accepts any feature gate, and for a release that has no
-// option for it. It is not assumed if the release is unknown or named by the caller, or if the launch is only presumed.
+// mayBePatched reports whether a vendor may have patched the node's kubelet to keep the reserved CPUs out of the shared
+// pool. That is possible for a vendor's build, and for a distribution that accepts any feature gate. It is also possible in
+// a release from before upstream offered this as an option.
+//
+// The result is false if the release is unknown, if the caller has named one, or if ckpt has found neither the kubelet's
+// service nor its process.
 func (ch crossChecker) mayBePatched() bool {
 	if ch.snap.Kubelet.Release == "" || ch.opts.isReleaseNamed() || ch.snap.Origin == node.Presumed {
 		return false
@@ -232,9 +242,11 @@ func (ch crossChecker) mayBePatched() bool {
 	return launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.snap.Vendor.AnyGate || !strictReservation.Has(ch.snap.Kubelet.Release)
 }
 
-// checkSimulation simulates the start of the node's own kubelet. It adds a gap if the simulation refuses a
-// configuration or CPU state that the real kubelet runs with, or that looks like the work of a vendor's patch. A repair
-// would then break a healthy node.
+// checkSimulation simulates the start of the node's own kubelet, to see whether the simulation fits this kubelet. If it
+// does not, a repair could break a healthy node, so checkSimulation adds a gap.
+//
+// That happens in two cases. In the first, the simulation refuses a configuration or a CPU state with which the real
+// kubelet runs. In the second, it refuses a CPU state that looks like the work of a vendor's patch.
 func (ch crossChecker) checkSimulation() {
 	kubeletAccepts := ch.runsWithCurrentConfig()
 	if !kubeletAccepts && !ch.mayBePatched() {
@@ -279,7 +291,8 @@ func (ch crossChecker) addRunsAnywayGap(subject, refusal string) {
 		Err: fmt.Errorf("this kubelet may be patched, because it runs with %s that the upstream kubelet refuses (%s)", subject, refusal)})
 }
 
-// unassignedCPUs returns the online CPUs that an intact file of the static policy lists neither as shared nor for a pod.
+// unassignedCPUs returns the online CPUs that cpu_manager_state does not mention, neither in the shared pool nor for a pod.
+// The result is empty unless that file is intact and is for the static policy.
 func (ch crossChecker) unassignedCPUs() cpuset.CPUSet {
 	st := staticCPUState(ch.snap)
 	if st == nil || ch.snap.IsBroken(startup.CPUManagerState) { // no kubelet wrote a broken file
@@ -297,8 +310,9 @@ func (ch crossChecker) unassignedCPUs() cpuset.CPUSet {
 	return cpuset.New(ch.snap.Input.Machine.Online()...).Difference(cpuset.New().Union(known...))
 }
 
-// omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state. That
-// is so if they were online when it started, and every running pod still has its entry.
+// omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state, as a
+// patched kubelet may. It rules out the two other explanations: that a running pod has lost its entry in the file, and that
+// the CPUs came online after the kubelet had started. It is true for an empty set.
 func (ch crossChecker) omittedByKubelet(set cpuset.CPUSet) bool {
 	if set.IsEmpty() {
 		return true

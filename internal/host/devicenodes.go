@@ -8,8 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
-// askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil if no kubelet runs or no
-// plugin has registered, and also sets Snapshot.DeviceNodesErr if the call fails.
+// askForDeviceNodes asks the node's kubelet for the NUMA nodes of its devices. It returns nil without asking if no kubelet
+// runs, if the node is in an archive, or if no device plugin has registered. If the request fails, it returns nil and sets
+// Snapshot.DeviceNodesErr.
 func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
 	st := r.snap.DeviceState()
 	if !r.snap.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {

@@ -124,11 +124,12 @@ func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver 
 	return d, err
 }
 
-// omitClaimsInFlight removes from checkpoints the claims that were prepared or released while the node was being read.
-// Such a claim would look like a claim that the kubelet has lost.
+// omitClaimsInFlight removes from the DRA drivers' checkpoints the claims that were prepared or released while the node was
+// being read. Such a claim would look like a claim that the kubelet has lost. The keys of claimed are the drivers that the
+// kubelet's claims name.
 //
-// It reads the kubelet's file and the drivers' files a second time. A claim counts as lost only if the driver has it
-// both times, and the kubelet has it neither time.
+// It reads the kubelet's file and the drivers' files a second time. A claim counts as lost only if the driver has it both
+// times, and the kubelet has it neither time.
 func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
 	if !r.snap.Kubelet.Running {
 		return
@@ -165,8 +166,9 @@ func claimUIDs(state *kubelet.DRAState) map[string]bool {
 	return uids
 }
 
-// claimEvidence looks for the sockets of DRA drivers, and for the definitions of their CDI devices; cdiIDs has the
-// devices' IDs by driver. It also marks the drivers that register in a directory that the kubelet does not watch.
+// claimEvidence returns what the node shows about the DRA drivers of its claims: the state of each driver's socket, and
+// whether a CDI file defines each claimed device. cdiIDs has the IDs of those devices by driver. It also marks the drivers
+// that register in a directory that the kubelet does not watch.
 func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
 	if len(cdiIDs) > 0 {
 		drivers := sorted.Keys(cdiIDs)
@@ -188,9 +190,9 @@ func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]str
 	return e
 }
 
-// claimsAreSettling reports whether claims may still be in preparation. That is the case if the kubelet has not written
-// its claims since the boot. It is also the case if the kubelet runs, and one of cdiDirs or a driver's directory has
-// changed within settlingTime.
+// claimsAreSettling reports whether DRA claims may still be in preparation, so that a missing socket or CDI file may yet
+// appear. That is the case if the kubelet has not written its claims since the boot. It is also the case if the kubelet
+// runs, and one of cdiDirs or the directory of one of the drivers has changed within settlingTime.
 func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
 	if info, err := r.files.stat(path.Join(r.snap.Dir, startup.DRAManagerState)); err == nil && info.ModTime().Before(r.snap.Booted) {
 		return true
@@ -203,8 +205,9 @@ func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
 	return r.snap.Kubelet.Running && slices.ContainsFunc(dirs, changedRecently)
 }
 
-// absenceIsConclusive reports whether a socket or directory that is not found does not exist. Archives
-// and most copies leave out sockets and /run, while every kubelet creates its plugin registry.
+// absenceIsConclusive reports whether ckpt can conclude that a socket or directory does not exist on the node when it does
+// not find it. Archives and most copies leave out sockets and /run, so that requires a running system. The plugin registry,
+// which every kubelet creates, must also be visible.
 func (r driverReader) absenceIsConclusive() bool {
 	return r.snap.Live && !r.snap.SOS && r.opts.Archive == nil && r.files.isDir(registryDir(r.snap))
 }

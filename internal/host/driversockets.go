@@ -38,9 +38,12 @@ func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[s
 	return found
 }
 
-// driverSocket returns the state of one DRA driver's socket, looking in its directory and among the registrySockets
-// named after it. It connects only while the kubelet runs. If none of them listens, it calls askAll for the drivers
-// that answer in the registry, since a driver may name its socket freely.
+// driverSocket returns the state of one DRA driver's socket. It considers the sockets in the driver's directory, and those
+// of registrySockets that are named after the driver.
+//
+// If no kubelet runs, it only checks whether such a socket exists. Otherwise it connects to them. A driver may name its
+// socket freely, so if none of them listens, it calls askAll. That returns the drivers that answer at any socket of the
+// registry, and whether all plugins have answered.
 func (r driverReader) driverSocket(driver string, registrySockets []string,
 	askAll func() (drivers []string, complete bool),
 ) dradriver.Socket {
@@ -122,8 +125,9 @@ func isNotListening(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
 }
 
-// registeredDrivers asks the plugin at each socket for its type and name, as the kubelet does, and returns the names of the DRA
-// drivers. complete is false if a plugin listens and does not answer.
+// registeredDrivers asks the plugin at each socket for its type and name over gRPC, as the kubelet does, and returns the
+// names of the DRA drivers. complete is false if a plugin listens but does not answer, so that a driver may be missing from
+// the result.
 func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
 	const fieldType, fieldName = 1, 2 // of a PluginInfo
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)

@@ -41,11 +41,15 @@ func (f nodeFiles) readFile(path string) ([]byte, error) {
 	return c.Bytes, err
 }
 
-// Like readFile, these methods take paths on the node.
+// stat describes the file at a path of the node, following links.
 func (f nodeFiles) stat(path string) (fs.FileInfo, error) { return f.root.Stat(f.pathInRoot(path)) }
-func (f nodeFiles) names(dir string) ([]string, error)    { return f.root.Names(f.pathInRoot(dir)) }
-func (f nodeFiles) resolve(path string) (string, error)   { return f.root.Resolve(f.pathInRoot(path)) }
-func (f nodeFiles) isDir(path string) bool                { return isDir(f.root, f.pathInRoot(path)) }
+
+// names returns the sorted names in a directory of the node, without hidden names, pipes, sockets and devices.
+func (f nodeFiles) names(dir string) ([]string, error) { return f.root.Names(f.pathInRoot(dir)) }
+
+// resolve returns the absolute, link-free path at which this process reaches a path of the node.
+func (f nodeFiles) resolve(path string) (string, error) { return f.root.Resolve(f.pathInRoot(path)) }
+func (f nodeFiles) isDir(path string) bool              { return isDir(f.root, f.pathInRoot(path)) }
 
 // listDir returns the names in a directory of the node, and ignores errors.
 func (f nodeFiles) listDir(dir string) []string {
@@ -83,7 +87,7 @@ func (f nodeFiles) socketsIn(dir string) (sockets []string, err error) {
 	return sockets, err
 }
 
-// probe connects to a socket of the node, and hangs up.
+// probe connects to a socket of the node, and hangs up. It returns nil if something listens there.
 func (f nodeFiles) probe(socket string) error {
 	resolved, err := f.resolve(socket)
 	if err != nil {

@@ -50,8 +50,9 @@ func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok boo
 	return opts, path.Join(node.StateDir, name), true
 }
 
-// nodeWithCustomRootDir is NodeOfFile for a file outside /var/lib/kubelet. It tries the nearest copy of a node that
-// contains the file, or else the node at opts. The file belongs to that node only if it lies in the node's --root-dir.
+// nodeWithCustomRootDir returns the node that owns a state file outside /var/lib/kubelet, and the file's path on that node.
+// The candidate is the nearest copy of a node that contains the file, or else the node at opts. ok is true only if the file
+// lies directly in the --root-dir of that node's kubelet.
 func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode string, ok bool) {
 	if !isStateName(path.Base(file)) {
 		return opts, "", false

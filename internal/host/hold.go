@@ -26,9 +26,11 @@ const (
 	errBinary input.Gap = "is too large, and is not text; ckpt reads only the version of such a file in an archive"
 )
 
-// contentToHold reads a member of an archive, and returns what to keep of it in memory. That is the whole content,
-// since a systemd unit later in the archive may name any file. But pod logs, nested archives and oversized files become
-// gaps, and of a large binary only the first bytes and the version are kept.
+// contentToHold reads a member of an archive, and returns what to keep of it in memory. Normally that is the whole content,
+// since a systemd unit later in the archive may name any file.
+//
+// Of pod logs, nested archives and oversized files it keeps nothing, and the result's Gap says why. Of a large binary it
+// keeps only the first bytes and the Kubernetes version.
 func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error) {
 	if h.Typeflag == tar.TypeDir {
 		return held, nil
@@ -85,8 +87,11 @@ func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error
 // compressedTrees are where a system has thousands of compressed files, such as manuals and kernel modules.
 var compressedTrees = []string{"/usr/share/", "/lib/modules/", "/lib/firmware/"}
 
-// peekForArchive reports whether a member is an archive itself. If not, it returns a reader of all its content. In
-// compressedTrees, all that is compressed counts as an archive, since looking into each file would take too long.
+// peekForArchive reports whether the archive member h is itself an archive. It has to read the start of content for that,
+// so for a member that is no archive it returns a new reader of the whole content.
+//
+// Below compressedTrees, such as /usr/share, every compressed file counts as an archive, because looking into each of them
+// would take too long.
 func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchive bool) {
 	if isStateName(path.Base(h.Name)) {
 		return content, false // it is judged as a state file, whatever it contains
@@ -110,8 +115,9 @@ func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchiv
 var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json", "/cdi/",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 
-// priorityOf says how long an archive's member is kept when memory is short: state files, the fix log and the
-// manifest are essential, and preferredPaths come next.
+// priorityOf returns the priority of an archive's member. When memory is short, members of a lower priority are dropped
+// first. State files, the log of ckpt fix and the manifest of ckpt collect have the highest priority. Configuration files
+// and the other preferredPaths come next.
 func priorityOf(name string) input.Priority {
 	switch {
 	case looksLikeStateFile(name) || strings.HasSuffix(name, "/"+rewrite.Log) || strings.HasSuffix(name, manifestFile):

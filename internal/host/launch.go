@@ -20,15 +20,17 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
-// ReadLayout reads only how a node launches its kubelet, without the runtime's paths.
+// ReadLayout reads only how a node launches its kubelet: the service, the arguments and the kubelet's directory. It leaves
+// the paths of the container runtime empty, since they come from the configuration, which it does not read.
 func ReadLayout(opts Options) node.Layout {
 	r := readerThrough(opts.plainFiles(), opts)
 	r.readLaunch()
 	return r.snap.Layout
 }
 
-// readLaunch finds the kubelet that would start next, sets the snapshot's layout, directory, name and kubelet, and
-// returns its command line. The caller's flags replace the node's.
+// readLaunch finds out how the node would start its kubelet next, and returns that command line. It also sets the
+// snapshot's Layout, Dir, Name and Kubelet, and adds gaps for what stays unknown. If the caller has given flags in
+// Options.Flags, they replace those of the node.
 func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
 	r.snap.Layout = found.Layout
@@ -67,7 +69,9 @@ func (r *reader) readLaunch() config.Line {
 	return line
 }
 
-// findLaunch runs launch.Find on the node. For this machine, the host name is the kernel's current one.
+// findLaunch finds out how the node launches its kubelet, and returns that with possible secrets masked. It adds the path
+// of the kubeconfig file if that exists. If the node is this machine, it takes the host name from the kernel and not from
+// /etc/hostname.
 func (r *reader) findLaunch() launch.Result {
 	host := newLaunchHost(r.files, r.opts)
 	found := launch.Find(host)
@@ -80,13 +84,17 @@ func (r *reader) findLaunch() launch.Result {
 	return r.maskLaunch(found)
 }
 
-// kubeletListens reports whether a kubelet answers at a socket in dir. It is false for an archive or a bare copy.
+// kubeletListens reports whether a kubelet answers at a socket in dir. It is always false for an archive, and for a copy of
+// only the kubelet's directory (opts.Bare).
 func (opts Options) kubeletListens(dir string) bool {
 	return !opts.Bare && opts.Archive == nil && rewrite.Listens(opts.Root, dir)
 }
 
-// findRuntime sets Snapshot.RuntimeSocket and Snapshot.RuntimeDir from the kubelet's runtime endpoint; a Windows pipe
-// adds a gap. containerd has its socket in its state directory, or beside it with the same name.
+// findRuntime sets Snapshot.RuntimeSocket to the socket of the container runtime that the kubelet is configured to use. If
+// the endpoint is a Windows pipe, it adds a gap instead.
+//
+// It also sets Snapshot.RuntimeDir if it finds containerd's state directory. That is either the directory that contains the
+// socket, or the socket's path without ".sock".
 func (r *reader) findRuntime() {
 	endpoint := r.snap.Source.RuntimeEndpoint()
 	if strings.HasPrefix(endpoint, "npipe:") {
@@ -117,8 +125,10 @@ type launchHost struct {
 // maxLaunchFiles bounds units, environment files and scripts together.
 const maxLaunchFiles = 8 << 20
 
+// newLaunchHost returns the view of the node's files through which package launch finds out how the kubelet is started.
+// It limits the size of each file and of all files together, and does not retry the read of a recently written file.
 func newLaunchHost(files nodeFiles, opts Options) launchHost {
-	host := launchHost{files, opts, files.root.WithQuota(maxLaunchFiles, "files that start the kubelet")}
+	host := launchHost{files: files, opts: opts, limited: files.root.WithQuota(maxLaunchFiles, "files that start the kubelet")}
 	host.limited.Limit = config.MaxSize
 	host.limited.IsMidUpdate = nil
 	return host
@@ -190,7 +200,8 @@ func (h launchHost) Version(file string) (string, error) {
 	return launch.ScanVersion(f), nil
 }
 
-// Listening returns when the device manager's socket was made, if a kubelet listens in dir; else zero.
+// Listening returns when the kubelet created its device manager's socket, which shows when it last started. It returns the
+// zero time if no kubelet listens in dir.
 func (h launchHost) Listening(dir string) time.Time {
 	if !h.opts.kubeletListens(dir) {
 		return time.Time{}
@@ -198,7 +209,8 @@ func (h launchHost) Listening(dir string) time.Time {
 	return lastStart(h.files)
 }
 
-// withoutPath turns an error of package input into one of systemd.Files.
+// withoutPath converts an error of package input to the form that the interface systemd.Files promises. A path that leads
+// to nothing gives systemd.ErrMissing. Any other such error loses its path, because the caller adds that itself.
 func withoutPath(err error) error {
 	e, ok := errors.AsType[*input.Error](err)
 	switch {

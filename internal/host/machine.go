@@ -64,8 +64,8 @@ func (r *reader) readMachine() error {
 	return nil
 }
 
-// checkPageSizes adds a gap if the memory manager's file has more sizes of hugepages than a copy of /sys shows: a
-// kernel lists every size that it supports, also without any pages.
+// checkPageSizes adds a gap if the memory manager's state file has more sizes of hugepages than a copy of /sys shows. The
+// kernel lists every size that it supports, even one without any pages, so such a copy must be incomplete.
 func (r *reader) checkPageSizes() {
 	if !r.pageSizesUnsure || r.snap.Gaps.Has(gap.Memory) {
 		return
@@ -83,8 +83,9 @@ func (r *reader) checkPageSizes() {
 	}
 }
 
-// loadMachine reads the machine as ReadMachine does. If the node is being collected or replayed, it reads through
-// r.files.root instead, so that the same files are recorded and read back.
+// loadMachine reads the node's CPUs and memory, normally with ReadMachine. But while ckpt collect records the node, or its
+// output is being read, it reads /sys and /proc through r.files.root. That way the files are packed into the archive, and
+// are read back from it.
 func (r *reader) loadMachine() (Machine, error) {
 	if r.files.root.Tap == nil || r.opts.isMachineOverridden() {
 		return ReadMachine(r.opts)
@@ -122,7 +123,8 @@ func ReadMachine(opts Options) (m Machine, err error) {
 		return opts.cache().machine.get(opts.readDescription)
 	}
 	if opts.Archive != nil && (opts.Sysfs == "" || opts.Procfs == "") {
-		return readMachineFrom(opts.plainFiles(), false)
+		const isKernelSys = false // an archive has only a copy of /sys
+		return readMachineFrom(opts.plainFiles(), isKernelSys)
 	}
 	sys, err := openKernelDir(opts.Root, "sys", opts.Sysfs)
 	if err != nil {

@@ -13,7 +13,9 @@ import (
 // Flags, configuration files and the checkpoints of drivers are masked before they enter the snapshot. So no answer can
 // quote a secret from them, and a node and its collected archive get the same answer.
 
-// maskLaunch returns how the kubelet is launched, with its arguments masked.
+// maskLaunch returns found, the description of how the kubelet is launched, with possible secrets in its arguments masked.
+// With Options.ShowSecrets it leaves the arguments alone. In either case it clears a host name or kubeconfig path that is
+// not well formed.
 func (r *reader) maskLaunch(found launch.Result) launch.Result {
 	if !secret.IsHostName(found.Hostname) {
 		found.Hostname = ""
@@ -49,11 +51,13 @@ func (r *reader) dropInvalidPodNames() {
 	maps.DeleteFunc(r.snap.Pods, func(_ string, pod node.Pod) bool { return !isValidPodName(pod) })
 }
 
+// isValidPodName reports whether a real pod can have this name and namespace.
 func isValidPodName(pod node.Pod) bool {
 	return secret.IsHostName(pod.Name) && secret.IsHostName(pod.Namespace) && secret.IsID(pod.Namespace)
 }
 
-// maskParseError masks what an error quotes from a user's document, unless ShowSecrets is set.
+// maskParseError hides the text that a parser's error quotes from a user's document, since it may be a secret. It returns
+// err unchanged if opts.ShowSecrets is set.
 func (opts Options) maskParseError(err error) error {
 	if opts.ShowSecrets {
 		return err

@@ -92,16 +92,17 @@ func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	return snap, err
 }
 
-// IsCopy reports whether snap, which was read with opts, describes a copy of a node. A copy cannot be repaired here.
-// Archives and the output of ckpt collect are copies. So is a directory that is not a running system, unless it is
-// ownRoot, the root that the user has given.
+// IsCopy reports whether snap, which was read with opts, describes a copy of a node, which ckpt cannot repair. Archives and
+// the output of ckpt collect are always copies. A directory is a copy unless it is a running system, or the user has
+// explicitly given it as the root (ownRoot).
 func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	foreignTree := opts.Root != ownRoot && !snap.Live
 	return opts.Archive != nil || snap.Collected || foreignTree
 }
 
-// StatePath returns the path at which this process finds a state file of snap. If opts.Archive is set, the path is
-// inside that archive.
+// StatePath returns the path at which this process finds the state file f of snap. If opts.Archive is set, the path is
+// inside that archive. In a copy of only the kubelet's directory (opts.Bare), a file that belongs in a subdirectory may
+// also lie directly at the top.
 func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 	if opts.Bare {
 		flat := path.Base(f.Name)
@@ -130,13 +131,13 @@ func newReader(opts Options) (*reader, error) {
 	return r, r.readManifest()
 }
 
-// readerThrough returns a reader with an empty snapshot, which reads the node at opts through root.
+// readerThrough returns a reader of the node at opts, with an empty snapshot. All files are read through root.
 func readerThrough(root *input.Reader, opts Options) *reader {
 	return &reader{snap: new(node.Snapshot), opts: opts, files: nodeFiles{root: root, bare: opts.Bare}}
 }
 
-// readAll reads all parts of the node, and returns its snapshot. What cannot be read is a gap; errors are about what
-// the options name.
+// readAll reads all parts of the node, and returns its snapshot. A part of the node that cannot be read becomes a gap in
+// the snapshot. readAll fails only if a file, setting or release that the options name cannot be used.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.Input.Gates = r.opts.Gates
 	r.snap.Input.Only = r.opts.Only
@@ -210,8 +211,10 @@ func ParseRelease(version string, keywords ...string) (release string, known boo
 	return r.Name, slices.Contains(startup.Releases(), r.Name)
 }
 
-// resolveReleases returns releases without duplicates, and with Current and Next replaced by the node's installed
-// release and the one after it. Next is dropped after the newest known release, which is an error if no release
+// resolveReleases returns releases without duplicates. It replaces the keyword Current by the installed release, and Next
+// by the release after that. It fails if a keyword is used and ckpt does not know the installed release.
+//
+// If the installed release is the newest that ckpt knows, Next is left out. That is an error only if no other release
 // remains.
 func resolveReleases(releases []string, installed string) (found []string, err error) {
 	all := startup.Releases()

@@ -44,8 +44,9 @@ type Places struct {
 
 // FindPlaces returns the nodes in paths. Each path is a directory or an archive within opts.Root, or "-" for stdin.
 //
-// It returns nil if the paths contain no node and no archive. It also returns nil if any path is a single state file,
-// or a directory of state files that do not belong to a node. In these cases it consumes nothing of stdin.
+// It returns nil if the paths should be treated as single files instead. That is so if they contain no node and no archive,
+// or if any path is a state file or a directory of state files that belong to no node. In these cases it consumes nothing
+// of stdin.
 func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	p := &Places{search: newSearch(opts), stdin: stdin}
 	for _, at := range paths {
@@ -63,8 +64,8 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	return p
 }
 
-// addDir adds the nodes and archives in dir to the matches, or an error if it has none. It adds nothing and reports
-// false for a directory of loose state files.
+// addDir adds the nodes and archives in dir to p.matches, or an error if it has none, and returns true. But if dir has
+// state files that belong to no node, it adds nothing and returns false: the caller should treat them as single files.
 func (p *Places) addDir(dir string) bool {
 	if one, ok := p.namedNode(dir); ok {
 		p.matches = append(p.matches, match{node: one})
@@ -96,7 +97,7 @@ func (p *Places) addDir(dir string) bool {
 }
 
 // WithNodesBelow returns paths, followed by the archives and kubelet directories that are found below them. It is for
-// commands that read loose files, which would otherwise see only the top of each directory. It adds a kubelet's
+// commands that read single files, which would otherwise see only the files directly in each directory. It adds a kubelet's
 // directory only if that is at var/lib/kubelet below a node's root, and ignores the errors of the search.
 func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
@@ -113,7 +114,8 @@ func WithNodesBelow(opts Options, paths []string) []string {
 			switch at := path.Join(dir, e.Name); {
 			case e.Special || isMetadata(e.Name):
 			case !e.Regular && isDir(s.files, at):
-				found, _ = s.searchDir(at, 0, false)
+				const depth, parentIsSystemRoot = 0, false
+				found, _ = s.searchDir(at, depth, parentIsSystemRoot)
 			case readsOnlyState:
 				found = s.searchFile(at)
 			}
@@ -129,8 +131,9 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	return all
 }
 
-// addFile adds an archive to the matches, or an error for a file that is unreadable or no archive. It adds nothing
-// and reports false for what may be a single state file.
+// addFile adds the archive at the path at to p.matches, or an error if the file is unreadable or no archive, and returns
+// true. But if the file may be a state file, it adds nothing and returns false: the caller should treat it as a single
+// file.
 func (p *Places) addFile(at string) bool {
 	head, err := p.peekHead(at)
 	switch {
@@ -155,8 +158,8 @@ func (p *Places) mayBeCheckpoint(at string) bool {
 	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || looksLikeStateFile(at))
 }
 
-// isCheckpoint reports whether a readable file is a state file by name or content, unlike other JSON, such as a list
-// of pods.
+// isCheckpoint reports whether the file at the path at is readable and is a state file, judging by its name or its content.
+// It is false for other JSON, such as a list of pods.
 func (p *Places) isCheckpoint(at string) bool {
 	if !p.mayBeCheckpoint(at) {
 		return false
@@ -193,7 +196,7 @@ func displayName(at string) string {
 func (p *Places) All(yield func(Place) bool) {
 	for _, m := range p.matches {
 		if m.err != nil || m.archive == "" {
-			if !yield(Place{m.node, cmp.Or(m.node.nodeDir(), "/"), m.err}) {
+			if !yield(Place{Options: m.node, Path: cmp.Or(m.node.nodeDir(), "/"), Err: m.err}) {
 				return
 			}
 			continue
@@ -207,7 +210,7 @@ func (p *Places) All(yield func(Place) bool) {
 			case err != nil:
 				err = fmt.Errorf("%s: %w", name, err)
 			}
-			if !yield(Place{opts, path.Join(m.archive, opts.nodeDir()), err}) {
+			if !yield(Place{Options: opts, Path: path.Join(m.archive, opts.nodeDir()), Err: err}) {
 				return
 			}
 		}
@@ -217,8 +220,8 @@ func (p *Places) All(yield func(Place) bool) {
 // ErrSeveral is the error of [Places.Only] for more than one node.
 var ErrSeveral = errors.New("several nodes were found")
 
-// Only returns the one node, or an error if there is none, there are several, or one may be missing. It stops reading
-// archive files when ctx ends.
+// Only returns the single node that the paths contain. It fails if there is no node, if there are several, or if a part of
+// the paths could not be searched. It stops reading archive files when ctx ends.
 func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
 	found := false
@@ -238,7 +241,8 @@ func (p *Places) Only(ctx context.Context) (only Options, err error) {
 	return only, nil
 }
 
-// nodeDir is the directory after which a node is named. For a bare copy called kubelet, that is its parent.
+// nodeDir returns the directory whose name serves as the node's name. That is the node's root. But if only the kubelet's
+// directory was copied and the copy is called "kubelet", it is the parent of that directory.
 func (opts Options) nodeDir() string {
 	dir := filepath.ToSlash(opts.Root)
 	if opts.Bare {
@@ -247,8 +251,8 @@ func (opts Options) nodeDir() string {
 	return dir
 }
 
-// nodesInArchive yields the nodes in the archive file at, or on standard input. What it reads of a file counts for
-// Progress.
+// nodesInArchive yields the nodes in the archive file at the path at, or on standard input if that is "-". The bytes that
+// it reads from a file are added to the count that [Places.Progress] reports.
 func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
 	if at == input.Stdin {
 		return NodesInArchive(p.opts, p.stdin)

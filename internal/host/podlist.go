@@ -46,9 +46,12 @@ type podList struct {
 	specsDropped bool
 }
 
-// specsOfNode picks the pods of one node from the list. It recognizes the node by knownUIDs, the pods that the node's
-// own files mention, and includes those even if the list gives them no node. It uses hostName only if knownUIDs is
-// empty, since a cloud provider may rename a node and another cluster may use the same name.
+// specsOfNode returns the specs of one node's pods from the list. knownUIDs are the pods that the node's own files mention.
+// It returns all pods that the list places on the same node as one of them, and also the known pods that have no node in
+// the list.
+//
+// It looks the node up by hostName only if knownUIDs is empty, since a cloud provider may rename a node and another cluster
+// may use the same name.
 func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs []*inventory.Spec) {
 	if len(knownUIDs) == 0 {
 		return l.byNode[hostName]
@@ -106,8 +109,8 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 	return list, nil
 }
 
-// parsePods reads what kubectl get pods prints with -o json or -o yaml: a list, or one pod. It keeps no specs if
-// they take more than specLimit bytes.
+// parsePods reads what kubectl get pods prints with -o json or -o yaml: a list, or one pod. It returns the names and the
+// specs of the pods. If the specs together would take more than specLimit bytes of memory, it returns only the names.
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
 	p := &podParser{
@@ -139,7 +142,8 @@ var (
 	jsonStart   = regexp.MustCompile(`^\s*([{\[]|null|$)`)
 )
 
-// skipWarnings consumes the lines before a list of pods, and counts them. head is the start of the remaining text.
+// skipWarnings consumes the lines that precede a list of pods in kubectl's output, such as warnings, and returns their
+// number. head has the first bytes of the remaining text, which are not consumed.
 func skipWarnings(text *bufio.Reader) (skipped int, head []byte, err error) {
 	const headSize = 256
 	for ; ; skipped++ {
@@ -221,8 +225,9 @@ func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 	return err
 }
 
-// parseMember reads one top-level member. It adds the pods of "items", keeps metadata, spec and status for a single
-// pod, and skips the rest.
+// parseMember reads one member of the top-level JSON object. If its key is "items", the pods in it are added to the list.
+// The values of "metadata", "spec" and "status" are kept in p.members, in case the document is a single pod. Any other
+// member is skipped.
 func (p *podParser) parseMember() error {
 	key, err := p.Token()
 	if err != nil {
@@ -249,7 +254,8 @@ func (p *podParser) parseItem() error {
 	return p.addPod(pod)
 }
 
-// addPod keeps a pod's name, and its spec if that can be read and there is room.
+// addPod records the name of the pod whose JSON is text. It also keeps the pod's spec, unless that cannot be parsed or the
+// specs have exceeded their memory limit.
 func (p *podParser) addPod(text []byte) error {
 	if !p.list.specsDropped {
 		if spec, err := inventory.ParsePod(text); err == nil {
@@ -276,8 +282,9 @@ func (p *podParser) addName(uid string, name node.Pod) error {
 	return nil
 }
 
-// addSpec indexes a pod's spec by UID and node, unless it has no UID or is known. Once the room for specs is used up,
-// it drops all of them.
+// addSpec stores a pod's spec by UID and by node, unless it has no UID or is stored already. It subtracts the spec's
+// estimated size from p.roomForSpecs, the number of bytes that specs may still take. When that is used up, it drops all
+// specs and sets specsDropped.
 func (p *podParser) addSpec(spec *inventory.Spec) {
 	if spec.UID == "" || p.list.specs[spec.UID] != nil {
 		return
@@ -304,8 +311,8 @@ func (p *podParser) addSpec(spec *inventory.Spec) {
 	}
 }
 
-// internResources makes equal resource lists share one map, to save memory. Each list that is new uses up some of the
-// room for specs.
+// internResources makes equal resource lists share one map, to save memory. It subtracts the size of each new map from
+// p.roomForSpecs, the number of bytes that pod specs may still take.
 func (p *podParser) internResources(lists ...*kubelet.ResourceList) {
 	for _, list := range lists {
 		if len(*list) == 0 {

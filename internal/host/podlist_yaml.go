@@ -69,7 +69,9 @@ func parseYAMLPods(src io.Reader, skippedLines int, addPod func(podJSON []byte) 
 	return nil
 }
 
-// addLine adds a line to the current pod or to the rest of the document. A pod is passed on when its end is seen.
+// addLine processes the next line of a YAML list of pods; number is its line number. A line inside "items" is added to the
+// current pod, and any other line to the rest of the document. When a line shows that a pod has ended, that pod is passed
+// to s.addPod.
 func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 	if documentSeparator.Match(line) {
 		return s.endDocument()
@@ -96,7 +98,8 @@ func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 	return s.rest.add(line, number)
 }
 
-// endItem passes on the pod that has been read, if there is one.
+// endItem decodes the list item whose lines have been collected in s.item, and passes that pod to s.addPod. It does nothing
+// if no lines have been collected.
 func (s *yamlPodSplitter) endItem() error {
 	var pods []json.RawMessage
 	if err := s.item.decode(&pods); err != nil {
@@ -106,7 +109,8 @@ func (s *yamlPodSplitter) endItem() error {
 	return s.addPods(pods)
 }
 
-// endDocument passes on the last pod of a list, or the document itself if it is a single pod.
+// endDocument finishes one YAML document. It passes the pods that are still outstanding to s.addPod: the last item of a
+// list, or the document itself if it is a single pod. It ignores an empty document, and fails for one of any other kind.
 func (s *yamlPodSplitter) endDocument() error {
 	if err := s.endItem(); err != nil {
 		return err
@@ -145,6 +149,8 @@ func (s *yamlPodSplitter) addPods(pods []json.RawMessage) error {
 	return nil
 }
 
+// add appends a line to this part of a YAML document; number is the line's number in the input. It fails if the part grows
+// too large.
 func (p *yamlPart) add(line []byte, number int) error {
 	if len(p.text)+len(line) > maxYAMLPodSize {
 		return errYAMLPodTooLarge

@@ -42,9 +42,11 @@ func (r *reader) readPodsAndContainers() error {
 	return nil
 }
 
-// readAllocatedPodNames adds to Snapshot.Pods the pod names that the allocation state files record from 1.38 on; some
-// of those pods may be gone. It sets Snapshot.Exposed if such a file has environment variables and every user may read
-// it.
+// readAllocatedPodNames adds to Snapshot.Pods the pod names that the kubelet's files of allocated and actuated resources
+// record from release 1.38 on. Some of those pods may be gone.
+//
+// These files can also contain environment variables, which may be secrets. If one does and every user may read it, its
+// path is stored in Snapshot.Exposed.
 func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
 		s, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)

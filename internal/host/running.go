@@ -48,8 +48,9 @@ func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
 	return c.Bytes, c.Written, err
 }
 
-// readRunning observes the running pods, or replays a collected observation, and adds its gaps. It sets
-// Snapshot.Running only if the observation is complete.
+// readRunning finds out which pods are running, and stores that in Snapshot.Running. For the output of ckpt collect, it
+// uses what was observed at that time. It adds gaps for what stays unknown, and leaves Snapshot.Running nil if not all pods
+// could be found.
 func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
 	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
@@ -90,7 +91,8 @@ func (r runningReader) observeSettledPods(ctx context.Context) running.Observati
 	return o
 }
 
-// mayUseStaticPolicy reports whether a static policy may be in use, or is asked about.
+// mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the
+// configuration or the CPU manager's state file has such a policy, or if the configuration is not known.
 func mayUseStaticPolicy(snap *node.Snapshot) bool {
 	c := &snap.Input.Config
 	return c.StaticCPU() || c.StaticMemory() || snap.Configured.StaticMemory() ||
@@ -106,8 +108,9 @@ func (r runningReader) containerdDirs() []string {
 	return []string{"/run/containerd", "/run/k3s/containerd", "/run/k0s/containerd", "/var/snap/microk8s/common/run/containerd"}
 }
 
-// observePods reads the running pods from cgroups and the runtime's records. If any run, it adds the last write of
-// the CPU and memory files, the missing devices, and the state of the network.
+// observePods reads the running pods from their cgroups and from the records of the container runtime. If any pod runs, it
+// adds three facts: when the state files of the CPU and memory managers were last written, which assigned devices are
+// missing, and whether the runtime lacks a network.
 func (r runningReader) observePods(ctx context.Context) running.Observation {
 	at := time.Now()
 	files := runningFiles{r.files, r.files.root.WithQuota(maxRecords, "records of containers")}
@@ -128,8 +131,9 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 	return o
 }
 
-// missingDevices returns the assigned device files that the node certainly lacks. A file counts as missing only if /dev
-// is visible. In a copy, its directory must also contain other files.
+// missingDevices returns the device files that are assigned to containers, but that the node certainly lacks. A file counts
+// as missing only if ckpt can see the node's /dev. In a copy of a node, the file's directory must also contain other files,
+// since the copy may have left the directory out.
 func (r runningReader) missingDevices() (missing []string) {
 	st := r.snap.DeviceState()
 	if st == nil {
@@ -181,8 +185,9 @@ func (r runningReader) gapsOf(o running.Observation) (gaps gap.List) {
 // runtimeTimeout is how long containerd may take.
 const runtimeTimeout = 5 * time.Second
 
-// askContainerd asks containerd for its records of the pods with these UIDs, at the configured socket or the first
-// usual one. It asks nothing if no static policy may be in use.
+// askContainerd asks containerd for its records of the pods with these UIDs. It uses the configured socket, or else the
+// first of the usual sockets that exists. The records matter only for a static CPU or memory policy, so it returns nil
+// without asking if no such policy may be in use.
 func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
 	if !mayUseStaticPolicy(r.snap) { // no answer depends on what ended containers had
 		return nil, nil

@@ -13,7 +13,8 @@ var runtimeConfigDirs = []string{"/etc/containerd", "/etc/containerd/conf.d", "/
 	"/etc/k0s", "/etc/k0s/containerd.d", "/var/lib/rancher/k3s/agent/etc/containerd", "/var/lib/rancher/rke2/agent/etc/containerd",
 	"/var/snap/microk8s/current/args"}
 
-// configuredDirs returns the runtime's default directories, and any others that dirsIn finds in its configuration.
+// configuredDirs returns the container runtime's directories of one kind, such as those for CNI. The result has defaults,
+// followed by the directories that the function dirsIn extracts from each of the runtime's configuration files.
 func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults ...string) []string {
 	dirs := defaults
 	for _, dir := range runtimeConfigDirs {
@@ -32,6 +33,7 @@ func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults
 
 var cniDirSetting = regexp.MustCompile(`(?m)^[^#\n]*\b(?:conf|network)_dir["']?\s*=\s*["'](/[^"'\n]*)`)
 
+// cniDirsIn returns the directories for CNI configuration that a configuration file of the container runtime names.
 func cniDirsIn(toml []byte) (dirs []string) {
 	for _, setting := range cniDirSetting.FindAllSubmatch(toml, -1) {
 		dirs = append(dirs, string(setting[1]))
@@ -39,8 +41,9 @@ func cniDirsIn(toml []byte) (dirs []string) {
 	return dirs
 }
 
-// lacksNetwork reports whether the runtime has a directory for CNI, but no network in it. It then tells the kubelet that
-// the network is not ready. A copy without such a directory shows nothing.
+// lacksNetwork reports whether the container runtime has a directory for CNI configuration, but no network is defined in
+// it. The runtime then tells the kubelet that the network is not ready. The result is false if there is no such directory,
+// because a copy of a node may have left it out.
 func lacksNetwork(files nodeFiles) (lacks bool) {
 	isNetwork := func(name string) bool {
 		return slices.Contains([]string{".conf", ".conflist", ".json"}, path.Ext(name))

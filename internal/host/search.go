@@ -58,8 +58,9 @@ func (s *search) rootedAt(dir string) (opts Options, ok bool) {
 	return opts, err == nil
 }
 
-// nodeAtRoot returns the node whose root directory is dir. A root has /var/lib/kubelet or the manifest of ckpt collect,
-// or it looks like a system whose kubelet has its directory elsewhere.
+// nodeAtRoot returns the node whose root directory is dir, and reports whether dir is such a root. It is one if it contains
+// /var/lib/kubelet or the manifest of ckpt collect. It is also one if it has several directories such as etc and usr, and
+// the kubelet's directory exists at another path in it.
 func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
 	if !ok || !isDir(s.files, dir) {
@@ -79,8 +80,9 @@ func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 	return isDir(files, l.Dir) || config.NewLine(l.Args.Strings()).Misspells("--root-dir")
 }
 
-// nodeOfKubeletDir returns the node whose kubelet's directory is dir: the tree around it if dir is ROOT/var/lib/kubelet
-// outside an archive, and otherwise a bare copy.
+// nodeOfKubeletDir returns the node whose kubelet's directory is dir. If dir is ROOT/var/lib/kubelet and not in an archive,
+// the node's root is ROOT. Otherwise dir is taken for a copy of only the kubelet's directory (Options.Bare). The bool is
+// false if dir cannot be resolved.
 func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
 	if root, inPlace := strings.CutSuffix(s.opts.absolutePath(opts.Root), node.StateDir); inPlace && opts.Archive == nil {
@@ -91,8 +93,9 @@ func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	return opts, ok
 }
 
-// nodeOfStateFiles returns the node whose kubelet's directory is dir. It reports false if dir has no state file, or has
-// other nodes below it, in which case its state files are loose ones.
+// nodeOfStateFiles returns the node whose kubelet's directory is dir, and reports whether there is one. There is none if
+// dir has no state file. There is also none if other nodes lie below dir: its state files are then single files that belong
+// to no node.
 func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
 	if s.nodeParents[dir] || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, 2) {
 		return Options{}, false
@@ -111,8 +114,8 @@ func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 
 var systemDirs = []string{"etc", "proc", "run", "sys", "usr", "var"}
 
-// countSystemDirs counts the systemDirs that dir contains. A directory with several is the root of one system, so state
-// files somewhere below it are not separate nodes.
+// countSystemDirs counts how many of the top-level directories of a system (etc, proc, run, sys, usr and var) dir contains.
+// A directory with several of them is the root of one system, so state files somewhere below it are not separate nodes.
 func (s *search) countSystemDirs(dir string) (n int) {
 	for _, name := range systemDirs {
 		if isDir(s.files, path.Join(dir, name)) {
@@ -122,8 +125,9 @@ func (s *search) countSystemDirs(dir string) (n int) {
 	return n
 }
 
-// enclosingNode returns the outermost node that contains dir, an absolute path. A node's root is preferred to a
-// directory that merely has state files.
+// enclosingNode returns the outermost node that contains dir, an absolute path, and reports whether there is one. It first
+// looks for the root directory of a node, and then for a directory that merely has state files. That second search ends at
+// the root of a system (a directory with etc, usr and the like), because state files below it are not nodes of their own.
 func (s *search) enclosingNode(dir string) (Options, bool) {
 	dirs := []string{dir}
 	for dir != "/" {
@@ -143,9 +147,11 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 	return Options{}, false
 }
 
-// findNodesBelow searches dir recursively for nodes and archives; depth is how far dir is below the start of the
-// search. found also has an error for everything that may be a node and is not checked. hasNode reports whether there
-// is a node below dir. It is also true once maxSearched is exceeded, so that the callers keep that error.
+// findNodesBelow searches dir recursively; depth is how far dir is below the start of the search. found has the nodes and
+// the archives, and an error for everything that may be a node but could not be checked.
+//
+// hasNode reports whether there is a node below dir. It is also true when the search gives up after maxSearched
+// directories, because the callers would otherwise discard the error that says so.
 func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode bool) {
 	entries, err := s.files.Entries(dir)
 	s.searched++
@@ -185,8 +191,8 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
 }
 
-// isMetadata reports whether a name is one under which macOS, Git or a projected volume keep their own data or
-// second copies.
+// isMetadata reports whether a file name belongs to the internal data of macOS, Git or a Kubernetes projected volume (such
+// as ..data). A search skips these, because they hold no node, or only a second copy of one.
 func isMetadata(name string) bool {
 	return name == finderMetadata || name == ".git" || input.IsCompanion(name) || strings.HasPrefix(name, "..")
 }
@@ -230,8 +236,11 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 	return err == nil && unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), err
 }
 
-// searchDir returns dir as a node if it is one, or else what findNodesBelow finds in it; it follows no link for that.
-// With parentIsSystemRoot, dir is something like a system's /usr: it counts only as a node's root, and is not searched.
+// searchDir returns dir as a node if it is one, and otherwise searches it recursively, unless it is a symbolic link. depth
+// is how far the parent of dir is below the start of the search. hasNode reports whether a node was found.
+//
+// parentIsSystemRoot says that dir is a top-level directory of a system, such as /usr. It is then only tested for being the
+// root of a node, and is not searched.
 func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (found []match, hasNode bool) {
 	one, ok := s.nodeAtRoot(dir)
 	if !ok && !parentIsSystemRoot {
@@ -253,9 +262,11 @@ func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (foun
 	return found, hasNode
 }
 
-// checkLink returns an error for a link to a directory, which is not followed since it may lead anywhere. A link to
-// something like a system's root always gets an error. Any other gets none in an archive, or if its target is within
-// or above the directory where the search began.
+// checkLink decides what to report for a link to a directory, which a search does not follow since it may lead anywhere. It
+// returns one match with an error, or nil if the link can be skipped silently.
+//
+// A link to a directory with etc, usr or the like is always reported, since it may be a node. Any other link is skipped in
+// an archive, or if its target is within or above the directory where the search began.
 func (s *search) checkLink(link string) []match {
 	if s.countSystemDirs(link) > 0 {
 		return []match{{err: notCheckedError(link)}}

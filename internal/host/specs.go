@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// readSpecs sets Snapshot.Specs from the manifests of static pods and this node's part of a list of pods. A list in
-// Options.Pods replaces one that was collected.
+// readSpecs sets Snapshot.Specs from two sources: the manifests of static pods, and this node's pods in the output of
+// kubectl get pods. That output is the file Options.Pods if the caller has given one, and otherwise what ckpt collect has
+// stored, if anything.
 func (r *reader) readSpecs() {
 	evidence := r.podEvidence()
 	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
@@ -50,8 +51,9 @@ func (r *reader) readSpecs() {
 	}
 }
 
-// nameStaticPods gives names to static pods that only the state files know, as after a power cut that lost their log
-// directories. Such a pod gets the name of the only manifest that has all its containers and no running pod.
+// nameStaticPods adds names to Snapshot.Pods for the static pods that only the state files know by UID, as after a power
+// cut that lost their log directories. A manifest fits such a pod if it has all of the pod's containers, and no pod of that
+// manifest is running. The pod gets a name only if exactly one manifest fits.
 func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.Evidence) {
 	if len(manifests) == 0 {
 		return
@@ -88,8 +90,8 @@ func usableSpecs(all []inventory.Spec) (usable []*inventory.Spec) {
 	return usable
 }
 
-// podEvidence returns the UIDs of the pods that the node's logs, state files and cgroups show, and their cgroups if
-// all were listed.
+// podEvidence returns what the node itself shows about its pods. The result has the UID of every pod that appears in the
+// logs, the state files or the cgroups. It has the pods' cgroups only if all running pods could be listed.
 func (r *reader) podEvidence() inventory.Evidence {
 	evidence := inventory.Evidence{Known: map[string]bool{}}
 	for uid := range r.loggedPods {

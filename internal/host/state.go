@@ -79,14 +79,16 @@ func (r *reader) readAcceptedLosses() {
 	}
 }
 
+// readFixLog returns the content of the log that ckpt fix keeps in the kubelet's directory. It is empty if the log cannot
+// be read.
 func (r *reader) readFixLog() []byte {
 	log, _ := r.files.readFile(path.Join(r.snap.Dir, rewrite.Log))
 	return log
 }
 
-// lossesInFixLog returns the pods whose loss the user has accepted, according to the log of ckpt fix. The keys are the
-// names of the rewritten state files. Pods that are gone are left out. An empty list means that ckpt fix could not name
-// the pods.
+// lossesInFixLog returns the pods for which the user has accepted a loss of assignments, according to the log of ckpt fix.
+// The keys are the names of the rewritten state files. Pods that no longer exist are left out, and so is a file whose pods
+// are all gone. An empty list means that ckpt fix could not name the pods.
 func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	log := r.readFixLog()
 	if len(log) == 0 {
@@ -112,8 +114,8 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	return accepted
 }
 
-// checkKubeletDir adds a gap if --root-dir is relative or no directory, and sets Snapshot.NoDir if it is missing and no
-// state file was found.
+// checkKubeletDir adds a gap if the kubelet's --root-dir is a relative path, or is not a directory. If the directory is
+// missing and no state file was found, it sets Snapshot.NoDir instead.
 func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
 	_, err := r.files.readFile(r.snap.Dir) // this fails for a directory, and the error tells what is at the path

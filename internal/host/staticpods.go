@@ -34,9 +34,9 @@ type staticPodReader struct {
 	loggedPods map[string]node.Pod
 }
 
-// readStaticPods returns the static pods that the next kubelet will be given, sorted by name. It matches pods and
-// manifests by name, because the UID is a hash that depends on the kubelet's build. A pod whose manifest is ambiguous is
-// left out.
+// readStaticPods returns the static pods that the next kubelet will be given, sorted by name. evidence says which pods the
+// node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
+// is left out if it has several different manifests, or if its UID cannot be determined.
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dir := r.readStaticManifests()
 	uids, allNamed := r.staticPodUIDs(evidence)
@@ -71,9 +71,11 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	return static
 }
 
-// staticPodUIDs returns, by name, the UIDs of the pods whose name ends in the node's name, as that of a static pod does.
-// If the cgroups are known, it leaves out pods that have left only logs, and those without a cgroup whose name a running
-// pod has. allNamed is set if it is known that the node has no other static pod.
+// staticPodUIDs returns the UIDs of the pods that may be static pods, by the pod's name. The name of a static pod ends in
+// the node's name. allNamed is true if the node is known to have no other static pod.
+//
+// If the cgroups are known, two kinds of old pods are left out: those of which only logs remain, and those that have no
+// cgroup while another pod with the same name is running.
 func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allNamed bool) {
 	candidates := sorted.Keys(r.loggedPods)
 	allNamed = evidence.Cgroups != nil && r.snap.Name != ""
@@ -94,8 +96,12 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 	return uids, allNamed
 }
 
-// matchManifest picks the pod that was created from a manifest, among the pods with its name (uids). It also returns
-// whether the manifest has been edited since. The returned UID is "" if the pod cannot be identified.
+// matchManifest picks the static pod that was created from a manifest; uids are the pods that have the manifest's name. It
+// returns the pod's UID, or "" if the pod cannot be identified.
+//
+// The second result says how the manifest has changed since the pod was created. It is Edited if its content no longer fits
+// the pod. It is Rewritten if the content fits as far as ckpt can see, but the file is newer than the pod. Otherwise it is
+// Unedited.
 func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
 	string, inventory.ManifestState,
 ) {
@@ -122,8 +128,11 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	return uid, inventory.Unedited
 }
 
-// readStaticManifests returns the valid manifests, by the name that the kubelet gives their pod, and whether these are
-// all. It returns none if there are too many, or if they are too large together.
+// readStaticManifests returns the valid manifests of static pods, by the name that the kubelet gives their pod. It returns
+// none if there are too many, or if they are too large together.
+//
+// The second result is DirRead if every manifest was read, and DirMissing if the kubelet has no such directory. It is
+// DirUnknown if there may be manifests that were not read.
 func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, inventory.ManifestDir) {
 	at := r.snap.Source.StaticPodPath()
 	if at == "" && !r.snap.Gaps.Has(gap.Config) {
@@ -176,8 +185,9 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	return found, dir
 }
 
-// isNewerThanPod reports whether a manifest was written after a container of the pod was created. If the pod is not
-// running, as after a boot, the manifest is compared with the pod's log directory instead.
+// isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is
+// the running pod, or nil if it does not run, as after a boot. In that case the manifest is compared with the pod's log
+// directory, but only on a running system, because the times in a copy mean nothing.
 func (r staticPodReader) isNewerThanPod(manifest staticManifest, uid string, observed *running.Pod) bool {
 	if observed == nil {
 		name := r.loggedPods[uid]
@@ -189,9 +199,9 @@ func (r staticPodReader) isNewerThanPod(manifest staticManifest, uid string, obs
 	})
 }
 
-// describesPod reports whether spec fits what is known of a pod. It must have every container that allocated_pods_state
-// lists (allocated), with the same CPU and memory requests, and every container that was seen running (observed, which
-// may be nil).
+// describesPod reports whether spec fits what is known of an existing pod. allocated is the pod's entry in
+// allocated_pods_state; spec must have each of its containers, with the same CPU and memory requests. observed is the
+// running pod, or nil; spec must have each of its containers too.
 func describesPod(spec *inventory.Spec, allocated kubelet.PodResources, observed *running.Pod) bool {
 	for name, resources := range allocated.ContainerResources {
 		c := spec.Container(name)

@@ -64,7 +64,8 @@ const (
 	fieldSeconds, fieldNanos               = 1, 2
 )
 
-// parseContainer reads the pod's UID, the redacted OCI spec and the creation time from a Container.
+// parseContainer reads the pod's UID, the creation time and the OCI spec from containerd's protobuf message Container. It
+// removes possible secrets from the spec.
 func parseContainer(container unixgrpc.Message) (c running.Record) {
 	for label := range container.All(fieldLabels) {
 		if label.Get(fieldMapKey).String() == podLabel {

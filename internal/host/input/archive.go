@@ -78,8 +78,8 @@ var errBlocked = errors.New("cannot be unpacked, because the archive has both a 
 func (a *Archive) Held() int { return a.held }
 
 // Add adds the archive member h, with the content to keep of it. Of two files with one name the last counts, as if they
-// were unpacked. It fails with ErrTaken below a directory that Take has removed, and also where a file and a directory
-// have the same path.
+// were unpacked. Add fails with ErrTaken if h lies in a directory that Take has removed. It fails with another error if a
+// file and a directory have the same path.
 func (a *Archive) Add(h *tar.Header, content Held) error {
 	entry := &archiveEntry{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
 		public: h.Mode&0o004 != 0, Held: content}
@@ -118,8 +118,8 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	return nil
 }
 
-// GapIfUnreadable returns a Gap for a member that is larger than limit or sparse, and "" for one that may be read. A
-// few bytes of an archive can stand for terabytes of sparse files.
+// GapIfUnreadable returns the reason not to read the archive member h, or "" if it may be read. A member is not read if it
+// is larger than limit. Nor is a sparse file, because a few bytes of an archive can stand for terabytes of such a file.
 func GapIfUnreadable(h *tar.Header, limit int64) Gap {
 	switch {
 	case h.Size > limit:
@@ -161,7 +161,7 @@ func (a *Archive) ensureDirectory(name string) (*archiveEntry, error) {
 	return dir, nil
 }
 
-// findMember looks a name up without following links; nil: there is none.
+// findMember returns the entry of the archive at the path name, without following links. It returns nil if there is none.
 func (a *Archive) findMember(name string) *archiveEntry {
 	at := a.top
 	for part, rest := "", cleanRelative(name); rest != ""; {
@@ -211,7 +211,7 @@ func (a *Archive) Take(name string) *Archive {
 	return taken
 }
 
-// walkTo looks up the path name as if the directory root of the archive were "/".
+// walkTo looks up the path name, following links, as if the archive's directory at the path root were "/".
 func (a *Archive) walkTo(root, name string) (*walk, error) {
 	top := a.findMember(root)
 	if top == nil || top.files == nil {
@@ -227,8 +227,8 @@ func (a *archiveEntry) stat() (status, error) {
 	return status{mode: a.kind, size: a.size, public: a.public, written: time.Unix(0, a.written)}, nil
 }
 
-// lookUpChild returns the entry of this directory with that name. If there is none it returns ENOENT, or a Gap if
-// [Archive.Shed] has removed entries here, since the name may have been among them.
+// lookUpChild returns the entry of this directory with that name. If there is none, it returns ENOENT. But if entries of
+// this directory were dropped to save memory, the name may have been among them, and the error is a Gap instead.
 func (a *archiveEntry) lookUpChild(name string) (step, error) {
 	if c := a.files[name]; c != nil {
 		return c, nil

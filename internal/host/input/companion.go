@@ -24,6 +24,8 @@ func withoutCompanions(p place) place {
 // companionFilter is an open directory whose listing leaves out the ._NAME files of macOS.
 type companionFilter struct{ file }
 
+// readEntries lists the directory without the ._NAME files that macOS adds. The bool reports whether it has more than limit
+// entries.
 func (f companionFilter) readEntries(limit int) ([]Entry, bool, error) {
 	entries, more, err := f.file.readEntries(limit)
 	return slices.DeleteFunc(entries, func(e Entry) bool { return IsCompanion(e.Name) }), more, err

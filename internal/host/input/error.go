@@ -121,8 +121,8 @@ func systemError(path string, err error) *Error {
 	return e
 }
 
-// readError is systemError for an error in reading a file that is already open. The reason is never BadPath, since
-// EINVAL then says nothing about the path.
+// readError turns an error in reading a file that is already open into an *Error with a reason and a message. The reason is
+// never BadPath: the path was good enough to open the file, so an EINVAL must have another cause.
 func readError(path string, err error) *Error {
 	e := systemError(path, err)
 	if e.Reason == BadPath {
@@ -131,7 +131,8 @@ func readError(path string, err error) *Error {
 	return e
 }
 
-// inRootError is systemError for a lookup inside a root. If the root itself cannot be opened, the reason is BadRoot.
+// inRootError turns the error of looking up path inside a root directory into an *Error with a reason and a message. If the
+// root itself cannot be opened, the reason is BadRoot.
 func inRootError(path string, err error) *Error {
 	e := systemError(path, err)
 	if re, ok := errors.AsType[*rootError](err); ok {

@@ -56,9 +56,12 @@ func (a *Archive) Shed(priority Priority, minBytes int) string {
 	return cmp.Or(name, "/")
 }
 
-// findDirToShed returns the path, below this entry, of the directory that Shed should prune. It descends into the
-// subdirectory that frees most, as long as that is at least minBytes. freeable is what pruning this whole entry would
-// free, and keep reports whether it is or contains an entry of a higher priority.
+// findDirToShed chooses the directory from which Shed should remove the entries of this priority or lower. It descends into
+// the subdirectory where that frees the most memory, as long as it frees at least minBytes.
+//
+// path is the chosen directory, relative to a; it is "" for a itself. freeable is the number of bytes that removing such
+// entries from all of a would free. keep reports whether a must stay, because it is or contains an entry of a higher
+// priority.
 func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) (freeable int, keep bool, path string) {
 	most := minBytes
 	for name, e := range a.files {

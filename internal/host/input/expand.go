@@ -28,7 +28,8 @@ type Item struct {
 	base   string     // the file's name in dir
 }
 
-// Load reads the item into buf, with the results and errors of [Reader.ReadFile].
+// Load reads the item's file, or standard input, into buf, which it grows if it must. If the item could not be looked up,
+// Load returns that error. Otherwise the result and the errors are those of [Reader.ReadFile].
 func (i Item) Load(buf []byte) (Contents, error) {
 	switch {
 	case i.err != nil:
@@ -43,16 +44,15 @@ func (i Item) Load(buf []byte) (Contents, error) {
 	return i.reader.ReadFile(i.Name, buf)
 }
 
-// Expand gives the files that paths stand for, in the order of paths:
+// Expand yields the files that paths stand for, in the order of paths.
 //
-//   - "-" is standard input, once;
-//   - a directory is those of Reader.Known that are in it, in that order, or,
-//     if none is, all its regular files but hidden ones (and links to regular
-//     files), sorted by name, without going into subdirectories;
-//   - any other path is returned as it is, even if it cannot be read. Load then reports the error.
+// The path "-" stands for standard input, and may appear only once. A directory stands for the well-known files
+// (Reader.Known) in it, in the order of that list. If it has none of them, it stands for its regular files and links to
+// regular files, sorted by name, without hidden files and subdirectories. Any other path is yielded as it is, even if it
+// cannot be read; Load then reports the error.
 //
-// Files are looked up as the sequence is consumed, and are opened only by Load, so memory does not grow with their number. Iterating
-// again repeats all lookups, but standard input is then at its end.
+// Files are looked up as the sequence is consumed, and are opened only by Load, so memory does not grow with their number.
+// Iterating again repeats all lookups, but standard input is then at its end.
 func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for i, path := range paths {
@@ -72,7 +72,9 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	}
 }
 
-// expandPath returns the items for one path, by the rules of Expand.
+// expandPath returns the files that one path stands for. Standard input and a path that is no directory stand for
+// themselves. A directory stands for the well-known files (r.Known) in it. If it has none, it stands for its regular files,
+// without hidden ones and normally without backups.
 func (r *Reader) expandPath(path string) (iter.Seq[Item], error) {
 	itself := singleItem(Item{Name: path, reader: r})
 	if path == Stdin {
@@ -137,8 +139,9 @@ func (r *Reader) withoutBackups(entries []Entry) []Entry {
 	return slices.DeleteFunc(entries, backup)
 }
 
-// knownFilesIn returns an item for each of r.Known that dir has, of whatever type: a pipe in the place of
-// cpu_manager_state must be reported. If permission is denied for all of them, it returns one error for dir instead.
+// knownFilesIn returns an item for each well-known file name (r.Known) that exists in dir. It does so whatever the file's
+// type is, because a pipe in the place of cpu_manager_state must be reported. If permission is denied for all of the names,
+// it returns one error for dir instead.
 func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 	var found []Item
 	var denied []error

@@ -32,8 +32,9 @@ type status struct {
 	public  bool
 }
 
+// statusOf extracts from info the metadata that this package uses.
 func statusOf(info fs.FileInfo) status {
-	return status{info.Mode().Type(), info.Size(), info.ModTime(), info.Mode()&0o004 != 0}
+	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), public: info.Mode()&0o004 != 0}
 }
 
 // Entry is one name in a directory.

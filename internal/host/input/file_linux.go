@@ -65,7 +65,7 @@ func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
 	_, err := retryOnEINTR(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
-	return status{fileTypeOf(st.Mode), st.Size, time.Unix(st.Mtim.Unix()), st.Mode&0o004 != 0}, err
+	return status{mode: fileTypeOf(st.Mode), size: st.Size, written: time.Unix(st.Mtim.Unix()), public: st.Mode&0o004 != 0}, err
 }
 
 // A record that the kernel gives of an entry: its inode (8 bytes), a position
@@ -76,8 +76,8 @@ const (
 	recordName   = 19
 )
 
-// readEntries lists the directory with the types that the kernel reports, unsorted and without "." and "..". Beyond
-// limit entries it returns none, and sets more.
+// readEntries lists the directory with the types that the kernel reports, unsorted and without "." and "..". If there are
+// more than limit entries, it returns no entries and more is true.
 func (d descriptor) readEntries(limit int) (entries []Entry, more bool, err error) {
 	buf := make([]byte, 16<<10)
 	for seen := 0; ; {

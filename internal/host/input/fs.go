@@ -30,7 +30,8 @@ func refuseSpecial(path string, mode fs.FileMode) error {
 	return requireRegular(path, mode)
 }
 
-// Open implements fs.FS for regular files and directories. It refuses archive members that were not kept whole.
+// Open implements fs.FS for regular files and directories. It fails for a member of an archive whose content was not kept
+// in memory in full.
 func (d *FS) Open(name string) (fs.File, error) {
 	path := joinUncleaned(d.dir, name)
 	f, err := d.r.open(path, refuseSpecial)

@@ -25,6 +25,7 @@ func (q *quota) check(path string) error {
 	return systemError(path, Gap(fmt.Sprintf("was not read: the limit for all %s is %d MiB", q.what, q.limit>>20)))
 }
 
+// charge adds bytes to the amount that has been read. A nil quota counts nothing.
 func (q *quota) charge(bytes int) {
 	if q != nil {
 		q.used += bytes

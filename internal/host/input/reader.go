@@ -80,8 +80,9 @@ func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
 	return c, err
 }
 
-// isMidUpdate reports whether a file should be read again: it was just written, and r.IsMidUpdate finds it half
-// updated. It is false in an archive.
+// isMidUpdate reports whether the content c of a file may have been read between two writes, so that it should be read
+// again. That is so if the file was written a moment ago, and the callback r.IsMidUpdate finds the content half updated. A
+// file in an archive cannot change, and is never read again.
 func (r *Reader) isMidUpdate(path string, c Contents) bool {
 	return r.IsMidUpdate != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.IsMidUpdate(path, c.Bytes)
 }
@@ -109,8 +110,8 @@ func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
 	return r.readOpen(path, f, buf)
 }
 
-// readOpen reads the open file f into buf, and charges the quota. If buf is nil, a member of an archive is not copied,
-// and its bytes must not be changed.
+// readOpen reads the open file f into buf, and counts its size against r's quota; path is for error messages. If buf is nil
+// and f is a member of an archive, the result shares its bytes with the archive, and the caller must not change them.
 func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	c := Contents{Bytes: buf[:0]}
 	st, err := statRegular(path, f)
@@ -132,8 +133,8 @@ func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	return c, err
 }
 
-// readListed reads the file name through its open directory dir, which saves looking up its full path. If ok is false,
-// that was not possible, and the caller has to use ReadFile.
+// readListed reads the file name through its open directory dir, which saves looking up its full path; path is for error
+// messages. If ok is false, this shortcut was not possible, and the caller has to use ReadFile.
 func (r *Reader) readListed(dir *sharedDir, name, path string, buf []byte) (c Contents, ok bool, err error) {
 	if !dir.tryAcquire() {
 		return c, false, nil
@@ -206,8 +207,8 @@ func (r *Reader) ReadStdin(buf []byte) (Contents, error) {
 	return Contents{Bytes: b}, err
 }
 
-// findPlace looks path up without opening it, and passes the result through r.Tap, if there is one. The caller closes
-// the place.
+// findPlace looks path up without opening it. If r has a Tap, which records or replays lookups for ckpt collect, the Tap
+// sees the result and may change it. The caller closes the result.
 func (r *Reader) findPlace(path string) (place, error) {
 	p, err := r.lookUp(path)
 	if err == nil && r.SkipCompanions {
@@ -219,7 +220,8 @@ func (r *Reader) findPlace(path string) (place, error) {
 	return p, err
 }
 
-// lookUp finds path in the archive, the root or the plain file system, whichever r reads. It bypasses r.Tap.
+// lookUp finds path, following links. It looks in r.Archive or below r.Root if r has one, and otherwise in the ordinary
+// file system. Unlike findPlace, it does not show the lookup to r.Tap.
 func (r *Reader) lookUp(path string) (place, error) {
 	if r.Archive == nil && r.Root == "" {
 		p, err := findUnrooted(path)

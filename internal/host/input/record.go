@@ -29,8 +29,11 @@ type Index struct {
 
 const errNotRecorded Gap = "was not collected"
 
-// lookedUp corrects the result (p, err) of looking up name among the recorded files. A path is missing only if it was
-// recorded as missing, and can be opened only if its content was recorded. Everything else fails with a Gap.
+// lookedUp implements Tap for reading the output of ckpt collect. A lookup of the path name in the collected files has
+// either found p or failed with err, and lookedUp corrects that result for files that were not collected.
+//
+// A path counts as missing only if it was missing on the node, and can be opened only if its content was collected.
+// Otherwise the lookup or the open fails with a Gap.
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	key := cleanRelative(name)
 	_, missing := slices.BinarySearch(x.Missing, key)
@@ -52,8 +55,8 @@ func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	return placeWithOpener{p, func() (file, error) { return nil, gap }}, nil
 }
 
-// IsAbsent reports whether err is an *Error for a path that leads to nothing: missing, a dangling link, or behind a
-// file.
+// IsAbsent reports whether err says that nothing exists at a path. That is so if the path is missing, is a dangling link,
+// or has a file where it needs a directory.
 func IsAbsent(err error) bool {
 	return slices.Contains([]Reason{Missing, DanglingLink, NotDirectory}, ReasonOf(err))
 }
@@ -95,8 +98,9 @@ func (r *Recording) entryFor(name string) *recorded {
 	return r.entries[key]
 }
 
-// lookedUp records the result (p, err) of looking up name, and that its parent directories exist. It returns p wrapped
-// so that opening it records its content too.
+// lookedUp implements Tap. It records the outcome of looking up the path name, which has either found p or failed with err.
+// After a success it also records that the parent directories exist, and returns p wrapped so that opening it records its
+// content too.
 func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
 	e := r.entryFor(name)
 	if err != nil {
@@ -165,7 +169,8 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 	return held.open()
 }
 
-// recordListing records the entries of a directory, and returns them as an archive holds them.
+// recordListing records the entries of the open directory f, whose path is dir. It returns them by name as in-memory
+// entries, from which the caller builds a copy of the directory.
 func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry, error) {
 	entries, err := listAll(dir, f, maxEntries)
 	files := map[string]*archiveEntry{}

@@ -25,8 +25,8 @@ func (r *Reader) Resolve(path string) (string, error) {
 	return resolved, nil
 }
 
-// resolveInRoot implements Resolve: it returns the absolute, link-free path of path inside root; "" is the whole file
-// system.
+// resolveInRoot follows the links in path as if root were "/", and returns the absolute, link-free path of the result for
+// this process. The last name of path need not exist. An empty root stands for the whole file system.
 func resolveInRoot(root, path string) (string, error) {
 	if root == "" {
 		if path != "" && !filepath.IsAbs(path) {
@@ -50,7 +50,7 @@ func resolveInRoot(root, path string) (string, error) {
 		return "", &rootError{root, err}
 	}
 	var missing string
-	w := &walk{steps: []step{stepWithPath{top, filepath.Clean(root), &missing}}}
+	w := &walk{steps: []step{stepWithPath{step: top, path: filepath.Clean(root), missing: &missing}}}
 	defer w.close()
 	switch err := w.followPath(filepath.ToSlash(path)); {
 	case err == nil:
@@ -70,8 +70,9 @@ type stepWithPath struct {
 	missing *string // receives the path of a missing name
 }
 
-// lookUpChild looks name up and extends the path. For a missing name it sets *l.missing, and returns an empty file in
-// place of the error.
+// lookUpChild looks name up in this directory, and returns it together with its full path. If name does not exist, it
+// stores that path in *l.missing and returns an empty file instead of an error. That lets a path be resolved before its
+// file is created.
 func (l stepWithPath) lookUpChild(name string) (step, error) {
 	path := filepath.Join(l.path, name)
 	next, err := l.step.lookUpChild(name)
@@ -79,5 +80,5 @@ func (l stepWithPath) lookUpChild(name string) (step, error) {
 		*l.missing = path
 		next, err = &archiveEntry{}, nil
 	}
-	return stepWithPath{next, path, l.missing}, err
+	return stepWithPath{step: next, path: path, missing: l.missing}, err
 }

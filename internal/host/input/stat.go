@@ -19,7 +19,8 @@ func (r *Reader) Stat(path string) (fs.FileInfo, error) {
 	return fileInfoOf(path, p)
 }
 
-// Lstat is Stat, but describes a symbolic link itself.
+// Lstat describes the file at path without opening it. If that file is a symbolic link, it describes the link and not its
+// target.
 func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
 	l, err := r.findLast(path)
 	if r.Tap != nil {
@@ -32,7 +33,8 @@ func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
 	return fileInfoOf(path, l)
 }
 
-// Readlink returns the target of a symbolic link. It returns "" if path is not a link or cannot be read, and always if r has a Tap.
+// Readlink returns the target of a symbolic link, or "" if path is not a link or cannot be read. It always returns "" while
+// r records or replays files for ckpt collect (r.Tap), because a recording does not keep the targets of links.
 func (r *Reader) Readlink(path string) string {
 	if r.Tap != nil {
 		return ""

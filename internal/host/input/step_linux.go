@@ -43,8 +43,8 @@ func (s *pathStep) lookUpChild(name string) (step, error) {
 	return &pathStep{fd: fd, parent: s.fd, name: name, kind: st.mode}, nil
 }
 
-// linkTarget returns the text of the symbolic link. It asks the descriptor, so the text is that of the very link
-// found.
+// linkTarget returns the target of the symbolic link. It reads the link through its open descriptor and not by name, so
+// replacing the link after the lookup cannot change the result.
 func (s *pathStep) linkTarget() (string, error) {
 	var buf [unix.PathMax]byte
 	n, err := unix.Readlinkat(int(s.fd), "", buf[:])

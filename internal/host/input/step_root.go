@@ -20,7 +20,7 @@ func openRootStep(dir string) (step, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rootStep{root, ".", fs.ModeDir}, nil
+	return &rootStep{root: root, name: ".", kind: fs.ModeDir}, nil
 }
 
 func (s *rootStep) mode() fs.FileMode { return s.kind }
@@ -40,7 +40,7 @@ func (s *rootStep) lookUpChild(name string) (step, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &rootStep{s.root, full, info.Mode().Type()}, nil
+	return &rootStep{root: s.root, name: full, kind: info.Mode().Type()}, nil
 }
 
 func (s *rootStep) linkTarget() (string, error) { return s.root.Readlink(s.name) }

@@ -58,8 +58,9 @@ func (r *Result) Sanitise() {
 	}
 }
 
-// sanitiseGap returns a gap from an archive with its path masked, and its advice replaced by ckpt's own. Find reports
-// only gaps of the kinds Config and Release, so any other kind becomes gap.Model, which rules out an answer.
+// sanitiseGap makes a gap that was read from an archive safe to print: it masks the path, and replaces the advice by ckpt's
+// own. This package creates only gaps of the kinds Config and Release. Any other kind must come from another version of
+// ckpt, and becomes gap.Model, which rules out an answer.
 func sanitiseGap(g gap.Gap) gap.Gap {
 	g.Path = secret.Path(g.Path)
 	if g.Next != "" {
@@ -71,8 +72,9 @@ func sanitiseGap(g gap.Gap) gap.Gap {
 	return g
 }
 
-// restoreDistributionTexts sets GeneratedFrom and FlagList, which tell an operator where to change a setting, from the
-// distribution's name. The texts in an archive are not trusted; only for k3s and RKE2 is a path in them kept, masked.
+// restoreDistributionTexts rebuilds r.GeneratedFrom and r.FlagList, two texts that tell an operator where to change a
+// setting. r comes from an archive, whose texts cannot be trusted, so they are derived again from the name of the
+// distribution. For k3s and RKE2 the text contains a path, which is taken from the archive and masked.
 func (r *Result) restoreDistributionTexts() {
 	stored := r.GeneratedFrom
 	r.GeneratedFrom, r.FlagList = "", ""

@@ -99,8 +99,9 @@ func (l *launch) readKubelet(c command) {
 	l.readVersion(l.lookPath(c))
 }
 
-// followMainCommand follows a service's main command through wrappers and scripts, and sets the kubelet's arguments,
-// version and deleted files. It adds a gap unless that leads to one fully known command line.
+// followMainCommand follows a service's main command through wrappers and scripts to the command that starts the kubelet.
+// From that it sets the kubelet's arguments and version, and it records the state files that are deleted on the way. It
+// adds a gap instead if it finds no such command, several different ones, or one with unknown parts.
 func (l *launch) followMainCommand(main command) {
 	commands := l.unwrapCommand(main)
 	starts := slices.DeleteFunc(slices.Clone(commands), func(c command) bool { return launcherOf(c) == nil })
@@ -146,8 +147,9 @@ const maxSteps = 32
 // maxWrapperWords bounds the words that a wrapper may have before the command that it runs.
 const maxWrapperWords = 200
 
-// unwrapCommand returns the commands that c finally runs, looking through wrappers such as env or nice and through
-// shell scripts. It returns c itself if c is neither, or if the service has already used more than maxSteps of them.
+// unwrapCommand returns the commands that c finally runs, looking through wrappers such as env or nice and through shell
+// scripts. It returns c itself if c is neither a wrapper nor a script. To bound the work, it also does so after it has
+// looked through more than maxSteps wrappers and scripts of this service.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.steps > maxSteps {
 		return []command{c}
@@ -177,8 +179,9 @@ func (l *launch) unwrapCommand(c command) []command {
 	return append(all, skippedCommands(sh, c.setting)...)
 }
 
-// skippedCommands returns each text that the shell has skipped as the argument of ":", the command that does nothing.
-// In that form, it is searched for deletions like the arguments of any other program.
+// skippedCommands turns each piece of script text that the shell did not evaluate into a command ": TEXT". The program ":"
+// does nothing, but in this form the text is searched for deletions like the arguments of any other command. setting names
+// where the script is run, such as ExecStartPre.
 func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 	for _, text := range sh.Skipped {
 		all = append(all, command{argv: []word{{Text: ":", File: text.File}, text}, setting: setting})
@@ -186,8 +189,8 @@ func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 	return all
 }
 
-// isWrappedCommand reports whether c looks like the command that a wrapper runs, and not like the wrapper's own
-// options.
+// isWrappedCommand reports whether c, the remaining words of a wrapper such as "nice -n 5 kubelet", starts with the program
+// that the wrapper runs. It is false if c still starts with the wrapper's own options.
 func isWrappedCommand(c command) bool {
 	if path.IsAbs(c.program()) || c.baseName() == "rm" || slices.Contains(shells, c.baseName()) {
 		return true
@@ -209,9 +212,9 @@ func withAssignments(env map[string]word, words []word) map[string]word {
 	return all
 }
 
-// scriptOf returns the shell script that c runs, and its arguments. The script is the program itself if its "#!" line
-// names a shell; or, if the program is a shell, the text after -c or the file that it is given. Otherwise the script is
-// empty.
+// scriptOf returns the shell script that c runs, and the script's arguments. If the program is a shell, the script is the
+// text after -c, or else the file that the shell is given. Any other program is itself the script if its "#!" line names a
+// shell. The script's text is empty if c runs no shell script.
 func (l *launch) scriptOf(c command) (script word, args []word) {
 	if !slices.Contains(shells, c.baseName()) {
 		file := l.lookPath(c)

@@ -12,9 +12,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are
-// those of one setting of a service. For a command that may delete any state file, it adds node.AnyStateFile instead.
-// It ignores such a command if that most likely serves another purpose, and none of the commands mentions the state files.
+// findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are those of
+// one setting of a service, such as ExecStartPre.
+//
+// If ckpt cannot tell which state files a command may delete, it adds the single entry node.AnyStateFile instead. It leaves
+// that entry out if the command most likely serves another purpose, and none of the commands mentions the state files.
 func (l *launch) findDeletions(commands []command) {
 	dir, files := StateDir(l.Args.Strings()), kubelet.Files()
 	aboutState := mentionsState(commands, dir)
@@ -51,8 +53,9 @@ func (l *launch) findDeletions(commands []command) {
 // deleters are the programs whose arguments whenDeletes understands.
 var deleters = []string{"rm", "unlink", "mv", "find"}
 
-// whenDeletes says whether the command c, if it runs one of deleters, removes file: node.Always, node.Maybe, or "" if
-// it does not. The answer is Maybe for find, for a command under a condition, and for a path that is not fully known.
+// whenDeletes returns whether the command c removes file: node.Always, node.Maybe, or "" if it does not. It understands
+// only rm, unlink, mv and find, and returns "" for any other program. The answer is Maybe for find, for a command under a
+// condition, and for a path that is not fully known.
 func (l *launch) whenDeletes(c command, file string) node.When {
 	if !slices.Contains(deleters, c.baseName()) {
 		return ""
@@ -79,7 +82,7 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 	for _, w := range operands {
 		for _, target := range targets {
 			switch {
-			case l.names(c, w.Text, target) && !c.conditional:
+			case l.certainlyNames(c, w.Text, target) && !c.conditional:
 				return node.Always
 			case l.mayName(c, w.Text, target):
 				when = node.Maybe
@@ -97,8 +100,8 @@ func withParents(file string) (all []string) {
 	return all
 }
 
-// names reports whether an operand of c is known to name the path target.
-func (l *launch) names(c command, operand, target string) bool {
+// certainlyNames reports whether operand, an argument of the command c, is known to refer to the path target.
+func (l *launch) certainlyNames(c command, operand, target string) bool {
 	if operand == "" || strings.Contains(operand, shell.Unknown) {
 		return false
 	}
@@ -109,7 +112,7 @@ func (l *launch) names(c command, operand, target string) bool {
 
 // mayName reports whether an operand of c can name the path target. An unknown part of the operand may be any text.
 func (l *launch) mayName(c command, operand, target string) bool {
-	if l.names(c, operand, target) {
+	if l.certainlyNames(c, operand, target) {
 		return true
 	}
 	if operand == "" {
@@ -123,7 +126,8 @@ func (l *launch) mayName(c command, operand, target string) bool {
 	return strings.Contains(operand, shell.Unknown) && mayMatch(operand, target)
 }
 
-// mayMatch is matchesGlob for a pattern with unknown parts. These match any text, also one with slashes.
+// mayMatch reports whether name can match a shell pattern that has unknown parts. An unknown part matches any text,
+// including slashes.
 func mayMatch(pattern, name string) bool {
 	// A wildcard stops at a slash, so another character takes the place of slashes.
 	plain := strings.NewReplacer(shell.Unknown, "*", "/", "\n")
@@ -160,8 +164,8 @@ func startingPoints(c command) (paths []string) {
 	return paths
 }
 
-// mayFind reports whether the find command c may select a regular file with that name. Only -name and -type can rule
-// it out, and only if no operator negates them.
+// mayFind reports whether c, a command that runs the program find, may select a regular file with that name. Only the tests
+// -name and -type can rule the file out, and only if the command has no negation.
 func mayFind(c command, name string) bool {
 	if c.hasArg("!") || c.hasArg("-not") {
 		return true
@@ -174,7 +178,8 @@ func mayFind(c command, name string) bool {
 
 var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 
-// matchesGlob is path.Match with one level of braces, as in {cpu,memory}_manager_state.
+// matchesGlob reports whether name matches a shell pattern. Besides the wildcards of path.Match, it understands one pair of
+// braces, as in {cpu,memory}_manager_state.
 func matchesGlob(pattern, name string) bool {
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")

@@ -25,8 +25,9 @@ func hasDeletingWord(words []word) bool {
 	})
 }
 
-// hiddenDeletion reports whether c may delete files in a way that whenDeletes does not understand. It returns the file
-// that has the deleting word: that of the command itself, or a script that it runs.
+// hiddenDeletion reports whether c may delete files by other means than running rm, unlink, mv or find directly. It looks
+// for a word that deletes or moves files, first in c's own words and then in a script that c runs. If it finds one, file is
+// the file that contains that word.
 func (l *launch) hiddenDeletion(c command) (file string, found bool) {
 	if slices.Contains(deleters, c.baseName()) {
 		return "", false
@@ -38,8 +39,9 @@ func (l *launch) hiddenDeletion(c command) (file string, found bool) {
 	return script.File, hasDeletingWord([]word{script})
 }
 
-// unfollowedScript returns the script that c runs, which is in another language than the shell's or was too deeply
-// nested to follow. Its text is empty if c runs no script.
+// unfollowedScript returns the text and the path of the script that c runs. It is for scripts that ckpt has not evaluated,
+// because they are not shell scripts or are nested too deeply. If c runs an interpreter, the script is its first argument
+// that is a readable file. The text is empty if c runs no script.
 func (l *launch) unfollowedScript(c command) word {
 	if c.program() == ":" {
 		return word{}
@@ -60,9 +62,11 @@ func (l *launch) unfollowedScript(c command) word {
 // notAboutFiles are programs for which an argument such as "rm" is normally a subcommand or a message.
 var notAboutFiles = []string{"crictl", "ctr", "docker", "nerdctl", "podman", "rkt", "echo", "logger", "printf"}
 
-// isGeneralPurpose reports whether a deletion that c makes in file most likely has nothing to do with the kubelet. That
-// holds for the system's own tools, for a sourced library, most of whose functions never run, and for commands such as
-// "docker rm".
+// isGeneralPurpose reports whether a deletion most likely has nothing to do with the kubelet. c is the command that may
+// delete something, and file is the file that contains the deleting word.
+//
+// That holds if file is one of the system's standard tools, or a sourced library, most of whose functions never run. It
+// also holds for a command such as "docker rm", which does not remove files.
 func (l *launch) isGeneralPurpose(c command, file string) bool {
 	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
@@ -73,8 +77,8 @@ func (l *launch) isGeneralPurpose(c command, file string) bool {
 
 var stateFileName = regexp.MustCompile(`_manager_state|_pods_state|kubelet_internal_checkpoint`)
 
-// mentionsState reports whether any of the commands has the name of a state file, the kubelet's directory dir itself,
-// or a wildcard in that directory.
+// mentionsState reports whether a word of any of the commands refers to the kubelet's state. Such a word contains the name
+// of a state file, ends in the kubelet's directory dir, or has a wildcard in that directory.
 func mentionsState(commands []command, dir string) bool {
 	for _, c := range commands {
 		for _, w := range c.argv {

@@ -111,7 +111,9 @@ func (l *launch) readTalos() {
 // talosValidates is the first release of Talos that validates the state files. The first preview of 1.15 is older.
 var talosValidates = version.MustParseSemantic("v1.14.2")
 
-// talosDeletions returns what a release of Talos deletes before it starts the kubelet.
+// talosDeletions returns the state files that this release of Talos deletes before it starts the kubelet. Older releases,
+// and any that cannot be parsed, delete only the CPU manager's file when its policy changes. Newer ones check the files of
+// the CPU and memory managers, and delete one that does not fit.
 func talosDeletions(release string) []node.Deletion {
 	v, err := version.ParseSemantic(release)
 	if err != nil || v.LessThan(talosValidates) || release == "v1.15.0-alpha.0" {

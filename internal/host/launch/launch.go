@@ -109,8 +109,8 @@ func Find(h Host) Result {
 	return l.Result
 }
 
-// addGap records that the kubelet's command line is not known because of err. file is the file concerned, or ""; it is
-// masked if it may hold a secret.
+// addGap records that the kubelet's command line is not known because of err. file is the file concerned, or "". If its
+// path may contain a secret, that is masked both in the gap's path and in the text of err.
 func (l *launch) addGap(file string, err error) {
 	if shown := l.printablePath(file); shown != file {
 		file, err = shown, errors.New(strings.ReplaceAll(err.Error(), file, shown))
@@ -137,8 +137,9 @@ func (l *launch) readRequired(file string) string {
 	return string(blob)
 }
 
-// readOptional is readRequired for a file that need not exist. If it is missing from a copy of a node without /proc, it
-// is listed in l.Omitted, as the copy may have left it out.
+// readOptional returns the text of a file that need not exist, or "" if it is missing. If the file exists but cannot be
+// read, it adds a gap. If it is missing from a copy of a node without /proc, it is listed in l.Omitted, as the copy may
+// have left it out.
 func (l *launch) readOptional(file string) string {
 	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
 		return l.readRequired(file)

@@ -77,14 +77,15 @@ func parseMounts(text string) mounts {
 		fileSystem, _, _ := strings.Cut(after, " ")
 		const device, root, point = 2, 3, 4
 		if fields := strings.Fields(before); len(fields) > point {
-			all[unescapeMount.Replace(fields[point])] = location{fileSystem, fields[device], unescapeMount.Replace(fields[root])}
+			mounted := location{fileSystem: fileSystem, device: fields[device], path: unescapeMount.Replace(fields[root])}
+			all[unescapeMount.Replace(fields[point])] = mounted
 		}
 	}
 	return all
 }
 
-// locate returns the file system that dir is on and its path there, by the innermost mount that contains dir; zero if
-// there is none. dir must be clean and free of links.
+// locate returns the file system that dir is on, and the path of dir within that file system. It uses the innermost mount
+// that contains dir, and returns the zero location if there is none. dir must be clean and free of links.
 func (m mounts) locate(dir string) location {
 	for point := dir; path.IsAbs(point); point = path.Dir(point) {
 		if at, mounted := m[point]; mounted {

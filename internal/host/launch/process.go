@@ -72,7 +72,7 @@ func findKubeletProcesses(h Host) (all []process) {
 	return all
 }
 
-// hasOwnRoot reports whether the process has another root directory than "/".
+// hasOwnRoot reports whether the process has a root directory other than "/", as after chroot.
 func (p *process) hasOwnRoot(h Host) bool { return strings.Trim(h.Link(p.dir+"/root"), "./") != "" }
 
 // kubeletArgs returns the process's arguments without the program; nil if the kubelet is embedded in another program.
@@ -106,10 +106,11 @@ func (l *launch) fromProcess(p *process) {
 	}
 }
 
-// compareWithProcess compares the running kubelet p, which may be nil, with the one that would start next. It records
-// in l.Process when p started and whether binary and flags are the same, and in l.Vendor.Flags the non-upstream flags
-// that this binary evidently accepts. If p runs outside the service with another --config or --root-dir, it adds a gap
-// instead.
+// compareWithProcess compares the running kubelet p, which may be nil, with the one that would start next. It records in
+// l.Process when p started, and whether p has the same binary and flags. If p has got past its startup with the same
+// binary, that binary evidently accepts p's flags, so those that upstream lacks are added to l.Vendor.Flags.
+//
+// If p runs outside the service with another --config or --root-dir, compareWithProcess only adds a gap.
 func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
@@ -141,8 +142,8 @@ func (l *launch) compareWithProcess(p *process) {
 	}
 }
 
-// runningVersion returns the version in the binary of process p; "" if that cannot be read, or may be another file in
-// a container.
+// runningVersion returns the Kubernetes version in the binary of the process p, or "" if that cannot be read. It also
+// returns "" if p runs in a container whose files ckpt cannot reach, unless a service is known to start the kubelet.
 func (l *launch) runningVersion(p *process) string {
 	if p.inContainer && !p.hasOwnRoot(l.host) && !l.startsKubelet {
 		return "" // the host may have another binary at that path
@@ -157,9 +158,9 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readStartTimes records in l.Process when the kubelet p started and when it became ready. It reports whether p got
-// past its startup: it listens, or has run for a minute. Being in /proc is not enough, since a kubelet that rejects its
-// flags is there for a moment of each restart.
+// readStartTimes records in l.Process when the kubelet p started and when it became ready. It reports whether p has got
+// past its startup, which is so if it listens at its socket or has run for a minute. That the process exists is not enough:
+// a kubelet that rejects its flags also exists for a moment at each restart.
 func (l *launch) readStartTimes(p *process) bool {
 	ready := l.host.Listening(l.Dir)
 	l.Process.Started, l.Process.Ready = ready, ready

@@ -111,8 +111,8 @@ func (l *launch) readRancher(c command) {
 	l.setArgs(l.rancherArgs(builtIn, extra, dir))
 }
 
-// checkBareArgs adds a gap if an item of kubelet-arg has no "=" and is not the last. Some releases that use drop-ins
-// take the next item for its value, and so lose that item.
+// checkBareArgs adds a gap if an item in the kubelet-arg list of k3s or RKE2 has no "=", unless it is the last item. Some
+// releases of those programs take the next item for the missing value, so the next item never reaches the kubelet.
 func (l *launch) checkBareArgs(items []word) {
 	i := slices.IndexFunc(items, func(w word) bool { return !strings.Contains(w.Text, "=") })
 	if i >= 0 && i < len(items)-1 {
@@ -208,7 +208,8 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 	return settings
 }
 
-// stringOrList decodes a string or a list of strings, and reports whether raw is either. An absent value reads as "".
+// stringOrList decodes JSON that is a string or a list of strings, and reports whether raw is either. A single string
+// becomes a list of one item. If raw is nil, that item is "".
 func stringOrList(raw json.RawMessage) (list []string, ok bool) {
 	list = []string{""}
 	if raw == nil {

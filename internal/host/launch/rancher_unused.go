@@ -22,9 +22,10 @@ func misspellsKubeletArg(name string) bool {
 	return name != rancherFlagList && len(name) < 2*len(rancherFlagList) && words.Distance(strings.ToLower(name), rancherFlagList) <= 2
 }
 
-// noteUnusedArgs records in l.Unused the kubelet-arg lists that do not reach the kubelet because of one configuration
-// file, which has these fields. A list is lost if its key is misspelt here, or if it is among the earlier items of
-// other files and this file replaces those.
+// noteUnusedArgs records in l.Unused the kubelet-arg lists of k3s or RKE2 that do not reach the kubelet because of one
+// configuration file. fields are the settings in that file, and earlier are the kubelet-arg items from the files before it.
+//
+// A list is lost in two ways: this file misspells its key, or this file sets kubelet-arg and so replaces the earlier items.
 func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, earlier []word) {
 	for _, key := range sorted.Keys(fields) {
 		if misspellsKubeletArg(key) {

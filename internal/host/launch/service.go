@@ -44,9 +44,12 @@ type candidate struct {
 	rank rank
 }
 
-// chooseService finds the service that starts the kubelet, and returns its launch; without one, Origin stays
-// node.Presumed. It prefers a running service, then an enabled one, and a tie is a gap. It also picks one of the
-// running kubelet processes: the one in that service, or else the first, or nil.
+// chooseService finds the service that starts the kubelet, and returns a copy of l that describes it. It prefers a running
+// service, then an enabled one, and adds a gap if two services rank the same. If there is no service, the result's Origin
+// stays node.Presumed.
+//
+// The second result is one of the running kubelet processes: the one in that service, or else the first. It is nil if none
+// runs.
 func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
@@ -76,9 +79,12 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	return best, &running[max(own, 0)]
 }
 
-// systemdServices returns the systemd services that may start the kubelet, ranked. These are all in which a kubelet
-// process is running, and those that start a kubelet or have a well-known name, if the filter wanted accepts them. An
-// enabled kubelet.service passes any filter.
+// systemdServices returns the systemd services that may start the kubelet, each with a rank for its state: active, enabled,
+// installed or masked.
+//
+// A service in which one of the running kubelet processes runs is always included. Of the others, it examines those whose
+// name wanted accepts, and kubelet.service if that is enabled. It includes them if they start a kubelet, or if their name
+// says that they should.
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
 	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
 	names = names[:min(len(names), maxServices)]
@@ -91,7 +97,7 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 		}
 	}
 	for _, name := range names {
-		c := candidate{l.fromUnit(units.Load(name)), name, installed}
+		c := candidate{launch: l.fromUnit(units.Load(name)), name: name, rank: installed}
 		unrelated := !c.startsKubelet && !mustLaunch.MatchString(name)
 		switch {
 		case slices.ContainsFunc(running, func(p process) bool { return p.service == name }):
@@ -166,9 +172,12 @@ func (l *launch) unitCommand(c systemd.Command) command {
 	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
-// checkEnvFiles looks for signs that an environment file or drop-in of the service is missing; start is its ExecStart.
-// It adds a gap if the file is needed, and an entry to l.Omitted if it only might be. Most nodes lack some optional
-// file, such as /etc/default/kubelet, but kubeadm always writes its own.
+// checkEnvFiles looks for signs that an environment file or a drop-in of the service s is missing; start is its ExecStart
+// command. If the missing file is certainly or likely needed, it adds a gap. If the file only might be needed, it lists it
+// in l.Omitted.
+//
+// Most nodes lack some optional file, such as /etc/default/kubelet, so that alone means nothing. But kubeadm always writes
+// its file of flags, so its absence counts even though the unit marks it as optional.
 func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
 	for _, f := range s.Absent {
@@ -196,13 +205,13 @@ func (l *launch) configMentionsPolicy() bool {
 	return strings.Contains(string(blob), "ManagerPolicy")
 }
 
-// openRCServices returns the services in /etc/init.d that start a kubelet or are named like one, ranked as enabled or
-// installed.
+// openRCServices returns the OpenRC services in /etc/init.d that start a kubelet, or whose name says that they should. A
+// service in the default runlevel gets the rank enabled, and any other the lower rank installed.
 func (l launch) openRCServices() (all []candidate) {
 	names, _ := l.host.Names("/etc/init.d")
 	names = slices.DeleteFunc(names, func(name string) bool { return !mayLaunch.MatchString(name) })
 	for _, name := range names[:min(len(names), maxServices)] {
-		c := candidate{l.fromOpenRC(name), name, installed}
+		c := candidate{launch: l.fromOpenRC(name), name: name, rank: installed}
 		if l.host.Exists("/etc/runlevels/default/" + name) {
 			c.rank = enabled
 		}

@@ -82,9 +82,9 @@ func (l *launch) readVersion(file string) {
 	}
 }
 
-// readBundledVersion sets l.Binary and l.Version for a program, such as k3s, that unpacks its kubelet to the path
-// unpacked at each start. It prefers the version in the program itself, as the unpacked kubelet is still the old one
-// after an upgrade.
+// readBundledVersion sets l.Binary and l.Version for a program, such as k3s, that contains its kubelet and unpacks it at
+// each start. unpacked is the path of the unpacked kubelet. The version in the program itself is preferred, because after
+// an upgrade the unpacked kubelet is still the old one.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
 	if !bundledVersion.MatchString(l.Version) {
@@ -101,9 +101,9 @@ var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt
 // instructions put the package on hold.
 var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
-// findVersion looks for the kubelet's version if the service did not reveal it: in the running process p (which may be
-// nil), in a binary at a usual path, or in the package lists of an sos report. It adds a gap if the version stays
-// unknown.
+// findVersion sets l.Version if reading the service has not revealed the kubelet's version. It looks in the binary of the
+// running process p, or in a binary at a usual path if p is nil. Failing that, it looks in the package lists of an sos
+// report. It adds a gap if the version stays unknown.
 func (l *launch) findVersion(p *process) {
 	switch {
 	case l.startsKubelet: // the launcher has read the version, if it could

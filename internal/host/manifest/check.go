@@ -12,8 +12,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Check returns an error if a fact has an enumeration value that this ckpt does not know, which would otherwise be
-// taken for the harmless case. As with [Decode], the error completes a sentence that starts with the file's name.
+// Check returns an error if a fact has an enumeration value that this ckpt does not know, which would otherwise be taken
+// for the harmless case. The text of the error starts with "is damaged", and the caller puts the manifest's file name
+// before it.
 func (f Facts) Check() error {
 	err := cmp.Or(
 		checkOneOf("Origin", f.Launch.Origin, node.Presumed, node.FromService, node.FromProcess),

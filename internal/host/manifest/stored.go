@@ -234,6 +234,6 @@ func (s *storedSet) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// load returns a copy of the set. A set that was absent from the JSON becomes cpuset.New(), because Equals does not
-// take the zero CPUSet for equal to an empty one.
+// load returns a copy of the stored CPU set. If the set was absent from the JSON, the copy is cpuset.New() and not the zero
+// CPUSet. That matters because CPUSet.Equals treats those two as different.
 func (s storedSet) load() cpuset.CPUSet { return s.set.Clone() }

@@ -36,8 +36,8 @@ const (
 	fieldNodes, fieldNodeID                          = 1, 1
 )
 
-// parseAllocatable returns the NUMA nodes by resource and device ID from an AllocatableResourcesResponse, which may
-// list a device once for each of its nodes. More than maxPairs are an error.
+// parseAllocatable returns the NUMA nodes by resource and device ID from the protobuf message AllocatableResourcesResponse.
+// That may list a device once for each of its nodes. It fails if there are more than maxPairs pairs of a device and a node.
 func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, error) {
 	all := map[string]map[string][]int{}
 	pairs := 0

@@ -20,9 +20,11 @@ import (
 // OwnRoot is the root of the node whose services systemctl controls. Only tests change it.
 var OwnRoot = "/"
 
-// FindService works out whether the plan concerns this machine's kubelet (j.OwnNode), and if so, which systemd unit
-// runs that kubelet (j.Service). It ignores flags that point ckpt at a copy, which must never stop the real kubelet. It
-// fails only if there are files to write and a running systemd does not answer.
+// FindService works out whether the plan concerns the kubelet of this machine, and sets j.OwnNode. If so, it sets j.Service
+// to the systemd unit that runs that kubelet, if there is one.
+//
+// Of the user's options it uses only the root, so that flags which describe a copy can never make ckpt stop the real
+// kubelet. It fails only if there are files to write and a running systemd does not answer.
 func (j *Job) FindService(ctx context.Context) error {
 	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
 	j.manualStop = l.ManualStop
@@ -79,8 +81,8 @@ func bootedWithSystemd() bool {
 	return string(name) == "systemd\n"
 }
 
-// isSameAsLocalFile reports whether path leads to the same existing file that this machine's kubelet knows as local.
-// Only local is looked up below OwnRoot.
+// isSameAsLocalFile reports whether two paths lead to the same existing file. local is a path as the kubelet of this
+// machine knows it, and is looked up below OwnRoot. path is a path of this process.
 func isSameAsLocalFile(local, path string) bool {
 	a, errA := os.Stat(filepath.Join(OwnRoot, local))
 	b, errB := os.Stat(path)

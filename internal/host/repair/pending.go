@@ -38,7 +38,7 @@ func (j *Job) readPending() *pending {
 // writePending records that this job has to start the kubelet, so that the next run does it if this one is killed.
 func (j *Job) writePending() error {
 	_, ready := j.kubelet().Ready()
-	blob, err := json.Marshal(pending{ready, j.Steps.Dependents})
+	blob, err := json.Marshal(pending{LastReady: ready, Dependents: j.Steps.Dependents})
 	if err != nil {
 		return err
 	}

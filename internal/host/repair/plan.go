@@ -79,9 +79,11 @@ var errUnchecked = errors.New("ckpt could not check whether pods keep their assi
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// isConfirmedBy reports whether a newer plan is still the one that the user agreed to. It must change the same files,
-// for the same reasons and with the same losses. Its outlook may not be worse, except for Unsure: stopping the kubelet
-// takes away some evidence.
+// isConfirmedBy reports whether a newer plan is still the one that the user agreed to. It must not be refused, and must
+// change the same files, for the same reasons and with the same losses.
+//
+// Its Outlook, the expected result of the kubelet's start, must not be worse either. A change to Unsure is allowed, because
+// ckpt can observe less once the kubelet has been stopped.
 func (p *Plan) isConfirmedBy(newer Plan) bool {
 	if newer.Refused() || newer.Outlook > max(p.Outlook, Unsure) {
 		return false

@@ -34,7 +34,9 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	return p, err
 }
 
-// planForNode does the work of ForNode, on a snapshot from which a failure of the kubelet's last start was removed.
+// planForNode returns the plan for fixing the whole node at root: the files to write, what the kubelet will do with them,
+// and what pods would lose if it started without them. It fails if the node cannot be assessed. The caller has cleared
+// snap.Kubelet.Outage, so that the failure of an earlier start does not affect the plan.
 func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
@@ -139,12 +141,15 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	return all
 }
 
-// ForFiles returns an empty plan for files whose node is not known; see AddFile.
+// ForFiles returns an empty plan for state files whose node is not known. The caller adds the files with AddFile. Without
+// the node, ckpt cannot check what a start of the kubelet would do to pods, and the plan's Harm says so.
 func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 
-// AddFile adds the fix of one file, whose content is blob and whose path is within root. The fix undoes damage, and
-// converts the file for releases if any are given. A file without a fix is still listed in p.Items, with what remains
-// wrong.
+// AddFile adds the fix of one state file to the plan. blob is the file's content, and path is its path on the node at root.
+// The fix undoes damage, and converts the file for releases if any are given.
+//
+// If there is no fix, the file is still listed in p.Items. The item's field Left then says what remains wrong with it, if
+// anything.
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
 	if c := remedy.FindForFile(ctx, filepath.Base(path), blob, releases); c != nil {
 		c.File = path
@@ -170,8 +175,9 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 	return nil
 }
 
-// Undo plans to take back the last fix on the node at opts: of all its state files, or just of the file only if that is
-// not "". If the log of fixes has nothing to undo, the plan lists the backups that the log does not know.
+// Undo returns a plan that takes back the last fix on the node at opts. If the parameter only is "", the plan covers all
+// state files; otherwise it covers just the file at that path. If the log of fixes has nothing to undo, the plan's Unlogged
+// lists the backups that the log does not know.
 func Undo(opts host.Options, only string) (p Plan, err error) {
 	p = Plan{Scope: LastFix, Harm: errUnchecked}
 	if only == "" {

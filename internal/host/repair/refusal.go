@@ -25,8 +25,9 @@ const (
 	NotConfirmed         // nobody has agreed to it
 )
 
-// refusalOf returns why the fix of a whole node may not be written, or NotRefused. A fix is refused if pods would lose something, or
-// if ckpt verify advises something else. The state of the service is considered later, by Prepare.
+// refusalOf returns why the fix of a whole node may not be written, or NotRefused. The reason is Loss if pods would lose
+// something, and OtherAdvice if ckpt verify advises something other than a fix. A fix without changes is never refused, and
+// neither is one for which the user has allowed losses. The state of the service is considered later, by Prepare.
 func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	switch {
 	case len(fix.Plan.Changes) == 0, o.AllowLoss:
@@ -43,9 +44,11 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	return NotRefused
 }
 
-// checkRestartIsHarmless returns an error unless the running kubelet is known to come back with the planned files, and
-// its pods to keep their assignments. It always allows an undo, and with AllowLoss it objects only to a kubelet that would
-// fail. If the objection is a risk to pods, it also sets j.Plan.Refusal to RiskyRestart.
+// checkRestartIsHarmless returns nil if the running kubelet is known to come back with the planned files, and its pods to
+// keep their assignments. It also returns nil for an undo.
+//
+// If the kubelet would fail, it returns an error. If pods are at risk, it returns an error and sets j.Plan.Refusal to
+// RiskyRestart, unless the user has allowed losses.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	outlook := j.Plan.Outlook
 	var after *assess.Result
@@ -68,8 +71,9 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	return riskyRestartError(after)
 }
 
-// assessNamedFiles simulates the start of the installed kubelet on the whole node, with the planned content in place of
-// the files that the user has named. It returns nil and Unsure if the node cannot be assessed.
+// assessNamedFiles simulates the start of the installed kubelet on the whole node, with the planned content in place of the
+// files that the user has named. It returns the assessment, and what the kubelet would do according to it. It returns nil
+// and Unsure if the node cannot be assessed.
 func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 	whole, err := j.Replan(ctx)
 	if err != nil {
@@ -111,9 +115,11 @@ func riskyRestartError(after *assess.Result) error {
 		"to restart the kubelet anyway, add --allow-loss", why, next)
 }
 
-// Outcome returns the job's result for the exit code; err is the error that ended the job, if any. It is Bad if the
-// kubelet is known to be down or work was left undone, and Unknown after any other error. Otherwise it is the outcome
-// of the node with the planned files, or Good if the plan is not for a whole node.
+// Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any.
+//
+// The result is Bad if the plan was refused, the kubelet failed to start, or a dry run found work or failed. It is Unknown
+// after any other error. Without an error, it is Bad if something was left unrepaired or keeps the service from starting.
+// Otherwise it is the outcome of the node with the planned files, or Good if the plan is not for a whole node.
 func (j *Job) Outcome(err error) assess.Outcome {
 	p := &j.Plan
 	startErr, isStartErr := errors.AsType[*StartError](err)

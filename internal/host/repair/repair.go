@@ -203,8 +203,9 @@ func HoldSignals() (release func()) {
 	return func() { signal.Stop(held) }
 }
 
-// Apply carries out a prepared job. It locks the directory, calls Prepare again, and then stops the service, writes the
-// files and starts the service. The caller should use HoldSignals until it has reported the result.
+// Apply carries out a prepared job. It locks the directory and calls Prepare again, in case the service has changed. If it
+// has to stop the service, it first tries the writes under other names. Then it stops the service, writes the files and
+// starts the service, as far as j.Steps say. The caller should use HoldSignals until it has reported the result.
 func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
@@ -267,8 +268,8 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	return err
 }
 
-// stopService stops the service. A failed attempt counts as success if the service is down all the same. With an error,
-// stillRuns is true if the service is known to be neither down nor stopping, so that it needs no start.
+// stopService stops the service. A failed attempt counts as success if the service is down all the same. After an error,
+// stillRuns is true if the service is known to be neither down nor stopping, so that the caller need not start it again.
 func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	j.Progress(j.Service.Name() + " to stop")
 	if err = retry(func() error { return j.Service.Stop(ctx) }); err == nil {
@@ -281,7 +282,8 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	return stateErr == nil && state.Phase != Stopping, fmt.Errorf("%w\nnothing was written", err)
 }
 
-// writeFiles writes the plan's files, once no kubelet can overwrite them and the plan still fits the node.
+// writeFiles writes the plan's files, after checking that no kubelet can overwrite them. If pods were running when the plan
+// was made, it first plans again, since they may have changed. It writes nothing if that new plan has no files.
 func (j *Job) writeFiles(ctx context.Context) error {
 	if j.Service == nil {
 		if err := j.checkNoKubeletRuns(ctx); err != nil {
@@ -310,7 +312,8 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	return nil
 }
 
-// checkNoKubeletRuns looks for a kubelet by its process and sockets, where there is no Service to ask.
+// checkNoKubeletRuns returns an error if a kubelet that uses one of the plan's files runs, or is about to be restarted. It
+// is for jobs without a Service to ask, so it looks for the kubelet's process and sockets.
 func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 	for _, f := range j.Plan.Files {
 		err := rewrite.CheckStopped(ctx, j.Root, f.Path, func() { j.Progress("a possible restart of the failed kubelet") })
@@ -339,9 +342,11 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 		j.Service.Name(), state.Detail)
 }
 
-// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. It stores the result in
-// j.Plan. It returns ErrChanged if the new plan differs from the agreed one and is refused, may cost pods something, is for another
-// directory or has a worse outlook. It keeps the old plan if the runtime no longer answers and the same containers still run.
+// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. Normally it
+// stores the new plan in j.Plan. It keeps the old plan if the runtime no longer answers and the same containers still run.
+//
+// A new plan that differs from the agreed one is accepted only if it is harmless. refreshPlan returns ErrChanged if that
+// plan is refused, may cost pods something, is for another directory, or expects a worse result of the kubelet's start.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	now, err := j.replanGuarded(ctx)
 	switch {
@@ -362,7 +367,8 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 // replanTimeout limits the search for what damaged a file, because the kubelet is down meanwhile.
 const replanTimeout = time.Minute
 
-// replanGuarded calls Replan with a time limit instead of the caller's context, and survives a panic.
+// replanGuarded makes a new plan with j.Replan. The kubelet may be stopped at that time, so it has to return whatever happens:
+// it ignores the cancellation of ctx, sets a time limit of its own, and turns a panic into an error.
 func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
 	defer recoverTo(&err)
 	j.Progress("the node to be checked again")
@@ -378,8 +384,11 @@ func recoverTo(err *error) {
 	}
 }
 
-// startService starts the kubelet, waits until it is up, and then deletes the record that a start is owed. If pods
-// might lose something that the plan has not named, it leaves the kubelet stopped and returns an error.
+// startService starts the kubelet and waits until it is up. It then deletes the file that would tell the next run of ckpt
+// fix to start the kubelet.
+//
+// The plan covers the start only if its files for the whole node were written. Otherwise startService first checks the node
+// again. If pods might lose something, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
 	if !filesWereAssessed { // the plan does not say what a start with the files on disk does to pods, so ask again
@@ -433,7 +442,8 @@ func (j *Job) openDir() *rewrite.Dir {
 	return dir
 }
 
-// kubelet returns the kubelet whose sockets the job probes: in the service's directory, or else the plan's.
+// kubelet returns the kubelet whose sockets the job probes to see whether it runs. Its directory is the state directory of
+// the service if that is known, and otherwise the directory of the plan.
 func (j *Job) kubelet() rewrite.Kubelet {
 	return rewrite.Kubelet{Root: j.Root, Dir: cmp.Or(j.stateDir, j.Plan.Dir)}
 }

@@ -35,7 +35,8 @@ const (
 	Running  // the kubelet has loaded its state files
 )
 
-// isDown reports whether no kubelet can use the state files in this phase.
+// isDown reports whether the kubelet is down, and cannot start while this process runs. That holds for the phases Stopped,
+// Failed and Waiting, in which the state files can be written safely.
 func (p Phase) isDown() bool { return p <= Waiting }
 
 // hasFailed reports whether the last start has failed, and no other has begun.

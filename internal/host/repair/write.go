@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// Write replaces state files of one kubelet, or any single file, without stopping or starting anything. It fails if
-// that kubelet runs or is about to. The paths in files are those on the node at root, and are replaced by the resolved
-// ones.
+// Write replaces state files of one kubelet, or any single file, without stopping or starting anything. It fails if that
+// kubelet runs or is about to start. The paths in files are paths on the node at root. Write changes them in place to the
+// paths at which this process reaches the files.
 func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	if len(files) == 0 {
 		return nil

@@ -5,5 +5,5 @@ package rewrite
 // copyAttributes does nothing: kubelets with state files to repair run on Linux.
 func copyAttributes(string, string) error { return nil }
 
-// checkNotProtected finds nothing, for the same reason.
+// checkNotProtected always returns nil: ckpt checks for immutable and mounted files only on Linux.
 func checkNotProtected(string) error { return nil }

@@ -9,9 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// UnloggedBackups finds backups that the log does not list, as the first release of ckpt kept none. It maps the path of
-// each state file to that of its newest backup, unless the backup is logged or equals the file. If only is not "", it
-// looks at just that path.
+// UnloggedBackups finds backups that the log does not list, because the first release of ckpt kept no log. It maps the path
+// of each state file to the path of its newest backup. A file is left out if that backup is logged, or has the same content
+// as the file. If the parameter only is not "", just the file at that path is considered.
 func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -49,9 +49,9 @@ func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
 	return found, err
 }
 
-// FixedAtBoot reports whether the file at path was last changed by ckpt fix --boot, and its current content is still
-// what that wrote. If so, revert is the write that takes the change back; it is nil if the change was itself an undo,
-// or its backup is gone.
+// FixedAtBoot reports whether the file at path was last changed by ckpt fix --boot, and still has the content that this
+// change wrote; current is the file's content now. If so, revert is the write that takes the change back. revert is nil if
+// the change was itself an undo, or if its backup is gone.
 func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File) {
 	entries, _ := d.readLog() // without a log, nothing is known to be ours
 	for _, e := range slices.Backward(entries) {

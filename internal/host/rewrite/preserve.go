@@ -17,8 +17,8 @@ type preservingFS struct {
 	dir string
 }
 
-// Rename renames the temporary file from to the path to. If to is a file in p.dir or a backup of one, the temporary
-// file first gets that file's mode, owner and extended attributes.
+// Rename moves a temporary file, at the path from, to the path to. If the destination is a file in p.dir, or a backup of
+// such a file, the temporary file first gets the mode, owner and extended attributes of that file.
 func (p preservingFS) Rename(from, to string) error {
 	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
 	if err := copyMetadata(filepath.Join(p.dir, name), from); err != nil {

@@ -85,8 +85,9 @@ type Change struct {
 	Cost  *Cost  `json:"cost,omitempty"`
 }
 
-// CostOf returns what pods may lose by the last change of the named file in log, the content of ckpt-fix.log. It
-// returns nil if they lose nothing, or if the file's current content is no longer what ckpt fix wrote.
+// CostOf returns what pods may lose because of the last change that ckpt fix made to the file name. log is the content of
+// ckpt-fix.log, and current is the content of the file now. The result is nil if pods lose nothing, if that change was an
+// undo, or if the file has changed since.
 func CostOf(log []byte, name string, current []byte) *Cost {
 	all := parseLog(log)
 	currentHash := contentHash(current)
@@ -171,7 +172,8 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 		if err != nil {
 			return Entry{}, err
 		}
-		entry.Files = append(entry.Files, Change{name, f.Why, f.Basis, contentHash(f.Old), contentHash(f.New), f.Cost})
+		change := Change{File: name, Why: f.Why, Basis: f.Basis, Was: contentHash(f.Old), Is: contentHash(f.New), Cost: f.Cost}
+		entry.Files = append(entry.Files, change)
 	}
 	return entry, nil
 }
@@ -260,9 +262,9 @@ func (d *Dir) rollBack(files []File) (err error) {
 	return err
 }
 
-// PlanUndo returns the writes that would take back the last logged change that is not undone yet, or none. Each File
-// has the present content as Old and the backup as New. It fails if a file has changed since, or its backup is gone. If
-// only is not "", it considers just that path.
+// PlanUndo returns the writes that would take back the last logged change that has not been undone yet, or nil if there is
+// none. Each File has the present content as Old and the backup as New. PlanUndo fails if a file has changed since, or if
+// its backup is gone. If the parameter only is not "", just the file at that path is considered.
 func (d *Dir) PlanUndo(only string) ([]File, error) {
 	entries, err := d.readLog()
 	if err != nil {

@@ -35,7 +35,8 @@ func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
 	if err != nil {
 		return err
 	}
-	// A failure that is dated in the future comes from a wrong clock, and is not waited for.
+	// Watch until restartDelay has passed since the failure. A failure that is dated in the future comes from a wrong
+	// clock, and is not waited for.
 	for until := failedStart.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
 		onWait()
 		select {
@@ -69,9 +70,11 @@ func KubeletDir(path string) (dir string, ok bool) {
 	return "", false
 }
 
-// findKubeletPID returns the ID of a kubelet process whose --root-dir is dir; "": there is none that can be seen. It
-// searches each proc directory in dir and above it. Sockets alone would miss a kubelet early in its start, or one
-// whose sockets a mount hides.
+// findKubeletPID returns the ID of a kubelet process whose --root-dir is dir, or "" if no such process is visible. Looking
+// at sockets alone would miss a kubelet early in its start, or one whose sockets a mount hides.
+//
+// dir may belong to a node that is mounted below another directory, such as /host. So the function searches the "proc"
+// subdirectory of dir and of every directory above it.
 func findKubeletPID(dir string) string {
 	dirInfo, err := os.Stat(dir)
 	if err != nil {
@@ -130,8 +133,8 @@ func resolveWithinRoot(root, path string) (string, error) {
 	return files.Resolve(inside)
 }
 
-// probeSocket connects to a socket below k.Dir, and returns its modification time; zero: there is none. The error is
-// nil if something listens.
+// probeSocket connects to a socket below k.Dir, and hangs up. The error is nil if something listens. made is the socket's
+// modification time, or zero if the socket does not exist.
 func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
 	path, err := resolveWithinRoot(k.Root, k.Dir+socket)
 	if err != nil {
@@ -213,7 +216,7 @@ func (k Kubelet) checkNotRunning() (failedStart time.Time, err error) {
 const socketSlack = 5 * time.Second
 
 // checkSocketUnused returns an error if something listens at a socket below k.Dir, or if that cannot be determined.
-// Otherwise it returns when the abandoned socket was created; zero: there is none.
+// Otherwise it returns when the abandoned socket was created, or the zero time if there is no such socket.
 func (k Kubelet) checkSocketUnused(socket string) (created time.Time, err error) {
 	path := k.Dir + socket
 	switch made, err := k.probeSocket(socket); {

@@ -61,9 +61,10 @@ func (s *scanner) scanStatement() (argv []Word, end string) {
 
 // scanEscape consumes a backslash and the byte after it, and appends what they stand for to the current word.
 func (s *scanner) scanEscape(quoted bool) {
-	if pair := s.take(2); quoted && !strings.Contains("\"\\$`\n", pair[1:]) {
+	const escapableInQuotes = "\"\\$`\n" // before any other byte, a backslash in double quotes stays
+	if pair := s.take(2); quoted && !strings.Contains(escapableInQuotes, pair[1:]) {
 		s.appendToWord(pair)
-	} else if pair[1] != '\n' {
+	} else if pair[1] != '\n' { // an escaped line break only continues the line
 		s.appendToWord(pair[1:])
 	}
 }
@@ -74,14 +75,15 @@ func (s *scanner) atEmptyArgs() bool {
 		(strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
 }
 
-// mayRunLater reports whether the current statement may be in a function or a trap. It then runs with arguments and
-// variables that are not set yet.
+// mayRunLater reports whether the current statement may be in the body of a function or a trap. Such code runs later, so
+// the arguments and variables that it will see are not known yet.
 func (s *scanner) mayRunLater() bool {
 	opensGroup := len(s.argv) > 0 && s.argv[0].Text == "{"
 	return s.defersCode && (s.depth > 0 || opensGroup)
 }
 
-// scanUnquoted takes one token outside double quotes. It returns the operator, if that ends the statement.
+// scanUnquoted consumes one token of the script outside double quotes. If that token ends the statement, it returns the
+// control operator, such as ";" or a line break. Otherwise it returns "".
 func (s *scanner) scanUnquoted() (end string) {
 	switch c := s.rest[0]; {
 	case c == '\'':
@@ -120,8 +122,8 @@ func (s *scanner) take(n int) (text string) {
 	return text
 }
 
-// takeEnclosed consumes the opening byte and everything through closing, and returns the text between them. Without
-// closing, the script is marked unsupported.
+// takeEnclosed consumes a quoted or bracketed part of the script, and returns the text inside it. The part starts with the
+// next byte, and ends with the string closing. If that string never comes, the script is marked unsupported.
 func (s *scanner) takeEnclosed(closing string) (text string) {
 	var closed bool
 	text, s.rest, closed = strings.Cut(s.rest[1:], closing)
@@ -173,7 +175,8 @@ func (s *scanner) skipHereDocuments() {
 	s.delimiters = nil
 }
 
-// substituteCommand appends to the current word what stands for the output of a command.
+// substituteCommand handles a command substitution such as $(code) without running it. It appends a placeholder for the
+// output to the current word: a temporary path if code calls mktemp, and otherwise Unknown.
 func (s *scanner) substituteCommand(code string) {
 	s.skip(code)
 	if mktemp.MatchString(code) {
@@ -190,7 +193,7 @@ func (s *scanner) appendToWord(text string) {
 
 // endWord adds the current word to the statement, unless it is the target of a redirection.
 func (s *scanner) endWord() {
-	if s.inWord && !s.isRedirectTarget && s.spendBudget(0) {
+	if s.inWord && !s.isRedirectTarget && s.spendBudget(0) { // even an empty word counts against the limit on the shell's work
 		s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.from, s.file)})
 	}
 	s.isRedirectTarget = s.isRedirectTarget && !s.inWord // after "> ", the target is still to come
@@ -252,8 +255,9 @@ func (s *scanner) skipUnknownExpansion() {
 	s.appendToWord(Unknown)
 }
 
-// lookUp returns the value of a variable or of $1 to $9, or all arguments for "@". $@ in an assignment marks the script
-// unsupported.
+// lookUp returns the value of the shell variable name, or of the argument $1 to $9. For the name "@" it returns all
+// arguments, and marks the script as unsupported if that happens in an assignment. In a function or a trap, what is not set
+// yet is Unknown, because it may be set by the time that code runs.
 func (s *scanner) lookUp(name string) []Word {
 	switch position := int(name[0] - '0'); { // 1 to 9 for $1 to $9, and more than 9 for any other name
 	case s.unsupported: // Var returns Unknown

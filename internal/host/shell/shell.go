@@ -76,8 +76,9 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 	return s
 }
 
-// Var returns the value of a variable. It is Unknown after an unsupported construct, and for an unset HOSTNAME, PWD
-// or HOME. A variable that names a temporary file is taken to keep that name.
+// Var returns the value of a variable. The value is Unknown for an unset HOSTNAME, PWD or HOME, which the real shell would
+// set itself. After a construct that this shell does not support, every variable is Unknown, except one that holds a path
+// from mktemp.
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
 	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")
@@ -87,6 +88,7 @@ func (s *Shell) Var(name string) Word {
 	return value
 }
 
+// isTemporary reports whether value starts with the placeholder that stands for the output of mktemp.
 func isTemporary(value string) bool { return strings.HasPrefix(value, temporary) }
 
 // Vars returns all variables, whether they are exported or not.
@@ -172,8 +174,8 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 	}
 }
 
-// listTrap evaluates the "trap" builtin with these arguments. It lists the commands of the trap as conditional ones.
-// The trap runs later, so an exit in it does not make the rest of the script conditional.
+// listTrap evaluates the "trap" builtin with these arguments. It adds the commands of the trap to s.Commands as conditional
+// ones, because they may never run. The trap runs later, so an exit in it does not make the rest of the script conditional.
 func (s *Shell) listTrap(args []Word) {
 	if len(args) > 0 && args[0].Text == "--" {
 		args = args[1:]
@@ -189,7 +191,8 @@ func (s *Shell) listTrap(args []Word) {
 	s.mayEnd = mayEnd
 }
 
-// setsArguments reports whether the operands of "set" replace the positional arguments. Options are harmless.
+// setsArguments reports whether a "set" command with these operands replaces the positional arguments $1, $2 and so on. It
+// does not if all operands are options, as in "set -e" or "set -o pipefail".
 func setsArguments(operands []Word) bool {
 	for i, w := range operands {
 		optionName := i > 0 && strings.HasSuffix(operands[i-1].Text, "o")
@@ -201,17 +204,21 @@ func setsArguments(operands []Word) bool {
 	return false
 }
 
-// addCommand appends a command to s.Commands, and marks it as conditional also if the script may have exited before it.
-// After an unsupported construct, the command is conditional and gets Doubt as an extra argument.
+// addCommand appends a command to s.Commands. It marks the command as conditional if the caller says so, or if the script
+// may have exited before it. After a construct that the shell does not support, every command is conditional and gets the
+// extra argument Doubt, which tells the caller that its arguments cannot be trusted.
 func (s *Shell) addCommand(argv []Word, conditional bool) {
 	if s.unsupported {
 		argv = append(argv, Word{Text: Doubt, File: argv[0].File})
 	}
-	s.Commands = append(s.Commands, Command{argv, conditional || s.mayEnd || s.unsupported})
+	s.Commands = append(s.Commands, Command{Argv: argv, Conditional: conditional || s.mayEnd || s.unsupported})
 }
 
-// tryAssign evaluates NAME=VALUE or NAME+=VALUE, and reports whether the word has that form. A conditional assignment
-// sets the variable to Unknown. Setting IFS, or a word with an unknown beginning, marks the script unsupported.
+// tryAssign evaluates a word of the form NAME=VALUE or NAME+=VALUE, and reports whether the word has that form. If
+// conditional is set, the assignment may not run, so the variable becomes Unknown.
+//
+// Two things mark the script as unsupported: setting IFS, which changes how words are split, and a word with an unknown
+// beginning, which could be anything.
 func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if !assignment.MatchString(w.Text) {
 		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)

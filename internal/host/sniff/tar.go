@@ -21,7 +21,8 @@ func isTar(b []byte) bool {
 	return len(b) > magicEnd && b[0] != 0 && (string(b[magicStart:magicEnd]) == "ustar" || hasTarChecksum(b))
 }
 
-// hasTarChecksum recognises headers without the magic: those of v7, and GNU's volume label.
+// hasTarChecksum reports whether b starts with a tar header whose checksum is right. That identifies the headers that lack
+// the magic string "ustar": those of the old v7 format, and GNU's volume label.
 func hasTarChecksum(b []byte) bool {
 	if len(b) < tarBlock || b[tarBlock-1] != 0 {
 		return false
@@ -50,6 +51,7 @@ func isContainerCheckpoint(b []byte) bool {
 		if slices.Contains(containerFiles, entry) || strings.HasPrefix(entry, "checkpoint/") {
 			return true
 		}
+		// The next header follows this one and the member's content, which is padded to whole blocks.
 		skip := tarBlock + (parseOctal(b[sizeStart:sizeEnd])+tarBlock-1)/tarBlock*tarBlock
 		if skip >= int64(len(b)) {
 			return false

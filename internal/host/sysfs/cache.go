@@ -14,9 +14,11 @@ type cache struct {
 	cpus      int // how many CPUs share the cache
 }
 
-// assignUncoreCaches sets the Uncore ID of the cores of one NUMA node, as cadvisor does: to the ID of the first cache
-// above level 2 that the node's CPUs do not all share. It stops at the first core whose caches cannot be read, as in
-// many virtual machines; the remaining cores keep the ID of their socket.
+// assignUncoreCaches sets the Uncore field, the ID of the last-level cache, in the cores of one NUMA node. Like cadvisor,
+// which does this for the kubelet, it takes the first cache above level 2 that is not shared by all CPUs of the node.
+//
+// It stops at the first core whose caches cannot be read, as in many virtual machines. A core that gets no cache keeps the
+// ID of its socket in that field.
 func (r *reader) assignUncoreCaches(cores []machine.Core) {
 	for i := range cores {
 		caches, err := r.readCaches(cores[i].Threads[0])
@@ -56,8 +58,9 @@ func (r *reader) readCaches(cpu int) ([]cache, error) {
 	return all, nil
 }
 
-// readCache reads one cache index. It also requires files whose content does not matter,
-// because cadvisor does.
+// readCache reads the ID and the level of one CPU cache from its directory in /sys, and counts the CPUs that share it. It
+// does not need the files "size" and "type". It still fails without them, because cadvisor does when it reads /sys for the
+// kubelet.
 func (r *reader) readCache(dir string) (c cache, err error) {
 	index := r.openAttributes(dir)
 	defer index.close()

@@ -57,7 +57,8 @@ type coreList struct {
 	ids []coreID
 }
 
-// add appends cpu to the threads of core id. A new core is created with its package as socket and uncore cache.
+// add appends cpu to the threads of the core with this ID, and creates that core if it is new. A new core gets the ID of
+// its package both as Socket and, until its caches are read, as the ID of its last-level cache (Uncore).
 func (l *coreList) add(id coreID, cpu int) {
 	i := slices.Index(l.ids, id)
 	if i < 0 {
@@ -146,7 +147,8 @@ func (r *reader) offlineCPUs() (cpus []int, err error) {
 	return cpus, err
 }
 
-// countSockets counts the packages that cpuinfo names, or else those of the online CPUs.
+// countSockets returns the number of CPU sockets. It counts the different physical IDs in /proc/cpuinfo. If that file has
+// none, it counts the different package IDs that /sys shows for the online CPUs.
 func (r *reader) countSockets() (int, error) {
 	if n := countPhysicalIDs(r.cpuinfo); n > 0 {
 		return n, nil

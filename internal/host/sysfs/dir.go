@@ -56,7 +56,7 @@ func newDir(r *os.Root, err error) (*Dir, error) {
 	if err != nil {
 		return nil, withoutPath(err)
 	}
-	return &Dir{r, new(bool)}, nil
+	return &Dir{root: r, denied: new(bool)}, nil
 }
 
 // Close closes the directory.

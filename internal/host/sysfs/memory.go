@@ -19,8 +19,8 @@ var (
 	memUnusedLine = regexp.MustCompile(`(?m)^(?:MemFree|Inactive\(file\)):\s*([0-9]{1,15}) kB`)
 )
 
-// memUnused returns how many bytes are outside the working set, according to /proc/meminfo. A kubelet uses the working
-// set to decide on evictions.
+// memUnused returns how many bytes of memory a kubelet counts as available when it decides on evictions. That is the sum of
+// the lines MemFree and Inactive(file) in meminfo, the content of /proc/meminfo.
 func memUnused(meminfo []byte) (bytes uint64) {
 	for _, m := range memUnusedLine.FindAllSubmatch(meminfo, 2) {
 		kib, _ := strconv.ParseUint(string(m[1]), 10, 64) // the pattern admits only numbers in range
@@ -69,7 +69,7 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 		_, kib, ok := strings.Cut(name, "-")
 		kib, _, _ = strings.Cut(kib, "kB")
 		h := machine.Hugepages{}
-		h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53)
+		h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53) // with 53 bits, the size in bytes fits an int64
 		if !ok || err != nil {
 			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, termtext.Clip(name))
 		}

@@ -82,7 +82,8 @@ func matchNumbered(prefix string) func(string) bool {
 	}
 }
 
-// leadingNumber reads the digits that follow prefix, whatever comes after.
+// leadingNumber returns the number that follows prefix in name, such as 12 for "cpu12" and the prefix "cpu". It ignores any
+// text after the digits.
 func leadingNumber(name, prefix string) (int, error) {
 	return strconv.Atoi(leadingUint.FindString(strings.TrimPrefix(name, prefix)))
 }

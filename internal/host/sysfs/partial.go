@@ -22,9 +22,11 @@ type Unknown struct {
 	PageSizes bool
 }
 
-// ReadPartial is Read for a /sys that may lack files, such as a copy. It takes a missing fact from another file that
-// has it, or else reports it in Reading.Unknown. It fails if it cannot tell which CPUs are online.
-// If a file was copied but has invalid content, the kubelet would see that content too, so the result is that of Read.
+// ReadPartial reads the machine's CPUs and memory from a /sys that may lack files, such as a copy. It takes a missing fact
+// from another file that has it, or else reports it in Reading.Unknown. It fails if it cannot tell which CPUs are online.
+//
+// If a file was copied but has invalid content, the kubelet would see that content too. ReadPartial then returns the result
+// of [Read], which reads exactly as the kubelet does.
 func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	r, err := newReader(sys, proc)
 	if err != nil {
@@ -92,7 +94,8 @@ func (s *partialReader) readIDList(path string) []int {
 	return parseIDList(strings.TrimSpace(string(blob)))
 }
 
-// parseIDList accepts the same ranges as [Read] does. It returns nil for an invalid list.
+// parseIDList returns the sorted numbers in a list such as "0-3,8". It returns nil if a range is invalid, or if the numbers
+// exceed maxCPUs.
 func parseIDList(list string) (ids []int) {
 	for part := range strings.SplitSeq(list, ",") {
 		cpus, ok := parseRange(part)
@@ -130,7 +133,7 @@ func (s *partialReader) onlineCPUs() ([]int, error) {
 			ids = append(ids, string(m[1]))
 		}
 		list = strings.Join(ids, ",")
-		namesNoCPU := err == nil && len(blob)+len(ids) == 0 // neither file does
+		namesNoCPU := err == nil && len(blob)+len(ids) == 0 // the list in /sys is empty, and cpuinfo has no CPU either
 		s.garbled = hasRealContent(blob) || namesNoCPU
 	}
 	cpus := parseIDList(list)
@@ -146,9 +149,11 @@ func (s *partialReader) onlineCPUs() ([]int, error) {
 func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
 func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 
-// cpusByNode groups the online CPUs by NUMA node, using whichever the copy has: links from nodes to CPUs, cpulist, or
-// links from CPUs to nodes. If the node of a CPU stays unknown, its package stands in, and cores and memory are marked
-// as unknown.
+// cpusByNode groups the online CPUs by the ID of their NUMA node. A copy of /sys may lack files, so it uses whichever of
+// these exist: the links from nodes to CPUs, each node's cpulist, and the links from CPUs to nodes.
+//
+// If the node of a CPU stays unknown, it uses the ID of the CPU's package instead, and marks the cores and the memory as
+// unknown.
 func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	members := map[int][]int{}
 	nodeOf := map[int]int{}
@@ -227,9 +232,9 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	return n
 }
 
-// checkNodes marks the memory as unknown if the copy seems to lack a NUMA node. The list of online nodes, or a node's
-// distances, show how many there are. Without either, the sign is that the nodes have over 1% less memory than the
-// machine.
+// checkNodes marks the machine's memory as unknown if this copy of /sys seems to lack a NUMA node. The expected number of
+// nodes comes from the list of online nodes, or from the length of a node's list of distances. If the copy has neither, a
+// node is taken to be missing when the nodes together have less than 99% of the machine's memory.
 func (s *partialReader) checkNodes() {
 	expected := len(s.readIDList(nodeDir + "/online"))
 	var memory uint64
@@ -263,14 +268,15 @@ func (s *partialReader) checkHugepages() {
 		sizes[pages.PageSizeKiB] = true
 	}
 	for _, n := range s.Machine.Nodes {
-		if len(n.Hugepages) < len(sizes) && (n.Memory > 0 || len(n.Hugepages) > 0) {
+		shouldListAllSizes := n.Memory > 0 || len(n.Hugepages) > 0
+		if shouldListAllSizes && len(n.Hugepages) < len(sizes) {
 			keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys does not show all hugepages of NUMA node %d", n.ID))
 		}
 	}
 }
 
-// checkCaches marks the cores as unknown if the copy has the shared cache of only some of them. Many virtual machines
-// describe none at all.
+// checkCaches marks the cores as unknown if this copy of /sys describes a shared cache (above level 2) for some cores but
+// not for all, which shows that the copy is incomplete. It is no fault if no core has one, as in many virtual machines.
 func (s *partialReader) checkCaches() {
 	described, cores := 0, 0
 	for _, n := range s.Machine.Nodes {

@@ -79,7 +79,8 @@ var (
 	leadingKiB  = regexp.MustCompile(`^(\d+)K`)
 )
 
-// readInt reads a file that holds a number in this form.
+// readInt reads a number from the file name in this directory. The file's text must match form, whose first group is the
+// number.
 func (p attributeDir) readInt(name string, form *regexp.Regexp) (int, error) {
 	text, err := p.readText(name)
 	if err != nil {

@@ -70,8 +70,11 @@ func newReader(sys, proc fs.FS) (r *reader, err error) {
 	return r, nil
 }
 
-// Read reads the machine from sys and proc, which are what is mounted at /sys
-// and /proc. Links must work in them.
+// Read reads the machine's CPUs and memory as the kubelet does. sys and proc are the file systems at /sys and /proc, and
+// must follow symbolic links.
+//
+// If the CPU topology cannot be read, Read still succeeds, and stores that error in Reading.Lost. The exception is a
+// topology that exceeds this package's limits.
 func Read(sys, proc fs.FS) (Reading, error) {
 	r, err := newReader(sys, proc)
 	if err != nil {

@@ -42,7 +42,8 @@ func (r *reader) readTopology() (nodes []machine.Node, cpus int, err error) {
 	return nodes, cpus, nil
 }
 
-// listDir returns the matching names in dir. As with cadvisor's glob, an unreadable directory is empty.
+// listDir returns the sorted names in the directory dir of /sys that keep accepts, and fails if there are more than limit.
+// A directory that cannot be read counts as empty, as it does for cadvisor, which reads /sys for the kubelet.
 func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]string, error) {
 	names, err := readNames(r.sys, dir, limit, keep)
 	if _, tooMany := errors.AsType[*TooManyError](err); tooMany {

@@ -100,8 +100,9 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 	return words, "", nil
 }
 
-// appendExpandedWord adds a word to c. A word that is $X becomes the words of X, even if it was
-// quoted. Within a word only ${X} and $$ are replaced, and the result is not split.
+// appendExpandedWord replaces the variables in one word of a command as systemd does, and appends the result to c.Args. If
+// the whole word is $X, the value of X is split into several arguments, even if the word was quoted. Otherwise each ${X} is
+// replaced by its value and each $$ by $, and the result stays one argument.
 func (l *loader) appendExpandedWord(c *Command, word string) *Error {
 	if name, ok := strings.CutPrefix(word, "$"); ok && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$") {
 		value, err := l.lookupVariable(c, name)

@@ -4,7 +4,10 @@ import "strings"
 
 // ParseEnvFile returns the variables of an EnvironmentFile, as systemd 254 and later
 // read them. os-release(5) has the same grammar.
-func ParseEnvFile(text string) (map[string]string, error) { return parseEnvFile(text, false) }
+func ParseEnvFile(text string) (map[string]string, error) {
+	const continueComments = false // a backslash at the end of a comment has no effect
+	return parseEnvFile(text, continueComments)
+}
 
 // parseEnvFile returns the variables of an EnvironmentFile. With continueComments it reads as systemd did before 254,
 // where a backslash at the end of a comment made the next line a part of it.

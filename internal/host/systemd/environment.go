@@ -95,7 +95,8 @@ func (l *loader) readEnvFiles(s setting) {
 		if err != nil {
 			l.addError(&Error{File: file, Err: err})
 		}
-		old, _ := parseEnvFile(text, true)
+		const continueComments = true // as systemd did before 254
+		old, _ := parseEnvFile(text, continueComments)
 		for name, value := range vars {
 			l.setVariable(name, Word{value, file})
 			if before, set := old[name]; !set || before != value {

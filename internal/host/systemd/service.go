@@ -171,9 +171,11 @@ func templateOf(name string) string {
 	return ""
 }
 
-// readDropIns applies the service's drop-in files in the order of their names. Of several files with one name, that in
-// the unit directory of highest precedence wins, and there the one that names the service most exactly. Those in
-// service.d, which are for all services, rank last.
+// readDropIns applies the service's drop-in files in the order of their names.
+//
+// If several files have the same name, only one is applied. The unit directory of the highest precedence wins. Within one
+// unit directory, the drop-in directory that names the service most exactly wins. Files in service.d, which apply to all
+// services, lose against all others.
 func (l *loader) readDropIns(u *Units) {
 	// The drop-ins of a-b.service are in a-b.service.d and a-.service.d. An instance also gets those of its template.
 	owners := []string{l.Name, templateOf(l.Name)}
@@ -204,7 +206,9 @@ func (l *loader) readDropIns(u *Units) {
 	}
 }
 
-// applyFile adds the settings of a file that a unit directory lists. An empty value resets all earlier ones of its key.
+// applyFile adds the settings of a unit file or drop-in, whose content is text, to l.settings. An empty value resets all
+// earlier values of its key. The file was listed in a directory, so if exists is false it must be a dangling link, which is
+// recorded as an error.
 func (l *loader) applyFile(file, text string, exists bool) {
 	if !exists {
 		l.addError(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
@@ -243,8 +247,8 @@ func (l *loader) countFile(file string, size int) bool {
 // overLimits reports whether the service has used more than maxFiles files or maxBytes bytes.
 func (l *loader) overLimits() bool { return l.opened > maxFiles || l.size > maxBytes }
 
-// readFile returns a file's text. A link to /dev/null counts as empty. So does a file that cannot be read or exceeds
-// the limits, and that error is recorded.
+// readFile returns a file's text, and whether the file exists. A link to /dev/null exists and is empty. A file that cannot
+// be read or exceeds the limits is also returned as existing and empty, and the error is added to l.Errors.
 func (l *loader) readFile(file string) (text string, exists bool) {
 	if l.overLimits() {
 		return "", true

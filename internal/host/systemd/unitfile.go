@@ -29,11 +29,12 @@ type setting struct {
 }
 
 // wrapError returns err with the file and line of the setting.
-func (s setting) wrapError(err error) *Error { return &Error{s.file, s.line, err} }
+func (s setting) wrapError(err error) *Error { return &Error{File: s.file, Line: s.line, Err: err} }
 
 var newlines = strings.NewReplacer("\r\n", "\n", "\n\r", "\n", "\r", "\n")
 
-// isUsed reports whether a key can matter to a service's start.
+// isUsed reports whether this package needs a key in this section of a unit file. It needs all of [Service], and the
+// dependencies Wants and Requires of [Unit].
 func isUsed(section, key string) bool {
 	isDependency := section == "[Unit]" && (key == "Wants" || key == "Requires")
 	return section == "[Service]" || isDependency
@@ -61,16 +62,17 @@ func parseUnit(file, text string) (settings []setting, _ *Error) {
 		joined = joined[:0]
 		switch key, value, assigns := strings.Cut(line, "="); {
 		case !isText(line):
-			return settings, &Error{file, startLine, errNotText}
+			return settings, &Error{File: file, Line: startLine, Err: errNotText}
 		case strings.HasPrefix(line, ".include "):
-			return settings, &Error{file, startLine, errors.New("only old versions of systemd follow .include")}
+			return settings, &Error{File: file, Line: startLine, Err: errors.New("only old versions of systemd follow .include")}
 		case strings.HasPrefix(line, "["):
 			section = line
 			if !strings.HasSuffix(line, "]") {
-				return settings, &Error{file, startLine, errors.New("the section header is not valid")}
+				return settings, &Error{File: file, Line: startLine, Err: errors.New("the section header is not valid")}
 			}
 		case assigns && isUsed(section, strings.Trim(key, space)):
-			settings = append(settings, setting{strings.Trim(key, space), strings.Trim(value, space), file, startLine})
+			s := setting{key: strings.Trim(key, space), value: strings.Trim(value, space), file: file, line: startLine}
+			settings = append(settings, s)
 		}
 	}
 	return settings, nil

@@ -24,8 +24,8 @@ var (
 	errEscape = errors.New("an escape sequence is not valid")
 )
 
-// cutWord splits off the first word of text, and removes its quotes and escapes by the rules of the dialect. The rest
-// has no leading space.
+// cutWord splits off the first word of text, and removes its quotes and escapes as systemd does. systemd's rules depend on
+// where the text is, and d says which apply. rest is the text after the word, without leading space.
 func cutWord(text string, d dialect) (word, rest string, err error) {
 	var out []byte
 	var quote byte
@@ -62,7 +62,8 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 
 func isSpace(c byte) bool { return strings.IndexByte(space, c) >= 0 }
 
-// decodeEscape decodes what follows a backslash. Size is 0 if that is no escape sequence.
+// decodeEscape decodes the escape sequence at the start of text, which is what follows a backslash. It returns the
+// sequence's value and its length in text. The length is 0 if text does not start with a valid sequence.
 func decodeEscape(text string) (value string, size int) {
 	if text == "" {
 		return "", 0

@@ -14,7 +14,8 @@ type Message struct {
 	err    *error // shared with all its fields; see Decode
 }
 
-// Decode passes an encoded message to read. It fails if read does, or if a part that read has looked into is malformed.
+// Decode calls read with the protobuf message in encoded. The fields are parsed only when read asks for them. Decode
+// returns an error if one of those fields was malformed, and otherwise the error of read.
 func Decode(encoded []byte, read func(Message) error) error {
 	var malformed error
 	err := read(Message{Bytes: encoded, err: &malformed})
@@ -23,7 +24,7 @@ func Decode(encoded []byte, read func(Message) error) error {
 
 func (m Message) String() string { return string(m.Bytes) }
 
-// Get returns the last value of a field, or an empty one if the field is absent.
+// Get returns the last value of a field of the protobuf message m, or an empty value if the field is absent.
 func (m Message) Get(field protowire.Number) (last Message) {
 	for value := range m.All(field) {
 		last = value
@@ -31,7 +32,8 @@ func (m Message) Get(field protowire.Number) (last Message) {
 	return last
 }
 
-// All yields the values of a repeated field.
+// All yields the values of a repeated field of the protobuf message m. If the message is malformed, it stops and stores the
+// error, which [Decode] then returns.
 func (m Message) All(field protowire.Number) iter.Seq[Message] {
 	return func(yield func(Message) bool) {
 		for rest := m.Bytes; len(rest) > 0; {

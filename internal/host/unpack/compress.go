@@ -99,6 +99,8 @@ type gzipReader struct {
 	err error // io.EOF: between two files
 }
 
+// newGzipReader returns a reader of the gzip streams in in. It starts as if a stream had just ended (io.EOF), so that the
+// first Read opens the first stream.
 func newGzipReader(in *bufio.Reader) *gzipReader { return &gzipReader{in: in, err: io.EOF} }
 
 // Read decompresses the current gzip stream. At its end it skips zero padding, and goes on with the next stream.

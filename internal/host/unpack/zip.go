@@ -74,15 +74,15 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 		return nil, err
 	}
 	index.done = true
-	room := uint64(size)
+	unclaimed := uint64(size) // the bytes of the archive that no member has accounted for yet
 	for _, f := range z.File {
 		if f.Flags&flagEncrypted != 0 {
 			return nil, errors.New("it is encrypted; unpack it first")
 		}
-		if f.CompressedSize64 > room { // overlapping members could multiply the work without limit
+		if f.CompressedSize64 > unclaimed { // overlapping members could multiply the work without limit
 			return nil, errors.New("its members overlap")
 		}
-		room -= f.CompressedSize64
+		unclaimed -= f.CompressedSize64
 		if f.CreatorVersion>>8 != creatorUnix {
 			f.Name = strings.ReplaceAll(f.Name, `\`, "/") // as Windows PowerShell writes them
 		}
@@ -99,8 +99,8 @@ type indexReader struct {
 	done bool
 }
 
-// ReadAt reads from the archive. Until r.done is set, it estimates the memory for the index, and fails beyond
-// MaxZipIndex.
+// ReadAt reads from the zip archive. While package zip is reading the archive's index (until r.done is set), ReadAt also
+// estimates how much memory that index will take, and fails if the estimate exceeds MaxZipIndex.
 func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(p, offset)
 	if !r.done {
