@@ -161,7 +161,12 @@ func TestCausesInPlainWords(t *testing.T) {
 	for _, test := range []struct{ path, old, now, want string }{
 		{"cpu/1.29/static-3pods.json", `1663840581`, `"1663840581"`, "the value of checksum was put in quotes"},
 		{"memory/1.37/static-1numa-1pod.json", `"checksum":1792055876`, `"checksum":0`, "lacks one of its two checksums, so kubelets 1.29–"},
-		{"memory/1.29/static-1numa-1pod.json", `"free":`, `"free":1`, " of NUMA node 0 changed from "},
+		{"memory/1.29/static-1numa-1pod.json", `"free":`, `"free":1`, "in the file, the free "},
+		{"cpu/1.29/static-3pods.json", `1663840581`, `1663840591`,
+			"  only the stored checksum was changed, from 1663840581 to 1663840591; the content is intact"},
+		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "is damaged: a value has the wrong type, so no kubelet"},
+		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "not checked, because the file cannot be decoded"},
+		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "in the copy for older kubelets, the "},
 	} {
 		good, err := os.ReadFile("../../../testdata/kubelets/" + test.path)
 		if err != nil {
@@ -173,6 +178,32 @@ func TestCausesInPlainWords(t *testing.T) {
 		}
 		if _, answer, _ := run(0, nil, "verify", file); !strings.Contains(answer, test.want) {
 			t.Errorf("%s with %s: want %q in:\n%s", test.path, test.now, test.want, answer)
+		}
+	}
+}
+
+func TestAnswerNamesWhatWasAsked(t *testing.T) {
+	const dir = "../../../testdata/kubelets/"
+	for question, want := range map[string]string{
+		"--set memoryManagerPolicy=None " + dir + "memory/1.29/static-1numa-1pod.json": "you asked about the policy None\n",
+		"--set cpuManagerPolicy=none " + dir + "cpu/1.29/static-3pods.json":            "you asked about the policy none\n",
+		dir + "cpu/1.13/v1-static-default-only.json":                                   "and kubelets 1.29–",
+		"--kubelet 1.13,1.29 " + dir + "cpu/1.13/v1-static-default-only.json":          "and kubelets 1.13 and 1.29 can read it",
+	} {
+		_, answer, errs := run(0, nil, strings.Fields("verify "+question)...)
+		if !strings.Contains(answer, want) {
+			t.Errorf("verify %s: want %q in:\n%s%s", question, want, answer, errs)
+		}
+	}
+}
+
+func TestUnpackCommand(t *testing.T) {
+	for name, want := range map[string]string{
+		"cpu_manager_state": "mkdir unpacked && gzip -dc < cpu_manager_state > unpacked/cpu_manager_state",
+		"a/my state.gz":     "mkdir unpacked && gzip -dc < 'a/my state.gz' > 'unpacked/my state'",
+	} {
+		if got := unpackCommand("gzip", name); got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package command
 
 import (
+	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -50,9 +52,7 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 	if program := unpackers[sniff.Guess(blob)]; program != "" {
 		hint := "unpack the file with " + program + " -dc, and check the result"
 		if name != input.Stdin {
-			// With set -C, the shell refuses to overwrite a file.
-			command := "(set -C; " + program + " -dc < " + termtext.ShellPath(name) + " > " + termtext.ShellPath(name+".unpacked") + ")"
-			hint = "to unpack it into a new file, run: " + command
+			hint = "to unpack it into a new directory, run: " + unpackCommand(program, name)
 		}
 		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("", program))
 		return
@@ -60,6 +60,17 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 	if v.Kind == kubelet.Unknown && configKind().Match(blob[:min(len(blob), input.HeadSize)]) {
 		v.Findings = append(v.Findings, finding.KubeletConfig.At(""))
 	}
+}
+
+// unpackCommand returns a command that unpacks the named file. It overwrites nothing, because mkdir fails if the
+// directory exists. The result keeps the file's name, which shows the kind of a state file.
+func unpackCommand(program, name string) string {
+	base := filepath.Base(name)
+	switch ext := filepath.Ext(base); ext {
+	case ".gz", ".xz", ".zst", ".bz2":
+		base = strings.TrimSuffix(base, ext)
+	}
+	return "mkdir unpacked && " + program + " -dc < " + termtext.ShellPath(name) + " > " + termtext.ShellPath("unpacked/"+base)
 }
 
 // configKind matches the field "kind" of a kubelet configuration, in YAML or JSON.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -136,7 +137,8 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Left != "" && c.Foreign:
 			p.Answer(page.Bad, c.File+" is "+c.Left+".")
 		case c.Left != "":
-			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: "to repair or replace the file, run on the node: sudo ckpt fix" + o.kubeletFlag()})
+			next := "to repair or replace the file" + fileanswer.AsksFirst + ", run on the node: sudo ckpt fix" + o.kubeletFlag()
+			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: next})
 		case f.Undo && c.New == nil:
 			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
 		case f.Undo:

@@ -11,7 +11,7 @@ func (x *Explanation) sentence() string {
 	switch x.Kind {
 	case KindValue:
 		if strings.HasSuffix(strings.ToLower(x.Path), "checksum") {
-			return fmt.Sprintf("the stored checksum itself was changed from %s to %s; the content is unchanged", x.Old, x.New)
+			return fmt.Sprintf("only the stored checksum was changed, from %s to %s; the content is intact", x.Old, x.New)
 		}
 		if x.Old == "" {
 			return fmt.Sprintf("%s was empty and is now %s", x.Path, displayValue(x.New))

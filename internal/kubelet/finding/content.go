@@ -42,7 +42,7 @@ var (
 	WrongGroup = Row{"machine-state", Error, "the file lists NUMA node %d %s, but the pods' entries put it %s", notRestored}
 	// Interrupted is for a file that looks as it does between the kubelet's two writes for one container.
 	Interrupted = Row{"interrupted-change", Error,
-		"the NUMA nodes do not match the pods' entries, possibly because the kubelet was killed between two writes of this file",
+		"the totals of %s do not match the pods' entries, possibly because the kubelet was killed between two writes of this file",
 		"run ckpt fix on the node; such a write is for a container that has not started yet or has already ended"}
 	UnknownNode     = Row{"numa-node-unknown", Error, "a memory block is on NUMA node %d, which the file does not list", notRestored}
 	UnknownResource = Row{"memory-resource-unknown", Error, "NUMA node %d has no resource %q, but a memory block uses it", notRestored}

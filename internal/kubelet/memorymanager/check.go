@@ -75,26 +75,43 @@ func (node *Node) check(id int, report func(finding.Finding)) {
 			continue
 		}
 		at := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
-		if t.Free+t.Reserved != t.Allocatable {
-			report(finding.NotAllocatable.At(at, name, id, words.Size(t.Free), words.Size(t.Reserved), words.Size(t.Free+t.Reserved),
-				difference(t.Free+t.Reserved, t.Allocatable), words.Size(t.Allocatable)))
+		if sum := t.Free + t.Reserved; sum != t.Allocatable {
+			by, direction := difference(sum, t.Allocatable)
+			size := sizeFormat(t.Free, t.Reserved, sum, by, t.Allocatable)
+			report(finding.NotAllocatable.At(at, name, id, size(t.Free), size(t.Reserved), size(sum),
+				size(by)+direction, size(t.Allocatable)))
 		}
 		if parts != t.TotalMemSize {
+			by, direction := difference(parts, t.TotalMemSize)
+			size := sizeFormat(t.Allocatable, t.SystemReserved, huge, parts, by, t.TotalMemSize)
 			if name == "memory" {
-				hugePart = " + huge pages " + words.Size(huge)
+				hugePart = " + huge pages " + size(huge)
 			}
-			report(finding.NotTotal.At(at, name, id, words.Size(t.Allocatable), words.Size(t.SystemReserved), hugePart, words.Size(parts),
-				difference(parts, t.TotalMemSize), words.Size(t.TotalMemSize)))
+			report(finding.NotTotal.At(at, name, id, size(t.Allocatable), size(t.SystemReserved), hugePart, size(parts),
+				size(by)+direction, size(t.TotalMemSize)))
 		}
 	}
 }
 
-// difference returns "4 KiB more" or "4 KiB less". The amounts themselves are rounded, and may look the same.
-func difference(got, want uint64) string {
+// difference returns by how much got differs from want, and " more" or " less".
+func difference(got, want uint64) (by uint64, direction string) {
 	if got > want {
-		return words.Size(got-want) + " more"
+		return got - want, " more"
 	}
-	return words.Size(want-got) + " less"
+	return want - got, " less"
+}
+
+// sizeFormat returns the function that prints the amounts of one sentence. It rounds them, as in "8 GiB". If two
+// different amounts would then look the same, it prints all of them in bytes.
+func sizeFormat(amounts ...uint64) func(uint64) string {
+	for i, a := range amounts {
+		for _, b := range amounts[:i] {
+			if a != b && words.Size(a) == words.Size(b) {
+				return func(bytes uint64) string { return fmt.Sprintf("%d B", bytes) }
+			}
+		}
+	}
+	return words.Size
 }
 
 // group is memory of one type on a group of nodes, named by the lowest.
@@ -215,8 +232,10 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	}
 	var differences []finding.Finding
 	s.MachineState.compare(fresh, func(f finding.Finding) { differences = append(differences, f) })
-	if differences != nil && s.isBetweenWrites(fresh) {
-		differences = []finding.Finding{finding.Interrupted.At("machineState")}
+	if differences != nil {
+		if by, ok := s.imbalance(fresh); ok && s.isBetweenWrites(by, fresh) {
+			differences = []finding.Finding{finding.Interrupted.At("machineState", describeNodes(by.group))}
+		}
 	}
 	for _, f := range differences {
 		report(f)
@@ -280,8 +299,10 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		}
 		for _, name := range sorted.Keys(g.MemoryMap) {
 			if got, want := nodes.reserved(group, name), want.reserved(group, name); got != want {
+				by, direction := difference(want, got)
+				size := sizeFormat(got, want, by)
 				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved",
-					words.Size(got), name, describeNodes(group), words.Size(want), difference(want, got)))
+					size(got), name, describeNodes(group), size(want), size(by)+direction))
 			}
 		}
 	}

@@ -21,13 +21,10 @@ type imbalance struct {
 	reserved    map[quantity.Resource]int64
 }
 
-// isBetweenWrites reports whether the machine state differs from booked in a way that occurs between the two
-// writes. booked is the machine state computed from the blocks of all pods.
-func (s *State) isBetweenWrites(booked Nodes) bool {
-	by, ok := s.imbalance(booked)
+// isBetweenWrites reports whether the imbalance is one that occurs between the two writes.
+// booked is the machine state computed from the blocks of all pods.
+func (s *State) isBetweenWrites(by imbalance, booked Nodes) bool {
 	switch {
-	case !ok:
-		return false
 	case by.assignments > 0: // a container is counted, but is not listed yet or no longer listed
 		for _, size := range by.reserved {
 			if size < 0 {

@@ -31,6 +31,9 @@ const (
 	toConvert = "to convert or replace the file"
 )
 
+// AsksFirst follows the purpose of ckpt fix on a node. It tells the reader that starting the command is safe.
+const AsksFirst = " (ckpt shows its plan and asks first)"
+
 func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNode(purpose, release)) }
 
 // adviseRepair adds the step that repairs a damaged file for a release, which may be empty. ckpt fix FILE can only
@@ -59,7 +62,7 @@ func (b *builder) fixOnNode(purpose, release string) assess.Action {
 		run, flags = ", run: ", b.NodeFlags
 	}
 	command := "ckpt fix" + flags + kubeletFlag(release)
-	text := purpose + forKubelet(release) + run + "sudo " + command
+	text := purpose + forKubelet(release) + AsksFirst + run + "sudo " + command
 	return assess.Action{Kind: assess.RunFix, Text: text, Run: "sudo " + command, Command: command}
 }
 

@@ -27,7 +27,7 @@ func (b *builder) addDiagnosis() (found bool) {
 			b.addCause(fmt.Sprintf("or one of %d others, which -o json lists", len(b.Explanations)-i))
 			break
 		}
-		text := b.brokenCopy() + Cause(e, b.Verdict.Kind, b.PodName)
+		text := b.placeOf(e) + Cause(e, b.Verdict.Kind, b.PodName)
 		if b.Detailed {
 			text = strings.Join(append([]string{text}, e.Evidence...), "; ")
 		}
@@ -64,6 +64,23 @@ func (b *builder) causeIsCertain() bool {
 	return len(b.Explanations) > 0 && b.Explanations[0].Kind != kubelet.KindUnknown && b.Explanations[0].Confidence == kubelet.Certain
 }
 
+// placeOf returns the start of a cause, which says where the change is. Without it, a reader could take a changed
+// value for a change of the machine or of a pod.
+func (b *builder) placeOf(e kubelet.Explanation) string {
+	if place := b.brokenCopy(); place != "" {
+		return place
+	}
+	changesValue := e.Kind == kubelet.KindValue && e.Old != e.New && !isAboutChecksum(e)
+	if changesValue || e.Kind == kubelet.KindKey {
+		return "in the file, "
+	}
+	return ""
+}
+
+func isAboutChecksum(e kubelet.Explanation) bool {
+	return strings.HasSuffix(strings.ToLower(e.Path), "checksum")
+}
+
 // brokenCopy returns the start of a cause for a file that has two copies of the state, of which one is intact.
 func (b *builder) brokenCopy() string {
 	sums := b.Verdict.Checksums
@@ -89,7 +106,7 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	at := splitPodPath(e.Path)
 	if at == nil {
 		switch {
-		case e.Kind != kubelet.KindValue:
+		case e.Kind != kubelet.KindValue, isAboutChecksum(e):
 			return withNUMANames(e)
 		case strings.Contains(e.Path, ".memoryMap"):
 			return fieldName(e.Path) + changedAmount(e.Old, e.New)

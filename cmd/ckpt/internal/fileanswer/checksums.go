@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -27,14 +28,20 @@ func MatchingChecksums(v *kubelet.Verdict) string {
 	return words.Plural(len(v.Checksums), "the checksum matches", "both checksums match")
 }
 
+const notChecked = "not checked, because the file cannot be decoded"
+
 // addChecksums describes the checksums that do not match. For a detailed question, it describes all of them.
 func (b *builder) addChecksums() {
 	v := &b.Verdict
 	if v.Damage != nil && v.Damage.Reason != kubelet.DamageEmpty {
-		b.answer.Checksums = []string{"not checked, because the file cannot be decoded"}
+		b.answer.Checksums = []string{notChecked}
 	}
 	for _, c := range v.Checksums {
 		if c.OK && !b.Detailed {
+			continue
+		}
+		if !c.OK && b.isPartlyDecoded() { // its numbers come only from the part that was decoded
+			b.answer.Checksums = collections.AppendUnique(b.answer.Checksums, notChecked)
 			continue
 		}
 		text := checksumValue(c)

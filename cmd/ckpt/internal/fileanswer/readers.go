@@ -68,7 +68,24 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 			r.gated[gates] = append(r.gated[gates], a.Release)
 		}
 	}
+	if r.everyRelease {
+		r.accept, r.decode = preferCurrent(r.accept), preferCurrent(r.decode)
+	}
 	return r
+}
+
+// preferCurrent leaves out very old releases if there is a current one to name. "1.13 and 1.29–1.38" looks like a typo.
+func preferCurrent(releases []string) []string {
+	var current []string
+	for _, release := range releases {
+		if slices.Contains(startup.Releases(), release) {
+			current = append(current, release)
+		}
+	}
+	if len(current) == 0 {
+		return releases
+	}
+	return current
 }
 
 // coversAll reports whether there is an answer for each of the releases.

@@ -2,6 +2,7 @@ package fileanswer
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -26,6 +27,8 @@ func (b *builder) describeStateFile() {
 		return // its checksums are those of another kind
 	case v.State == kubelet.StateDamaged:
 		b.describeDamaged()
+	case b.isPartlyDecoded():
+		b.describePartlyDecoded()
 	case b.finding(finding.KubeletsFault("")) != nil:
 		b.describeKubeletBug()
 	case newestChecksumFails && !b.readers.anyAccepts():
@@ -86,6 +89,30 @@ func (b *builder) describeDamaged() {
 		}
 	}
 	b.say(condition + b.consequence())
+	if !b.addDiagnosis() {
+		b.addCause(cause)
+	}
+	b.adviseRepair(b.Release)
+}
+
+// isPartlyDecoded reports whether the file's fault is a part that does not decode. A stored checksum that does not
+// match is the more basic fault.
+func (b *builder) isPartlyDecoded() bool {
+	if b.finding(finding.Inner, finding.InnerOfAll) == nil {
+		return false
+	}
+	newest := b.Verdict.Checksums[0]
+	return newest.OK || newest.Stored == 0
+}
+
+func (b *builder) describePartlyDecoded() {
+	fault := b.finding(finding.Inner, finding.InnerOfAll)
+	condition, cause := "is damaged: a part of it cannot be decoded", fault.Message
+	if field := parseTypeError(fault.Message); field != nil {
+		condition, cause = "is damaged: "+field.summary(), b.brokenCopy()+field.cause()
+	}
+	b.say(condition + b.consequence())
+	b.addNotesOnOtherReleases()
 	if !b.addDiagnosis() {
 		b.addCause(cause)
 	}
@@ -220,9 +247,20 @@ func (b *builder) intact() string {
 func (b *builder) describeOtherPolicy() {
 	policy := b.Verdict.Policy
 	b.say(b.intact() + "a kubelet can only start with it under the policy " + policy)
-	b.addCause("the file was written under the policy " + policy + ", and you asked about another policy")
+	b.addCause("the file was written under the policy " + policy + ", and you asked about " + b.askedPolicy())
 	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
 		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
+}
+
+// askedPolicy names the policy that the user asked about, as the kubelet's error quotes it.
+func (b *builder) askedPolicy() string {
+	configured := regexp.MustCompile(`configured policy "([\w-]+)"`)
+	for _, a := range b.Verdict.Kubelets {
+		if m := configured.FindStringSubmatch(a.Error); m != nil {
+			return "the policy " + m[1]
+		}
+	}
+	return "another policy"
 }
 
 // describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
