@@ -90,7 +90,7 @@ func (e evidence) reservedCgroupGap() *gap.Gap {
 	if e.File != "" {
 		return nil
 	}
-	ch := reservedCgroupCheck{baseCheck{e.checker}}
+	ch := reservedCgroupCheck{baseCheck(e)}
 	for _, c := range ch.suspectCgroups() {
 		var err error
 		switch {

@@ -40,7 +40,7 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	if !emptied && (setsWholeMap || !setsKey) {
 		return nil
 	}
-	return &gap.Gap{Part: gap.Model, Err: errors.New("Talos adds its defaults to systemReserved only while no key is set"),
+	return &gap.Gap{Part: gap.Model, Err: errors.New("on Talos, systemReserved has its defaults only while no key is set"),
 		Next: "pass all of systemReserved to --set as a JSON object, and write all its keys into the machine configuration"}
 }
 
@@ -51,10 +51,10 @@ func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.Configured, snap.Config
 	switch {
 	case (before.ReservedSystemCPUs == "") != (after.ReservedSystemCPUs == ""):
-		return &gap.Gap{Part: gap.Model, Err: errors.New("Bottlerocket also changes the reserved cgroups when reserved-cpus is added or removed"),
+		return &gap.Gap{Part: gap.Model, Err: errors.New("on Bottlerocket, adding or removing reserved-cpus also changes the reserved cgroups"),
 			Next: "drain the node, make the change, and run ckpt verify without --set; uncordon the node when the answer is good"}
 	case before.MaxPods != after.MaxPods && !o.asksAbout("kubeReserved.memory"):
-		return &gap.Gap{Part: gap.Model, Err: errors.New("Bottlerocket may derive the reserved memory from max-pods"),
+		return &gap.Gap{Part: gap.Model, Err: errors.New("on Bottlerocket, the reserved memory may be derived from max-pods"),
 			Next: "ask again with --set kubeReserved.memory=AMOUNT added, and set settings.kubernetes.kube-reserved.memory together with max-pods"}
 	}
 	return nil
