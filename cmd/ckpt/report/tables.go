@@ -66,7 +66,7 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 		c.addClaimRows(claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
-	addPinnedRows(pinned, page.Span{}, Holder{Pod: "all others (shared pool)", CPUs: h.Shared}, onMap)
+	addPinnedRows(pinned, page.Span{}, Holder{Pod: "(shared pool)", CPUs: h.Shared}, onMap)
 	if pinned.Empty() && len(devices) == 0 && claims.Empty() { // none of the files assigns anything
 		pinned = requests
 	}
