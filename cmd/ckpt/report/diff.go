@@ -9,6 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Diff is the differences between the decoded contents of two state files.
@@ -23,7 +25,8 @@ type Diff struct {
 	// only one file, or of both files in different ways.
 	HalvesDiffer bool `json:"halvesDiffer,omitempty"`
 
-	old, now any // contents
+	old, now any    // contents
+	missing  string // A or B, if that file does not exist
 }
 
 // DiffOf compares the files named a and b, whose verdicts are old and now. halvesDiffer says that the files differ in
@@ -46,49 +49,98 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 // the two nodes. aIsMissing is true if the file at a is missing, and false if the file at b is.
 func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
+	missing := b
 	if aIsMissing {
 		c.Old, c.New = c.New, c.Old
+		missing = a
 	}
-	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}}
+	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}, missing: missing}
 }
 
-// WriteDiffs writes the differences for people: a line for each changed assignment, memory total or policy, and for
-// each file that one side lacks. If only other fields differ, it lists those by path. The first line says which files
-// were compared, and whether they differ.
+// WriteDiffs writes the differences for people. The first line says which files were compared, and whether they differ.
+// A line for each change follows. If several files were compared, the changes are grouped under the name of their file.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := o.newPage()
-	var a, b []any
-	same := true
-	var fileChanges []kubelet.Change // the changes that are not about assignments
-	for _, d := range all {
-		a, b = append(a, d.old), append(b, d.now)
-		same = same && d.Same
-		oneIsMissing := d.old == nil
-		for _, c := range d.Differences {
-			if c.Path == "policyName" || oneIsMissing {
-				fileChanges = append(fileChanges, c)
-			}
-		}
-	}
-	if same { // the notation may differ, as 2,3 does from 2-3
+	anyDiffers := slices.ContainsFunc(all, func(d Diff) bool { return !d.Same })
+	if !anyDiffers { // the notation may differ, as 2,3 does from 2-3
 		p.Answer(page.Good, sameFilesSentence(all))
 		return writePage(w, p)
 	}
 	p.Answer(page.Strong, differentFilesSentence(all))
-	name := withNamesFromFiles(slices.Concat(a, b), o.podName)
-	lines := diffFacts(HoldingsOf(a, name, nil, "").comparableFacts(), HoldingsOf(b, name, nil, "").comparableFacts())
-	if len(lines) == 0 && len(fileChanges) == 0 {
-		for _, d := range all {
-			fileChanges = append(fileChanges, d.Differences...)
+	var contents []any
+	for _, d := range all {
+		contents = append(contents, d.old, d.now)
+	}
+	podName := withNamesFromFiles(contents, o.podName)
+	hasHeadings := len(all) > 1
+	for _, d := range all {
+		lines := d.describeChanges(podName, o.ShowSecrets)
+		if hasHeadings && len(lines) > 0 {
+			p.Heading(d.fileNames() + ":")
+		}
+		for _, line := range lines {
+			p.Prose(line)
 		}
 	}
-	for _, c := range output.MaskChanges(fileChanges, o.ShowSecrets) {
-		lines = append(lines, formatChange(c.Path, c.Old, c.New))
-	}
-	for _, line := range lines {
-		p.Prose(line)
+	if hasHeadings {
+		p.Line()
 	}
 	return writePage(w, p)
+}
+
+// describeChanges returns a line for each changed assignment, memory total, pod UID and policy. If none of those has
+// changed, it lists the fields that differ by their paths.
+func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool) []string {
+	if d.missing != "" {
+		return []string{d.missing + " does not exist"}
+	}
+	old, now := HoldingsOf([]any{d.old}, podName, nil, ""), HoldingsOf([]any{d.now}, podName, nil, "")
+	lines := append(diffFacts(old.comparableFacts(), now.comparableFacts()), describeChangedUIDs(old, now)...)
+	var fields []kubelet.Change
+	for _, c := range d.Differences {
+		if c.Path == "policyName" {
+			fields = append(fields, c)
+		}
+	}
+	if len(lines) == 0 && len(fields) == 0 {
+		fields = d.Differences
+	}
+	for _, c := range output.MaskChanges(fields, showSecrets) {
+		lines = append(lines, formatChange(c.Path, c.Old, c.New))
+	}
+	return lines
+}
+
+// describeChangedUIDs returns a line for each pod name that both files have, but with different UIDs. Assignments are
+// compared by the pod's name, so a recreated pod would otherwise look unchanged. A file can have several pods of one
+// name, because the kubelet removes the entries of an ended pod only later.
+func describeChangedUIDs(old, now Holdings) (lines []string) {
+	uidsNow := now.uidsByPodName()
+	for name, before := range sorted.All(old.uidsByPodName()) {
+		after, found := uidsNow[name]
+		if !found {
+			continue
+		}
+		removed := slices.DeleteFunc(slices.Clone(before), func(uid string) bool { return slices.Contains(after, uid) })
+		added := slices.DeleteFunc(slices.Clone(after), func(uid string) bool { return slices.Contains(before, uid) })
+		switch {
+		case len(removed) > 0 && len(added) > 0:
+			lines = append(lines, formatChange(name+" was recreated: UID", page.And(removed...), page.And(added...)))
+		case len(removed) > 0:
+			lines = append(lines, name+": another pod of this name was removed (UID "+page.And(removed...)+")")
+		case len(added) > 0:
+			lines = append(lines, name+": another pod of this name was added (UID "+page.And(added...)+")")
+		}
+	}
+	return lines
+}
+
+func (h Holdings) uidsByPodName() map[string][]string {
+	uids := map[string][]string{}
+	for _, c := range h.Holders {
+		uids[c.Pod] = collections.AppendUnique(uids[c.Pod], c.UID)
+	}
+	return uids
 }
 
 // sameFilesSentence says which files were compared and found to have the same content.
