@@ -50,6 +50,8 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 		if r.Container != "" {
 			cause.Text = "container " + r.Container + ": " + r.Detail
 		}
+		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
+		rows.Add("next", "to see what is free on the node, run ckpt explain without --fits")
 		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+r.Reason+".", slices.Insert(rows, 0, cause)...)
 	default:
 		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)

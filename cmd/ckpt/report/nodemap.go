@@ -24,7 +24,7 @@ import (
 // larger one that of every eighth.
 const (
 	fewCores = 16
-	barWidth = 24
+	barWidth = 16
 	letters  = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 )
 
@@ -64,10 +64,22 @@ func newNodeMap(h Holdings) *nodeMap {
 	return m
 }
 
-// drawNodes draws the cores, memory and devices of each NUMA node, and then a legend of the marks that were used.
-func (m *nodeMap) drawNodes(p *page.Page) {
+// draw draws the map, with its legend above it.
+func (m *nodeMap) draw(p *page.Page) {
+	// The legend lists only the marks that appear, so a first drawing, which is thrown away, finds them.
+	m.drawNodes(page.New(0, false))
 	p.Line()
-	p.Line(page.Faint.Say("Each column is a core. A number is a CPU, and a letter is a pod in the table."))
+	p.Line(page.Faint.Say("Each column is a core. After a CPU's number, a mark shows who uses the CPU:"))
+	p.Line(m.legend()...)
+	m.drawNodes(p)
+	if m.hasUnplacedFreeDevices() {
+		p.Line()
+		p.Line(page.Faint.Say("Free devices are not drawn: only a running kubelet knows their NUMA nodes."))
+	}
+}
+
+// drawNodes draws the cores, memory and devices of each NUMA node.
+func (m *nodeMap) drawNodes(p *page.Page) {
 	var withoutCPUs []int
 	for _, n := range m.NUMA {
 		if n.CPUs == "" && !n.hasHeldMemory() {
@@ -88,7 +100,13 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 		m.drawDevices(p, n.Devices)
 	}
 	m.drawNodesWithoutCPUs(p, withoutCPUs)
-	legend := []page.Span{}
+}
+
+// legend explains the marks that have been drawn.
+func (m *nodeMap) legend() (legend []page.Span) {
+	if len(m.marks) > 0 {
+		legend = append(legend, page.Plain.Say("A-Z"), page.Faint.Say(" a pod in the table  "))
+	}
 	for _, key := range []struct {
 		mark  page.Span
 		means string
@@ -100,11 +118,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 			legend = append(legend, key.mark, page.Faint.Say(" "+key.means), page.Span{Text: "  "})
 		}
 	}
-	p.Line()
-	p.Line(legend...)
-	if m.hasUnplacedFreeDevices() {
-		p.Line(page.Faint.Say("Free devices are not drawn: only a running kubelet knows their NUMA nodes."))
-	}
+	return legend
 }
 
 // hasHeldMemory reports whether pods have memory or hugepages on the node. The memory manager calls that "reserved".

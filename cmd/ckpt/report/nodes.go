@@ -283,8 +283,11 @@ func (n *Nodes) summary(unread error) string {
 	count(len(n.lose), "node has pods at risk", "nodes have pods at risk")
 	count(len(n.warn), "node has warnings", "nodes have warnings")
 	count(n.unseen, "node could not be checked fully, because its copy has no /sys", "nodes could not be checked fully, because their copies have no /sys")
-	count(len(listed), "node could not be checked", "nodes could not be checked")
+	count(len(listed), "node could not be checked fully", "nodes could not be checked fully")
 	sentences = append(sentences, counted...)
+	if len(n.stop) > 0 { // otherwise the first sentence has counted the good nodes
+		count(n.goodNodes(unknown), "node passed the check", "nodes passed the check")
+	}
 	count(n.unlisted, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
 	if n.sos {
 		sentences = append(sentences, assess.PartialSOSReportNote)
@@ -301,6 +304,12 @@ func (n *Nodes) summary(unread error) string {
 	return strings.Join(sentences, " ")
 }
 
+// goodNodes returns the number of nodes on which no problem was found. unknown is the number of nodes that could not
+// be checked, without the copies that only lack /sys.
+func (n *Nodes) goodNodes(unknown int) int {
+	return n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen
+}
+
 // mainSentence says how many kubelets will not start or, if there are none, how many will. Failing that, it speaks of
 // the copies without /sys, or returns "". unknown is the number of other nodes that could not be checked. The sentence
 // says "all" or "both" only if wholeInputRead is true.
@@ -314,7 +323,7 @@ func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 		}
 		return fmt.Sprintf("all %d kubelets", some)
 	}
-	good := n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen
+	good := n.goodNodes(unknown)
 	switch {
 	case len(n.stop) > 0:
 		return fmt.Sprintf("%d of %d kubelets will not start", len(n.stop), n.all)

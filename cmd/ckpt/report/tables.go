@@ -20,7 +20,7 @@ func (h Holdings) writeHoldings(p *page.Page) {
 	// Without the cores, a map would show each CPU as a separate core.
 	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
 		m := newNodeMap(h)
-		m.drawNodes(p)
+		m.draw(p)
 		h.writeHolderTables(p, m.marks)
 	} else {
 		h.writeHolderTables(p, nil)

@@ -90,13 +90,10 @@ func (h Holdings) describeCPU(n int) string {
 
 // freeCPUsSentence names the free CPUs of a NUMA node. cpus is a list such as "4-7", or empty.
 func freeCPUsSentence(cpus string) string {
-	switch {
-	case cpus == "":
+	if cpus == "" {
 		return "No CPU is free."
-	case strings.ContainsAny(cpus, ",-"):
-		return "CPUs " + cpus + " are free."
 	}
-	return "CPU " + cpus + " is free."
+	return words.CPUsAre(cpus) + " free."
 }
 
 // writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that have any of its
@@ -109,19 +106,22 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 		return
 	}
 	n := h.NUMA[i]
-	var has, free []string
+	var has, details []string
 	if n.CPUs != "" {
 		has = append(has, "CPUs "+n.CPUs)
 	}
+	if n.Reserved != "" {
+		details = append(details, words.CPUsAre(n.Reserved)+" reserved for the system.")
+	}
 	if n.CPUs != "" && h.cpusKnown {
-		free = append(free, freeCPUsSentence(n.Shared))
+		details = append(details, freeCPUsSentence(n.Shared))
 	}
 	if t := n.Memory["memory"]; t != nil {
 		has = append(has, page.Size(t.TotalMemSize)+" of memory in total")
-		free = append(free, page.Size(t.Free)+" of memory is free.")
+		details = append(details, page.Size(t.Free)+" of memory is free.")
 	}
 	sentence := "NUMA node " + here + " has " + page.And(has...) + "."
-	p.Prose(strings.Join(append([]string{sentence}, free...), " "))
+	p.Prose(strings.Join(append([]string{sentence}, details...), " "))
 	for _, d := range n.Devices {
 		p.Prose(d.Resource + ": " + d.summary() + ".")
 	}

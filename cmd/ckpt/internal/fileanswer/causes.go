@@ -46,17 +46,21 @@ func (b *builder) addCauseOfMismatch() {
 		b.addCause("probably the checksum was removed, or another program wrote the file")
 		return
 	}
-	if b.addDiagnosis() {
+	const wasChanged = "the file was changed after the kubelet wrote it"
+	const noSingleEdit = wasChanged + "; ckpt found no single edit that explains the difference"
+	if len(b.Explanations) == 0 { // no diagnosis has run
+		b.addCause(wasChanged)
+		if b.Name != "-" {
+			b.addNote("to search for the change, run: ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name))
+		}
 		return
 	}
-	cause := "the file was changed after the kubelet wrote it"
-	if len(b.Explanations) > 0 {
-		b.addCause(cause + "; ckpt found no single edit that explains the difference")
-		return
+	best := b.Explanations[0]
+	if isOnlyAClue := best.Kind == kubelet.KindMissing && best.Was == nil; isOnlyAClue {
+		b.addCause(noSingleEdit)
 	}
-	b.addCause(cause)
-	if b.Name != "-" {
-		b.addNote("to search for the change, run: ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name))
+	if !b.addDiagnosis() {
+		b.addCause(noSingleEdit)
 	}
 }
 

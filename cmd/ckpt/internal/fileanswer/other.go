@@ -1,6 +1,8 @@
 package fileanswer
 
 import (
+	"path"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -38,9 +40,28 @@ func (b *builder) describeUnreadable() {
 		b.adviseFixOnNode("to replace the missing file", b.Release)
 	case b.ReadReason == "permission":
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
+	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
+		b.answer.Next = "check the spelling; the kubelet's file is called " + intendedName(b.Name)
 	default:
 		b.adviseFindingStateFiles()
 	}
+}
+
+// intendedName returns the name of the state file that a mistyped path probably means. It returns "" if the path ends
+// in the name of a state file already, or is not close to one.
+func intendedName(typed string) string {
+	const maxTypos = 3
+	intended, fewestTypos := "", maxTypos+1
+	for _, known := range kubelet.Files() {
+		name := path.Base(known.Name)
+		if typos := words.Distance(path.Base(typed), name); typos < fewestTypos {
+			intended, fewestTypos = name, typos
+		}
+	}
+	if fewestTypos == 0 {
+		return ""
+	}
+	return intended
 }
 
 func (b *builder) describeDriver() {

@@ -142,6 +142,12 @@ func (r *Readers) whoCanRead() string {
 	return "only " + words.And(groups...) + " can read it"
 }
 
+// whoCanReadWithContainers is like whoCanRead, for a file whose entries are keyed by container ID. The kubelets that
+// decode such a file accept it only if they find all its containers.
+func (r *Readers) whoCanReadWithContainers() string {
+	return Kubelets(r.decode) + " can read it only while its containers run, and " + ranges(r.unread) + " cannot read it"
+}
+
 // gatedExceptions returns a note for each group of releases that whoCanRead lists as unable to read the file, although
 // they can with other feature gates.
 func (r *Readers) gatedExceptions() (notes []string) {

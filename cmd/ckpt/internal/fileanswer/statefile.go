@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one: a file
@@ -171,6 +172,10 @@ func (b *builder) describePartlyCorrupt() {
 		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
 	} else {
 		b.addCauseOfMismatch()
+		b.addNote("the file stores its state twice, so that the kubelet can be rolled back")
+	}
+	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
+		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
 	}
 	switch {
 	case !onlyOlderCopyIsBroken:
@@ -325,6 +330,9 @@ func (b *builder) describeAccepted() {
 		b.answer.Next = beforeRollback
 	case b.Strict && b.has(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
+	case b.finding(finding.NeedsContainers) != nil && r.everyRelease:
+		b.answer.Valid = true
+		b.say("is valid, but old: " + MatchingChecksums(&b.Verdict) + ", " + r.whoCanReadWithContainers() + b.scope())
 	default:
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scope())
