@@ -170,7 +170,8 @@ type actionID struct {
 // id returns a key that is equal for two actions with the same instruction in the same phase.
 func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
 
-// isLike reports whether two actions are the same, apart from the release that they name.
+// isLike reports whether two actions from the answers for different releases can be printed as one. Runs of ckpt fix
+// and restarts of the kubelet may differ in their text, because that names the release.
 func (a Action) isLike(b Action) bool {
 	areFixes := a.Kind == RunFix && b.Kind == RunFix && a.AllowLoss == b.AllowLoss
 	areRestarts := a.Kind == RestartService && b.Kind == RestartService
@@ -228,33 +229,35 @@ func afterActions(s *Scenario, actions []Action) *Scenario {
 		snap.Source = snap.Source.Edited(edits, []string{s.Start.Release})
 		snap.Config = snap.Source.Config()
 	}
-	then := s.derived(withoutDeletedFiles(snap))
-	then.Plan = nil // ckpt fix has to be planned again for the changed node
-	then.evicted = slices.ContainsFunc(actions, Action.evicts)
-	then.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })
-	return then.simulateStart()
+	changed := s.derived(withoutDeletedFiles(snap))
+	changed.Plan = nil // ckpt fix has to be planned again for the changed node
+	changed.evicted = slices.ContainsFunc(actions, Action.evicts)
+	changed.drained = slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Drain })
+	return changed.simulateStart()
 }
 
 // instructionTexts returns the text of each action, without the alternatives. Actions that remove keys from the same
-// field share one text.
+// field share one text, such as "in FILE under featureGates remove A and B".
 func instructionTexts(actions []Action) (texts []string) {
-	// A lead is the common beginning of such a text, as in "in FILE under featureGates remove ". The first action with
-	// a lead adds a line for it. The keys of all actions with that lead are appended to the line at the end.
-	keysByLead, lineByLead := map[string][]string{}, map[string]int{}
+	// The text of such a removal has two parts: lead is everything before the key.
+	keysByLead := map[string][]string{}
+	indexByLead := map[string]int{} // in texts
 	for _, a := range actions {
-		switch {
-		case a.Instead:
-		case a.key == "":
-			texts = append(texts, a.Text)
-		case keysByLead[a.lead] == nil:
-			keysByLead[a.lead], lineByLead[a.lead] = []string{a.key}, len(texts)
-			texts = append(texts, a.lead)
-		default:
-			keysByLead[a.lead] = append(keysByLead[a.lead], a.key)
+		if a.Instead {
+			continue
 		}
+		if a.key == "" {
+			texts = append(texts, a.Text)
+			continue
+		}
+		if _, seen := indexByLead[a.lead]; !seen {
+			indexByLead[a.lead] = len(texts)
+			texts = append(texts, a.lead)
+		}
+		keysByLead[a.lead] = append(keysByLead[a.lead], a.key)
 	}
-	for lead, line := range lineByLead {
-		texts[line] += words.And(keysByLead[lead]...)
+	for lead, i := range indexByLead {
+		texts[i] += words.And(keysByLead[lead]...)
 	}
 	return texts
 }

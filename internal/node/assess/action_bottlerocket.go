@@ -3,7 +3,6 @@ package assess
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -31,7 +30,8 @@ var bottlerocketNames = map[string]string{
 // isBottlerocketEdit reports whether the node runs Bottlerocket, and the action edits a part of the kubelet's
 // configuration that Bottlerocket generates at each boot.
 func isBottlerocketEdit(n *node.Snapshot, a Action) bool {
-	return n.Distribution == "Bottlerocket" && a.edit != nil && a.File == ""
+	editsGeneratedConfig := a.edit != nil && a.File == "" // an edit names a file only if the operator can change that file
+	return n.Distribution == "Bottlerocket" && editsGeneratedConfig
 }
 
 // isBottlerocketSetting reports whether the action edits a field that Bottlerocket generates from one of its own
@@ -41,12 +41,18 @@ func isBottlerocketSetting(n *node.Snapshot, a Action) bool {
 	return isBottlerocketEdit(n, a) && bottlerocketNames[group] != ""
 }
 
-// hasImpossibleEdit reports whether an action makes an edit that Bottlerocket's API cannot make: it has no setting for
-// the field, or it would have to delete one.
+// hasImpossibleEdit reports whether any of the actions makes an edit that Bottlerocket's API cannot make. Either
+// Bottlerocket has no setting for the field, or the edit would have to delete a setting.
 func hasImpossibleEdit(n *node.Snapshot, actions []Action) bool {
-	return slices.ContainsFunc(actions, func(a Action) bool {
-		return isBottlerocketEdit(n, a) && (!isBottlerocketSetting(n, a) || deletesBottlerocketSetting(a))
-	})
+	for _, a := range actions {
+		if !isBottlerocketEdit(n, a) {
+			continue
+		}
+		if !isBottlerocketSetting(n, a) || deletesBottlerocketSetting(a) {
+			return true
+		}
+	}
+	return false
 }
 
 // deletesBottlerocketSetting reports whether an edit needs one of Bottlerocket's settings to be deleted. Options of the
@@ -62,6 +68,7 @@ func (ed editor) bottlerocketInstruction(a Action) string {
 	group, key, nested := strings.Cut(a.Field, ".")
 	name, value := "settings.kubernetes."+bottlerocketNames[group], strconv.Quote(a.Value)
 	switch {
+	// Bottlerocket has the options of the CPU policy as a list of those that are on.
 	case group == "cpuManagerPolicyOptions" && nested && a.Value == "true":
 		return fmt.Sprintf("with apiclient add %q to the list %s", key, name)
 	case group == "cpuManagerPolicyOptions" && nested:
@@ -70,14 +77,14 @@ func (ed editor) bottlerocketInstruction(a Action) string {
 		value = "[]"
 	case group == "topologyManagerPolicyOptions" && nested:
 		name, value = name+"."+key, a.Value+" (Bottlerocket 1.60 or later)"
-	case nested && strings.Contains(key, "."):
+	case nested && strings.Contains(key, "."): // a key such as memory.available needs quotes
 		name += "." + strconv.Quote(key)
 	case nested:
 		name += "." + key
 	case group == "reservedMemory":
 		edited := ed.Node.Source.Edited([]config.Edit{*a.edit}, []string{ed.Start.Release})
 		value = ed.bottlerocketReservations(edited.Config().In(ed.Start.Release).ReservedMemory)
-	case group == "maxPods":
+	case group == "maxPods": // a number takes no quotes
 		value = a.Value
 	}
 	if deletesBottlerocketSetting(a) {
@@ -100,6 +107,6 @@ func (ed editor) bottlerocketReservations(wanted []config.MemoryReservation) str
 			table[r.NUMANode][resource] = amount
 		}
 	}
-	text, _ := json.Marshal(table) // of strings and booleans
+	text, _ := json.Marshal(table) // it cannot fail on strings and booleans
 	return string(text)
 }

@@ -22,7 +22,7 @@ type candidate struct {
 	needsKubelet bool
 }
 
-// changing returns a candidate that takes the actions, and has no drawback for pods or settings.
+// changing returns a candidate solution that consists of the given actions, and has no drawback for pods or settings.
 func changing(actions ...Action) candidate { return candidate{actions: actions} }
 
 // givingUp returns a candidate whose actions give up what a setting was for, such as removing an option. The search
@@ -35,6 +35,7 @@ func (c candidate) noting(note string) candidate {
 	return c
 }
 
+// has reports whether the candidate has an action with the same instruction and phase as a.
 func (c candidate) has(a Action) bool {
 	id := a.id()
 	return slices.ContainsFunc(c.actions, func(own Action) bool { return own.id() == id })
@@ -66,6 +67,11 @@ func (c candidate) proof() proof {
 	return byTrust
 }
 
+// isHarmlessChange reports whether the candidate only changes the node's configuration, machine or files. It needs
+// neither ckpt fix nor an eviction, and running pods lose nothing.
+func (c candidate) isHarmlessChange() bool { return c.proof() == byChange && !c.loses }
+
+// editedFields returns the configuration fields that the candidate sets or removes.
 func (c candidate) editedFields() (fields []string) {
 	for _, a := range c.actions {
 		if a.edit != nil {

@@ -18,15 +18,19 @@ func (ev evictor) closingActions(actions []Action) []Action {
 	return append([]Action{restart}, closing...)
 }
 
-// startsKubelet reports whether the kubelet that is asked about runs with all changes once an action is done.
+// startsKubelet reports whether an action itself starts the kubelet that the user asks about, so that the plan needs no
+// separate restart. Alternatives do not count, nor does a start that only makes a drain possible.
 func (ev evictor) startsKubelet(a Action) bool {
 	if a.Instead || a.beforeDrain {
 		return false
 	}
-	if a.Kind == RunFix { // it leaves the kubelet stopped if the files are for another release
+	switch a.Kind {
+	case RunFix: // ckpt fix leaves the kubelet stopped if the files are for another release
 		return !isOtherRelease(ev.Node, ev.Start.Release)
+	case StartService, DeleteFile: // the instruction to delete a file ends with starting the kubelet
+		return true
 	}
-	return a.Kind == StartService || a.Kind == DeleteFile
+	return false
 }
 
 // undoingActions returns the actions that undo the drains and pauses among some actions. Alternatives are left out.

@@ -36,8 +36,9 @@ func hasShell(n *node.Snapshot) bool {
 	return n.Distribution != "Talos" && n.Distribution != "Bottlerocket"
 }
 
-// RepeatPodList returns command with the list of pods that was given as --pods: a file, "-", or "" for none. Standard
-// input can be read only once, so a pipe supplies that list anew.
+// RepeatPodList adds to a ckpt command the same list of pods that the current run got. given is the value of --pods in
+// the current run: a file, "-" for standard input, or "" for none. Standard input can be read only once, so for "-" a
+// kubectl pipe supplies the list again; n and runsOnNode are then as for [WithPodList].
 func RepeatPodList(command, given string, n *node.Snapshot, runsOnNode bool) string {
 	switch given {
 	case "":
@@ -65,7 +66,8 @@ func (cmd commands) commandOnNode(command string) string {
 	return command
 }
 
-// verify returns the command line that asks the same question about this whole node.
+// verify returns a ckpt verify command line that repeats the user's question for the whole node, and not for a single
+// file. It is to be run in the same place as the current command.
 func (cmd commands) verify() string {
 	return cmd.commandHere(cmd.verifyLine(cmd.Flags))
 }
@@ -91,15 +93,16 @@ func (cmd commands) questionWithPodList() string {
 	return WithPodList(cmd.verifyLine(cmd.Flags), cmd.Node, cmd.isOnNode())
 }
 
-// askAgainWithPodList returns the step that checks the node with a list of pods once the advised changes are made. A
-// copy does not have those changes, so the node itself is asked.
+// askAgainWithPodList returns the step that checks the node again with a list of pods, once the advised changes are
+// made. If ckpt reads a copy of the node, the copy will not have those changes, so the step is to be run on the node.
 func (cmd commands) askAgainWithPodList() Action {
-	ask := cmd.questionWithPodList()
+	instruction := cmd.questionWithPodList()
 	if cmd.isCopy() {
-		ask = cmd.questionOnNodeWithPodList()
+		instruction = cmd.questionOnNodeWithPodList()
 	}
-	a := Action{Kind: Manual, Text: ask, Run: strings.TrimPrefix(ask, onNode)}
-	if !cmd.Planned && !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods() {
+	a := Action{Kind: Manual, Text: instruction, Run: strings.TrimPrefix(instruction, onNode)}
+	podsRunWithoutKubelet := !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods()
+	if podsRunWithoutKubelet && !cmd.Planned {
 		a.note = "stop the kubelet's service first, or the kubelet may restart by itself before you have seen the new answer"
 	}
 	return a
@@ -118,8 +121,8 @@ func (cmd commands) isOnNode() bool { return !cmd.isCopy() && !cmd.Node.IsBelowR
 // hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
 func hasPodList(n *node.Snapshot) bool { return n.Specs.Listed || n.Specs.ListFault != "" }
 
-// verifyLine returns ckpt verify with flags that locate the node, and those that repeat the user's question: --kubelet,
-// --strict and --set.
+// verifyLine returns a ckpt verify command line that repeats the user's --kubelet, --strict and --set. flags are the
+// flags that locate the node, each with a space before it.
 func (cmd commands) verifyLine(flags string) string {
 	var versions []string
 	for _, r := range cmd.Node.Releases {
@@ -134,8 +137,8 @@ func (cmd commands) verifyLine(flags string) string {
 	return "sudo ckpt verify" + flags + setFlags(cmd.Settings)
 }
 
-// versionAsked returns a minor release as the user wrote it in --kubelet if that had a patch number, such as "1.36.2"
-// for "1.36". Otherwise it returns release.
+// versionAsked returns the value of --kubelet for a minor release such as "1.36". If the user gave that release with a
+// patch number, such as "1.36.2", the result is what the user wrote. Otherwise it is release.
 func (cmd commands) versionAsked(release string) string {
 	for _, version := range cmd.Versions {
 		if strings.HasPrefix(strings.TrimPrefix(version, "v"), release+".") {
@@ -149,14 +152,13 @@ func (cmd commands) versionAsked(release string) string {
 // repeats the flags that locate the node's files. It leaves them out, and is meant for the node itself, in two cases:
 // if ckpt reads a copy of the files, or if needsNode says that the fix needs to see the live node.
 func (cmd commands) fix(flags string, needsNode bool) Action {
-	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags, runsOnNode: true}
-	switch {
-	case cmd.Several: // "on the node" goes without saying
-	case cmd.Copied, needsNode:
-		a.where = onNode
-	default:
-		a.fixLine, a.runsOnNode = "ckpt fix"+cmd.Flags+flags, cmd.isOnNode()
+	if runsHere := !cmd.isCopy() && !needsNode; runsHere {
+		a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.Flags + flags, runsOnNode: cmd.isOnNode()}
 		return a.completedBy(cmd.commandHere)
+	}
+	a := Action{Kind: RunFix, fixLine: "ckpt fix" + cmd.PortableFlags + flags, runsOnNode: true}
+	if !cmd.Several { // in an answer about several nodes, "on the node" goes without saying
+		a.where = onNode
 	}
 	return a.completedBy(cmd.commandOnNode)
 }
@@ -169,7 +171,8 @@ func (a Action) completedBy(addPodList func(command string) string) Action {
 	return a
 }
 
-// withPodList returns a copy of a ckpt fix action that gets a new list of the pods of n, and accepts no loss.
+// withPodList returns a copy of a ckpt fix action in which kubectl pipes the pods of the node n into the command. The
+// copy does not have --allow-loss.
 func (a Action) withPodList(n *node.Snapshot) Action {
 	a.AllowLoss = false
 	return a.completedBy(func(command string) string { return WithPodList(command, n, a.runsOnNode) })

@@ -21,9 +21,11 @@ import (
 // An evictor makes the actions that take pods off the node, or have them created anew.
 type evictor struct{ *Scenario }
 
-// candidates returns the way to take pods off the node, as a list of at most one candidate. That is a drain, if
-// the plan has none yet and it may evict any of them; otherwise the pods are stopped by hand. An empty list of pods
-// means that it is unknown which have to go. A pod of a DaemonSet that could never come back is dealt with first.
+// candidates returns the way to take pods off the node, as a list of at most one candidate. If pods is empty, it is
+// unknown which pods have to go.
+//
+// The normal way is a drain. If the node is drained already, or a drain would leave all these pods running, they are
+// stopped by hand. Neither helps a DaemonSet's pod that could never come back, so its requests are changed first.
 func (ev evictor) candidates(pods []startup.Holder) []candidate {
 	remaining := filter(pods, ev.mayRun)
 	if unfit := ev.daemonsThatNeverFit(remaining); len(unfit) > 0 {
@@ -33,7 +35,8 @@ func (ev evictor) candidates(pods []startup.Holder) []candidate {
 		effect := ev.drainEffect(h.Pod)
 		return effect == inventory.Evicts || effect == inventory.MayLeave
 	}
-	if !ev.drained && (len(pods) == 0 || slices.ContainsFunc(remaining, drainMayEvict)) {
+	drainMayHelp := len(pods) == 0 || slices.ContainsFunc(remaining, drainMayEvict)
+	if drainMayHelp && !ev.drained {
 		return []candidate{{actions: []Action{ev.drain()}, needsKubelet: true}}
 	}
 	if stop := ev.stop(remaining); stop != nil {
@@ -45,7 +48,8 @@ func (ev evictor) candidates(pods []startup.Holder) []candidate {
 // startKubeletAction returns the instruction to start the kubelet. It has no effect in a simulation.
 func startKubeletAction() Action { return Action{Kind: StartService, Text: "start the kubelet"} }
 
-// podBeforeActions returns what is known of a pod before any action, which may be only its UID.
+// podBeforeActions returns what was known about a pod before any action was simulated. For an unknown pod, the result
+// has only the UID.
 func (ev evictor) podBeforeActions(uid string) *inventory.Pod {
 	return cmp.Or(ev.original().pods().Pod(uid), &inventory.Pod{UID: uid})
 }
@@ -55,9 +59,9 @@ func (ev evictor) drainEffect(uid string) inventory.DrainEffect {
 	return ev.podBeforeActions(uid).DrainEffect(ev.Node.Pods[uid].Name)
 }
 
-// drain returns the kubectl drain command for this node, with NODE if its name is unknown. It has --force only if
-// specs show a pod without a controller, for which kubectl would refuse. In a simulation, it leaves every pod running
-// that may be of a DaemonSet.
+// drain returns the action that runs kubectl drain for this node. The command has --force only if a pod is known to
+// have no controller, because kubectl would otherwise refuse to evict it. In a simulation, the action removes only the
+// pods that a drain is certain to evict.
 func (ev evictor) drain() Action {
 	command := "kubectl drain " + nodeArgument(ev.Node) + " --ignore-daemonsets --delete-emptydir-data"
 	var withoutController []startup.Holder
@@ -80,22 +84,25 @@ func (ev evictor) drain() Action {
 
 // costOfDeleting returns the sentence which warns that the given pods, which have no controller, will not come back
 // once kubectl deletes them. It is "" without pods.
-func costOfDeleting(n *node.Snapshot, bare []startup.Holder) string {
-	if len(bare) == 0 {
+func costOfDeleting(n *node.Snapshot, pods []startup.Holder) string {
+	if len(pods) == 0 {
 		return ""
 	}
-	return "kubectl deletes " + namedPods(n, bare) + " for good, because " + words.Plural(len(bare), "it has", "they have") + " no controller"
+	theyHave := words.Plural(len(pods), "it has", "they have")
+	return "kubectl deletes " + namedPods(n, pods) + " for good, because " + theyHave + " no controller"
 }
 
-// stop returns the actions that pause those of the pods that a drain leaves running.
+// stop returns the actions that stop the given pods by hand, as far as a drain may leave them running. There is one
+// action each for static pods, for pods of DaemonSets, and for pods that may belong to a DaemonSet. Each action's undo
+// lets its pods run again.
 func (ev evictor) stop(pods []startup.Holder) (actions []Action) {
 	for _, effect := range []inventory.DrainEffect{inventory.LeavesStatic, inventory.LeavesDaemonSet, inventory.MayLeave} {
-		some := filter(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) == effect })
-		if len(some) == 0 {
+		group := filter(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) == effect })
+		if len(group) == 0 {
 			continue
 		}
-		stopText, resumeText := ev.pauseInstructions(effect, some)
-		stop := ev.stopAction(stopText, some)
+		stopText, resumeText := ev.pauseInstructions(effect, group)
+		stop := ev.stopAction(stopText, group)
 		stop.undo = &Action{Kind: ResumePods, Text: resumeText, Pods: stop.Pods}
 		actions = append(actions, stop)
 	}
@@ -136,12 +143,13 @@ func (ev evictor) daemonsThatNeverFit(pods []startup.Holder) []startup.Holder {
 		effect := ev.drainEffect(h.Pod)
 		return effect == inventory.LeavesDaemonSet || effect == inventory.MayLeave
 	})
-	if len(daemons) == 0 || !ev.Start.Starts || ev.Node.Only != "" {
+	canSimulateAdmission := ev.Start.Starts && ev.Node.Only == ""
+	if len(daemons) == 0 || !canSimulateAdmission {
 		return nil
 	}
 	in := ev.startInput()
-	k := admission.New(&in, &ev.Start)
-	return filter(daemons, func(h startup.Holder) bool { return k.NeverFits(h.Pod) })
+	simulated := admission.New(&in, &ev.Start)
+	return filter(daemons, func(h startup.Holder) bool { return simulated.NeverFits(h.Pod) })
 }
 
 // changeRequests returns the instruction for pods that cannot run on the node with their present requests.
@@ -155,11 +163,11 @@ func (ev evictor) changeRequests(pods []startup.Holder) Action {
 // removePods changes the snapshot n as if the kubelet had stopped some pods. isRemoved selects them by UID. Of the
 // state files, only cpu_manager_state loses their entries; the others may keep them until the next pod is admitted.
 func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) {
-	if !n.Running.ListsAllPods() {
+	if !n.Running.ListsAllPods() { // the simulation needs a list from which to remove the pods
 		n.Running = presumedRunning(ev.original().pods())
 	}
 	n.Running = n.Running.Without(isRemoved)
-	n.Accepted = nil
+	n.Accepted = nil // losses that were accepted earlier are no longer reported
 	n.Specs.ByUID = maps.Clone(n.Specs.ByUID)
 	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return isRemoved(uid) })
 	if blob := ev.cpuFileWithout(n, isRemoved); blob != nil {
@@ -171,18 +179,19 @@ func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) 
 // every pod runs that may still run, and that nothing is known of its containers.
 func presumedRunning(inv *inventory.Inventory) *holdings.Observed {
 	isPinned := func(c inventory.Container) bool { return !c.Assigned.CPUs.IsEmpty() || c.Assigned.Memory != nil }
-	o := &holdings.Observed{Alive: true}
+	observed := &holdings.Observed{Alive: true}
 	for _, pod := range inv.Pods {
+		if !inv.MayRun(pod.UID) {
+			continue
+		}
 		presumed := running.Pod{UID: pod.UID, Unknown: "its containers are not known"}
-		switch {
-		case !inv.MayRun(pod.UID):
-		case slices.ContainsFunc(pod.Containers, isPinned):
-			o.Pods = append(o.Pods, presumed)
-		default:
-			o.Shared = append(o.Shared, presumed)
+		if slices.ContainsFunc(pod.Containers, isPinned) {
+			observed.Pods = append(observed.Pods, presumed)
+		} else {
+			observed.Shared = append(observed.Shared, presumed)
 		}
 	}
-	return o
+	return observed
 }
 
 // cpuFileWithout returns the bytes of n's cpu_manager_state as the installed kubelet writes it after some pods have
@@ -196,7 +205,7 @@ func (ev evictor) cpuFileWithout(n *node.Snapshot, isRemoved func(uid string) bo
 	st, _ := remedy.WithoutCPUsOf(*old, isRemoved)
 	st.Baselines = old.Baselines // the simulation frees only the assignments
 	writer := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, ev.Start.Release), n.Gates)
-	blob, _ := kubelet.Encode(st, writer.Release, writer.FormatGates()) // nil if it could not have written this
+	blob, _ := kubelet.Encode(st, writer.Release, writer.FormatGates()) // nil if that kubelet cannot write this state
 	return blob
 }
 

@@ -28,15 +28,19 @@ func (ed editor) set(field, value string) Action {
 // setting, a flag, or a YAML file.
 func (ed editor) setAt(place config.Place, field, value string) Action {
 	a, where := editAction(ed.Node, SetConfig, place, field, strings.Trim(value, `"`))
-	switch group, key, nested := strings.Cut(field, "."); {
+	group, key, nested := strings.Cut(field, ".")
+	isFlag := a.Flag != ""
+	// k3s and RKE2 list the kubelet's flags in a YAML file, without their dashes.
+	isInFlagList := isFlag && ed.Node.FlagList != "" && path.Ext(a.File) == ".yaml"
+	switch {
 	case isBottlerocketSetting(ed.Node, a):
 		a.Flag, a.Text = "", ed.bottlerocketInstruction(a)
-	case a.Flag != "" && nested:
+	case isFlag && nested:
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
-	case a.Flag != "" && ed.Node.FlagList != "" && path.Ext(a.File) == ".yaml":
+	case isInFlagList:
 		name := strings.TrimPrefix(a.Flag, "--")
 		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, ed.Node.FlagList, name, config.FlagValue(a.Flag, a.Value))
-	case a.Flag != "":
+	case isFlag:
 		a.Text = fmt.Sprintf("in %s set %s=%s", where, a.Flag, config.FlagValue(a.Flag, a.Value))
 	case nested:
 		a.Text, a.YAML = fmt.Sprintf("in %s under %s set %s: %s", where, group, key, value), value
@@ -64,7 +68,7 @@ func (ed editor) remove(field string) Action {
 		a.Flag, a.Text = "", ed.bottlerocketInstruction(a)
 	case a.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s remove %s from %s", where, key, a.Flag)
-	case nested:
+	case nested: // the text is kept in two parts, so that removals of several keys can be printed as one line
 		a.lead, a.key = fmt.Sprintf("in %s under %s remove ", where, group), key
 		a.Text = a.lead + a.key
 	default:
@@ -81,25 +85,28 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where
 }
 
-// placeOf returns the file or flag that sets a field now or, if none does, where it would be set. On a node without
-// configuration files that is a flag.
+// placeOf returns the file or flag that sets a field now. If nothing sets the field, it returns the place to add it:
+// a configuration file if the kubelet has any, and otherwise the field's flag.
 func placeOf(n *node.Snapshot, field string) config.Place {
 	place := n.Source.Place(field)
-	if place == (config.Place{}) && n.Origin != node.Presumed && n.Source.Dir == nil {
+	hasNoPlace := place == config.Place{}
+	mayHaveConfigFile := n.Origin == node.Presumed || n.Source.Dir != nil // Dir is the directory of drop-ins
+	if hasNoPlace && !mayHaveConfigFile {
 		place.Flag = config.FlagFor(field)
 	}
 	return place
 }
 
-// persistentLocation says where an operator has to change the setting at place so that the node does not overwrite it.
-// where is a phrase for the instruction. file is the same as a path, or empty if the place is no file on the node.
+// persistentLocation says where an operator has to change the setting at place. If the node generates the file that has
+// the setting, an edit of that file would be overwritten, so the result names what the file is generated from.
+//
+// where is a phrase for the instruction. file is the path of the file to edit, or "" if there is no such file.
 func persistentLocation(n *node.Snapshot, place config.Place) (where, file string) {
 	file = place.File
-	switch {
-	case place.Flag != "":
+	if place.Flag != "" {
 		file = n.FlagFile(place.Flag)
-	case n.Origin == node.Presumed:
-		file = cmp.Or(file, node.ConfigFile)
+	} else if file == "" && n.Origin == node.Presumed { // the command line is unknown, so the usual file is assumed
+		file = node.ConfigFile
 	}
 	switch {
 	case file != "" && !n.IsGenerated(file):
@@ -141,25 +148,23 @@ func lineAction(snap *node.Snapshot, arg, instruction string, change func(config
 // name, and its Value the right one.
 func respellAction(snap *node.Snapshot, m config.Misspelling) Action {
 	where, file := persistentLocation(snap, config.Place{File: m.File})
-	return Action{Kind: CorrectConfig, File: file, Field: m.Name, Value: m.Meant, Text: "in " + where + " change " + m.Name + " to " + m.Meant,
+	text := "in " + where + " change " + m.Name + " to " + m.Meant
+	return Action{Kind: CorrectConfig, File: file, Field: m.Name, Value: m.Meant, Text: text,
 		effect: func(n *node.Snapshot) { respell(n, m) }}
 }
 
-// settingActions returns the actions that make the user's --set changes in the node's configuration. It skips values
-// that the node already has, fields that one of the other actions edits, and a field that a later --set sets again. A
-// --set that names a flag is kept even if that flag is repeated.
+// settingActions returns the actions that make the user's --set changes in the node's configuration. It skips a change
+// if the node already has that value, or if one of the actions in others edits the same field.
 func (ed editor) settingActions(others []Action) (actions []Action) {
 	for i, setting := range ed.Settings {
 		field, value, _ := strings.Cut(setting, "=")
 		isFlag := strings.Contains(field, "-") && !strings.Contains(field, ".") // such as max-pods, not maxPods
-		setsSameField := func(a Action) bool {
-			asFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+field
-			return a.Field == field || asFlag
+		isSetAgain := slices.ContainsFunc(ed.Settings[i+1:], func(later string) bool { return strings.HasPrefix(later, field+"=") })
+		isOverridden := isSetAgain && !isFlag // the values of a repeated flag can add up
+		if isOverridden || anySetsField(others, field) || ed.Node.OwnSource.Has(setting, ed.Start.Release) {
+			continue
 		}
-		setAgain := slices.ContainsFunc(ed.Settings[i+1:], func(later string) bool { return strings.HasPrefix(later, field+"=") })
 		switch {
-		case slices.ContainsFunc(others, setsSameField), setAgain && !isFlag:
-		case ed.Node.OwnSource.Has(setting, ed.Start.Release):
 		case isFlag:
 			where, file := persistentLocation(ed.Node, config.Place{Flag: "--" + field})
 			actions = append(actions, Action{Kind: SetConfig, File: file, Field: field, Value: value, Flag: "--" + field,
@@ -173,6 +178,18 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
+// anySetsField reports whether any of the actions edits the named setting. name is a field such as maxPods, or a flag
+// without its dashes, such as max-pods.
+func anySetsField(actions []Action, name string) bool {
+	for _, a := range actions {
+		editsWholeFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+name
+		if a.Field == name || editsWholeFlag {
+			return true
+		}
+	}
+	return false
+}
+
 // editsAskedField reports whether an action edits a field that a --set change is about.
 func (ed editor) editsAskedField(a Action) bool { return a.edit != nil && ed.asksAbout(a.Field) }
 
@@ -180,56 +197,66 @@ func (ed editor) editsAskedField(a Action) bool { return a.edit != nil && ed.ask
 // file, for which ckpt knows no right value. If kubeadm's configuration file cannot be read, the action has kubeadm
 // write it again.
 func (ed editor) manualCorrection(p problem.Problem) Action {
-	place := placeOf(ed.Node, p.Field)
-	switch {
-	case p.Cause == problem.BadArgument:
+	if p.Cause == problem.BadArgument {
 		where, file := persistentLocation(ed.Node, config.Place{Flag: cmp.Or(p.Arg, p.Field)})
 		return Action{Kind: CorrectConfig, File: file, Text: "in " + where + " correct " + ed.argumentPhrase(p)}
-	case p.Cause == problem.BadValue:
-		place = config.Place{File: p.File}
-	case p.Field == "" && p.File == node.ConfigFile && ed.Node.UsesKubeadm() && ed.Node.Source.Main.Err != "":
-		return kubeadmConfigAction(ed.Node)
-	case p.Field == "" && p.File != "":
+	}
+	if isAboutWholeFile := p.File != "" && p.Field == "" && p.Cause != problem.BadValue; isAboutWholeFile {
+		isKubeadmFile := p.File == node.ConfigFile && ed.Node.UsesKubeadm()
+		if isKubeadmFile && ed.Node.Source.Main.Err != "" {
+			return kubeadmConfigAction(ed.Node)
+		}
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
+	}
+	place := placeOf(ed.Node, p.Field)
+	if p.Cause == problem.BadValue { // the problem names the file that has the value
+		place = config.Place{File: p.File}
 	}
 	where, file := persistentLocation(ed.Node, place)
 	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")
 	return Action{Kind: CorrectConfig, File: file, Field: p.Field, Text: "in " + where + " correct " + setting}
 }
 
-// argumentPhrase names the refused argument by its flag, or by its position in the line as the operator sees it before
-// any edit. It never repeats the argument, which may hold a secret. Masked arguments look alike, so it may name several.
+// argumentPhrase names the argument that the kubelet refuses, by its flag or its position in the unedited command line.
+// It never quotes the argument, which may hold a secret. If the argument occurs more than once, as masked secrets do,
+// the phrase lists the positions.
 func (ed editor) argumentPhrase(p problem.Problem) string {
 	if p.Arg == "" {
 		return p.Field
 	}
-	var all []string
-	for _, at := range ed.original().Node.Source.Line.Positions(p.Arg) {
-		flag := at.Flag
-		if at.Occurrence > 0 {
-			flag = "the " + ordinal(at.Occurrence) + " " + flag
-		}
-		switch {
-		case at.Flag == "":
-			all = append(all, "the kubelet's "+ordinal(at.After)+" argument")
-		case at.After == 0:
-			all = append(all, flag)
-		case at.After == 1:
-			all = append(all, "the argument after "+flag)
-		default:
-			all = append(all, "the "+ordinal(at.After)+" argument after "+flag)
-		}
+	var phrases []string
+	for _, position := range ed.original().Node.Source.Line.Positions(p.Arg) {
+		phrases = append(phrases, positionPhrase(position))
 	}
-	const most = 4
-	if len(all) > most {
-		all = append(all[:most-1], strconv.Itoa(len(all)-most+1)+" more like them")
+	const maxPhrases = 4
+	if len(phrases) > maxPhrases {
+		named, rest := phrases[:maxPhrases-1], phrases[maxPhrases-1:]
+		phrases = append(named, strconv.Itoa(len(rest))+" more like them")
 	}
-	return cmp.Or(words.And(all...), "the argument that the kubelet refuses")
+	return cmp.Or(words.And(phrases...), "the argument that the kubelet refuses")
+}
+
+// positionPhrase describes a position in the kubelet's command line, such as "the 2nd argument after --node-labels".
+func positionPhrase(at config.Position) string {
+	if at.Flag == "" {
+		return "the kubelet's " + ordinal(at.After) + " argument"
+	}
+	flag := at.Flag
+	if isRepeated := at.Occurrence > 0; isRepeated {
+		flag = "the " + ordinal(at.Occurrence) + " " + flag
+	}
+	switch at.After {
+	case 0: // the position is the flag itself, or its value
+		return flag
+	case 1:
+		return "the argument after " + flag
+	}
+	return "the " + ordinal(at.After) + " argument after " + flag
 }
 
 // kubeadmConfigAction returns the action that has kubeadm write the kubelet's missing configuration file.
 func kubeadmConfigAction(n *node.Snapshot) Action {
-	if len(n.Files) == 0 && !n.HadPods {
+	if isNewNode := len(n.Files) == 0 && !n.HadPods; isNewNode {
 		return Action{Kind: Manual, Text: "run kubeadm init or kubeadm join, which writes the configuration file"}
 	}
 	// kubeadm backs the file up before it writes, and fails if there is none.
@@ -240,5 +267,6 @@ func kubeadmConfigAction(n *node.Snapshot) Action {
 // mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.
 // Talos adds its defaults to systemReserved only while no key is set, so the other keys may lose their values.
 func mayDropTalosDefaults(n *node.Snapshot, a Action) bool {
-	return n.Distribution == "Talos" && a.File == "" && a.Flag == "" && strings.HasPrefix(a.Field, "systemReserved.")
+	editsMachineConfig := n.Distribution == "Talos" && a.File == "" && a.Flag == ""
+	return editsMachineConfig && strings.HasPrefix(a.Field, "systemReserved.")
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// reservationsOf returns the values of the fields that reserve a resource.
+// reservationsOf returns the configured values of the three fields that reserve a resource, such as "memory", by the
+// path of the field. A field that is not set has the value "".
 func (ed editor) reservationsOf(resource string) map[string]string {
 	c := ed.settings()
 	return map[string]string{
@@ -24,7 +25,8 @@ func (ed editor) reservationsOf(resource string) map[string]string {
 	}
 }
 
-// largestReservation returns the field that reserves most of a resource, and its value.
+// largestReservation returns the field that reserves most of a resource, and its value. If no field reserves a positive
+// amount, it returns that of kubeReserved.
 func (ed editor) largestReservation(resource string) (field, amount string) {
 	amounts := ed.reservationsOf(resource)
 	field = "kubeReserved." + resource
@@ -37,13 +39,9 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 	return field, amounts[field]
 }
 
-// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, and leave some CPUs for the
-// shared pool. wanted are the CPUs that the operator would like to reserve, and may be empty. count is how many CPUs to
-// reserve if those cannot be used.
-//
-// In order, it tries the state file's strictly reserved CPUs, wanted itself, the free whole cores in wanted, any whole
-// cores with count CPUs, the free part of wanted, one core, and one CPU. Whole cores are preferred because a split core
-// is useless to pods that need full ones.
+// reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, the preferred one first.
+// wanted are the CPUs that the operator would like to reserve, and may be empty. count is how many CPUs to reserve if
+// those cannot be used. Whole cores are preferred, because a split core is useless to pods that need full ones.
 func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := unassignedCPUs(ed.Node)
 	wantedAndFree := wanted.Intersection(free)
@@ -51,20 +49,25 @@ func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candid
 	if !wanted.IsEmpty() && wanted.IsSubsetOf(free) {
 		choices = append(choices, wanted)
 	}
-	choices = append(choices, wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size()), wholeCores(ed.Node, free, count))
-	choices = append(choices, wantedAndFree, wholeCores(ed.Node, free, 1))
-	choices = append(choices, cpuset.New(free.List()[:min(1, free.Size())]...))
+	wantedCores := wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size())
+	anyCores := wholeCores(ed.Node, free, count)
+	oneCore := wholeCores(ed.Node, free, 1)
+	choices = append(choices, wantedCores, anyCores, wantedAndFree, oneCore)
+	if !free.IsEmpty() {
+		choices = append(choices, cpuset.New(free.List()[0]))
+	}
 	for i, choice := range choices {
 		starvesSharedPods := free.IsSubsetOf(choice) && free.Size() > 1
-		if !choice.IsEmpty() && !starvesSharedPods && !slices.ContainsFunc(choices[:i], choice.Equals) {
+		isRepeat := slices.ContainsFunc(choices[:i], choice.Equals)
+		if !choice.IsEmpty() && !starvesSharedPods && !isRepeat {
 			all = append(all, changing(ed.set("reservedSystemCPUs", strconv.Quote(choice.String()))))
 		}
 	}
 	return all
 }
 
-// wholeCores returns the machine's first cores that lie entirely in within, as many as it takes to reach count CPUs;
-// fewer if there are not enough.
+// wholeCores picks whole cores from the CPUs in within, in the machine's order, until it has at least count CPUs. It
+// returns their CPUs, which are fewer than count if there are not enough such cores.
 func wholeCores(snap *node.Snapshot, within cpuset.CPUSet, count int) cpuset.CPUSet {
 	var cpus []int
 	for _, n := range snap.Machine.Nodes {
@@ -103,19 +106,21 @@ func (ed editor) strictlyReservedCPUs() cpuset.CPUSet {
 }
 
 // smallerReservations returns candidates that lower the largest CPU reservation, for a kubelet that picks the reserved
-// CPUs itself. The first lowers it by excessCPUs. The next halves that result, in whole CPUs, and the last reserves at
-// most one CPU. Amounts that are not positive are left out.
+// CPUs itself. The first lowers it by excessCPUs. The others go further, in case that is not enough.
 func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
+	const oneCPU = 1000 // all amounts are in thousandths of a CPU
+	const milliScale, inThousandths = -3, true
 	field, amount := ed.largestReservation("cpu")
-	q, _ := quantity.Parse(amount) // zero if it is not set
-	milli, _ := q.Scaled(-3)
-	const oneCPU = 1000
-	lower := milli - int64(excessCPUs)*oneCPU
-	halved := lower / (2 * oneCPU) * oneCPU
-	const inThousandths = true
-	for _, milliCPUs := range slices.Compact([]int64{lower, halved, min(lower, oneCPU)}) {
+	parsed, _ := quantity.Parse(amount) // zero if it is not set
+	current, _ := parsed.Scaled(milliScale)
+	lowered := current - int64(excessCPUs)*oneCPU
+	halved := lowered / 2
+	halved -= halved % oneCPU // round down to whole CPUs
+	atMostOne := min(lowered, oneCPU)
+	for _, milliCPUs := range slices.Compact([]int64{lowered, halved, atMostOne}) {
 		if milliCPUs > 0 {
-			all = append(all, changing(ed.setText(field, quantity.New(milliCPUs, inThousandths, quantity.DecimalSI).String())))
+			value := quantity.New(milliCPUs, inThousandths, quantity.DecimalSI).String()
+			all = append(all, changing(ed.setText(field, value)))
 		}
 	}
 	return all

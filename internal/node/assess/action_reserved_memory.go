@@ -22,7 +22,8 @@ type reservationKey struct {
 	resource string
 }
 
-// recordedReservations returns reservedMemory as it was when memory_manager_state was written.
+// recordedReservations returns reservedMemory as it was when memory_manager_state was written. It leaves out NUMA nodes
+// that the machine no longer has.
 func recordedReservations(snap *node.Snapshot) reservations {
 	all := reservations{}
 	st := snap.MemoryState()
@@ -83,6 +84,7 @@ func firstNUMANode(n *node.Snapshot) int {
 	return 0
 }
 
+// total returns how many bytes of a resource are reserved on all NUMA nodes together.
 func (r reservations) total(resource string) (sum uint64) {
 	for key, bytes := range r {
 		if key.resource == resource {
@@ -92,8 +94,9 @@ func (r reservations) total(resource string) (sum uint64) {
 	return sum
 }
 
-// withTotal returns a copy of r in which a resource adds up to total, by changing its amount on one NUMA node. If the
-// other nodes alone exceed total, their entries are dropped.
+// withTotal returns a copy of r in which the reservations of a resource add up to total. The given NUMA node gets
+// whatever the other NUMA nodes leave of total. If those already exceed total, they lose their reservations of the
+// resource, and the given node gets all of it.
 func (r reservations) withTotal(resource string, total uint64, node int) reservations {
 	changed, key := maps.Clone(r), reservationKey{node, resource}
 	delete(changed, key)

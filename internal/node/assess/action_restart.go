@@ -16,17 +16,21 @@ func (ev evictor) restart(pods []startup.Holder) []Action {
 	return append([]Action{startKubeletAction()}, ev.recreate(pods)...)
 }
 
-// recreate returns the actions that have pods created and admitted anew. They name the pods if these are few or a
-// drain may leave some running; otherwise they are a drain.
+// recreate returns the actions that have pods deleted, so that they are created and admitted anew. A few pods are
+// deleted one by one. For many or unknown pods, the node is drained and uncordoned, unless a drain may leave any of them
+// running.
 func (ev evictor) recreate(pods []startup.Holder) []Action {
 	pods = ev.withoutEvicted(pods)
-	outlivesDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })
+	mayOutliveDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })
 	areFew := len(pods) > 0 && len(pods) <= maxNamedPods
-	if areFew || outlivesDrain {
+	if areFew || mayOutliveDrain {
 		return ev.recreateEach(pods)
 	}
+	// This drain comes after the kubelet's start, so it is of the kind RestartPods.
 	drain := ev.drain()
-	return []Action{{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}, *drain.undo}
+	restart := Action{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}
+	uncordon := *drain.undo
+	return []Action{restart, uncordon}
 }
 
 // recreateEach returns the actions that have exactly these pods created and admitted anew.
@@ -49,7 +53,8 @@ func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
 	if unnamed != nil {
 		actions = append(actions, Action{Kind: RestartPods, Text: "restart " + namedPods(ev.Node, unnamed), Pods: ev.podsOf(unnamed)})
 	}
-	if static != nil { // kubectl would delete only the mirror pod, and the kubelet admits no pod again whose containers are stopped
+	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
+	if static != nil {
 		text := "move the " + words.Plural(len(static), "manifest", "manifests") + " of " + namedPods(ev.Node, static) +
 			" out of " + ev.manifestDir() +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
@@ -58,25 +63,25 @@ func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
 	return actions
 }
 
-// deletePods returns the command that deletes pods of one namespace, so that their controllers create them again.
-// Unlike a drain, it does not refuse a pod that has none.
+// deletePods returns the command that deletes pods of one namespace, so that their controllers create them again. The
+// command also deletes pods without a controller, so the action warns of pods that will not or may not come back.
 func (ev evictor) deletePods(namespace string, pods []startup.Holder) Action {
 	var names []string
-	var bare []startup.Holder
-	risk := ""
+	var withoutController []startup.Holder
+	warning := ""
 	for _, h := range pods {
 		names = append(names, ev.Node.Pods[h.Pod].Name)
 		switch ev.podBeforeActions(h.Pod).Controller() {
 		case inventory.NoController:
-			bare = append(bare, h)
+			withoutController = append(withoutController, h)
 		case "": // it is not known whether the pod has a controller
-			risk = "a deleted pod comes back only if it has a controller"
+			warning = "a deleted pod comes back only if it has a controller"
 		}
 	}
 	slices.Sort(names)
 	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" "+strings.Join(names, " "), nil)
 	a.Pods = ev.podsOf(pods)
-	a.cost = costOfDeleting(ev.Node, bare)
-	a.note = risk
+	a.cost = costOfDeleting(ev.Node, withoutController)
+	a.note = warning
 	return a
 }

@@ -6,10 +6,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// pinningAdvice returns a note that names the running pods whose memory stays unpinned at the first start with
-// the Static policy, and the actions that recreate them. Both are empty if there is no such pod.
+// pinningAdvice is for the first start with the Static memory policy, which does not pin the memory of pods that already
+// run. It returns a note that names those pods, and the actions that recreate them. Both are empty if there is no such
+// pod, or if the question is about a single file.
 func (ev evictor) pinningAdvice() (note string, actions []Action) {
-	isFirstStart := ev.Start.Memory != nil && len(ev.Start.Memory.Entries) == 0 // otherwise, a missing entry is a warning
+	isFirstStart := ev.Start.Memory != nil && len(ev.Start.Memory.Entries) == 0
 	if ev.File != "" || !isFirstStart {
 		return "", nil
 	}
@@ -20,18 +21,19 @@ func (ev evictor) pinningAdvice() (note string, actions []Action) {
 	note = "the memory of " + namedPods(ev.Node, pods) + " is not pinned to NUMA nodes until " +
 		words.Plural(len(pods), "the pod is", "the pods are") + " recreated"
 	// Unpinned memory is no reason to delete a pod for good.
-	var managed, bare []startup.Holder
+	var managed, withoutController []startup.Holder
 	for _, h := range pods {
 		if pod := ev.podBeforeActions(h.Pod); pod.Controller() == inventory.NoController && !pod.IsStatic() {
-			bare = append(bare, h)
+			withoutController = append(withoutController, h)
 		} else {
 			managed = append(managed, h)
 		}
 	}
 	actions = ev.recreateEach(managed)
-	if bare != nil {
-		text := "recreate " + namedPods(ev.Node, bare) + " by hand, since " + words.Plural(len(bare), "it has", "they have") + " no controller"
-		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(bare)})
+	if withoutController != nil {
+		theyHave := words.Plural(len(withoutController), "it has", "they have")
+		text := "recreate " + namedPods(ev.Node, withoutController) + " by hand, since " + theyHave + " no controller"
+		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(withoutController)})
 	}
 	return note, actions
 }

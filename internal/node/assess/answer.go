@@ -65,7 +65,8 @@ func AnswerFor(s *Scenario) Answer {
 	a := Answer{Release: ch.Start.Release, Start: ch.Start, Gap: ch.evidence().gap(), scenario: s, found: ch.problems()}
 	// If ckpt cannot simulate the node's release, it has simulated the nearest one. The answer still names the node's
 	// own.
-	if own := ch.Node.Kubelet.Minor(); own != "" && len(ch.Node.Releases) == 0 {
+	asksAboutOwnRelease := len(ch.Node.Releases) == 0
+	if own := ch.Node.Kubelet.Minor(); own != "" && asksAboutOwnRelease {
 		a.Release, a.Start.Release = own, own
 	}
 	switch {
@@ -103,6 +104,7 @@ func (a *Answer) wordingAroundActions() Wording {
 	return w
 }
 
+// hasFound reports whether the checks found a problem or warning with the code of the given finding.
 func (a *Answer) hasFound(row finding.Row) bool {
 	return slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == row.Code })
 }

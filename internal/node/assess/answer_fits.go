@@ -8,25 +8,24 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
-	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// simulateNewPod returns whether this release would admit a new pod, and a clause that says what that verdict assumes,
-// if anything. If only the --set changes make the state files unfit, it assumes that ckpt fix or a drain has come
-// first. Otherwise the verdict is unknown if the kubelet does not start, a state file has a problem, or evidence is
-// missing.
+// simulateNewPod returns whether this release would admit a new pod. assumes is a clause that says what the verdict
+// takes for granted, or "". The verdict is unknown if the kubelet does not start, a state file has a problem, or
+// evidence is missing.
 func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes string) {
 	s := a.scenario
 	hasSettings := len(s.Settings) > 0
 	hasBadFile := slices.ContainsFunc(a.Problems, func(p Problem) bool { return spoilsStateFile(p.Problem) })
+	// If only the --set changes make the files unfit, assume that the operator adapts them with ckpt fix or a drain.
+	if hasSettings && hasBadFile && hasGoodFilesWithoutSettings(s) {
+		if prepared, preparation := a.prepareForSettings(); prepared != nil {
+			return offerPod(prepared, pod), preparation
+		}
+	}
 	verify := "ckpt verify"
 	if hasSettings {
 		verify += " with the same --set"
-	}
-	if hasSettings && hasBadFile && hasGoodFilesWithoutSettings(s) {
-		if prepared, step := a.prepareForSettings(); prepared != nil {
-			return offerPod(prepared, pod), step
-		}
 	}
 	switch {
 	case a.Stops:
@@ -56,12 +55,15 @@ func spoilsStateFile(p problem.Problem) bool { return p.File != "" && !isReadmis
 // hasGoodFilesWithoutSettings reports whether the kubelet would start, and find no fault with its state files, without
 // the --set changes.
 func hasGoodFilesWithoutSettings(s *Scenario) bool {
-	now := s.derived(new(*s.Node))
-	now.Node.Config, now.Settings = now.Node.Configured, nil
-	if now.simulateStart() == nil || !now.Start.Starts {
+	snap := *s.Node
+	snap.Config = snap.Configured // the node's own configuration
+	unchanged := s.derived(&snap)
+	unchanged.Settings = nil
+	if unchanged.simulateStart() == nil || !unchanged.Start.Starts {
 		return false
 	}
-	return !slices.ContainsFunc(decisiveProblems(newChecker(now).problems()), spoilsStateFile)
+	problems := decisiveProblems(newChecker(unchanged).problems())
+	return !slices.ContainsFunc(problems, spoilsStateFile)
 }
 
 // prepareForSettings returns the scenario after the state files have been made to fit the --set changes, and a clause
@@ -72,9 +74,8 @@ func (a *Answer) prepareForSettings() (prepared *Scenario, assumption string) {
 	// Under another policy, the files do not show what the running pods would get.
 	changesPolicy := a.hasFound(finding.PolicyChanged)
 	plan := s.fixPlan()
-	keepsPods := plan != nil && len(plan.Changes) > 0 && plan.After.Starts &&
-		!slices.ContainsFunc(plan.Changes, func(c remedy.Change) bool { return c.Lossy() })
-	if keepsPods && !changesPolicy && a.Gap == nil {
+	fixesWithoutLoss := plan != nil && len(plan.Changes) > 0 && plan.After.Starts && !plan.Lossy()
+	if fixesWithoutLoss && !changesPolicy && a.Gap == nil {
 		return s.afterFix(plan), "ckpt fix has adapted the state files to the change"
 	}
 	if drained := withoutPods(s); drained != nil && drained.Start.Starts {
@@ -86,7 +87,8 @@ func (a *Answer) prepareForSettings() (prepared *Scenario, assumption string) {
 // withoutPods returns the scenario once every pod has left, even those that a drain leaves running, and ckpt fix has
 // adapted the files. It returns nil if the start cannot be simulated.
 func withoutPods(s *Scenario) *Scenario {
-	evictAll := Action{Kind: Drain, effect: func(n *node.Snapshot) { evictor{s}.removePods(n, func(string) bool { return true }) }}
+	everyPod := func(string) bool { return true }
+	evictAll := Action{Kind: Drain, effect: func(n *node.Snapshot) { evictor{s}.removePods(n, everyPod) }}
 	empty := afterActions(s, []Action{evictAll})
 	if empty == nil {
 		return nil

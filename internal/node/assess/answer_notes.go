@@ -15,30 +15,34 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// kubeadmNote warns that kubeadm upgrade overwrites the kubelet's configuration file, if the answer edits that file, or
-// is about another release and rests on a static policy in it. Otherwise it is "".
+// kubeadmNote returns a warning that kubeadm upgrade overwrites the kubelet's configuration file, or "" if that does not
+// matter. It matters if the answer advises an edit of that file. It also matters if the answer is about another
+// release, and that file sets a static policy.
 func (an answerer) kubeadmNote(a *Answer) string {
 	const overwrites = "kubeadm upgrade overwrites " + node.ConfigFile
-	n, c := an.Node, an.settings()
+	n, settings := an.Node, an.settings()
 	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
 	isMinikube := strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
-	editsFile := slices.ContainsFunc(a.Actions, func(do Action) bool { return do.File == node.ConfigFile })
-	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
-	hasPolicy := (c.StaticCPU() && isInFile("cpuManagerPolicy")) || (c.StaticMemory() && isInFile("memoryManagerPolicy"))
-	switch {
-	case !n.UsesKubeadm(), isMinikube:
-	case editsFile:
+	if !n.UsesKubeadm() || isMinikube {
+		return ""
+	}
+	editsFile := slices.ContainsFunc(a.Actions, func(action Action) bool { return action.File == node.ConfigFile })
+	if editsFile {
 		return overwrites + ", so also make the change in the ConfigMap kubelet-config (for all nodes), " +
 			"or in kubeletconfiguration.yaml in the directory that you give to kubeadm's --patches"
-	case hasPolicy && isOtherRelease(n, an.Start.Release):
+	}
+	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
+	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")
+	setsStaticMemory := settings.StaticMemory() && isInFile("memoryManagerPolicy")
+	if (setsStaticCPU || setsStaticMemory) && isOtherRelease(n, an.Start.Release) {
 		return overwrites + "; unless your settings are in a patch or in the ConfigMap kubelet-config, " +
 			"run ckpt verify again before the kubelet restarts"
 	}
 	return ""
 }
 
-// PodListNote says why the list of pods that was given does not show which pods the node has; "" if it does, or if
-// there is none.
+// PodListNote returns a note that says why the list of pods from --pods could be used only in part. It returns "" if
+// the whole list was used, or if none was given.
 func PodListNote(n *node.Snapshot) string {
 	switch {
 	case n.Specs.NamesOnly:
@@ -60,42 +64,46 @@ func PodListNote(n *node.Snapshot) string {
 	return note
 }
 
-// restartNotes name the pods and containers that the start restarts or stops without taking an assignment from them.
+// restartNotes returns notes on the pods and containers that the starting kubelet restarts or stops, although they lose
+// no assignment. It returns nil unless the question is about the whole node, and the kubelet starts.
 func (an answerer) restartNotes() (notes []string) {
 	if an.File != "" || !an.Start.Starts || an.Node.Only != "" {
 		return nil
 	}
-	out := an.simulateAdmission()
+	outcome := an.simulateAdmission()
 	noteIfAny := func(text string, pods []startup.Holder) {
 		if len(pods) > 0 {
 			notes = append(notes, text+namedPods(an.Node, pods))
 		}
 	}
-	noteIfAny("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(out.Replaced))
+	noteIfAny("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(outcome.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
 		noteIfAny("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
 	}
-	const unrecorded = "the kubelet restarts containers with resizePolicy RestartContainer, because " + startup.ActuatedPods + " does not list them"
-	switch {
-	case out.Restarts.All:
+	if outcome.Restarts.All {
 		return append(notes, "the kubelet restarts all containers, because 1.31 changed how they are compared with their specs")
-	case out.Restarts.PolicyUnknown != nil:
-		notes = append(notes, unrecorded)
-	default:
-		noteIfAny(unrecorded+": ", holdersOf(out.Restarts.Resized))
 	}
-	return addOnce(notes, an.newBinaryNote(out.Replaced))
+	const resizeNote = "the kubelet restarts containers with resizePolicy RestartContainer, because " +
+		startup.ActuatedPods + " does not list them"
+	if outcome.Restarts.PolicyUnknown != nil { // not all pods with that policy are known, so none is named
+		notes = append(notes, resizeNote)
+	} else {
+		noteIfAny(resizeNote+": ", holdersOf(outcome.Restarts.Resized))
+	}
+	return addOnce(notes, an.newBinaryNote(outcome.Replaced))
 }
 
-// newBinaryNote names the restarts that may follow if the kubelet's binary was replaced since its last start. Nothing
-// on the node records the release of the old binary. The note leaves out the pods that restart in any case, and is ""
-// if there is nothing to say.
+// newBinaryNote returns a note on the restarts that may follow if the kubelet's binary was replaced since its last
+// start, or "" if there are none. The note is conditional, because nothing records the release of the old binary.
+// restarted are the UIDs of static pods that restart in any case, and that the note leaves out.
 func (an answerer) newBinaryNote(restarted []string) string {
 	n := an.Node
-	if !n.Since.Binary || !n.Running.HasRunningPods() {
+	isBinaryReplaced := n.Since.Binary
+	if !isBinaryReplaced || !n.Running.HasRunningPods() {
 		return ""
 	}
 	const replaced = "the kubelet's binary was replaced; if the old one was "
+	// A kubelet restarts all containers if it hashes their specs differently from the release that started them.
 	if other := admission.NeighbourWithOtherHash(an.Start.Release); other != "" {
 		return replaced + other + ", the kubelet restarts all containers"
 	}
@@ -112,18 +120,22 @@ func (an answerer) newBinaryNote(restarted []string) string {
 	return replaced + "from another minor release, the kubelet restarts static pods: " + namedPods(n, static)
 }
 
-// notesOnEditedConfig name the signs of trouble in settings that ckpt does not check, if the configuration was edited
-// after the kubelet's last start. An edit alone gets no note.
+// notesOnEditedConfig returns notes on two things that ckpt could not check, and that an edit of the configuration may
+// have broken: raised thresholds for disk space, and the container runtime's endpoint. It returns nil unless the
+// configuration was edited after the kubelet's last start.
 func (an answerer) notesOnEditedConfig() (notes []string) {
 	n := an.Node
-	if n.Since.Config == nil || an.File != "" || n.Only != "" {
+	isEdited := n.Since.Config != nil
+	isAboutWholeNode := an.File == "" && n.Only == ""
+	if !isEdited || !isAboutWholeNode {
 		return nil
 	}
 	if thresholds := config.RaisedDiskThresholds(an.settings()); thresholds != nil {
 		notes = append(notes, "ckpt does not check disk space; the kubelet evicts pods if free space falls below "+words.And(thresholds...))
 	}
 	if n.RuntimeSocket != "" && n.Gaps.Has(gap.Runtime) {
-		notes = append(notes, "ckpt could not ask the container runtime; if you have edited containerRuntimeEndpoint, check it before the restart")
+		notes = append(notes,
+			"ckpt could not ask the container runtime; if you have edited containerRuntimeEndpoint, check it before the restart")
 	}
 	return notes
 }
@@ -133,11 +145,16 @@ func (an answerer) notesOnEditedConfig() (notes []string) {
 // that supplies them.
 func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	specs := an.Node.Specs
-	lacksSpecs := a.Gap != nil && a.Gap.Part == gap.Admission && !specs.Listed
-	switch {
-	case specs.NamesOnly, specs.ListFault != "":
+	if isPartlyUsed := specs.NamesOnly || specs.ListFault != ""; isPartlyUsed {
 		w.Notes = append(w.Notes, PodListNote(an.Node))
-	case lacksSpecs && a.Outcome == Unknown && a.Gap.Next == "" && an.evidence().specsMaySettle():
+		return
+	}
+	isAdmissionUnknown := a.Outcome == Unknown && a.Gap != nil && a.Gap.Part == gap.Admission
+	if !isAdmissionUnknown || specs.Listed {
+		return
+	}
+	hasOwnNextStep := a.Gap.Next != ""
+	if !hasOwnNextStep && an.evidence().specsMaySettle() {
 		w.Causes = append(w.Causes, "ckpt cannot be sure without the specs of the pods")
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}

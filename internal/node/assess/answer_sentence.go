@@ -65,8 +65,9 @@ func mainReason(a *Answer) string {
 	return joinHeadlines(reasons)
 }
 
-// goodSentence returns the first line of a good answer. It says that running pods keep their assignments only if those
-// were compared with the containers.
+// goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
+// assignments only if ckpt has compared those with the containers. Unless the running kubelet is the basis, the line
+// also says what the prediction rests on.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
 	switch {
@@ -81,8 +82,9 @@ func (an answerer) goodSentence(basis Basis) string {
 	if basis != ByRunningKubelet {
 		starts += ", judging by the state files and resource settings"
 	}
+	isNewNode := len(n.Files) == 0 && !n.HadPods
 	switch {
-	case len(n.Files) == 0 && !n.HadPods && !n.Running.Idle():
+	case isNewNode && !n.Running.Idle():
 		return " will start" + with + ", judging by its resource settings. It has no state files yet."
 	case !an.hasComparedAssignments():
 		return starts + "."
@@ -98,8 +100,8 @@ func (an answerer) hasComparedAssignments() bool {
 	return an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
 }
 
-// unknownSentence returns the first line of an answer that is unknown because of the gap g. It says what is unknown,
-// and leaves the reason to a row.
+// unknownSentence returns the first line of an answer that is unknown because of the gap g. The line says what is
+// unknown. The details of the gap are printed below it.
 func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 	with := an.withSettings()
 	switch g.Part {
@@ -128,9 +130,9 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	return an.starts(basis) + ", but " + reason + "."
 }
 
-// starts returns the beginning of a first line that goes on to another matter, as in " will start" followed by ", but
-// ...". Such a line is too long to also say what the prediction rests on. So it says " should start" if only the
-// simulation supports it, unless the question is about a single manager.
+// starts returns the words " will start" or " should start", with the --set changes, for a first line that continues
+// with ", but ...". Such a line has no room to say what the prediction rests on, so "should" marks a start of the whole
+// kubelet that only the simulation supports.
 func (an answerer) starts(basis Basis) string {
 	if basis != ByRunningKubelet && an.Node.Only == "" {
 		return " should start" + an.withSettings()
@@ -152,7 +154,8 @@ func (an answerer) startVerb() string {
 // maxQuotedSettings is the length up to which a first line repeats the --set changes.
 const maxQuotedSettings = 50
 
-// withSettings names the --set changes for a first line, as in " with maxPods=50". It is "" without any.
+// withSettings names the --set changes for a first line, as in " with maxPods=50". It returns "" without any. Changes
+// that are long or contain a colon are only called "these settings", to keep the line readable.
 func (an answerer) withSettings() string {
 	quoted := strings.Join(an.Settings, " ")
 	switch {
@@ -164,12 +167,14 @@ func (an answerer) withSettings() string {
 	return " with " + quoted
 }
 
-// mainReasons returns the problems that the first line of a bad answer is about, one for each headline. These are the
-// problems that stop the kubelet or, if it starts, those that harm pods.
+// mainReasons returns the problems that the first line of a bad answer is about. If the kubelet does not start, those are
+// the problems that stop it. Otherwise they are the problems that harm pods. Of several with the same headline, only
+// the first is returned.
 func mainReasons(a *Answer) (reasons []Problem) {
 	seen := map[string]bool{}
 	for _, p := range mergeGateProblems(a.Problems) {
-		if p.Stops == a.Stops && p.headline != "" && !seen[p.headline] {
+		matchesOutcome := p.Stops == a.Stops
+		if matchesOutcome && p.headline != "" && !seen[p.headline] {
 			seen[p.headline] = true
 			reasons = append(reasons, p)
 		}
@@ -185,7 +190,8 @@ func joinHeadlines(problems []Problem) string {
 	return strings.Join(headlines, ", and ")
 }
 
-// summaryOf returns one clause that stands for several reasons.
+// summaryOf returns one clause that sums up several problems for the first line, such as "the machine has changed".
+// Either all of the problems stop the kubelet, or none does.
 func summaryOf(reasons []Problem) string {
 	if !reasons[0].Stops {
 		return "pods are at risk for " + words.Count(len(reasons), "reason", "reasons")
@@ -194,6 +200,7 @@ func summaryOf(reasons []Problem) string {
 	for _, p := range reasons {
 		subjects = addOnce(subjects, subjectOf(p))
 	}
+	// Ignored pod-level CPUs have the same finding as changed CPUs, although the machine is as before.
 	ignoresCPUs := slices.ContainsFunc(reasons, func(p Problem) bool { return p.Cause == problem.CPUsIgnored })
 	switch {
 	case areAll(reasons, finding.CPUsChanged, finding.MemoryChanged) && !ignoresCPUs:
@@ -204,7 +211,7 @@ func summaryOf(reasons []Problem) string {
 	return "there are problems with " + words.And(subjects...)
 }
 
-// areAll reports whether each of the problems is one of the findings.
+// areAll reports whether each of the problems has the code of one of the findings.
 func areAll(problems []Problem, findings ...finding.Row) bool {
 	for _, p := range problems {
 		if !isOneOf(p.Problem, findings...) {
@@ -214,16 +221,18 @@ func areAll(problems []Problem, findings ...finding.Row) bool {
 	return true
 }
 
-// subjectOf returns the part of the node that a problem which stops the kubelet is about.
+// subjectOf names the part of the node that a problem is about, to complete the phrase "there are problems with ...".
+// "its" refers to the kubelet.
 func subjectOf(p Problem) string {
+	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	switch {
-	case p.Cause == problem.CPUsIgnored: // the kubelet takes this for a change of the machine, but it is none
+	case p.Cause == problem.CPUsIgnored: // the kubelet mistakes ignored pod-level CPUs for a change of the machine
 		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"
 	case isOneOf(p.Problem, finding.ServiceMasked):
 		return "its service"
-	case isOneOf(p.Problem, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory), kubelet.KindOfName(p.File) == "":
+	case isOneOf(p.Problem, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory), !isAboutStateFile:
 		return "its settings"
 	}
 	return "its state files"

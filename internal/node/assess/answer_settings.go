@@ -6,8 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// uncheckedSettings returns the changed settings and feature gates that the simulation leaves out. There are none if
-// the kubelet does not even load its configuration. A --set that repeats the node's own value is no change.
+// uncheckedSettings returns the settings and feature gates that the user asks to change, and whose effect ckpt does not
+// simulate. A --set that repeats the node's own value is no change. The result is nil if the kubelet refuses the
+// configuration, since the settings then have no effect.
 func (an answerer) uncheckedSettings() []config.Unchecked {
 	n, release := an.Node, an.Start.Release
 	if len(an.Settings) == 0 && len(n.AskedGates) == 0 {

@@ -41,7 +41,8 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		return
 	}
 	why := n.Service + " has failed, and the state files are not the reason"
-	an.withdrawAllClear(a, why, "")
+	const noNextStep = ""
+	an.withdrawAllClear(a, why, noNextStep)
 	if a.Outcome == Bad {
 		a.Notes = append(a.Notes, "to see why the kubelet has failed: "+readLog)
 		return
@@ -54,26 +55,28 @@ func (an answerer) qualifyByOutage(a *Answer) {
 // stop the kubelet or pods. The answer then names those changes, and can no longer be good. An answer about one file or
 // one manager only gets a note.
 func (an answerer) qualifyBySettings(a *Answer) {
-	byRisk := map[string][]string{}
-	var checks []string
-	for _, u := range an.uncheckedSettings() {
-		risk := u.Class.Risk()
-		a.UncheckedSettings = addOnce(a.UncheckedSettings, u.Name)
-		byRisk[risk] = addOnce(byRisk[risk], u.Name)
-		checks = addOnce(checks, strings.ReplaceAll(manualChecks[u.Class], "NODE", nodeArgument(an.Node)))
+	namesByRisk := map[string][]string{}
+	var nextSteps []string
+	for _, setting := range an.uncheckedSettings() {
+		risk := setting.Class.Risk()
+		a.UncheckedSettings = addOnce(a.UncheckedSettings, setting.Name)
+		namesByRisk[risk] = addOnce(namesByRisk[risk], setting.Name)
+		nextSteps = addOnce(nextSteps, strings.ReplaceAll(manualChecks[setting.Class], "NODE", nodeArgument(an.Node)))
 	}
-	switch names := a.UncheckedSettings; {
-	case len(names) == 0:
-	case an.File != "" || an.Node.Only != "": // such an answer claims nothing that these settings could undo
-		a.Notes = append(a.Notes, words.Plural(len(names), "the value of ", "the values of ")+words.And(names...)+
-			words.Plural(len(names), " was", " were")+" not checked")
-	default:
-		var clauses []string
-		for risk, risky := range sorted.All(byRisk) {
-			clauses = append(clauses, strings.Join(risky, " or ")+", which can "+risk)
-		}
-		an.withdrawAllClear(a, "ckpt does not simulate "+strings.Join(clauses, ", nor "), strings.Join(checks, "; "))
+	count := len(a.UncheckedSettings)
+	if count == 0 {
+		return
 	}
+	if an.File != "" || an.Node.Only != "" { // such an answer claims nothing that these settings could undo
+		values := words.Plural(count, "the value of ", "the values of ") + words.And(a.UncheckedSettings...)
+		a.Notes = append(a.Notes, values+words.Plural(count, " was", " were")+" not checked")
+		return
+	}
+	var clauses []string
+	for risk, names := range sorted.All(namesByRisk) {
+		clauses = append(clauses, strings.Join(names, " or ")+", which can "+risk)
+	}
+	an.withdrawAllClear(a, "ckpt does not simulate "+strings.Join(clauses, ", nor "), strings.Join(nextSteps, "; "))
 }
 
 // manualChecks say how an operator can rule out a risk.
@@ -86,7 +89,7 @@ var manualChecks = map[config.Class]string{
 // names that reason, and becomes the answer's gap; next, if not empty, says how to rule it out. A bad answer stays bad.
 // Either way the answer is worded again.
 func (an answerer) withdrawAllClear(a *Answer, why, next string) {
-	was := *a
+	before := *a
 	a.Gap = &gap.Gap{Part: gap.Model, Err: errors.New(why), Next: next}
 	a.Outcome = Worse(a.Outcome, Unknown)
 	a.Simulated = false
@@ -95,10 +98,10 @@ func (an answerer) withdrawAllClear(a *Answer, why, next string) {
 		a.Basis = ""
 	}
 	a.Wording = an.wordAnswer(a)
-	if was.Gap != nil {
-		a.Notes = addOnce(a.Notes, uncheckedNote(was.Gap))
+	if before.Gap != nil {
+		a.Notes = addOnce(a.Notes, uncheckedNote(before.Gap))
 	}
-	if was.Outcome == Good {
+	if before.Outcome == Good {
 		a.Notes = addOnce(a.Notes, "everything that ckpt checks is in order")
 	}
 }

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,7 +28,7 @@ type Wording struct {
 // An answerer puts an answer into words, and adds warnings about what the simulation does not cover.
 type answerer struct{ checker }
 
-// wordAnswer returns the English text of an answer, with notes on containers that could not be checked.
+// wordAnswer returns the English text of an answer: its first line, causes, instructions and notes.
 func (an answerer) wordAnswer(a *Answer) Wording {
 	var w Wording
 	switch a.Outcome {
@@ -42,47 +41,59 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	}
 	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
-	if a.Outcome != Bad {
+	if a.Outcome != Bad { // a bad answer has this advice among its actions
 		w.Notes = addOnce(w.Notes, an.evict.pinningNotes()...)
 	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
 	an.adviseOnSpecs(&w, a)
-	containersMatter := an.File == "" && an.hasStaticPolicy()
-	speaksOfPods := a.Gap == nil && !a.Stops
-	// Unreadable cgroups get a note if the answer would otherwise seem to vouch for the pods that the node has had.
-	if g := an.Node.Gaps.Find(gap.Cgroups); g != nil && containersMatter && speaksOfPods && (an.Node.HadPods || hasAssignments(an.Node)) {
-		w.Notes = append(w.Notes, uncheckedNote(g))
-	}
-	if g := an.Node.Gaps.Find(gap.Runtime); g != nil && g != a.Gap && containersMatter {
-		w.Notes = append(w.Notes, "some containers were not checked: "+g.Err.Error())
-	}
+	w.Notes = append(w.Notes, an.uncheckedContainerNotes(a)...)
 	return w
 }
 
-// wordBad returns the rows of a bad outcome: causes, costs and instructions. If the first line sums up several
-// reasons, each is a cause.
+// uncheckedContainerNotes returns notes on containers that ckpt could not check, because it could not read the cgroups
+// or ask the container runtime. That matters only under a static policy, and not for a question about a single file.
+func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
+	if an.File != "" || !an.hasStaticPolicy() {
+		return nil
+	}
+	seemsToVouchForPods := a.Gap == nil && !a.Stops
+	if g := an.Node.Gaps.Find(gap.Cgroups); g != nil && seemsToVouchForPods {
+		if mayHavePods := an.Node.HadPods || hasAssignments(an.Node); mayHavePods {
+			notes = append(notes, uncheckedNote(g))
+		}
+	}
+	if g := an.Node.Gaps.Find(gap.Runtime); g != nil && g != a.Gap { // the answer names its own gap already
+		notes = append(notes, "some containers were not checked: "+g.Err.Error())
+	}
+	return notes
+}
+
+// wordBad returns the text of a bad answer apart from its first line: the causes, costs, instructions and notes.
 func wordBad(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
 	var stopHeadlines, lossHeadlines []string
-	all := mergeGateProblems(a.Problems)
-	isSummedUp := len(mainReasons(a)) > 1
-	for _, p := range all {
+	problems := mergeGateProblems(a.Problems)
+	firstLineIsSummary := len(mainReasons(a)) > 1
+	for _, p := range problems {
 		if p.Stops {
 			stopHeadlines = addOnce(stopHeadlines, p.headline)
 		} else {
 			lossHeadlines = addOnce(lossHeadlines, p.headline)
 		}
-		if isSummedUp && p.Stops == a.Stops && !p.sumsUpDetails {
+		// A headline that the first line only sums up becomes a cause, unless the details say the same.
+		isMainReason := p.Stops == a.Stops
+		if firstLineIsSummary && isMainReason && !p.sumsUpDetails {
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
 		}
-		if !p.general || len(all) == 1 {
+		// A general explanation is printed only if there is no other problem.
+		if !p.causeIsGeneral || len(problems) == 1 {
 			w.Causes = addOnce(w.Causes, p.cause)
 		}
 		w.Causes = addOnce(w.Causes, p.details...)
 		w.Notes = addOnce(w.Notes, p.note)
 	}
 	w.Notes = addOnce(w.Notes, a.advice.notes...)
-	if slices.ContainsFunc(a.Actions, func(do Action) bool { return do.AllowLoss }) {
+	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
 	w.Clauses = addOnce(slices.Clone(stopHeadlines), lossHeadlines...)
@@ -92,10 +103,11 @@ func wordBad(a *Answer) Wording {
 	return w
 }
 
-// headlineAsRow returns the headline of p as a clause that stands by itself. The headline of a harm to pods continues
-// "the kubelet will start, but", and so may lack a subject.
+// headlineAsRow returns the headline of p as a complete clause, for a line of its own. Some headlines, such as "may move
+// pods to other CPUs", are written to follow "the kubelet will start, but". Those get "the kubelet" as their subject.
 func headlineAsRow(p Problem) string {
-	if p.Stops || p.aboutPods || p.headline == "" {
+	hasSubject := p.Stops || p.aboutPods
+	if hasSubject || p.headline == "" {
 		return p.headline
 	}
 	return "the kubelet " + p.headline
@@ -122,38 +134,42 @@ func uncheckedNote(g *gap.Gap) string {
 func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
 	w := Wording{Clauses: []string{why}, Causes: []string{why}}
-	// Of the next steps below, each overrides the one before. Asking on the node cannot close a gap in ckpt's own
-	// model.
+	lacksUsualConfigFile := g.Part == gap.Config && g.Path == node.ConfigFile
 	nodeShowsMore := (an.Copied && an.lacksLiveEvidence()) || !an.Node.Live
-	if nodeShowsMore && g.Part != gap.Model {
-		w.Next = an.command.verifyOnNode()
-	}
-	if g.Part == gap.Config && g.Path == node.ConfigFile && !an.Copied {
+	switch {
+	case g.Next != "":
+		w.Next = g.Next
+	case lacksUsualConfigFile && !an.Copied:
 		w.Next = an.command.verify() + " --config FILE"
+	case nodeShowsMore && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model
+		w.Next = an.command.verifyOnNode()
 	}
 	if an.Node.FilesOnlyGap() != nil && an.Node.AllFilesIntact() {
 		w.Notes = []string{"the state files that were found are intact"}
 	}
-	w.Next = cmp.Or(g.Next, w.Next)
 	return w
 }
 
 // notesOnPlannedChange returns the notes of a good outcome: on flags that override a --set change, and on what a planned
 // release changes.
 func (an answerer) notesOnPlannedChange() (notes []string) {
-	for _, a := range an.edit.settingActions(nil) {
+	var noOtherActions []Action
+	for _, a := range an.edit.settingActions(noOtherActions) {
 		if an.Node.Source.Place(a.Field).Flag != "" {
 			notes = append(notes, "a flag overrides the configuration file: "+a.Text)
 		}
 	}
-	if release := an.Start.Release; an.Planned {
-		for _, f := range an.Node.AnnouncedRefusals(release) {
-			notes = append(notes, f.Message)
-		}
-		if own := an.Node.Kubelet.Release; own != "" && !startup.WritesEnv.Has(own) && startup.WritesEnv.Has(release) {
-			notes = append(notes, "kubelet "+release+" writes the environment variables of pods to "+startup.AllocatedPods+
-				" in plain text, except those from Secrets")
-		}
+	if !an.Planned {
+		return notes
+	}
+	installed, planned := an.Node.Kubelet.Release, an.Start.Release
+	for _, refusal := range an.Node.AnnouncedRefusals(planned) {
+		notes = append(notes, refusal.Message)
+	}
+	beginsToWriteEnv := installed != "" && !startup.WritesEnv.Has(installed) && startup.WritesEnv.Has(planned)
+	if beginsToWriteEnv {
+		notes = append(notes, "kubelet "+planned+" writes the environment variables of pods to "+startup.AllocatedPods+
+			" in plain text, except those from Secrets")
 	}
 	return notes
 }

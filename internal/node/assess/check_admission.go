@@ -30,47 +30,56 @@ const (
 	lockedOut           = "locked-out" // a static pod that does not run is rejected
 )
 
-// find returns the pods that a starting kubelet rejects, moves or leaves unpinned when it
-// admits them, as one problem for each cause and certainty.
+// find returns the problems of the pods that a starting kubelet rejects, moves or leaves unpinned when it admits them.
+// Pods share a problem if their losses have the same cause, and are equally certain.
 func (ch readmissionCheck) find() (all []problem.Problem) {
 	rowByCode := map[string]finding.Row{}
 	for _, loss := range ch.simulateAdmission().Losses {
-		p := problem.Problem{Uncertain: !loss.Certain}
-		row, pod := finding.PodRejected, startup.Holder{Pod: loss.Pod}
-		known := ch.pods().Pod(loss.Pod)
-		switch r := loss.Rejection; {
-		case loss.Replaced:
-			row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
-			if r != nil {
-				pod.Why, p.Cause = r.String(), replacedAndRejected
-			}
-		case loss.Unpinned:
-			row, p.Cause = finding.PodUnpinned, unpinned
-		case r == nil: // admitted, but with other pod-level assignments
-			row, p.File = finding.PodLevelMoved, startup.CPUManagerState
-		case known.IsStatic() && known.AwaitsStart && r.Cause != admission.PluginLate:
-			pod.Why, p.Cause = r.String(), lockedOut
-		default:
-			pod.Why = r.String()
-			p.Cause, p.Field = problem.Cause(r.Cause), admissionFields[r.Cause]
-			if r.Cause == admission.InitMemory {
-				row, p.File = finding.InitMemory, startup.MemoryManagerState
-			}
-		}
+		p, row := ch.problemOfLoss(loss)
 		p.Code, p.Path = row.Code, cmp.Or(p.File, p.Field)
 		rowByCode[row.Code] = row
-		i := slices.IndexFunc(all, func(o problem.Problem) bool { return o.Cause == p.Cause && o.Uncertain == p.Uncertain })
-		if i < 0 {
-			i = len(all)
+		isAlike := func(other problem.Problem) bool { return other.Cause == p.Cause && other.Uncertain == p.Uncertain }
+		if earlier := findFirst(all, isAlike); earlier != nil {
+			earlier.Pods = append(earlier.Pods, p.Pods...)
+		} else {
 			all = append(all, p)
 		}
-		all[i].Pods = append(all[i].Pods, pod)
 	}
 	// The message of a finding names all its pods, so it can be written only now.
 	for i, p := range all {
 		all[i].Finding = rowByCode[p.Code].At(p.Path, strings.Join(rejectionMessages(ch.Node, p), "; "))
 	}
 	return all
+}
+
+// problemOfLoss classifies what happens to one pod at admission. It returns a problem with only that pod, and the kind
+// of finding that reports it. The caller fills in the problem's Code, Path and Finding.
+func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem, row finding.Row) {
+	pod, rejection := startup.Holder{Pod: loss.Pod}, loss.Rejection
+	known := ch.pods().Pod(loss.Pod)
+	switch {
+	case loss.Replaced && rejection == nil:
+		row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
+	case loss.Replaced:
+		row, p.Cause = finding.StaticPodReplaced, replacedAndRejected
+		pod.Why = rejection.String()
+	case loss.Unpinned:
+		row, p.Cause = finding.PodUnpinned, unpinned
+	case rejection == nil: // the pod is admitted, but with other pod-level assignments
+		row, p.File = finding.PodLevelMoved, startup.CPUManagerState
+	case known.IsStatic() && known.AwaitsStart && rejection.Cause != admission.PluginLate:
+		row, p.Cause = finding.PodRejected, lockedOut
+		pod.Why = rejection.String()
+	default:
+		row, p.Cause = finding.PodRejected, problem.Cause(rejection.Cause)
+		p.Field = admissionFields[rejection.Cause]
+		pod.Why = rejection.String()
+		if rejection.Cause == admission.InitMemory {
+			row, p.File = finding.InitMemory, startup.MemoryManagerState
+		}
+	}
+	p.Pods, p.Uncertain = []startup.Holder{pod}, !loss.Certain
+	return p, row
 }
 
 // rejectionMessages says what happens to the pods of a problem of admission: they are rejected, moved or left unpinned.
@@ -105,28 +114,17 @@ const (
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
 // causes that lie in the kubelet itself. The details name each pod with its reason.
 func (ch readmissionCheck) describe(p problem.Problem) Problem {
-	// Collect the rejected pods of all causes, not only those of p, so that the first line needs only one clause.
-	var stopped []startup.Holder
-	for _, loss := range ch.simulateAdmission().Losses {
-		sameCertainty := loss.Certain != p.Uncertain
-		if loss.Rejection != nil && sameCertainty {
-			stopped = append(stopped, startup.Holder{Pod: loss.Pod})
-		}
-	}
-	// The kubelet "stops" pods if any of them has started, and otherwise only "rejects" them.
-	verb := " reject "
-	if slices.ContainsFunc(stopped, func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).AwaitsStart }) {
-		verb = " stop "
-	}
-	d := Problem{headline: willOrMay(p) + verb + podsPhrase(ch.Node, stopped), details: rejectionMessages(ch.Node, p)}
+	d := Problem{headline: ch.rejectionHeadline(p), details: rejectionMessages(ch.Node, p)}
 	switch admission.Cause(p.Cause) {
-	case "": // pod-level resources are assigned anew
+	case "": // the pods are admitted, but their pod-level resources are assigned anew
 		d.headline = willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"
-		d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
-		if st := ch.Start.CPU; st == nil || st.PodEntries[p.Pods[0].Pod] == "" {
-			d.headline, d.cause = d.headline+" or NUMA nodes", "the kubelet makes new assignments for pods with pod-level resources"
+		if hasPodLevelCPUs := ch.Start.CPU != nil && ch.Start.CPU.PodEntries[p.Pods[0].Pod] != ""; hasPodLevelCPUs {
+			d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
+		} else {
+			d.headline += " or NUMA nodes"
+			d.cause = "the kubelet makes new assignments for pods with pod-level resources"
 		}
-		if len(p.Pods) <= maxNamedPods { // the first line names them
+		if len(p.Pods) <= maxNamedPods { // the headline names them
 			d.details = nil
 		}
 	case unpinned:
@@ -142,52 +140,77 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	case admission.InitMemory:
 		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
 	case admission.WholeCores:
-		d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
-		// That explanation applies only to a release with this check, and to a pod that already has CPUs.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
-		if admission.KeepsPartialCores(ch.Start.Release) || !hasCPUs {
-			d.cause = ""
+		if hasCPUs && !admission.KeepsPartialCores(ch.Start.Release) {
+			d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
 		}
 	}
 	return d
 }
 
-// candidates returns the remedies for pods that a restarted kubelet rejects or moves. If ckpt fix solves the problem,
-// they are the standard candidates. Otherwise they depend on the cause.
-//
-// If a setting rejects the pods, the remedies are, in order: evict the pods, relax that setting, or accept the loss.
-// Static pods that are replaced are stopped beforehand, or else the loss is accepted. If the node lacks room, pods are
-// evicted or the operator has to make room. Any other cause gets the standard candidates.
+// rejectionHeadline returns a headline such as "will stop 5 pods". It covers all rejections that are as certain as the
+// problem p, whatever their cause, so that the answer's first line needs only one clause for them. The verb is "reject"
+// if none of the pods has started yet.
+func (ch readmissionCheck) rejectionHeadline(p problem.Problem) string {
+	isCertain := !p.Uncertain
+	var rejected []startup.Holder
+	for _, loss := range ch.simulateAdmission().Losses {
+		if loss.Rejection != nil && loss.Certain == isCertain {
+			rejected = append(rejected, startup.Holder{Pod: loss.Pod})
+		}
+	}
+	hasStarted := func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).AwaitsStart }
+	verb := " reject "
+	if slices.ContainsFunc(rejected, hasStarted) {
+		verb = " stop "
+	}
+	return willOrMay(p) + verb + podsPhrase(ch.Node, rejected)
+}
+
+// candidates returns the possible solutions for pods that a restarted kubelet rejects or moves, the preferred one first.
+// They depend on the cause. The standard candidates apply if ckpt fix solves the problem, or if the cause has no
+// solution of its own.
 func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 	if ch.plannedChange(p) != nil {
 		return ch.standardCandidates(p)
 	}
-	var relax candidate
 	switch admission.Cause(p.Cause) {
-	case replacedAndMoved, replacedAndRejected: // their manifests can be moved while no kubelet runs
+	case replacedAndMoved, replacedAndRejected: // static pods can be stopped beforehand, even while no kubelet runs
 		return append([]candidate{changing(ch.evict.stop(p.Pods)...)}, ch.lossCandidates(p)...)
-	case lockedOut: // to create them again would change nothing
+	case lockedOut: // these static pods would be rejected again if they were recreated
 		text := "lower the requests in the manifests of " + namedPods(ch.Node, p.Pods) + ", or make room on the node"
 		return []candidate{changing(Action{Kind: Manual, Text: text, Pods: ch.evict.podsOf(p.Pods)})}
 	case admission.Overcommitted:
-		const makeRoom = "lower the reservations, or raise the limit on pods"
-		all := ch.evict.candidates(p.Pods)
-		if slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() }) { // they have no other node
-			all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + makeRoom}))
-		}
-		for _, loss := range ch.lossCandidates(p) {
-			all = append(all, loss.noting("to keep more pods, first "+makeRoom))
-		}
-		return all
+		return ch.candidatesForFullNode(p)
 	case admission.WholeCores:
-		relax = givingUp(ch.edit.remove(p.Field))
+		return ch.candidatesForStrictSetting(p, ch.edit.remove(p.Field))
 	case admission.Misaligned:
-		relax = givingUp(ch.edit.set(p.Field, "best-effort"))
+		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "best-effort"))
 	case admission.PodLevelOff:
-		relax = givingUp(ch.edit.set(p.Field, "true"))
-	default:
-		return ch.standardCandidates(p)
+		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "true"))
 	}
+	return ch.standardCandidates(p)
+}
+
+// candidatesForFullNode returns the possible solutions for pods that are rejected because the node lacks room. In
+// order, they are: evict the pods, have the operator make room for static pods, or accept the loss.
+func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate {
+	const makeRoom = "lower the reservations, or raise the limit on pods"
+	all := ch.evict.candidates(p.Pods)
+	isStatic := func(h startup.Holder) bool { return ch.pods().Pod(h.Pod).IsStatic() }
+	if slices.ContainsFunc(p.Pods, isStatic) { // a static pod cannot move to another node
+		all = append(all, givingUp(Action{Kind: Manual, Text: "leave room for the static pods: " + makeRoom}))
+	}
+	for _, loss := range ch.lossCandidates(p) {
+		all = append(all, loss.noting("to keep more pods, first "+makeRoom))
+	}
+	return all
+}
+
+// candidatesForStrictSetting returns the possible solutions for pods that are rejected because of a setting. In order,
+// they are: evict the pods, relax the setting with the given edit, or accept the loss.
+func (ch readmissionCheck) candidatesForStrictSetting(p problem.Problem, edit Action) []candidate {
+	relax := givingUp(edit)
 	relax.offer = "or, without a drain: "
 	return slices.Concat(ch.evict.candidates(p.Pods), []candidate{relax}, ch.lossCandidates(p))
 }

@@ -13,17 +13,18 @@ type lostAllocationsCheck struct{ baseCheck }
 // kubelet must have written them, and some pods may be waiting for a resize.
 func (ch lostAllocationsCheck) find() []problem.Problem {
 	const file = startup.AllocatedPods
-	q := ch.startInput()
-	hasRun := ch.Node.Kubelet.Running && ch.Node.Process != nil && ch.Node.Process.Current && !ch.Planned
-	bothAreMissing := q.IsMissing(file) && q.IsMissing(startup.ActuatedPods)
-	if !hasRun || q.Only != "" || !bothAreMissing || !q.UsesAllocatedPods() {
+	in := ch.startInput()
+	isAboutRunningKubelet := ch.Node.Kubelet.Running && ch.Node.Process != nil && ch.Node.Process.Current && !ch.Planned
+	if !isAboutRunningKubelet || in.Only != "" {
 		return nil
 	}
-	if len(q.PodsAwaitingResize()) == 0 {
+	bothAreMissing := in.IsMissing(file) && in.IsMissing(startup.ActuatedPods)
+	if !bothAreMissing || !in.UsesAllocatedPods() || len(in.PodsAwaitingResize()) == 0 {
 		return nil
 	}
-	f := finding.FileMissing.At(file, file, "")
-	f.Message = file + " is missing: at the next start, pods with a pending resize " + problem.Loss(file)
-	f.Hint = "before the kubelet is restarted, make sure that no pod has the condition PodResizePending"
-	return []problem.Problem{{File: file, Warning: true, Finding: f}}
+	// The code and severity are those of a missing file, but the message and hint are replaced.
+	warning := finding.FileMissing.At(file, file, "")
+	warning.Message = file + " is missing: at the next start, pods with a pending resize " + problem.Loss(file)
+	warning.Hint = "before the kubelet is restarted, make sure that no pod has the condition PodResizePending"
+	return []problem.Problem{{File: file, Warning: true, Finding: warning}}
 }

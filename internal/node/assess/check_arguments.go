@@ -16,19 +16,19 @@ import (
 // refusedArgumentCheck is for a word of its command line that the kubelet refuses.
 type refusedArgumentCheck struct{ baseCheck }
 
-// find finds a flag that the kubelet does not know, on a node whose start cannot be simulated
-// because configuration files are missing. Such a flag stops the kubelet whatever those files say. It finds nothing if
-// the command line itself is in doubt.
+// find returns a problem if the kubelet refuses one of its flags. It is needed only on a node whose configuration files
+// are missing, where no start is simulated that would show this. Such a flag stops the kubelet whatever those files
+// say. It returns nil if the command line itself is in doubt.
 func (ch refusedArgumentCheck) find() []problem.Problem {
-	n := ch.Node
-	if n.FilesOnlyGap() == nil || mayHideFlags(n) {
+	isStartSimulated := ch.Node.FilesOnlyGap() == nil
+	if isStartSimulated || mayHideFlags(ch.Node) {
 		return nil
 	}
-	c := ch.settings()
-	if !c.Unreadable {
+	settings := ch.settings()
+	if !settings.Unreadable {
 		return nil
 	}
-	firstFault := c.Refusals[0].Faults[0]
+	firstFault := settings.Refusals[0].Faults[0]
 	if isFlag := strings.HasPrefix(firstFault.Path, "--"); !isFlag {
 		return nil
 	}
@@ -36,14 +36,15 @@ func (ch refusedArgumentCheck) find() []problem.Problem {
 		Finding: finding.ConfigRefused.At(firstFault.Path, firstFault.Text)}}
 }
 
-// mayHideFlags reports whether a gap makes it uncertain which flags the kubelet gets or knows. That is so for a gap
-// in ckpt's model, and for one in the configuration unless only the --config file or a drop-in is missing.
+// mayHideFlags reports whether missing information makes it uncertain which flags the kubelet gets or knows. That is so
+// if ckpt cannot simulate this kubelet, or if a part of its configuration is unknown. The --config file and the
+// drop-ins do not count, because they contain no flags.
 func mayHideFlags(n *node.Snapshot) bool {
 	line := n.Source.Line
 	return slices.ContainsFunc(n.Gaps, func(g gap.Gap) bool {
-		isMain := line.Config != "" && g.Path == line.Config
+		isConfigFile := line.Config != "" && g.Path == line.Config
 		isDropIn := line.DropInDir != "" && strings.HasPrefix(g.Path+"/", line.DropInDir+"/")
-		return g.Part == gap.Model || (g.Part == gap.Config && !isMain && !isDropIn)
+		return g.Part == gap.Model || (g.Part == gap.Config && !isConfigFile && !isDropIn)
 	})
 }
 
@@ -56,11 +57,8 @@ func (ch refusedArgumentCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: "flag " + p.Field + " is unknown"}
 }
 
-// candidates returns edits of the kubelet's command line. A value in quotes loses them. An invalid argument (p.Arg) is
-// joined to the boolean flag whose value it is, or else removed. An unknown flag (p.Field) is renamed if a known flag
-// is similar, and otherwise, or as the second choice, removed.
-//
-// ckpt knows no right value for an argument that it tells the operator to "correct", so the simulation removes it.
+// candidates returns edits of the command line that may correct what the kubelet refuses, the preferred one first. That
+// is an invalid argument (p.Arg), a flag with a refused value (p.Was), or else an unknown flag (p.Field).
 func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 	arg := cmp.Or(p.Arg, p.Field)
 	edit := func(instruction string, change func(config.Line) config.Line) Action {
@@ -69,30 +67,23 @@ func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 		return a
 	}
 	flag, _, _ := strings.Cut(arg, "=")
-	if f, ok := quotedFlagFault(ch.Node, flag); ok {
-		return f.corrections
+	if quoted, ok := quotedFlagFault(ch.Node, flag); ok {
+		return quoted.corrections
 	}
-	without := func(l config.Line) config.Line { return l.Without(arg) }
-	if flags := ch.Node.Source.Line.BoolFlagsBefore(p.Arg); flags != nil {
-		var instructions []string
-		for _, flag := range flags {
-			instructions = append(instructions, flag+" "+arg+" to "+flag+"="+arg)
-		}
-		return []candidate{changing(edit("change "+words.And(instructions...), func(l config.Line) config.Line {
-			l = l.Without(arg)
-			for _, flag := range flags {
-				l = l.With(flag + "=" + arg)
-			}
-			return l
-		}))}
+	if boolFlags := ch.Node.Source.Line.BoolFlagsBefore(p.Arg); boolFlags != nil {
+		instruction, join := joiningBoolValue(boolFlags, arg)
+		return []candidate{changing(edit(instruction, join))}
 	}
+	// ckpt knows no right value for an argument that it tells the operator to "correct", so the simulation removes it.
+	dropArg := func(l config.Line) config.Line { return l.Without(arg) }
 	if p.Arg != "" {
-		return []candidate{changing(edit("correct or remove "+ch.edit.argumentPhrase(p), without))}
+		return []candidate{changing(edit("correct or remove "+ch.edit.argumentPhrase(p), dropArg))}
 	}
-	if p.Was != "" { // a value that breaks a rule
-		return []candidate{changing(edit("correct "+arg, without))}
+	if p.Was != "" {
+		return []candidate{changing(edit("correct "+arg, dropArg))}
 	}
-	remove := edit("remove "+arg, without)
+	// The flag is unknown. If a known one is similar, renaming it is better than removing it.
+	remove := edit("remove "+arg, dropArg)
 	meant := config.SuggestFlag(ch.Start.Release, arg)
 	if meant == "" {
 		return []candidate{changing(remove)}
@@ -100,6 +91,23 @@ func (ch refusedArgumentCheck) candidates(p problem.Problem) []candidate {
 	rename := edit("change "+arg+" to "+meant, func(l config.Line) config.Line { return l.Renamed(arg, meant) })
 	rename.Value = meant
 	return []candidate{changing(rename), givingUp(remove)}
+}
+
+// joiningBoolValue returns the edit that turns "--flag true" into "--flag=true", for each of the boolean flags that is
+// followed by value as a separate argument. instruction is for the operator, and change is for the simulation.
+func joiningBoolValue(flags []string, value string) (instruction string, change func(config.Line) config.Line) {
+	var replacements []string
+	for _, flag := range flags {
+		replacements = append(replacements, flag+" "+value+" to "+flag+"="+value)
+	}
+	change = func(line config.Line) config.Line {
+		line = line.Without(value)
+		for _, flag := range flags {
+			line = line.With(flag + "=" + value)
+		}
+		return line
+	}
+	return "change " + words.And(replacements...), change
 }
 
 // quotedFlagFault checks whether the value of a kubelet flag has quotes around it. If so, it returns the wording of

@@ -15,40 +15,46 @@ import (
 // badFileCheck is for a file that is damaged, or that this kubelet reads only in part.
 type badFileCheck struct{ baseCheck }
 
-// describe words the problem of a state file that is a directory, is damaged, or is intact but not of this
-// kubelet's release. A kubelet starts in spite of a bad device checkpoint, so for that file the headline is the harm to
-// pods, and the fault is its cause.
+// describe returns the headline and cause for a state file that the kubelet refuses or ignores. A kubelet starts in
+// spite of a bad device checkpoint, so for that file the headline is the harm to pods, and the fault is its cause.
 func (ch badFileCheck) describe(p problem.Problem) Problem {
-	d := Problem{}
-	switch {
-	case p.Cause == problem.FileDirectory:
-		d.headline = p.File + " is a directory"
-	case p.Cause != problem.FileForeign:
-		d.headline, d.cause = p.File+" is "+string(p.Cause), ch.damageCause(p)
-		if field := ch.unverifiableField(p.File); field != "" {
-			d.headline = p.File + " cannot be verified"
-			d.cause = "the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
-		}
-	case p.Code == finding.FileRefused.Code:
-		d.headline = whyRefused(ch.Node, p.File)
-	default:
-		d.headline = "ignores " + p.Ignored + " in " + p.File
-		if ch.lacksPodLevelGate(p) {
-			d.cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
-		}
+	headline, cause := ch.wordFault(p)
+	if p.Code != finding.DevicesIgnored.Code {
+		return Problem{headline: headline, cause: cause}
 	}
-	if p.Code == finding.DevicesIgnored.Code { // the kubelet starts, so the headline is the harm
-		d.headline, d.cause = "may give devices that are in use to other pods", d.headline
-		if p.Cause == problem.FileDirectory {
-			d.headline = "will reject pods that ask for devices"
-		}
+	harm := "may give devices that are in use to other pods"
+	if p.Cause == problem.FileDirectory {
+		harm = "will reject pods that ask for devices"
 	}
-	return d
+	return Problem{headline: harm, cause: headline}
 }
 
-// candidates returns the ways out for a damaged or foreign state file. A directory in the file's place can
-// only be moved away. Otherwise they are the standard candidates, preceded by turning the pod-level feature
-// gate on again if the file's entries need it.
+// wordFault says what is wrong with the state file of the problem p: it is a directory, it is damaged, or it is intact
+// but this kubelet refuses it or ignores a part of it. cause is "" if there is nothing to add to the headline.
+func (ch badFileCheck) wordFault(p problem.Problem) (headline, cause string) {
+	if p.Cause == problem.FileDirectory {
+		return p.File + " is a directory", ""
+	}
+	if isDamaged := p.Cause != problem.FileForeign; isDamaged {
+		headline, cause = p.File+" is "+string(p.Cause), ch.damageCause(p)
+		if field := ch.unverifiableField(p.File); field != "" {
+			headline = p.File + " cannot be verified"
+			cause = "the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
+		}
+		return headline, cause
+	}
+	if p.Code == finding.FileRefused.Code {
+		return whyRefused(ch.Node, p.File), ""
+	}
+	if ch.lacksPodLevelGate(p) {
+		cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
+	}
+	return "ignores " + p.Ignored + " in " + p.File, cause
+}
+
+// candidates returns the possible solutions for a state file that the kubelet refuses or ignores. They are normally the
+// standard candidates. If the file's entries need the pod-level feature gate, turning that on comes first. A directory
+// in the file's place can only be moved away.
 func (ch badFileCheck) candidates(p problem.Problem) []candidate {
 	switch {
 	case p.Cause == problem.FileDirectory:
@@ -94,7 +100,8 @@ func hasPodEntries(n *node.Snapshot, file string) bool {
 // legacy part is damaged, or another release wrote it.
 func whyRefused(n *node.Snapshot, file string) string {
 	blob := n.Files[file]
-	if kind := kubelet.Judge(blob, kubelet.Options{}).Kind; kindNames[kind] != "" && kind != kubelet.KindOfName(file) {
+	kind := kubelet.Judge(blob, kubelet.Options{}).Kind // by the content alone
+	if kindNames[kind] != "" && kind != kubelet.KindOfName(file) {
 		return file + " contains " + kindNames[kind]
 	}
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
@@ -104,15 +111,16 @@ func whyRefused(n *node.Snapshot, file string) string {
 	return file + " is from another release"
 }
 
-// damageCause returns the cause to print for a damaged file: it was pasted, is of the wrong kind, or has the damage
-// that ckpt fix would undo. If none is known, it says so for a wrong checksum, and returns "" for other damage.
+// damageCause explains how a state file was damaged: it was pasted, it is of the wrong kind, or it has the damage that
+// ckpt fix would undo. If no explanation is known, the result says so for a corrupt file, and is "" for any other.
 func (ch badFileCheck) damageCause(p problem.Problem) string {
 	for _, f := range kubelet.Judge(ch.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
 			return f.Message
 		}
 	}
-	switch step := ch.restoreStep(p.File); {
+	step := ch.restoreStep(p.File)
+	switch {
 	case step == nil && p.Cause == problem.FileCorrupt:
 		return "unknown; no single edit explains why the checksum does not match"
 	case step == nil:
@@ -120,11 +128,10 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	case step.Undone.Kind == kubelet.KindTrailing:
 		return "the file has extra data at its end, possibly left from an older version after a power loss"
 	case len(step.Changes) == 1 && step.Edits() != nil:
-		e := step.Edits()[0]
-		return withPodNames(ch.Node, e.Subject) + " changed from " + e.Original + " to " + e.Damaged
-	default:
-		return step.Undone.Text
+		edit := step.Edits()[0]
+		return withPodNames(ch.Node, edit.Subject) + " changed from " + edit.Original + " to " + edit.Damaged
 	}
+	return step.Undone.Text
 }
 
 // unverifiableField returns the name of a field in the file that ckpt does not know, and that may be why its checksum

@@ -28,10 +28,12 @@ func (c unusableCgroup) String() string {
 	if c.Missing {
 		return "cgroup " + c.path + " does not exist"
 	}
-	return "cgroup " + c.path + " lacks the " + words.And(c.Controllers...) + words.Plural(len(c.Controllers), " controller", " controllers")
+	controllers := words.And(c.Controllers...) + words.Plural(len(c.Controllers), " controller", " controllers")
+	return "cgroup " + c.path + " lacks the " + controllers
 }
 
-// unusableCgroups returns the enforced cgroups that have a known fault with every driver that the kubelet may use.
+// unusableCgroups returns the reserved cgroups that the kubelet has to enforce, and that are missing or lack a
+// controller. It leaves out those that ckpt could not read, since their state is unknown.
 func (ch reservedCgroupCheck) unusableCgroups() []unusableCgroup {
 	return slices.DeleteFunc(ch.suspectCgroups(), func(c unusableCgroup) bool { return c.Unreadable })
 }
@@ -53,6 +55,7 @@ func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 		if len(cgroup.Enforcements) == 0 || slices.ContainsFunc(drivers, mayWork) {
 			continue
 		}
+		// Report the path under the likeliest driver, unless the cgroup is unreadable under another one.
 		path := drivers[0].Path(cgroup.Name)
 		for _, driver := range drivers {
 			if other := driver.Path(cgroup.Name); faults[other].Unreadable {
@@ -60,7 +63,7 @@ func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 				break
 			}
 		}
-		all = append(all, unusableCgroup{cgroup, faults[path], path})
+		all = append(all, unusableCgroup{ReservedCgroup: cgroup, CgroupFault: faults[path], path: path})
 	}
 	return all
 }
@@ -84,8 +87,9 @@ func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
 // cgroups.
 func (ch reservedCgroupCheck) seesAllCgroups() bool { return ch.Node.Live && ch.Node.Running != nil }
 
-// reservedCgroupGap returns a gap if an enforced cgroup cannot be read. It also returns one if such a cgroup seems
-// unusable, but ckpt may see only a part of the cgroups.
+// reservedCgroupGap returns a gap if it is unknown whether the kubelet can use a cgroup on which it has to enforce a
+// reservation, and otherwise nil. That is unknown if the cgroup cannot be read, or if it seems unusable while ckpt may
+// see only a part of the cgroups.
 func (e evidence) reservedCgroupGap() *gap.Gap {
 	if e.File != "" {
 		return nil
@@ -99,7 +103,7 @@ func (e evidence) reservedCgroupGap() *gap.Gap {
 		case !ch.seesAllCgroups():
 			err = fmt.Errorf("the kubelet needs the cgroup that %s names, and as far as ckpt can see, %s", c.Field, c)
 		default:
-			continue // find reports the fault
+			continue // the fault is certain, so reservedCgroupCheck reports it as a problem
 		}
 		return &gap.Gap{Part: gap.Model, Err: err, Next: e.command.verifyOnNode()}
 	}
@@ -128,6 +132,7 @@ func (ch reservedCgroupCheck) cgroupOf(p problem.Problem) unusableCgroup {
 	return unusableCgroup{}
 }
 
+// describe uses the cgroup's fault as the headline. The cause names the settings that make the kubelet need the cgroup.
 func (ch reservedCgroupCheck) describe(p problem.Problem) Problem {
 	c := ch.cgroupOf(p)
 	cause := c.Field + " is " + c.Name
@@ -138,8 +143,8 @@ func (ch reservedCgroupCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: p.Finding.Message, cause: cause}
 }
 
-// candidates prefers to stop enforcing the reservation, because that edit is certain to work and survives a reboot. The
-// reservation itself stays.
+// candidates returns two solutions for an unusable reserved cgroup: take it out of enforceNodeAllocatable, or repair the
+// cgroup. The first is preferred, because it is certain to work and survives a reboot. The reservation itself stays.
 func (ch reservedCgroupCheck) candidates(p problem.Problem) []candidate {
 	kept := ch.settings().Enforcements()
 	for _, c := range ch.unusableCgroups() {

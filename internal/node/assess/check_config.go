@@ -56,7 +56,8 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 	case p.Code == finding.NoConfigKind.Code:
 		file := cmp.Or(p.File, locationOf(co.Node, p.Field))
 		set := "in " + file + " set apiVersion: kubelet.config.k8s.io/v1beta1 and kind: KubeletConfiguration"
-		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(Action{Kind: CorrectConfig, File: p.File, Text: set}))
+		addKind := Action{Kind: CorrectConfig, File: p.File, Text: set}
+		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(addKind))
 	case p.Code == finding.NoCPUs.Code:
 		return fault("no CPUs are found in /sys", co.Node.Machine.TopologyError, changing(Action{Kind: Manual, Text: "ckpt debug machine"}))
 	case p.Cause == problem.BadValue:
@@ -77,13 +78,14 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 // fieldFault returns the wording and the corrections for a problem with the value of one configuration field, p.Field.
 // p.Was is the refused value, if the kubelet names one, and p.Is is what the machine has.
 func (co corrector) fieldFault(p problem.Problem) configFault {
+	isUnfit := p.Code == finding.ConfigUnfit.Code // the value is valid, but not on this machine
 	switch {
 	// What is reserved for the system: nothing, too much, or CPUs that cannot be reserved.
 	case p.Field == "systemReserved.cpu" && p.Was == "":
 		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", co.initialCPUReservations(cpuset.New())...)
 	case p.Cause == problem.Overcommitted:
 		return co.overcommitment(p.Field, p.Was, p.Is)
-	case p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code: // the field stands for the sum
+	case p.Field == "systemReserved.cpu" && isUnfit: // p.Was is the sum of systemReserved and kubeReserved
 		return co.overcommitment("cpu", p.Was, strconv.Itoa(co.Node.Machine.CPUs))
 	case p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0:
 		return co.absentReservedCPUs(p)
@@ -99,13 +101,14 @@ func (co corrector) fieldFault(p problem.Problem) configFault {
 		return fault("cpuManagerPolicy none accepts no options", "", corrections...)
 	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
 		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...)
-	case p.Field == "topologyManagerPolicy" && p.Code == finding.ConfigUnfit.Code:
+	case p.Field == "topologyManagerPolicy" && isUnfit: // the machine has too many NUMA nodes
 		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
 			co.fittingNUMALimit(), givingUp(co.edit.set(p.Field, "none")))
-	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was):
+	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was): // a valid policy, refused for an option
 		return fault("topologyManagerPolicy "+p.Was+" cannot be combined with option "+cpualloc.OptionBySocket, "",
 			givingUp(co.edit.remove("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
 
+	// Any other value that does not fit the machine.
 	case p.Is != "":
 		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", co.correctionsForValue(p)...)
 	}
@@ -120,8 +123,9 @@ func (co corrector) invalidValue(p problem.Problem) configFault {
 		f.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
 	valid := fieldValues[p.Field]
+	differsOnlyInCase := slices.ContainsFunc(valid, func(value string) bool { return strings.EqualFold(value, p.Was) })
 	switch {
-	case slices.ContainsFunc(valid, func(value string) bool { return strings.EqualFold(value, p.Was) }):
+	case differsOnlyInCase: // the correction shows the mistake
 		f.cause = ""
 	case valid != nil:
 		f.cause = "the value must be one of " + strings.Join(valid, ", ")
@@ -133,9 +137,9 @@ func (co corrector) invalidValue(p problem.Problem) configFault {
 // it. p.Better is the value with the right quoting. It returns nil if the value may be a secret and so must not be
 // printed, or if the user replaces it with --set.
 func (co corrector) quotingCorrections(p problem.Problem) []candidate {
-	bare := strings.Trim(p.Better, `"-`)
-	isShown := (secret.IsNumbers(bare) || secret.IsName(bare)) && !secret.HasMask(bare)
-	if bare == "" || !isShown || co.asksAbout(p.Field) {
+	bare := strings.Trim(p.Better, `"-`) // without quotes and a minus sign
+	isSafeToPrint := (secret.IsNumbers(bare) || secret.IsName(bare)) && !secret.HasMask(bare)
+	if bare == "" || !isSafeToPrint || co.asksAbout(p.Field) {
 		return nil
 	}
 	return []candidate{changing(co.edit.setAt(config.Place{File: p.File}, p.Field, p.Better))}

@@ -27,34 +27,36 @@ var fieldValues = map[string][]string{
 
 const numaLimitField = "topologyManagerPolicyOptions.max-allowable-numa-nodes"
 
-// fittingNUMALimit sets numaLimitField to the smallest value that the kubelet accepts on this machine: the number of
-// NUMA nodes, but no less than the kubelet's default.
+// fittingNUMALimit returns a candidate that sets the option max-allowable-numa-nodes to the smallest value that the
+// kubelet accepts on this machine: the number of NUMA nodes, but no less than the kubelet's default.
 func (co corrector) fittingNUMALimit() candidate {
 	limit := max(startup.DefaultMaxNUMANodes, len(co.Node.Machine.Nodes))
 	return changing(co.edit.setText(numaLimitField, strconv.Itoa(limit)))
 }
 
-// correctionsForValue returns the corrections for a value that the kubelet refuses, in this order: the key or value
-// that was probably meant, the policy that the state file records, and removing a policy option. For the limit of NUMA nodes,
-// raising it to fit the machine comes first. reservedMemory and reservedSystemCPUs only get newly computed values.
+// correctionsForValue returns the corrections for p.Was, a value of p.Field that the kubelet refuses. The preferred one
+// comes first. For most fields, they guess what the operator meant. For reservedMemory and reservedSystemCPUs, they are
+// newly computed values.
 func (co corrector) correctionsForValue(p problem.Problem) (all []candidate) {
-	switch {
-	case strings.HasPrefix(p.Field, "reservedMemory"):
+	if strings.HasPrefix(p.Field, "reservedMemory") {
 		return co.validMemoryReservations()
-	case p.Field == "reservedSystemCPUs":
-		return co.initialCPUReservations(cpulist.Set(typography.Replace(p.Was)))
-	case p.Field == numaLimitField:
+	}
+	if p.Field == "reservedSystemCPUs" {
+		meant := cpulist.Set(plainPunctuation.Replace(p.Was))
+		return co.initialCPUReservations(meant)
+	}
+	if p.Field == numaLimitField {
 		all = append(all, co.fittingNUMALimit())
 	}
-	if key := co.correctMisspeltKey(p.Field); key != "" {
-		all = append(all, changing(co.edit.remove(p.Field), co.edit.setText(key, p.Was)))
+	if meantField := co.correctMisspeltKey(p.Field); meantField != "" {
+		all = append(all, changing(co.edit.remove(p.Field), co.edit.setText(meantField, p.Was)))
 	}
 	if value := correctMistypedValue(p.Field, p.Was); value != "" && value != p.Was {
 		all = append(all, changing(co.edit.setText(p.Field, value)))
 	}
 	all = append(all, co.recordedPolicyEdits(p.Field)...)
-	// A release may lack an option. Of other settings, such as a taint or a threshold, nothing shows that the node can
-	// do without them.
+	// Removal is offered only for a policy option, which this release may simply lack. ckpt cannot tell whether the node
+	// can do without any other setting.
 	if group, _, _ := strings.Cut(p.Field, "."); strings.HasSuffix(group, "PolicyOptions") {
 		all = append(all, givingUp(co.edit.remove(p.Field)))
 	}
@@ -84,16 +86,18 @@ var (
 // correctMistypedValue returns the valid value that a refused one probably stands for; "" if there is none. It mends
 // case, abbreviations and spelling, units such as "400MB", and booleans such as "yes".
 func correctMistypedValue(field, refused string) string {
-	for _, value := range fieldValues[field] {
-		if refused != "" && strings.HasPrefix(strings.ToLower(value), strings.ToLower(refused)) {
-			return value
+	for _, valid := range fieldValues[field] {
+		if refused != "" && strings.HasPrefix(strings.ToLower(valid), strings.ToLower(refused)) {
+			return valid
 		}
 	}
 	group, key, _ := strings.Cut(field, ".")
+	isAmountOfBytes := slices.Contains(amountFields, group) && key != "cpu"
+	isBooleanOption := strings.HasSuffix(group, "PolicyOptions") && field != numaLimitField
 	switch {
-	case slices.Contains(amountFields, group) && key != "cpu":
+	case isAmountOfBytes:
 		return correctAmount(refused)
-	case strings.HasSuffix(group, "PolicyOptions") && field != numaLimitField, group == "featureGates":
+	case isBooleanOption, group == "featureGates":
 		return looseBooleans[strings.ToLower(refused)]
 	}
 	return config.NearestName(refused, fieldValues[field])
@@ -107,7 +111,7 @@ func correctAmount(refused string) string {
 	}
 	number, prefix, binaryMark := m[1], m[2], m[3] // "1", "g" and "i" for "1 gib"
 	unit := strings.ToUpper(prefix) + strings.ToLower(binaryMark)
-	if unit == "K" { // a quantity has "Ki", but "k"
+	if unit == "K" { // Kubernetes writes the decimal kilo in lower case, unlike "Ki" and all other units
 		unit = "k"
 	}
 	return number + unit
@@ -133,13 +137,14 @@ func (co corrector) reservedCPUsWithCgroup(p problem.Problem) configFault {
 // absentReservedCPUs returns the wording and corrections for a reservedSystemCPUs with CPUs that are offline, or that
 // the machine lacks.
 func (co corrector) absentReservedCPUs(p problem.Problem) configFault {
-	includes := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
-	present := cpulist.Set(p.Better)
-	others := co.edit.reservedCPUEdits(present, present.Size())
+	headline := fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Was, cpusPhrase(p.CPUs), words.Plural(len(p.CPUs), "is", "are"))
+	present := cpulist.Set(p.Better) // the reserved CPUs that are online
+	edits := co.edit.reservedCPUEdits(present, present.Size())
 	if p.Cause == problem.CPUsOffline {
-		return fault(includes+" offline", "", append([]candidate{changing(onlineAction(co.Node, p.CPUs))}, others...)...)
+		bringOnline := changing(onlineAction(co.Node, p.CPUs))
+		return fault(headline+" offline", "", append([]candidate{bringOnline}, edits...)...)
 	}
-	return fault(includes+" not on this machine", "", others...)
+	return fault(headline+" not on this machine", "", edits...)
 }
 
 // overcommitment returns the wording and corrections for a configuration that reserves more of a resource than the
@@ -151,15 +156,17 @@ func (co corrector) overcommitment(resource, reserved, capacity string) configFa
 	}
 	field, amount := co.edit.largestReservation(resource)
 	f := fault(fmt.Sprintf("more %s reserved (%s) than the machine has (%s)", what, reserved, capacity), field+" is "+amount)
-	if modest := map[string]string{"cpu": "1", "memory": "1Gi"}[resource]; modest != "" {
-		f.corrections = []candidate{changing(co.edit.setText(field, modest)).noting("any other amount that leaves room for the pods works too")}
+	modestAmounts := map[string]string{"cpu": "1", "memory": "1Gi"}
+	if modest := modestAmounts[resource]; modest != "" {
+		lower := changing(co.edit.setText(field, modest))
+		f.corrections = []candidate{lower.noting("any other amount that leaves room for the pods works too")}
 	}
 	f.corrections = append(f.corrections, givingUp(co.edit.remove(field)))
 	return f
 }
 
-// typography undoes what a word processor or a web page does to a list of CPUs.
-var typography = strings.NewReplacer("“", "", "”", "", "‘", "", "’", "", "–", "-")
+// plainPunctuation undoes what a word processor or a web page does to a list of CPUs.
+var plainPunctuation = strings.NewReplacer("“", "", "”", "", "‘", "", "’", "", "–", "-")
 
 // initialCPUReservations returns the edits that reserve CPUs for a static policy that has no valid reservation. meant
 // are the CPUs that the operator probably wanted to reserve, and may be empty. With a reserved cgroup the kubelet
@@ -168,7 +175,8 @@ func (co corrector) initialCPUReservations(meant cpuset.CPUSet) []candidate {
 	if co.hasReservedCgroup() {
 		return []candidate{changing(co.edit.setText("kubeReserved.cpu", "1"))}
 	}
-	return co.edit.reservedCPUEdits(meant, 1)
+	const minReservedCPUs = 1
+	return co.edit.reservedCPUEdits(meant, minReservedCPUs)
 }
 
 // validMemoryReservations returns corrections for a reservedMemory that is empty or has an invalid entry. The first is
@@ -177,7 +185,8 @@ func (co corrector) initialCPUReservations(meant cpuset.CPUSet) []candidate {
 func (co corrector) validMemoryReservations() []candidate {
 	usable := co.edit.usableReservations()
 	if usable.total("memory") == 0 {
-		usable = usable.withTotal("memory", 1<<30, firstNUMANode(co.Node))
+		const oneGi = 1 << 30
+		usable = usable.withTotal("memory", oneGi, firstNUMANode(co.Node))
 	}
 	return co.edit.reservedMemoryEdits(recordedReservations(co.Node), usable)
 }

@@ -45,7 +45,8 @@ func interruptionCause(n *node.Snapshot, p problem.Problem) string {
 	case len(p.Pods) > 0:
 		return "the kubelet was probably killed while it started or removed " + podsPhrase(n, p.Pods)
 	case len(p.CPUs) > 0:
-		return "the file lacks " + cpusPhrase(p.CPUs) + "; possibly the machine has changed, or the kubelet was killed while it wrote the file"
+		return "the file lacks " + cpusPhrase(p.CPUs) +
+			"; possibly the machine has changed, or the kubelet was killed while it wrote the file"
 	}
 	return "the kubelet was probably killed while it wrote the file"
 }

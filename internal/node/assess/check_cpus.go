@@ -23,7 +23,6 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		return describeOpenShiftRefusal(p)
 	}
 	list := cpuset.New(p.CPUs...).String()
-	cpusAre := words.CPUsAre(list) + " "
 	notInFile := Problem{headline: p.File + " does not mention " + cpusPhrase(p.CPUs)}
 	switch p.Cause {
 	case problem.CPUsIgnored:
@@ -35,7 +34,7 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
 	case problem.CPUsOffline:
-		d := Problem{headline: cpusAre + "offline"}
+		d := Problem{headline: words.CPUsAre(list) + " offline"}
 		if ch.Node.Machine.NoSMT {
 			d.cause = "hyperthreading (SMT) is turned off in the kernel"
 		}
@@ -43,8 +42,13 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 	case problem.CPUsLost:
 		return notInFile
 	}
-	// For any other cause, the file lists CPUs that the kubelet no longer finds.
-	d := Problem{headline: cpusAre + "gone"}
+	return ch.describeGoneCPUs(p)
+}
+
+// describeGoneCPUs names the CPUs that cpu_manager_state lists and that the kubelet no longer finds, and the pods that
+// have any of them.
+func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
+	d := Problem{headline: words.CPUsAre(cpuset.New(p.CPUs...).String()) + " gone"}
 	if len(p.Pods) > 0 {
 		var held cpuset.CPUSet
 		for _, h := range p.Pods {
@@ -73,15 +77,18 @@ func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	const gate = kubelet.GatePodLevelResourceManagers
 	standard := ch.standardCandidates(p)
+	var undoCause candidate
 	switch {
 	case ch.refusesOwnFile(p):
-		return append([]candidate{changing(ch.edit.remove("cpuManagerPolicyOptions.strict-cpu-reservation"))}, standard...)
+		undoCause = changing(ch.edit.remove("cpuManagerPolicyOptions.strict-cpu-reservation"))
 	case p.Cause == problem.CPUsOffline:
-		return append([]candidate{changing(onlineAction(ch.Node, p.CPUs))}, standard...)
+		undoCause = changing(onlineAction(ch.Node, p.CPUs))
 	case p.Cause == problem.CPUsIgnored && ch.gateTurnedOff(gate):
-		return append([]candidate{changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, drain the node first")}, standard...)
+		undoCause = changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, drain the node first")
+	default:
+		return standard
 	}
-	return standard
+	return append([]candidate{undoCause}, standard...)
 }
 
 // refusesOwnFile reports whether a problem is the bug of OpenShift's kubelet with strict-cpu-reservation: it leaves the

@@ -37,44 +37,49 @@ func (ch deletedFileCheck) find() (found []problem.Problem) {
 	return found
 }
 
-// deletionProblem returns the problem that the node deletes, or may delete, a state file before the kubelet starts. It
-// is only a warning unless running pods lose something. matters is false if there is nothing to report: nothing deletes
-// the file, or that hurts no pod now or later.
+// deletionProblem returns the problem that the node deletes, or may delete, a state file before the kubelet starts. The
+// problem is only a warning unless running pods lose something. matters is false if there is nothing to report: nothing
+// deletes the file, or its deletion hurts no pod now or later.
 func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := deletionOf(ch.Node, file)
-	_, certain := ch.Node.Discarded[file]
-	if !certain && deletion.When != node.Maybe {
+	_, isCertain := ch.Node.Discarded[file]
+	if !isCertain && deletion.When != node.Maybe {
 		return p, false
 	}
-	p.File = file
-	verb, startNeedsFile := "may delete", false
-	if certain {
-		verb, p.Cause = "deletes", problem.FileDeleted
-		p.Pods, _ = ch.filesBeforeDeletion().Holders(file)
-		// If the simulated start misses the file, that problem names the pods. findProblems drops it in favour of this
-		// one.
-		for _, missing := range ch.startProblems() {
-			if missing.Code == finding.FileMissing.Code && missing.File == file {
-				p.Pods, startNeedsFile = missing.Pods, true
-			}
+	// A deletion that happens only if the file no longer fits does not hurt at an ordinary restart.
+	onlyIfUnfit := deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit
+	canHurtLater := ch.mayAssignIn(file) && !onlyIfUnfit
+	if !isCertain {
+		warning := finding.FileDeleted.At(file, deletedBy(deletion), "may delete", file)
+		return problem.Problem{File: file, Warning: true, Finding: warning}, canHurtLater
+	}
+	pods, startNeedsFile := ch.podsLosingEntries(file)
+	// A broken file may have entries that cannot be read, and no running pods are seen that would show them.
+	mayHidePods := ch.filesBeforeDeletion().IsBroken(file) && !ch.Node.Running.HasRunningPods() && ch.mayAssignIn(file)
+	hurtsNow := (len(pods) > 0 || mayHidePods) && !ch.Node.Running.Idle()
+	p = problem.Problem{File: file, Cause: problem.FileDeleted, Pods: pods, Warning: !hurtsNow,
+		Finding: finding.FileDeleted.At(file, deletedBy(deletion), "deletes", file)}
+	return p, hurtsNow || canHurtLater || startNeedsFile
+}
+
+// podsLosingEntries returns the pods that lose their entries when the node deletes a state file. Those are normally the
+// pods that the file lists. If the simulated start reports the file as missing, they are the pods of that problem, and
+// startNeedsFile is true.
+func (ch deletedFileCheck) podsLosingEntries(file string) (pods []startup.Holder, startNeedsFile bool) {
+	pods, _ = ch.filesBeforeDeletion().Holders(file)
+	for _, p := range ch.startProblems() {
+		if p.Code == finding.FileMissing.Code && p.File == file {
+			pods, startNeedsFile = p.Pods, true
 		}
 	}
-	p.Finding = finding.FileDeleted.At(file, deletedBy(deletion), verb, file)
-	// A broken file may have entries that cannot be read, and no running pods are seen that would show them.
-	mayHidePods := certain && ch.filesBeforeDeletion().IsBroken(file) && !ch.Node.Running.HasRunningPods() && ch.mayAssignIn(file)
-	hurtsPods := len(p.Pods) > 0 || mayHidePods
-	hurtsNow := hurtsPods && !ch.Node.Running.Idle()
-	p.Warning = !hurtsNow
-	// A deletion that waits for a file which no longer fits does not hurt at an ordinary restart.
-	canHurtLater := ch.mayAssignIn(file) && deletion.When != node.OnPolicyChange && deletion.When != node.IfUnfit
-	return p, hurtsNow || canHurtLater || startNeedsFile
+	return pods, startNeedsFile
 }
 
 // filesBeforeDeletion returns the input of a start whose only state files are those that the node will delete.
 func (ch deletedFileCheck) filesBeforeDeletion() *startup.Input {
 	q := ch.startInput()
 	q.Files = maps.Clone(q.Discarded)
-	maps.DeleteFunc(q.Files, func(_ string, blob []byte) bool { return blob == nil })
+	maps.DeleteFunc(q.Files, func(_ string, blob []byte) bool { return blob == nil }) // nil: the file does not exist
 	return &q
 }
 
@@ -82,7 +87,8 @@ func (ch deletedFileCheck) filesBeforeDeletion() *startup.Input {
 // file of a manager whose policy is known not to be static.
 func (ch deletedFileCheck) mayAssignIn(file string) bool {
 	_, hasPolicy := pinningPolicies[file]
-	return ch.Node.FilesOnlyGap() != nil || !hasPolicy || ch.isStatic(file)
+	isPolicyUnknown := ch.Node.FilesOnlyGap() != nil
+	return !hasPolicy || isPolicyUnknown || ch.isStatic(file)
 }
 
 // describe says what pods lose with a state file that the node deletes before the kubelet starts. If the
@@ -112,7 +118,8 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 		all = append(all, ch.editsShowingPolicyToTalos(p.File)...)
 	}
 	if deletion.File != "" {
-		remove := Action{Kind: Manual, File: deletion.File, Text: fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)}
+		text := fmt.Sprintf("in %s remove the command that deletes %s", deletion.File, p.File)
+		remove := Action{Kind: Manual, File: deletion.File, Text: text}
 		if ch.Node.Service != "" {
 			remove.Text += ", and run sudo systemctl daemon-reload"
 		}
@@ -124,28 +131,28 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 	return slices.Concat(all, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 }
 
-// editsPreventingDeletion is for a node that deletes a state file only if that no longer fits. It returns the changes
-// that may make the file fit again. It finds them by simulating a start with the file kept, and leaves out those that
-// need ckpt fix, an eviction or a loss.
+// editsPreventingDeletion is for a node that deletes a state file only if the file no longer fits its configuration or
+// machine. It returns the changes that may make the file fit again, without ckpt fix, an eviction or a loss.
 func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate) {
+	// Simulate a start with the file kept. What would solve the kubelet's problems with it makes the file fit.
 	snap := *ch.beforeDeletion()
 	snap.Source, snap.Config, snap.Machine = ch.Node.Source, ch.Node.Config, ch.Node.Machine
-	kept := newChecker(ch.derived(&snap))
-	if kept.simulateStart() == nil {
+	withFile := newChecker(ch.derived(&snap))
+	if withFile.simulateStart() == nil {
 		return nil
 	}
-	kept.Plan = nil
-	for _, p := range decisiveProblems(kept.startProblems()) {
+	withFile.Plan = nil // ckpt fix has to be planned again for the changed node
+	for _, p := range decisiveProblems(withFile.startProblems()) {
 		if p.File == file {
-			all = append(all, kept.candidatesFor(p)...)
+			all = append(all, withFile.candidatesFor(p)...)
 		}
 	}
-	return slices.DeleteFunc(all, func(c candidate) bool { return c.proof() != byChange || c.loses })
+	return filter(all, candidate.isHarmlessChange)
 }
 
-// editsShowingPolicyToTalos returns a candidate that also writes the static policy into the configuration file, if only
-// a flag sets it now. Otherwise it returns nil. file is the state file of the CPU or memory manager. Talos ignores
-// flags when it compares that file with the configuration, and so would delete the file at every start.
+// editsShowingPolicyToTalos is for a static policy that only a flag sets. Talos ignores flags when it compares the state
+// file of the CPU or memory manager with the configuration, and so deletes that file at every start. The returned
+// candidate also writes the policy into the configuration file. The result is nil in any other case.
 func (ch deletedFileCheck) editsShowingPolicyToTalos(file string) []candidate {
 	withoutFlags := *ch.Node
 	withoutFlags.Source.Line = config.Line{}

@@ -24,7 +24,7 @@ func (ch disabledManagerCheck) find() (found []problem.Problem) {
 	if !ch.knowsGates() {
 		return nil
 	}
-	for file, m := range sorted.All(gatedManagers) {
+	for file, manager := range sorted.All(gatedManagers) {
 		if ch.Start.Reads(file) {
 			continue
 		}
@@ -33,19 +33,23 @@ func (ch disabledManagerCheck) find() (found []problem.Problem) {
 		if len(pods) == 0 {
 			continue
 		}
-		found = append(found, problem.Problem{File: file, Field: "featureGates." + m.gate, Pods: pods,
-			Warning: mayBeStale(ch.Node, m.gate), Finding: finding.ManagerDisabled.At(file, m.holds, podsPhrase(ch.Node, pods), m.gate)})
+		found = append(found, problem.Problem{File: file, Field: "featureGates." + manager.gate, Pods: pods,
+			Warning: mayBeStale(ch.Node, manager.gate),
+			Finding: finding.ManagerDisabled.At(file, manager.holds, podsPhrase(ch.Node, pods), manager.gate)})
 	}
 	return found
 }
 
-// mayBeStale reports whether a state file's entries for a feature whose gate is off may be those of pods that left long
-// ago. That is so if no running pods are seen, and the installed kubelet may have that gate off too. It is false if the
-// user's question changes the gate.
+// mayBeStale is for a state file with entries that need a feature gate which is off. It reports whether those entries
+// may be left over from pods that ended long ago. That is so if no running pods are seen, and the gate may have been
+// off before the change that the user asks about.
 func mayBeStale(n *node.Snapshot, gate string) bool {
-	own := n.Kubelet.Minor()
-	_, asked := n.AskedGates[gate]
-	return !asked && !n.Running.HasRunningPods() && (own == "" || !config.Resolve(n.Configured, own, nil).GateOn(gate))
+	_, userChangesGate := n.AskedGates[gate]
+	if userChangesGate || n.Running.HasRunningPods() {
+		return false
+	}
+	installedRelease := n.Kubelet.Minor()
+	return installedRelease == "" || !config.Resolve(n.Configured, installedRelease, nil).GateOn(gate)
 }
 
 // describe names the pods whose assignments the kubelet ignores, because a feature gate turns off the manager of the

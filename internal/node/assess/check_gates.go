@@ -19,33 +19,38 @@ func (ch refusedGateCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{changing(ch.edit.remove(p.Field))}
 	}
 	turnOff := ch.edit.set(p.Field, "false")
-	if _, isSet := ch.settings().FeatureGates[strings.TrimPrefix(p.Field, "featureGates.")]; !isSet { // it is on by default
-		return []candidate{changing(turnOff), givingUp(ch.edit.enableGates(p.Gate.Needs...)...)}
+	enableDependencies := ch.edit.enableGates(p.Gate.Needs...)
+	gate := strings.TrimPrefix(p.Field, "featureGates.")
+	if _, isSetByOperator := ch.settings().FeatureGates[gate]; isSetByOperator {
+		return []candidate{changing(enableDependencies...), givingUp(turnOff)}
 	}
-	return []candidate{changing(ch.edit.enableGates(p.Gate.Needs...)...), givingUp(turnOff)}
+	return []candidate{changing(turnOff), givingUp(enableDependencies...)}
 }
 
 // describe words a problem with one feature gate that the kubelet refuses. It keeps p in the result's gates, so that
 // problems of several gates can later be merged into one.
 func (ch refusedGateCheck) describe(p problem.Problem) Problem {
-	d := Problem{gates: []problem.Problem{p}, general: true}
+	d := Problem{gates: []problem.Problem{p}, causeIsGeneral: true}
 	d.headline, d.cause = gatesHeadline(d.gates), gatesCause(d.gates)
 	return d
 }
 
-// mergeGateProblems merges problems of feature gates that are refused in the same way into one that names them all. A
-// release can drop dozens.
-func mergeGateProblems(all []Problem) (some []Problem) {
+// mergeGateProblems returns the problems with those of feature gates merged: gates that the kubelet refuses in the same
+// way get one problem that names them all. Otherwise an upgrade could print dozens of nearly equal lines.
+func mergeGateProblems(all []Problem) (merged []Problem) {
 	for _, p := range all {
-		q := findFirst(some, func(q Problem) bool { return p.gates != nil && q.gates != nil && areRefusedAlike(p.Problem, q.Problem) })
-		if q == nil {
-			some = append(some, p)
+		earlier := findFirst(merged, func(other Problem) bool {
+			bothAboutGates := p.gates != nil && other.gates != nil
+			return bothAboutGates && areRefusedAlike(p.Problem, other.Problem)
+		})
+		if earlier == nil {
+			merged = append(merged, p)
 			continue
 		}
-		q.gates = slices.Concat(q.gates, p.gates)
-		q.headline, q.cause = gatesHeadline(q.gates), gatesCause(q.gates)
+		earlier.gates = slices.Concat(earlier.gates, p.gates)
+		earlier.headline, earlier.cause = gatesHeadline(earlier.gates), gatesCause(earlier.gates)
 	}
-	return some
+	return merged
 }
 
 // areRefusedAlike reports whether two gates are both unknown, are locked to the same value, or need the same others.
@@ -75,19 +80,25 @@ func gatesHeadline(gates []problem.Problem) string {
 // gatesCause returns the cause for unknown feature gates: they are misspelt, were removed, or are too new. It is "" for
 // gates that the kubelet knows, or if the cause is not the same for all.
 func gatesCause(gates []problem.Problem) string {
-	first, n := gates[0].Gate, len(gates)
-	differs := func(p problem.Problem) bool {
-		return p.Gate.Nearest != first.Nearest || p.Gate.Always != first.Always || (!first.Always && p.Gate.From != first.From)
+	if gates[0].Cause != problem.GateUnknown {
+		return ""
+	}
+	first, count := gates[0].Gate, len(gates)
+	for _, p := range gates {
+		addedInSameRelease := first.Always || p.Gate.From == first.From // From does not matter for a removed gate
+		hasSameCause := p.Gate.Nearest == first.Nearest && p.Gate.Always == first.Always && addedInSameRelease
+		if !hasSameCause {
+			return ""
+		}
 	}
 	switch {
-	case gates[0].Cause != problem.GateUnknown || slices.ContainsFunc(gates, differs):
-		return ""
 	case first.Nearest != "":
 		return "the name is probably a misspelling of " + first.Nearest
 	case first.Always:
-		return words.Plural(n, "the gate was removed, and its feature is", "the gates were removed, and their features are") + " now always on"
+		return words.Plural(count, "the gate was removed, and its feature is", "the gates were removed, and their features are") +
+			" now always on"
 	case first.From != "":
-		return words.Plural(n, "the gate was", "the gates were") + " added in kubelet " + first.From
+		return words.Plural(count, "the gate was", "the gates were") + " added in kubelet " + first.From
 	}
 	return ""
 }

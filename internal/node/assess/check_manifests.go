@@ -27,6 +27,7 @@ func (ch missingManifestsCheck) find() []problem.Problem {
 		Finding: finding.ManifestsMissing.At("staticPodPath", strings.Join(podNames(ch.Node, pods), ", "))}}
 }
 
+// describe names the static pods that the kubelet will stop. p.Was is the configured staticPodPath.
 func (ch missingManifestsCheck) describe(p problem.Problem) Problem {
 	cause := "staticPodPath is not set"
 	if p.Was != "" {
@@ -35,6 +36,7 @@ func (ch missingManifestsCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: "will stop " + podsPhrase(ch.Node, p.Pods), cause: cause}
 }
 
+// candidates returns the only solution for static pods without a directory of manifests: the operator sets staticPodPath.
 func (missingManifestsCheck) candidates(problem.Problem) []candidate {
 	return []candidate{changing(Action{Kind: Manual, Text: "set staticPodPath to the directory with their manifests"})}
 }

@@ -33,7 +33,8 @@ func (ch maskedUnitCheck) candidates(problem.Problem) []candidate {
 		command += "--runtime "
 	}
 	unmask := commandAction(StartService, command+termtext.ShellWord(ch.Node.Service), func(n *node.Snapshot) { n.Mask = "" })
-	// ckpt fix does not stop a kubelet that it could not start again, so the user has to unmask a running one first.
+	// The kind decides the order of steps: Manual comes before ckpt fix, and StartService after it. A running kubelet has
+	// to be unmasked first, because ckpt fix does not stop a kubelet that it could not start again.
 	if ch.Node.Kubelet.Running {
 		unmask.Kind = Manual
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -25,7 +26,8 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 	}
 	if p.Code == finding.ReservedMemory.Code {
 		m := p.Memory[0]
-		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, formatAmount(m.Was), formatAmount(m.Is))}
+		before, now := formatAmount(m.Was), formatAmount(m.Is)
+		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, before, now)}
 	}
 	return describeChangedMemoryTotals(p)
 }
@@ -33,48 +35,74 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 // slightChange is an upper bound for how much a NUMA node's memory varies between boots.
 const slightChange = 256 << 20
 
-// describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed, with one phrase for
-// all nodes that changed alike. With several phrases, the headline is a summary. Two phrases
-// are then listed as details, and more than two are left out.
+// describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed. A single change is
+// the headline. Several changes get a summary as the headline, and are listed below it if there are at most two.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
-	var phrases []string
-	nodesByPhrase := map[string][]string{}
+	const maxListed = 2
+	clauses := memoryChangeClauses(p.Memory)
+	d := Problem{headline: words.And(clauses...)}
+	if len(clauses) > 1 {
+		d.headline = "the memory of the NUMA nodes has changed"
+		if len(clauses) > maxListed {
+			return d
+		}
+		d.details, d.sumsUpDetails = clauses, true
+	}
 	allSlight, fewerHugepages := true, false
-	for _, m := range p.Memory {
-		difference := max(m.Was, m.Is) - min(m.Was, m.Is)
-		direction := "less"
-		if m.Is > m.Was {
-			direction = "more"
+	for _, change := range p.Memory {
+		if change.Type != "memory" || sizeOfChange(change) >= slightChange {
+			allSlight = false
 		}
-		phrase := fmt.Sprintf("%s %s memory than before", words.Size(difference), direction)
-		if name, huge := strings.CutPrefix(m.Type, "hugepages-"); huge {
-			size, _ := bytesOf(name)
-			pageSize := max(size, 1)
-			phrase = fmt.Sprintf("%d hugepages of %s, not %d as before", m.Is/pageSize, name, m.Was/pageSize)
-			fewerHugepages = fewerHugepages || m.Is < m.Was
+		if strings.HasPrefix(change.Type, "hugepages-") && change.Is < change.Was {
+			fewerHugepages = true
 		}
-		allSlight = allSlight && difference < slightChange && m.Type == "memory"
-		phrases = addOnce(phrases, phrase)
-		nodesByPhrase[phrase] = append(nodesByPhrase[phrase], strconv.Itoa(m.Node))
-	}
-	for i, phrase := range phrases {
-		ids := nodesByPhrase[phrase]
-		phrases[i] = words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(ids...) + words.Plural(len(ids), " has ", " have ") + phrase
-	}
-	d := Problem{headline: words.And(phrases...)}
-	if len(phrases) > 1 {
-		d.headline, d.details = "the memory of the NUMA nodes has changed", phrases
 	}
 	switch {
-	case len(phrases) > 2:
-		d.details = nil
 	case allSlight:
-		d.cause, d.general = "a reboot can change the amount of memory slightly, and the kubelet accepts no difference", true
+		d.cause = "a reboot can change the amount of memory slightly, and the kubelet accepts no difference"
+		d.causeIsGeneral = true
 	case fewerHugepages && len(p.Pods) > 0:
 		d.note = "if the node gets these hugepages back, every pod keeps its memory"
 	}
-	d.sumsUpDetails = d.details != nil
 	return d
+}
+
+// memoryChangeClauses returns clauses such as "NUMA nodes 0 and 1 have 4 KiB less memory than before". NUMA nodes that
+// changed in the same way share a clause.
+func memoryChangeClauses(changes []startup.MemoryChange) (clauses []string) {
+	var phrases []string // in the order of the changes
+	nodesByPhrase := map[string][]string{}
+	for _, change := range changes {
+		phrase := memoryChangePhrase(change)
+		phrases = addOnce(phrases, phrase)
+		nodesByPhrase[phrase] = append(nodesByPhrase[phrase], strconv.Itoa(change.Node))
+	}
+	for _, phrase := range phrases {
+		ids := nodesByPhrase[phrase]
+		subject := words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(ids...)
+		clauses = append(clauses, subject+words.Plural(len(ids), " has ", " have ")+phrase)
+	}
+	return clauses
+}
+
+// memoryChangePhrase says what a NUMA node has now compared with before, such as "4 KiB less memory than before" or
+// "2 hugepages of 1Gi, not 4 as before".
+func memoryChangePhrase(change startup.MemoryChange) string {
+	if sizeName, isHugepages := strings.CutPrefix(change.Type, "hugepages-"); isHugepages {
+		pageSize, _ := bytesOf(sizeName)
+		pageSize = max(pageSize, 1) // an invalid size must not cause a division by zero
+		return fmt.Sprintf("%d hugepages of %s, not %d as before", change.Is/pageSize, sizeName, change.Was/pageSize)
+	}
+	direction := "less"
+	if change.Is > change.Was {
+		direction = "more"
+	}
+	return fmt.Sprintf("%s %s memory than before", words.Size(sizeOfChange(change)), direction)
+}
+
+// sizeOfChange returns by how many bytes an amount of memory has grown or shrunk.
+func sizeOfChange(change startup.MemoryChange) uint64 {
+	return max(change.Was, change.Is) - min(change.Was, change.Is)
 }
 
 // candidates returns the standard candidates for a memory_manager_state that does not match the
@@ -84,5 +112,6 @@ func (ch changedMemoryCheck) candidates(p problem.Problem) []candidate {
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
 		return ch.standardCandidates(p)
 	}
-	return ch.standardCandidates(p, changing(ch.edit.set("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first"))
+	restore := changing(ch.edit.set("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first")
+	return ch.standardCandidates(p, restore)
 }

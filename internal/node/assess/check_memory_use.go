@@ -30,7 +30,7 @@ type evictionRule struct {
 func evictionRuleOf(n *node.Snapshot, c config.Effective) evictionRule {
 	rule := evictionRule{limitsPods: c.LimitsPodsCgroup(), reserved: c.ReservedMemoryBytes()}
 	rule.thresholdField, rule.threshold = c.MemoryThreshold(n.Machine.MemoryCapacity)
-	if !c.GateOn(config.GateHugepageEviction) {
+	if !c.GateOn(config.GateHugepageEviction) { // without the gate, the kubelet counts hugepages as available memory
 		rule.availableHugepages = hugepageBytes(n)
 	}
 	return rule
@@ -55,8 +55,9 @@ func hugepageBytes(n *node.Snapshot) (total uint64) {
 
 func readableBytes(bytes uint64) string { return admission.FormatBytes(inventory.ClampAmount(bytes)) }
 
-// comparesMemoryUse reports whether the memory that is in use now matters to the scenario. It does not after a
-// simulated drain, which frees an unknown amount.
+// comparesMemoryUse reports whether ckpt should compare the memory that is in use now with the kubelet's eviction
+// threshold. That needs a question about the whole node, a kubelet that starts, and a known amount of memory. It makes
+// no sense after a simulated drain, which frees an unknown amount.
 func (ch checker) comparesMemoryUse() bool {
 	isAboutWholeNode := ch.File == "" && ch.Node.Only == ""
 	return isAboutWholeNode && ch.Start.Starts && !ch.drained && ch.Node.Machine.MemoryCapacity > 0
@@ -117,31 +118,41 @@ func (e evidence) evictionGap() *gap.Gap {
 	return &gap.Gap{Part: gap.Admission, Err: why, Next: next}
 }
 
-// doubtAboutNodeMemory returns an error if the node's available memory may be below the threshold. /proc/meminfo gives
-// only a lower bound for what the kubelet takes to be available. If the free memory is unknown, there is a doubt only
-// if the threshold was raised. There is none about known free memory if the running kubelet applies the rule already.
+// doubtAboutNodeMemory returns an error if the kubelet may evict pods because the node's available memory is below the
+// rule's threshold, and otherwise nil. This is only a doubt, because /proc/meminfo gives a lower bound for what the
+// kubelet takes to be available.
 func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
-	n, threshold := e.Node, readableBytes(rule.threshold)
-	switch { // UnusedMemory is 0 if it is unknown
-	case n.UnusedMemory == 0 && rule.threshold > e.previousEvictionRule().threshold:
-		return fmt.Errorf("%s is %s, and the node's free memory is not known", rule.thresholdField, threshold)
-	case n.UnusedMemory == 0, n.UnusedMemory+rule.availableHugepages >= rule.threshold, e.isInForce(rule):
+	free, threshold := e.Node.UnusedMemory, readableBytes(rule.threshold)
+	if isFreeUnknown := free == 0; isFreeUnknown {
+		// The pods run under the previous threshold, so only a higher one is a risk.
+		if rule.threshold > e.previousEvictionRule().threshold {
+			return fmt.Errorf("%s is %s, and the node's free memory is not known", rule.thresholdField, threshold)
+		}
 		return nil
-	case n.UnusedMemory+hugepageBytes(n) >= rule.threshold:
-		return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free outside hugepages",
-			threshold, readableBytes(n.UnusedMemory))
 	}
-	return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free", threshold, readableBytes(n.UnusedMemory))
+	hasEnough := free+rule.availableHugepages >= rule.threshold
+	if hasEnough || e.isInForce(rule) {
+		return nil
+	}
+	if free+hugepageBytes(e.Node) >= rule.threshold {
+		return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free outside hugepages",
+			threshold, readableBytes(free))
+	}
+	return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free", threshold, readableBytes(free))
 }
 
-// doubtAboutPodMemory returns an error if ckpt cannot rule out that the kubelet evicts pods because together they use
-// too much memory. That is so if their use is not known, and the eviction rule leaves them both less memory than the
-// previous rule did and less than the whole node uses now.
+// doubtAboutPodMemory returns an error if the kubelet may evict pods because together they use too much memory, and
+// ckpt does not know how much they use. Otherwise it returns nil.
 func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	n := e.Node
-	if !rule.limitsPods || n.Running.Idle() || e.memoryUsedByPods() > 0 || n.UnusedMemory == 0 {
+	if !rule.limitsPods || n.Running.Idle() {
 		return nil
 	}
+	knowsPodUse, knowsNodeUse := e.memoryUsedByPods() > 0, n.UnusedMemory > 0
+	if knowsPodUse || !knowsNodeUse {
+		return nil
+	}
+	// The pods fit if the rule holds back only memory that they cannot be using, or no more than the previous rule did.
 	notUsedByPods := n.UnusedMemory + hugepageBytes(n)
 	if rule.heldBack() <= notUsedByPods || rule.heldBack() <= e.previousEvictionRule().heldBack() {
 		return nil
@@ -150,14 +161,15 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 		readableBytes(e.memoryLeftToPods()))
 }
 
-// isInForce reports whether the running kubelet applies the rule already, so that a restart changes nothing.
+// isInForce reports whether the running kubelet already evicts pods by this rule, so that a restart brings no new risk.
 func (ch checker) isInForce(rule evictionRule) bool {
 	n := ch.Node
 	if !n.Kubelet.StartedAsConfigured || len(n.AskedGates) > 0 {
 		return false
 	}
-	own := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, ch.Start.Release), nil)
-	return rule == evictionRuleOf(n, own)
+	runningRelease := cmp.Or(n.Kubelet.Release, ch.Start.Release)
+	runningSettings := config.Resolve(n.Configured, runningRelease, nil)
+	return rule == evictionRuleOf(n, runningSettings)
 }
 
 // previousEvictionRule returns the rule of the kubelet that has admitted the running pods.

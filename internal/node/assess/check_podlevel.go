@@ -38,14 +38,15 @@ func (ch uncountedPodMemoryCheck) find() []problem.Problem {
 	if len(pods) == 0 {
 		return nil
 	}
-	why := "the kubelet was probably killed while it assigned memory to " + podsPhrase(ch.Node, pods) + ", and now counts that memory as free"
+	why := "the kubelet was probably killed while it assigned memory to " + podsPhrase(ch.Node, pods) +
+		", and now counts that memory as free"
 	f := finding.EntryMissing.At(file, file, why)
-	f.Hint = "delete " + words.Plural(len(pods), "that pod", "those pods") + ", and create " + words.Plural(len(pods), "it", "them") + " again"
+	f.Hint = words.Plural(len(pods), "delete that pod, and create it again", "delete those pods, and create them again")
 	return []problem.Problem{{File: file, Pods: pods, Warning: true, Finding: f}}
 }
 
-// find returns one problem for the pods with pod-level resources that this kubelet cannot run as
-// they are: their feature gate is off, or its memory manager needs a request that a container lacks.
+// find returns one problem for the pods with pod-level resources that this kubelet cannot run as they are, or nil if
+// there are none. Either their feature gate is off, or the memory manager needs a request that a container lacks.
 func (ch unsupportedPodLevelCheck) find() []problem.Problem {
 	const file, gate = startup.AllocatedPods, startup.GatePodLevel
 	if !ch.knowsGates() {
@@ -53,26 +54,19 @@ func (ch unsupportedPodLevelCheck) find() []problem.Problem {
 	}
 	allocated := ch.Node.AllocatedState()
 	memory := ch.Node.MemoryState()
-	enabled := ch.settings().GateOn(gate)
+	isGateOn := ch.settings().GateOn(gate)
 	// Even with the gate, an older memory manager wants a request from each Guaranteed container.
 	needsMemoryRequests := !admission.SkipsPodLevel(ch.Start.Release) && ch.isStatic(startup.MemoryManagerState) && memory != nil
-	if allocated == nil || (enabled && !needsMemoryRequests) {
+	if allocated == nil || (isGateOn && !needsMemoryRequests) {
 		return nil
 	}
 	var pods []startup.Holder
-	for uid, r := range sorted.All(allocated.ByPod()) {
-		pod := startup.Holder{Pod: uid}
-		recorded := r.PodLevelResources != nil && len(r.PodLevelResources.Requests)+len(r.PodLevelResources.Limits) > 0
-		// Up to 1.35 pod-level resources are not recorded, and show only if they alone make a pod Guaranteed.
-		inferred := !recorded && !holdings.IsGuaranteed(r) && ch.runsAsGuaranteed(uid)
-		switch {
-		case !recorded && !inferred, !ch.mayRun(pod): // no pod-level resources, or gone
-		case recorded && ch.Start.Reads(file): // the file's check or admission reports it
-		case !enabled:
-			pods = append(pods, pod)
-		case memory.Entries[uid] != nil: // the memory manager has admitted it already
-		case (inferred || holdings.IsGuaranteed(r)) && lacksMemoryRequest(r):
-			pods = append(pods, pod)
+	for uid, resources := range sorted.All(allocated.ByPod()) {
+		if !ch.hasUncheckedPodLevel(uid, resources) {
+			continue
+		}
+		if !isGateOn || lacksNeededMemoryRequest(uid, resources, memory) {
+			pods = append(pods, startup.Holder{Pod: uid})
 		}
 	}
 	if pods == nil {
@@ -80,6 +74,32 @@ func (ch unsupportedPodLevelCheck) find() []problem.Problem {
 	}
 	return []problem.Problem{{File: file, Pods: pods,
 		Warning: mayBeStale(ch.Node, gate), Finding: finding.PodLevelUnsupported.At(file, podsPhrase(ch.Node, pods))}}
+}
+
+// hasUncheckedPodLevel reports whether a pod may still run, and has pod-level resources that no other check covers.
+// resources are what allocated_pods_state records for the pod. If this kubelet reads pod-level resources from that
+// file, the checks of the file and of admission cover them.
+func (ch unsupportedPodLevelCheck) hasUncheckedPodLevel(uid string, resources kubelet.PodResources) bool {
+	if recordsPodLevel(resources) {
+		return !ch.Start.Reads(startup.AllocatedPods) && ch.pods().MayRun(uid)
+	}
+	// Up to 1.35, pod-level resources are not recorded. They show only if nothing else explains why a pod is Guaranteed.
+	return !holdings.IsGuaranteed(resources) && ch.runsAsGuaranteed(uid) && ch.pods().MayRun(uid)
+}
+
+// lacksNeededMemoryRequest is for a pod with pod-level resources, and a memory manager that does not support them. It
+// reports whether that manager rejects the pod: the pod is Guaranteed, has no entry in the manager's state yet, and has
+// a container that requests no memory.
+func lacksNeededMemoryRequest(uid string, resources kubelet.PodResources, memory *kubelet.MemoryState) bool {
+	// Pod-level resources that are not recorded are only ever detected in a Guaranteed pod.
+	isGuaranteed := !recordsPodLevel(resources) || holdings.IsGuaranteed(resources)
+	return isGuaranteed && memory.Entries[uid] == nil && lacksMemoryRequest(resources)
+}
+
+// recordsPodLevel reports whether the resources include any pod-level request or limit.
+func recordsPodLevel(resources kubelet.PodResources) bool {
+	podLevel := resources.PodLevelResources
+	return podLevel != nil && len(podLevel.Requests)+len(podLevel.Limits) > 0
 }
 
 // runsAsGuaranteed reports whether the cgroups show a pod in the Guaranteed QoS class.

@@ -37,19 +37,20 @@ func (ch policyTurnedOffCheck) find() (found []problem.Problem) {
 // pinnedPods returns the pods with a running container that has exclusive CPUs or, if file is memory_manager_state,
 // pinned memory. It looks at the containers, not at the file.
 func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
-	q := ch.startInput()
-	inferred := q.InferAssignments()
+	in := ch.startInput()
+	inferred := in.InferAssignments()
 	if inferred == nil {
 		return nil
 	}
-	all := cpuset.New(q.Machine.Online()...) // which an unpinned container inherits with cgroup v1
-	for _, c := range inferred.Assignments {
-		isPinned := !c.CPUs.IsEmpty() && !c.CPUs.Equals(all)
+	allCPUs := cpuset.New(in.Machine.Online()...)
+	for _, container := range inferred.Assignments {
+		// With cgroup v1, the cpuset of an unpinned container is not empty, but has all CPUs.
+		isPinned := !container.CPUs.IsEmpty() && !container.CPUs.Equals(allCPUs)
 		if file == startup.MemoryManagerState {
-			isPinned = c.Memory != nil
+			isPinned = container.Memory != nil
 		}
-		if isPinned && c.Runs && !problem.HasPod(pods, c.Pod) {
-			pods = append(pods, startup.Holder{Pod: c.Pod})
+		if isPinned && container.Runs && !problem.HasPod(pods, container.Pod) {
+			pods = append(pods, startup.Holder{Pod: container.Pod})
 		}
 	}
 	return pods
@@ -65,9 +66,9 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
-// candidates returns three remedies for pods that are pinned while the policy is off, in order: turn
-// the policy on again, evict the pods, or accept the loss. If the state file exists, which for this problem means that
-// it does not decode, a note says how ckpt fix can keep the policy off.
+// candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on
+// again, evict the pods, or accept the loss. If the state file exists, it is damaged, and a note says how ckpt fix can
+// replace it with the policy kept off.
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	turnOn := changing(ch.edit.set(p.Field, p.Was)).noting(drainToKeepPolicy(p))
 	if _, fileExists := ch.Node.Files[p.File]; fileExists {
@@ -77,24 +78,23 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 }
 
 // describe says that a state file was written under another policy (p.Was) than the configured one (p.Is).
-// The headline is about the file if p.Was is no valid policy or the change comes from --set, and otherwise about the
-// setting.
 func (ch policyChangeCheck) describe(p problem.Problem) Problem {
-	what := pinningPolicies[p.File].holds
-	if !slices.Contains(fieldValues[p.Field], p.Was) {
-		if p.Was == "" {
-			return Problem{headline: p.File + " names no policy"}
-		}
+	isValidPolicy := slices.Contains(fieldValues[p.Field], p.Was)
+	switch {
+	case p.Was == "":
+		return Problem{headline: p.File + " names no policy"}
+	case !isValidPolicy:
 		return Problem{headline: fmt.Sprintf("%s was written for policy %q", p.File, p.Was)}
-	}
-	if ch.asksAbout(p.Field) {
-		return Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was), cause: podsHave(ch.Node, p.Pods, what)}
+	case ch.asksAbout(p.Field): // the user only plans the change with --set, so the setting has not changed yet
+		cause := podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
+		return Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was), cause: cause}
 	}
 	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
 }
 
-// candidates returns the standard candidates for a state file of another policy. Going back to
-// that policy is among them if it is valid, and if the file lists pods or ckpt fix would change it.
+// candidates returns the possible solutions for a state file that was written under another policy, p.Was. Besides the
+// standard candidates, they include setting the policy back to p.Was. That is left out if p.Was is not a valid policy,
+// or if the change of policy cannot affect any pod.
 func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	mayCostPods := len(p.Pods) > 0 || ch.plannedChange(p) != nil
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {

@@ -18,9 +18,9 @@ type reservedCPUConflictCheck struct{ baseCheck }
 // itself, and now picks some that are assigned to pods, the cause names its earlier pick.
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
-	if p.Better != "" && len(p.Pods) > 0 {
-		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it probably picked " + p.Better + " before"
-		d.general = true
+	if earlierPick := p.Better; earlierPick != "" && len(p.Pods) > 0 {
+		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it probably picked " + earlierPick + " before"
+		d.causeIsGeneral = true
 	}
 	return d
 }
@@ -47,8 +47,8 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	default:
 		edits = ch.edit.reservedCPUEdits(reserved, reserved.Size())
 	}
-	for i := range edits {
-		if p.Field != "" && len(p.CPUs) > 0 {
+	if operatorChoseCPUs := p.Field != ""; operatorChoseCPUs && len(p.CPUs) > 0 {
+		for i := range edits {
 			edits[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
 		}
 	}
@@ -58,27 +58,30 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 // releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
 // than the release that wrote the file, and none of them is assigned to a pod.
 func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
-	pickChanged, heldByPods := p.Better != "", len(p.Pods) > 0
+	pickChanged := p.Better != "" // p.Better are the CPUs that the other release picks
+	heldByPods := len(p.Pods) > 0
 	return pickChanged && !heldByPods
 }
 
 // isNewlyStrict reports whether a conflict of reserved CPUs comes from turning on strict-cpu-reservation. The sign of
 // that is that all reserved CPUs are still in the file's shared pool.
 func isNewlyStrict(p problem.Problem) bool {
-	return len(p.CPUs) == 0 && !releaseReservesOtherFreeCPUs(p)
+	allReservedAreShared := len(p.CPUs) == 0 // p.CPUs are the reserved CPUs that the shared pool lacks
+	return allReservedAreShared && !releaseReservesOtherFreeCPUs(p)
 }
 
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.Is are all reserved
 // CPUs, and p.CPUs those of them that the file's shared pool lacks.
 func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
-	n := cpulist.Set(p.Is).Size()
+	count := cpulist.Set(p.Is).Size()
 	reserved, notShared := words.CPUs(p.Is), cpusPhrase(p.CPUs)
 	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
 	case releaseReservesOtherFreeCPUs(p):
 		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, p.Better)
 	case isNewlyStrict(p):
-		return fmt.Sprintf("%s %s strictly reserved, and %s not before", reserved, words.Plural(n, "is", "are"), words.Plural(n, "was", "were"))
+		return fmt.Sprintf("%s %s strictly reserved, and %s not before",
+			reserved, words.Plural(count, "is", "are"), words.Plural(count, "was", "were"))
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",
 			notShared, words.Plural(len(p.CPUs), "is", "are"), p.File)

@@ -22,53 +22,69 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 	}
 	total, _ := bytesOf(p.Was)
 	required, _ := bytesOf(p.Is)
-	is, want := formatAmount(total), formatAmount(required)
-	if is == want { // they differ by less than a byte
-		is, want = p.Was, p.Is
+	got, want := formatAmount(total), formatAmount(required)
+	if got == want { // they differ by less than a byte, so only the exact amounts show the difference
+		got, want = p.Was, p.Is
 	}
-	return Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", is, want),
-		cause: "the total must equal kubeReserved + systemReserved + evictionHard", general: true}
+	return Problem{headline: fmt.Sprintf("reservedMemory is %s in total, but must be %s", got, want),
+		cause: "the total must equal kubeReserved + systemReserved + evictionHard", causeIsGeneral: true}
 }
 
 // candidates returns edits that make the total of reservedMemory (p.Was) equal what kubeReserved, systemReserved and
-// evictionHard require (p.Is). If one of those has a tiny amount such as 500m, the only edit is to make that 500Mi.
-//
-// Otherwise, first comes the reservedMemory that memory_manager_state records, if it has the right total, or if it has
-// a larger one and the configuration has none. Then come an adjusted reservedMemory, and an adjusted kubeReserved or
-// systemReserved; the side that has changed since the file was written is tried first.
-func (ch reservedMemorySumCheck) candidates(p problem.Problem) (all []candidate) {
-	for field, amount := range sorted.All(ch.edit.reservationsOf(p.Resource)) {
-		bytes, _ := bytesOf(amount)
-		if number, isMilli := strings.CutSuffix(amount, "m"); isMilli && bytes < 1<<10 { // nobody means to reserve so little
-			return []candidate{changing(ch.edit.setText(field, number+"Mi")).noting(amount + " means thousandths of a byte, not megabytes")}
-		}
+// evictionHard require (p.Is). Restoring the reservedMemory that memory_manager_state records is preferred. The other
+// edits adjust one side of the equation, and the side that has changed since that file was written is tried first.
+func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
+	if correction := ch.correctMilliSuffix(p.Resource); correction != nil {
+		return correction
 	}
 	total, _ := bytesOf(p.Was)
 	required, _ := bytesOf(p.Is)
 	recorded := recordedReservations(ch.Node)
 	recordedTotal := recorded.total(p.Resource)
-	// If the reservations were lost together, a later step makes the others add up to the recorded value again.
-	wereLost := total == 0 && recordedTotal > required
-	if recordedTotal == required || wereLost {
-		all = ch.edit.reservedMemoryEdits(recorded)
+	var restore []candidate
+	// If all reservations were lost together, a later step of the search raises the others to match the restored value.
+	allWereLost := total == 0 && recordedTotal > required
+	if recordedTotal == required || allWereLost {
+		restore = ch.edit.reservedMemoryEdits(recorded)
 	}
 	adjusted := ch.edit.usableReservations().withTotal(p.Resource, required, firstNUMANode(ch.Node))
 	adjustReservedMemory := ch.edit.reservedMemoryEdits(adjusted)
-	var adjustOthers []candidate
-	field, amount := "kubeReserved."+p.Resource, ch.settings().KubeReserved[p.Resource]
+	adjustOthers := ch.adjustOtherReservation(p.Resource, total, required)
+	if isReservedMemoryUnchanged := recordedTotal == total; isReservedMemoryUnchanged {
+		return slices.Concat(restore, adjustOthers, adjustReservedMemory)
+	}
+	return slices.Concat(restore, adjustReservedMemory, adjustOthers)
+}
+
+// correctMilliSuffix returns a candidate that changes a reservation such as 500m, which is half a byte, to 500Mi. It
+// returns nil if no reservation of the resource has that mistake.
+func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate {
+	const leastPlausibleBytes = 1024
+	for field, amount := range sorted.All(ch.edit.reservationsOf(resource)) {
+		bytes, _ := bytesOf(amount)
+		if number, isMilli := strings.CutSuffix(amount, "m"); isMilli && bytes < leastPlausibleBytes {
+			return []candidate{changing(ch.edit.setText(field, number+"Mi")).noting(amount + " means thousandths of a byte, not megabytes")}
+		}
+	}
+	return nil
+}
+
+// adjustOtherReservation returns a candidate that changes kubeReserved or systemReserved, so that the reservations of a
+// resource add up to total, the bytes in reservedMemory. They now add up to required. It returns nil if reservedMemory
+// has none of the resource, or if one field cannot make up for the difference.
+func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
+	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
 	if amount == "" && !ch.asksAbout(field) {
-		field, amount = "systemReserved."+p.Resource, cmp.Or(ch.settings().SystemReserved[p.Resource], "0")
+		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")
 	}
-	// This one field can make up for the whole difference, provided that it does not fall below zero.
-	if part, valid := bytesOf(amount); valid && total > 0 && part+total >= required {
-		adjust := changing(ch.edit.setText(field, formatAmount(part+total-required)))
-		// This edit is a concession if it lowers a reservation, which then protects the system less. It is also one if
-		// the user changes a reservation with --set, because it would cancel the effect of that change.
-		adjust.concedes = required > total || ch.asksAbout("kubeReserved", "systemReserved", "evictionHard")
-		adjustOthers = append(adjustOthers, adjust)
+	current, isValid := bytesOf(amount)
+	wouldBeNegative := current+total < required
+	if !isValid || total == 0 || wouldBeNegative {
+		return nil
 	}
-	if recordedTotal == total {
-		return slices.Concat(all, adjustOthers, adjustReservedMemory)
-	}
-	return slices.Concat(all, adjustReservedMemory, adjustOthers)
+	adjust := changing(ch.edit.setText(field, formatAmount(current+total-required)))
+	// The edit has a drawback if it protects the system less, or if it cancels the effect of a --set change.
+	lowersReservation := required > total
+	adjust.concedes = lowersReservation || ch.asksAbout("kubeReserved", "systemReserved", "evictionHard")
+	return []candidate{adjust}
 }

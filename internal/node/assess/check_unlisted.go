@@ -19,49 +19,56 @@ var harmToWaitingPods = map[string]string{
 	startup.MemoryManagerState: "reject pods that are still starting",
 }
 
-// describe says what may happen to pods whose assignments a state file lacks, or whose file is missing. The
-// harm depends on the file, and on whether the pods have started yet. A loss that was accepted with ckpt fix
-// --allow-loss is reported as such.
+// describe says what may happen to pods whose assignments a state file lacks, or whose file is missing. A loss that was
+// accepted with ckpt fix --allow-loss is reported as such.
 func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	if p.Cause == problem.Accepted {
-		return Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true, cause: "this was accepted with ckpt fix --allow-loss"}
+		return Problem{headline: lossClause(ch.Node, p.File, p.Pods), aboutPods: true,
+			cause: "this was accepted with ckpt fix --allow-loss"}
 	}
-	d := Problem{headline: "may move pods to other CPUs"}
-	assignments := "exclusive CPUs"
-	switch p.File {
-	case startup.MemoryManagerState:
-		d.headline, assignments = "may give memory that is in use to other pods", "guaranteed memory"
-	case startup.DRAManagerState:
-		d.headline, assignments = "may give claimed devices to other pods", "resource claims"
-	case startup.DeviceCheckpoint:
-		d.headline, assignments = "may give devices that are in use to other pods", "devices"
-	case startup.AllocatedPods:
-		d.headline, assignments = "may reject pods if a resize is pending", "allocated resources"
+	harm, assignments := harmOfMissingEntries(p.File)
+	d := Problem{headline: "may " + harm}
+	if len(p.Waiting) > 0 { // pods that have not started yet are harmed in another way
+		if allAreWaiting := len(p.Waiting) == len(p.Pods); allAreWaiting {
+			d.headline = "may " + harmToWaitingPods[p.File]
+		} else {
+			d.headline += " and " + harmToWaitingPods[p.File]
+		}
 	}
-	switch harm := harmToWaitingPods[p.File]; {
-	case len(p.Waiting) == 0:
-	case len(p.Waiting) == len(p.Pods):
-		d.headline = "may " + harm
-	default:
-		d.headline += " and " + harm
-	}
-	_, isDirectory := ch.original().Node.Directories[p.File] // the file is missing only once that is moved away
-	if ch.Node.Kubelet.Running && p.Code == finding.FileMissing.Code && p.File != startup.DRAManagerState && !isDirectory {
+	// If a directory is in the file's place, the file is missing only after the advised move of that directory.
+	_, isDirectory := ch.original().Node.Directories[p.File]
+	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
+	if isMissingNow && ch.Node.Kubelet.Running && p.File != startup.DRAManagerState {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}
-	// The cause names the pods, unless the file is missing and ckpt fix can rebuild it.
-	podsHave := podsHave(ch.Node, p.Pods, assignments)
+	whatPodsHave := podsHave(ch.Node, p.Pods, assignments)
 	switch {
 	case p.Code == finding.EntryMissing.Code:
-		d.cause = podsHave + " that " + p.File + " does not list"
+		d.cause = whatPodsHave + " that " + p.File + " does not list"
 	case isDirectory:
-		d.cause = podsHave
-	case ch.canRebuild(p):
+		d.cause = whatPodsHave
+	case ch.canRebuild(p): // the pods need not be named
 		d.cause = p.File + " is missing"
 	default:
-		d.cause = p.File + " is missing, and " + podsHave
+		d.cause = p.File + " is missing, and " + whatPodsHave
 	}
 	return d
+}
+
+// harmOfMissingEntries returns two phrases about a state file that lacks the entries of running pods. harm is what the
+// kubelet may do as a result, and assignments names what the file records.
+func harmOfMissingEntries(file string) (harm, assignments string) {
+	switch file {
+	case startup.MemoryManagerState:
+		return "give memory that is in use to other pods", "guaranteed memory"
+	case startup.DRAManagerState:
+		return "give claimed devices to other pods", "resource claims"
+	case startup.DeviceCheckpoint:
+		return "give devices that are in use to other pods", "devices"
+	case startup.AllocatedPods:
+		return "reject pods if a resize is pending", "allocated resources"
+	}
+	return "move pods to other CPUs", "exclusive CPUs"
 }
 
 // canRebuild reports whether ckpt fix can supply the problem's missing entries: without a loss, or by rebuilding the
@@ -71,18 +78,11 @@ func (ch unlistedPodsCheck) canRebuild(p problem.Problem) bool {
 	return c != nil && (!c.Lossy() || c.Rebuilds())
 }
 
-// candidates returns the standard candidates for pods that a state file lacks, with restoring a
-// backup if the file is missing and has one. There are two exceptions. A loss that was accepted only gets the advice to
-// restart the pods. For a missing file that can be neither restored nor rebuilt, the operator is asked for a copy,
-// unless the question is about a planned change or pods have been evicted.
+// candidates returns the possible solutions for pods whose entries, or whose whole state file, are missing. They are
+// normally the standard candidates. For a missing file, they include restoring a backup if there is one.
 func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
-	if p.Cause == problem.Accepted { // so nothing more has to be done
-		restart := ch.evict.recreate(p.Pods)
-		if p.File == startup.DRAManagerState { // the kubelet prepares claims only for a new sandbox
-			restart = []Action{{Kind: RestartPods, Pods: ch.evict.podsOf(p.Pods),
-				Text: "stop their sandboxes with crictl stopp, or reboot; deleting them first would leave their devices prepared"}}
-		}
-		return []candidate{{actions: asAlternatives(restart...), note: "once the kubelet runs, restart these pods: " + inOneLine(restart), endures: true}}
+	if p.Cause == problem.Accepted {
+		return []candidate{ch.restartAfterAcceptedLoss(p)}
 	}
 	if p.Code != finding.FileMissing.Code {
 		return ch.standardCandidates(p)
@@ -90,20 +90,40 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if backup := newestCompleteBackup(ch.Node, p); backup != "" {
 		return ch.standardCandidates(p, changing(ch.restoreAction(backup, p.File)))
 	}
+	// For a planned change, or once pods are evicted, evicting the remaining pods is a solution too.
 	if ch.canRebuild(p) || ch.Planned || ch.evicted {
 		return ch.standardCandidates(p)
 	}
-	otherwise := ch.evict.restart(p.Pods)
-	if ch.Node.Kubelet.Running {
-		drain := []Action{ch.evict.drain()}
-		otherwise = append(drain, ch.evict.closingActions(drain)...)
-	}
-	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
-	return []candidate{{actions: append([]Action{putBack}, asAlternatives(otherwise...)...), note: "without a copy: " + inOneLine(otherwise)}}
+	return []candidate{ch.askForCopy(p)}
 }
 
-// restoreAction returns the command that copies a backup over a state file. For a copy of a single node, its text begins
-// with "on the node".
+// restartAfterAcceptedLoss returns the candidate for a loss that the user has accepted. Nothing more has to be done, so
+// it only suggests restarting the pods, in a note and as optional actions.
+func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidate {
+	restart := ch.evict.recreate(p.Pods)
+	if p.File == startup.DRAManagerState { // the kubelet prepares claims only for a new sandbox
+		restart = []Action{{Kind: RestartPods, Pods: ch.evict.podsOf(p.Pods),
+			Text: "stop their sandboxes with crictl stopp, or reboot; deleting them first would leave their devices prepared"}}
+	}
+	note := "once the kubelet runs, restart these pods: " + inOneLine(restart)
+	return candidate{actions: asAlternatives(restart...), note: note, endures: true}
+}
+
+// askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a
+// copy back. The alternative without a copy is a drain if the kubelet still runs, and otherwise a restart of the pods.
+func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
+	withoutCopy := ch.evict.restart(p.Pods)
+	if ch.Node.Kubelet.Running {
+		drain := []Action{ch.evict.drain()}
+		withoutCopy = append(drain, ch.evict.closingActions(drain)...)
+	}
+	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
+	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
+	return candidate{actions: actions, note: "without a copy: " + inOneLine(withoutCopy)}
+}
+
+// restoreAction returns the command that copies the named backup over a state file. If ckpt reads a copy of a single
+// node, the instruction says that the command is to be run on the node.
 func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
 	command := "sudo cp -p " + ch.command.statePath(backup) + " " + ch.command.statePath(file)
 	a := commandAction(RestoreFile, command, func(n *node.Snapshot) { n.Files[file] = n.Backups[backup] })

@@ -105,7 +105,7 @@ func (ch checker) problems() []problem.Problem {
 	return *ch.cache.problems
 }
 
-// findProblems runs the simulated start and all checks, and returns their problems without those that another one makes
+// findProblems returns the problems of the simulated start and of all checks, without those that another one makes
 // redundant. If the question is about one file, it keeps only that file's problems and their causes.
 func (ch checker) findProblems() []problem.Problem {
 	found := slices.Clone(ch.startProblems())
@@ -115,16 +115,17 @@ func (ch checker) findProblems() []problem.Problem {
 			found = append(found, p)
 		}
 	}
-	// Drop each problem that another one hides. The loop reads a copy, because DeleteFunc changes found.
-	for _, own := range slices.Clone(found) {
-		found = slices.DeleteFunc(found, func(other problem.Problem) bool { return hides(own, other) })
+	// The loop reads a copy, because DeleteFunc changes found.
+	for _, cause := range slices.Clone(found) {
+		found = slices.DeleteFunc(found, func(other problem.Problem) bool { return makesRedundant(cause, other) })
 	}
 	if ch.File == "" {
 		return found
 	}
+	ofFile := filter(found, func(p problem.Problem) bool { return p.File == ch.File })
 	return filter(found, func(p problem.Problem) bool {
-		followsFromP := func(own problem.Problem) bool { return own.File == ch.File && own.FollowsFrom(p) }
-		return p.File == ch.File || slices.ContainsFunc(found, followsFromP)
+		followsFromP := func(effect problem.Problem) bool { return effect.FollowsFrom(p) }
+		return p.File == ch.File || slices.ContainsFunc(ofFile, followsFromP)
 	})
 }
 
@@ -140,8 +141,8 @@ func (ch checker) stops() bool {
 	return slices.ContainsFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool { return p.Stops })
 }
 
-// harmfulProblems returns the decisive problems. After a simulated eviction, it leaves out losses that affect only
-// evicted pods, because state files can list pods long after they have left.
+// harmfulProblems returns the problems that make the outcome bad. After a simulated eviction, it leaves out losses that
+// affect only evicted pods, because state files can list pods long after they have left.
 func (ch checker) harmfulProblems() []problem.Problem {
 	return slices.DeleteFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool {
 		isLossInFile := !p.Stops && p.File != ""

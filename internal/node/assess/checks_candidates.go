@@ -21,25 +21,25 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 	return ch.respectingQuestion(p, all)
 }
 
-// standardCandidates returns the ways out that most problems share, the preferred one first: ckpt fix if the problem is
-// about a state file, the given edits, evicting the pods, and accepting a loss.
-//
-// If the kubelet does not start, missing evidence or an error in the configuration may keep ckpt fix from being
-// simulated. An untested ckpt fix then replaces eviction and loss, unless a planned change affects pods that have to be
-// evicted first.
+// standardCandidates returns the possible solutions that most problems share, the preferred one first: ckpt fix, the
+// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	if p.File == "" && ch.plannedChange(p) == nil {
 		return slices.Concat(edits, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
 	all := append([]candidate{fix}, edits...)
+	// Missing evidence or an error in the configuration can keep ckpt fix from being simulated. It is then advised on
+	// trust, because its cost shows only later. Before a planned change, evicting the affected pods is safer.
 	mustEvictFirst := ch.Planned && len(p.Pods) > 0 && !ch.evicted
 	if p.Stops && !mustEvictFirst && (ch.needsEvidence(p) || ch.hasConfigError()) {
-		fix.untested = true // how the file can be repaired, and at what cost, shows later
-		return append(all, fix)
+		untestedFix := fix
+		untestedFix.untested = true
+		return append(all, untestedFix)
 	}
+	// If ckpt fix cannot work without a loss, the search need not try it with every edit for the other problems.
 	if ch.losesWhateverIsEdited(p) {
-		all = edits // or the search would try the fix with every edit for the other problems
+		all = edits
 	}
 	return slices.Concat(all, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
 }
@@ -56,19 +56,19 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 }
 
 // lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first.
-//
-// The first is ckpt fix --allow-loss, if the kubelet does not start, or if the fix rebuilds the file or drops unused
-// entries. If the kubelet starts, another is to let the loss happen and restart the pods afterwards. If it does not
-// start and ckpt fix has no solution, another is to delete the state file.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	change := ch.plannedChange(p) // nil if ckpt fix has no solution
-	if p.Stops || (change != nil && (change.Rebuilds() || remedy.Frees(change))) {
-		all = append(all, candidate{actions: []Action{ch.fixAction(p).allowingLoss()}, loses: change == nil || ch.harmsPods(change)})
+	// If the kubelet starts anyway, ckpt fix --allow-loss helps only by rebuilding the file or dropping unused entries.
+	limitsHarm := change != nil && (change.Rebuilds() || remedy.Frees(change))
+	if p.Stops || limitsHarm {
+		lossyFix := ch.fixAction(p).allowingLoss()
+		all = append(all, candidate{actions: []Action{lossyFix}, loses: change == nil || ch.harmsPods(change)})
 	}
-	switch {
-	case !p.Stops:
-		all = append(all, candidate{actions: ch.evict.restart(p.Pods), loses: true, endures: true})
-	case change == nil && kubelet.KindOfName(p.File) != "":
+	if !p.Stops { // let the loss happen, and restart the pods afterwards
+		return append(all, candidate{actions: ch.evict.restart(p.Pods), loses: true, endures: true})
+	}
+	isAboutStateFile := kubelet.KindOfName(p.File) != ""
+	if change == nil && isAboutStateFile {
 		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet",
 			Run: "sudo rm " + ch.command.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
 		all = append(all, candidate{actions: []Action{remove}, loses: ch.harmsPods(deletionAsChange(ch.Node, p.File))})
@@ -108,11 +108,11 @@ func (ch checker) gapActions(p problem.Problem) []Action {
 		return nil
 	}
 	g := ch.blockingGap()
-	first := "correct this first: " + g.Err.Error()
+	instruction := "correct this first: " + g.Err.Error()
 	if ch.Node.Collected { // the error text comes from an archive, so it is not printed as an instruction
-		first = ch.command.verifyOnNode()
+		instruction = ch.command.verifyOnNode()
 	}
-	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, first)}}
+	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, instruction)}}
 }
 
 // hasConfigError reports whether the kubelet refuses its configuration, which then has to be corrected before the state
@@ -121,24 +121,32 @@ func (ch checker) hasConfigError() bool {
 	return slices.ContainsFunc(ch.problems(), isConfigProblem)
 }
 
-// plannedChange returns the change by which ckpt fix solves a problem: that of its file or, for a rejected pod, one
-// that makes room. It is nil if there is none, or if the problem would remain.
+// plannedChange returns the change of a state file by which ckpt fix solves a problem. That is normally the change of
+// the problem's own file. For a pod that is rejected at admission, it can be a change that makes room. The result is
+// nil if ckpt fix plans no such change, or if the problem would remain after it.
 func (ch checker) plannedChange(p problem.Problem) *remedy.Change {
-	if (p.File == "" && !isReadmission(p)) || ch.fixPlan() == nil {
+	hasFile := p.File != ""
+	fixMayHelp := hasFile || isReadmission(p)
+	if !fixMayHelp || ch.fixPlan() == nil {
 		return nil
 	}
-	c := ch.Plan.Change(p.File)
-	if freeing := findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) }); freeing != nil && p.File == "" {
-		c = freeing
+	change := ch.Plan.Change(p.File)
+	makesRoom := func(c remedy.Change) bool { return remedy.Frees(&c) }
+	if freeing := findFirst(ch.Plan.Changes, makesRoom); freeing != nil && !hasFile {
+		change = freeing
+	}
+	if change == nil {
+		return nil
 	}
 	// The same problem has the same code and file. Without a file, the cause has to tell problems apart.
-	remains := func(left problem.Problem) bool {
-		return left.Code == p.Code && left.File == p.File && (p.File != "" || left.Cause == p.Cause)
+	isSame := func(other problem.Problem) bool {
+		return other.Code == p.Code && other.File == p.File && (hasFile || other.Cause == p.Cause)
 	}
-	if c == nil || slices.ContainsFunc(decisiveProblems(newChecker(ch.afterFix(ch.Plan)).problems()), remains) {
+	remaining := decisiveProblems(newChecker(ch.afterFix(ch.Plan)).problems())
+	if slices.ContainsFunc(remaining, isSame) {
 		return nil
 	}
-	return c
+	return change
 }
 
 // fixesWithoutLoss reports whether ckpt fix solves a problem and takes nothing from a pod.
@@ -151,18 +159,24 @@ func (ch checker) fixesWithoutLoss(p problem.Problem) bool {
 // problem p, or brings it nearer to a solution. The kubelet ignores a misspelt field, which can cause nearly any
 // problem.
 func (ch checker) spellingCandidates(p problem.Problem) (all []candidate) {
+	before := obstacle{Problem: p, at: ch}
 	for _, r := range ch.respellings() {
-		then := newChecker(r.then)
-		left := findFirst(then.problems(), func(l problem.Problem) bool { return idOf(l) == idOf(p) })
-		if left == nil || (&obstacle{Problem: *left, at: then}).showsProgressSince(obstacle{Problem: p, at: ch}) {
-			all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
+		corrected := newChecker(r.corrected)
+		remaining := findFirst(corrected.problems(), func(other problem.Problem) bool { return idOf(other) == idOf(p) })
+		if remaining != nil {
+			after := obstacle{Problem: *remaining, at: corrected}
+			if !after.showsProgressSince(before) {
+				continue
+			}
 		}
+		all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
 	}
 	return all
 }
 
-// respectingQuestion returns the candidates for a problem without those that take back a --set change, since the user
-// asks how to make that change. Only if the kubelet refuses the configuration are those kept, as the last choice.
+// respectingQuestion filters the candidates for the problem p. It drops those that would take back a --set change,
+// because the user asks how to make that change. If the kubelet refuses the configuration, that may be unavoidable, so
+// they are then only marked and moved to the end.
 func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candidate {
 	var respecting, overriding []candidate
 	for _, c := range all {
@@ -178,21 +192,33 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 	return append(respecting, overriding...)
 }
 
-// fixAction returns the ckpt fix command that solves a problem. It has --kubelet if another release than the node's is
-// asked about, or a placeholder for it if the release is needed and unknown.
+// fixAction returns the ckpt fix command that solves a problem. If ckpt reads only a copy of the node's files, and that
+// lacks evidence which the fix needs, the command is to be run on the node.
 func (ch checker) fixAction(p problem.Problem) Action {
-	release := ""
-	switch own := ch.Node.Kubelet.Minor(); {
-	// A copy of the node's files may not show the release. ckpt fix will find it on the node, and so needs no flag.
-	case own == "" && !ch.Planned && ch.Copied && ch.lacksLiveEvidence():
-	case len(ch.Node.Releases) > 0 && ch.Start.Release != own:
-		release = " --kubelet " + ch.command.versionAsked(ch.Start.Release)
-	// Only undoing the damage to a file works without knowing the release.
-	case own == "" && !(ch.Node.IsBroken(p.File) && ch.onlyRestores(p)):
-		release = " --kubelet RELEASE"
-	}
+	flag := ch.releaseFlagForFix(p)
 	needsNode := ch.blockingGap() != nil && !ch.Node.Live && !ch.onlyRestores(p)
-	return ch.command.fix(release, needsNode)
+	return ch.command.fix(flag, needsNode)
+}
+
+// releaseFlagForFix returns the --kubelet flag that ckpt fix needs in order to solve a problem, with a space before it,
+// or "" if it needs none. The flag names the release that is asked about if the node has another one. It has the
+// placeholder RELEASE if the release is needed and unknown.
+func (ch checker) releaseFlagForFix(p problem.Problem) string {
+	installed := ch.Node.Kubelet.Minor()
+	isUnknown := installed == ""
+	// A copy of the node's files may not show the release, but ckpt fix will find it on the node.
+	willBeFound := isUnknown && !ch.Planned && ch.Copied && ch.lacksLiveEvidence()
+	switch {
+	case willBeFound:
+		return ""
+	case len(ch.Node.Releases) > 0 && ch.Start.Release != installed:
+		return " --kubelet " + ch.command.versionAsked(ch.Start.Release)
+	case !isUnknown:
+		return ""
+	case ch.Node.IsBroken(p.File) && ch.onlyRestores(p): // undoing damage works the same for all releases
+		return ""
+	}
+	return " --kubelet RELEASE"
 }
 
 // podsAtRisk returns the pods that a problem is about, and those that its repair takes something from.

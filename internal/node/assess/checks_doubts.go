@@ -32,29 +32,31 @@ func (e evidence) admissionGap() *gap.Gap {
 	}
 	doubts := e.simulateAdmission().Unknown
 	first := doubts[0]
-	// alike are the pods that risk the same rejection as the first. A doubt without a pod is about the node as a whole.
-	alike, others := []string{first.Pod}, []string(nil)
+	podsLikeFirst := []string{first.Pod} // they risk the same rejection
+	var otherPods []string
 	for _, doubt := range doubts[1:] {
-		switch {
-		case doubt.Pod == "":
-		case first.Rejection != nil && doubt.Rejection != nil && *doubt.Rejection == *first.Rejection:
-			alike = append(alike, doubt.Pod)
-		default:
-			others = append(others, doubt.Pod)
+		if doubt.Pod == "" { // a doubt about the node as a whole
+			continue
+		}
+		sameRejection := first.Rejection != nil && doubt.Rejection != nil && *doubt.Rejection == *first.Rejection
+		if sameRejection {
+			podsLikeFirst = append(podsLikeFirst, doubt.Pod)
+		} else {
+			otherPods = append(otherPods, doubt.Pod)
 		}
 	}
-	also := ""
-	if others != nil {
-		also = ". The admission of " + shortPodList(e.Node, others) + " is also uncertain"
+	aboutOthers := ""
+	if otherPods != nil {
+		aboutOthers = ". The admission of " + shortPodList(e.Node, otherPods) + " is also uncertain"
 	}
 	var err error
 	switch {
 	case first.Pod == "":
-		err = errors.New(first.Why + also)
+		err = errors.New(first.Why + aboutOthers)
 	case first.Rejection != nil:
-		err = doubtAboutPods(possibleRejection(e.Node, alike, first.Rejection) + also)
+		err = doubtAboutPods(possibleRejection(e.Node, podsLikeFirst, first.Rejection) + aboutOthers)
 	default:
-		err = doubtAboutPods("the admission of " + podName(e.Node, first.Pod) + " is uncertain: " + first.Why + also)
+		err = doubtAboutPods("the admission of " + podName(e.Node, first.Pod) + " is uncertain: " + first.Why + aboutOthers)
 	}
 	return &gap.Gap{Part: gap.Admission, Err: err}
 }

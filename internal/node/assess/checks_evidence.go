@@ -24,68 +24,82 @@ type evidence struct{ checker }
 func (ch checker) evidence() evidence { return evidence{ch} }
 
 // gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
-// Otherwise it returns nil. Doubts about admission, eviction and disabled features count only if nothing else is
-// missing, and no state file is known to lack assignments.
+// Otherwise it returns nil. Of several gaps, it returns the most basic one.
 func (e evidence) gap() *gap.Gap {
 	if g := cmp.Or(e.missingEvidence(), e.reservedCgroupGap()); g != nil {
 		return g
 	}
+	// If pods are known to lose their assignments, further doubts about those pods add nothing.
 	if slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
 		return nil
 	}
 	return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
 }
 
-// missingEvidence returns the gap in the evidence that keeps the answer from being good, or nil. Doubts about the
-// admission of pods are left to admissionGap. If the question is about one file, gaps that cannot affect that file are
-// ignored.
+// missingEvidence returns the first gap in the evidence about the node that keeps the answer from being good, or nil. If
+// the question is about one file, it ignores gaps that cannot affect that file.
 func (e evidence) missingEvidence() *gap.Gap {
-	// Only these two files depend on the machine and on what containers have.
-	aboutPinning := e.asksAboutFile(startup.CPUManagerState) || e.asksAboutFile(startup.MemoryManagerState)
-	switch g := e.Start.Gap; {
-	case g != nil && (aboutPinning || !isMachineGap(g)):
-		return g
-	case g == nil && e.Start.Undecided != "":
+	// Only the CPU and memory files depend on the machine, and on what containers have.
+	aboutCPUsOrMemory := e.asksAboutFile(startup.CPUManagerState) || e.asksAboutFile(startup.MemoryManagerState)
+
+	// First come the gaps that keep the start from being simulated.
+	startGap := e.Start.Gap
+	switch {
+	case startGap != nil && (aboutCPUsOrMemory || !isMachineGap(startGap)):
+		return startGap
+	case startGap == nil && e.Start.Undecided != "":
 		return &gap.Gap{Part: gap.Model, Err: errors.New(e.Start.Undecided)}
 	case e.File != "" && !e.Start.Checked(e.File): // the kubelet stops before it gets to the file
 		return &gap.Gap{Part: gap.Model, Err: errors.New("the kubelet's configuration has to be corrected first"), Next: e.command.verify()}
 	case e.Node.SOS && len(e.Node.Files) == 0:
 		return &gap.Gap{Part: gap.StateFile, Err: errors.New("this sos report has no state files"), Next: e.command.verifyOnNode()}
-	case e.Node.Running.Idle(): // the remaining gaps are about running pods
+	}
+
+	// The remaining gaps are about running pods.
+	if e.Node.Running.Idle() {
 		return nil
-	case !aboutPinning:
-		return e.possibleDeletionGap()
 	}
-	if e.File != "" {
-		return cmp.Or(e.missingPodEvidence(), e.possibleDeletionGap())
+	if aboutCPUsOrMemory {
+		if g := e.missingPodEvidence(); g != nil {
+			return g
+		}
 	}
-	return cmp.Or(e.missingPodEvidence(), e.possibleDeletionGap(), e.deviceFileGap())
+	if g := e.possibleDeletionGap(); g != nil {
+		return g
+	}
+	if e.File == "" {
+		return e.deviceFileGap()
+	}
+	return nil
 }
 
+// isMachineGap reports whether the missing information is about the hardware: the machine, its memory or its cores.
 func isMachineGap(g *gap.Gap) bool {
 	return g.Part == gap.Machine || g.Part == gap.Memory || g.Part == gap.Cores
 }
 
-// missingPodEvidence returns a gap if pods may have CPUs or memory that ckpt cannot see, and otherwise nil. That is so
-// if their state is in another directory. If a policy is or may have been static, it is also so if the pods cannot be
-// listed; and if it is static now, also if all state files are missing.
+// missingPodEvidence returns a gap if pods may have exclusive CPUs or guaranteed memory that ckpt cannot see, and
+// otherwise nil.
 func (e evidence) missingPodEvidence() *gap.Gap {
 	n := e.Node
 	if n.StrayPods {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("the running pods have their state in a directory other than " + n.Dir)}
 	}
+	podListGap := n.Gaps.Find(gap.Pods) // nil if the node's pods could be listed
 	if !e.hasStaticPolicy() {
+		// Pods can have assignments only from an earlier policy.
 		mayHaveBeenStatic := e.isPolicyUnrecorded(startup.CPUManagerState) || e.isPolicyUnrecorded(startup.MemoryManagerState)
 		if mayHaveBeenStatic {
-			return n.Gaps.Find(gap.Pods)
+			return podListGap
 		}
 		return nil
 	}
-	if len(n.Files) == 0 && n.HadPods && !n.Running.HasRunningPods() {
+	hasLostAllFiles := len(n.Files) == 0 && n.HadPods
+	if hasLostAllFiles && !n.Running.HasRunningPods() { // no container shows what the files assigned
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
 			Next: "put the files back, if there is a copy; otherwise " + adviceWithoutBackup(e.Node)}
 	}
-	return n.Gaps.Find(gap.Pods)
+	return podListGap
 }
 
 // possibleDeletionGap returns a gap if a script may delete a file in which pods have entries.
@@ -95,8 +109,10 @@ func (e evidence) possibleDeletionGap() *gap.Gap {
 		return len(held) > 0 && e.asksAboutFile(file)
 	}
 	for _, d := range e.Node.Deleted {
+		if d.When != node.Maybe {
+			continue
+		}
 		switch {
-		case d.When != node.Maybe:
 		case d.Name == node.AnyStateFile && slices.ContainsFunc(sorted.Keys(e.Node.Files), isInUse):
 			why := fmt.Errorf("%s may delete files that ckpt cannot identify", deletedBy(d))
 			return &gap.Gap{Part: gap.Pods, Path: d.File, Err: why, Next: reviewDeletion(d)}
@@ -112,18 +128,24 @@ func (e evidence) possibleDeletionGap() *gap.Gap {
 // otherwise nil. The pods' requests alone do not tell, since an extended resource need not be a device.
 func (e evidence) deviceFileGap() *gap.Gap {
 	const file = startup.DeviceCheckpoint
-	q := e.startInput()
-	_, discarded := q.Discarded[file]
-	if !q.IsMissing(file) || discarded || q.Only != "" || q.PluginSockets == startup.SocketsNone || !q.Running.HasRunningPods() {
+	in := e.startInput()
+	_, isDeletedByNode := in.Discarded[file] // deletedFileCheck reports that
+	if !in.IsMissing(file) || isDeletedByNode || in.Only != "" {
 		return nil
 	}
-	switch pods, unknown := q.PodsRequestingDevices(); {
-	case q.PluginSockets == startup.SocketsUnknown && len(pods) > 0:
-		return &gap.Gap{Part: gap.Pods, Next: e.command.verifyOnNode(),
-			Err: errors.New("there is no " + file + ", and " + podsHave(e.Node, pods, "extended resources") + ", which may be devices")}
-	case q.PluginSockets == startup.SocketsFound && len(pods) == 0 && len(unknown) > 0:
-		return &gap.Gap{Part: gap.Pods, Next: "put " + file + " back, if there is a copy; otherwise " + adviceWithoutBackup(e.Node),
-			Err: errors.New("the node has a device plugin, but no " + file + ", so devices in use may be given to other pods")}
+	mayHaveDevicePlugin := in.PluginSockets != startup.SocketsNone
+	if !mayHaveDevicePlugin || !in.Running.HasRunningPods() {
+		return nil
+	}
+	requesting, withUnknownRequests := in.PodsRequestingDevices()
+	switch {
+	case in.PluginSockets == startup.SocketsUnknown && len(requesting) > 0:
+		why := "there is no " + file + ", and " + podsHave(e.Node, requesting, "extended resources") + ", which may be devices"
+		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: e.command.verifyOnNode()}
+	case in.PluginSockets == startup.SocketsFound && len(requesting) == 0 && len(withUnknownRequests) > 0:
+		why := "the node has a device plugin, but no " + file + ", so devices in use may be given to other pods"
+		next := "put " + file + " back, if there is a copy; otherwise " + adviceWithoutBackup(e.Node)
+		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: next}
 	}
 	return nil
 }
@@ -144,9 +166,9 @@ func disabledFeatureGap(n *node.Snapshot, found []problem.Problem) *gap.Gap {
 // specsMaySettle reports whether giving --pods could remove every doubt about admission. That is so if each doubt comes
 // from a pod whose spec is missing, and the cgroups show which pods exist.
 func (e evidence) specsMaySettle() bool {
-	for _, unknown := range e.simulateAdmission().Unknown {
-		needsOwnSpec := unknown.Pod != "" && lacksSpec(e.pods().Pod(unknown.Pod))
-		needsAnySpec := unknown.OfRequests && slices.ContainsFunc(e.pods().Pods, lacksSpec)
+	for _, doubt := range e.simulateAdmission().Unknown {
+		needsOwnSpec := doubt.Pod != "" && lacksSpec(e.pods().Pod(doubt.Pod))
+		needsAnySpec := doubt.OfRequests && slices.ContainsFunc(e.pods().Pods, lacksSpec)
 		if !needsOwnSpec && !needsAnySpec {
 			return false
 		}
@@ -160,25 +182,34 @@ func (e evidence) mayGetSpecs() bool {
 	return !hasPodList(e.Node) && !e.Node.Specs.NamesOnly && e.Node.Running.ListsAllPods()
 }
 
-// specsMayAvoid reports whether giving --pods could spare a pod its loss by one of these changes.
+// specsMayAvoid reports whether a list of pods (--pods) could spare any pod the loss that these changes of ckpt fix
+// would cause. The list has the pods' specs, from which some missing entries can be rebuilt.
 func (e evidence) specsMayAvoid(changes []remedy.Change) bool {
-	return e.mayGetSpecs() && slices.ContainsFunc(changes, func(c remedy.Change) bool {
-		// A spec has the resources that the files of allocated and actuated pods record, and names containers that do
-		// not run.
-		needsResources := c.File == startup.ActuatedPods || (c.File == startup.AllocatedPods && c.Rebuilds())
-		return slices.ContainsFunc(c.Loses, func(h startup.Holder) bool {
-			needsContainers := slices.Contains(c.Waiting, h.Pod) && !remedy.Frees(&c)
-			return (needsResources || needsContainers) && lacksSpec(e.pods().Pod(h.Pod))
-		})
-	})
+	if !e.mayGetSpecs() {
+		return false
+	}
+	for _, change := range changes {
+		// A spec has the resources that the files of allocated and actuated pods record.
+		needsResources := change.File == startup.ActuatedPods || (change.File == startup.AllocatedPods && change.Rebuilds())
+		for _, loser := range change.Loses {
+			// A spec also names the containers that do not run yet.
+			needsContainers := slices.Contains(change.Waiting, loser.Pod) && !remedy.Frees(&change)
+			if (needsResources || needsContainers) && lacksSpec(e.pods().Pod(loser.Pod)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // lacksSpec reports whether a list of pods would tell more about a pod: its spec, or whether it is still on the node.
 func lacksSpec(p *inventory.Pod) bool {
-	if p == nil || len(p.Containers) > inventory.MaxContainers {
+	if p == nil || len(p.Containers) > inventory.MaxContainers { // so many containers are not simulated even with a spec
 		return false
 	}
-	return (p.Presence == inventory.Exists && p.Spec == nil) || (p.Presence == inventory.PresenceUnknown && !p.IsStatic())
+	existsWithoutSpec := p.Presence == inventory.Exists && p.Spec == nil
+	mayBeGone := p.Presence == inventory.PresenceUnknown && !p.IsStatic()
+	return existsWithoutSpec || mayBeGone
 }
 
 // sparesRunningPods reports whether running pods are safe: no evidence is missing, and every problem or doubt is about

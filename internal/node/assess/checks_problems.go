@@ -21,9 +21,10 @@ type Problem struct {
 	sumsUpDetails bool
 	// aboutPods is set if pods are the subject of the headline, not the kubelet.
 	aboutPods bool
-	// general is set if the cause is a general explanation, which is printed only if the node has no other problem.
-	general bool
-	losers  []startup.Holder // the pods that ckpt fix takes something from
+	// causeIsGeneral is set if the cause is a general explanation, which is printed only if the node has no other problem.
+	causeIsGeneral bool
+	// losers are the pods that ckpt fix takes something from.
+	losers []startup.Holder
 	// gates are the problems of the feature gates that the headline is about.
 	gates []problem.Problem
 	note  string
@@ -75,7 +76,9 @@ func isConfigProblem(p problem.Problem) bool {
 	return isOneOf(p, finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs, finding.ReservedSum)
 }
 
-var readmissionFindings = []finding.Row{finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced}
+var readmissionFindings = []finding.Row{
+	finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced,
+}
 
 // isReadmission reports whether a problem is that the restarted kubelet rejects or moves a running pod.
 func isReadmission(p problem.Problem) bool {
@@ -89,10 +92,10 @@ func startsWithoutAssignments(p problem.Problem) bool {
 		!p.Warning && (p.File == startup.CPUManagerState || p.File == startup.MemoryManagerState)
 }
 
-// hides reports whether the problem other is only a consequence of cause, so that it need not be reported. There are
+// makesRedundant reports whether the problem other is only a consequence of cause, so that it need not be reported. There are
 // two such cases. A file is missing because the node deletes it. Or pods are rejected or moved because the kubelet
 // starts without their assignments.
-func hides(cause, other problem.Problem) bool {
+func makesRedundant(cause, other problem.Problem) bool {
 	isDeletedFile := cause.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == cause.File
 	return isDeletedFile || (startsWithoutAssignments(cause) && isReadmission(other))
 }
@@ -120,6 +123,7 @@ type obstacle struct {
 	candidates []candidate
 }
 
+// findObstacle returns the obstacle in all that is about the same problem as p, or nil. p may come from another scenario.
 func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 	id := idOf(p)
 	for i := range all {
@@ -130,16 +134,18 @@ func findObstacle(all []obstacle, p problem.Problem) *obstacle {
 	return nil
 }
 
-// showsProgressSince reports whether an edit has helped, although its problem is still there as o; old is the same
-// obstacle before the edit. It counts as progress if another file or flag now sets the field, if the kubelet now
-// refuses another value, or if ckpt fix can now do the rest without a loss.
+// showsProgressSince reports whether an edit has helped with a problem that it has not solved. o is the problem after
+// the edit, and old is the same problem before it.
 func (o *obstacle) showsProgressSince(old obstacle) bool {
+	// The edit has removed the field in one place, and uncovered it in another file or flag.
 	if placeOf(o.at.Node, o.Field) != placeOf(old.at.Node, o.Field) {
 		return true
 	}
+	// The kubelet now refuses another value.
 	if isConfigProblem(o.Problem) {
 		return o.Was != old.Was || o.Is != old.Is
 	}
+	// ckpt fix can now do the rest without a loss.
 	return o.at.fixesWithoutLoss(o.Problem) && !old.at.fixesWithoutLoss(old.Problem)
 }
 

@@ -31,7 +31,8 @@ func filter[E any](list []E, keep func(E) bool) []E {
 	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return !keep(e) })
 }
 
-// findFirst returns the first element of list that matches, in its place; nil if none does.
+// findFirst returns a pointer to the first element of list that matches, or nil if none does. It points into list, so
+// the caller can change the element.
 func findFirst[E any](list []E, matches func(E) bool) *E {
 	if i := slices.IndexFunc(list, matches); i >= 0 {
 		return &list[i]
@@ -81,7 +82,10 @@ func podsHave(n *node.Snapshot, held []startup.Holder, what string) string {
 func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string
 	for uid, pod := range snap.Pods {
-		pairs = append(pairs, `"`+uid, `"`+uid, uid, pod.String()) // a UID behind a quote stays
+		// Replacing a quoted UID with itself keeps the second pair from matching it.
+		quoted := `"` + uid
+		pairs = append(pairs, quoted, quoted)
+		pairs = append(pairs, uid, pod.String())
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }
@@ -139,10 +143,12 @@ func setFlags(settings []string) (flags string) {
 	return flags
 }
 
-// bytesOf reads an amount of memory, rounded up to whole bytes.
+// bytesOf parses an amount of memory such as "1Gi", rounded up to whole bytes. A negative amount becomes 0. valid is
+// false if the text is not a quantity, or if the amount does not fit an int64.
 func bytesOf(amount string) (bytes uint64, valid bool) {
 	q, err := quantity.Parse(amount)
-	n, fits := q.Scaled(0)
+	const wholeUnits = 0 // the scale is a power of ten
+	n, fits := q.Scaled(wholeUnits)
 	return uint64(max(n, 0)), err == nil && fits
 }
 

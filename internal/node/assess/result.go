@@ -60,14 +60,14 @@ func Node(ctx context.Context, snap *node.Snapshot, o Options) (*Result, error) 
 // evaluate simulates the start of each selected release on a snapshot, and assembles the answers into a result.
 // find plans the repair of a start that has problems.
 func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.Plan) (*Result, error) {
-	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o))
-	q := atStart.Input
-	q.Releases = releasesToSimulate(snap)
-	starts, err := startup.Start(q)
+	atStart := withoutDeletedFiles(withDerivedSettingsGap(snap, o)) // the node as its kubelet will find it
+	in := atStart.Input
+	in.Releases = releasesToSimulate(snap)
+	starts, err := startup.Start(in)
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Snapshot: snap, Options: o, Releases: q.Releases, AnyRelease: len(q.Releases) == 0}
+	r := &Result{Snapshot: snap, Options: o, Releases: in.Releases, AnyRelease: len(in.Releases) == 0}
 	r.Mismatches = append(findMismatches(snap, o.File), findBadClaims(snap, o.File)...)
 	for _, start := range starts {
 		planned := len(o.Settings) > 0 || isOtherRelease(snap, start.Release)
@@ -76,8 +76,8 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))
 	}
 	r.chooseMainAnswer()
-	if len(o.Settings) > 0 {
-		unchanged := q
+	if len(o.Settings) > 0 { // for comparison, also simulate the starts without the --set changes
+		unchanged := in
 		unchanged.Config, unchanged.Gaps = snap.Configured, snap.Gaps
 		r.Unchanged, err = startup.Start(unchanged)
 		if err != nil {
@@ -86,7 +86,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	}
 	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
-		r.buildReport(q, starts)
+		r.buildReport(in, starts)
 	}
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {
 		r.Outcome = Bad
@@ -95,27 +95,25 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 }
 
 // chooseMainAnswer sets r.Main to the answer that decides the outcome, and r.Outcome to that outcome. The main answer
-// is the worst one. Among equally bad ones it is that of the node's own release, or else the newest.
-//
-// If the node's release is unknown and the releases' outcomes differ, the main answer only says that it depends on the
-// release. An answer about a broken file takes precedence over that. If the outcome is unknown because ckpt may not
-// read a file, r.Denied names the file.
+// is the worst one. Among equally bad ones it is that of the node's own release, or else the newest. If the outcome is
+// unknown because ckpt may not read a file, r.Denied is set to that file.
 func (r *Result) chooseMainAnswer() {
-	alike := true
+	outcomesDiffer := false
 	for i := range r.Answers {
 		a := &r.Answers[i]
-		alike = alike && a.Outcome == r.Answers[0].Outcome
+		if a.Outcome != r.Answers[0].Outcome {
+			outcomesDiffer = true
+		}
 		if r.Main == nil || r.outranksMain(a) {
 			r.Main = a
 		}
 	}
-	if r.AnyRelease && !alike {
+	// If the node's release is unknown and the outcome depends on it, the main answer says just that. But a broken file
+	// is worth reporting whatever the release is.
+	if r.AnyRelease && outcomesDiffer {
 		r.Main = dependsOnRelease(r.Main)
-		// A broken file is worth reporting whatever the release is. The newest answer that has one wins.
-		for i, a := range r.Answers {
-			if slices.ContainsFunc(a.Problems, func(p Problem) bool { return p.File != "" && r.Snapshot.IsBroken(p.File) }) {
-				r.Main = &r.Answers[i]
-			}
+		if a := r.newestAnswerOnBrokenFile(); a != nil {
+			r.Main = a
 		}
 	}
 	r.Outcome = r.Main.Outcome
@@ -124,8 +122,19 @@ func (r *Result) chooseMainAnswer() {
 	}
 }
 
-// outranksMain reports whether a should replace the main answer: its outcome is worse, or the same while the main
-// answer is not that of the node's own release.
+// newestAnswerOnBrokenFile returns the answer of the newest release that has a problem with a broken state file, or nil.
+func (r *Result) newestAnswerOnBrokenFile() *Answer {
+	isAboutBrokenFile := func(p Problem) bool { return p.File != "" && r.Snapshot.IsBroken(p.File) }
+	for i, a := range slices.Backward(r.Answers) {
+		if slices.ContainsFunc(a.Problems, isAboutBrokenFile) {
+			return &r.Answers[i]
+		}
+	}
+	return nil
+}
+
+// outranksMain reports whether the answer a should replace r.Main as the one that decides the outcome. A worse outcome
+// always wins. With the same outcome, a wins unless r.Main is the answer for the node's own release.
 func (r *Result) outranksMain(a *Answer) bool {
 	if a.Outcome == r.Main.Outcome {
 		return r.Main.Release != r.Snapshot.Kubelet.Release
@@ -133,8 +142,8 @@ func (r *Result) outranksMain(a *Answer) bool {
 	return Worse(r.Main.Outcome, a.Outcome) == a.Outcome
 }
 
-// Covers reports whether a file can be judged in the context of its node: the snapshot has it, the kubelet uses
-// this very path, and the configuration or the release is known.
+// Covers reports whether the state file at the given path can be judged in the context of the node snap. That needs
+// three things: the snapshot has the file, the kubelet uses this very path, and its configuration or release is known.
 func Covers(snap *node.Snapshot, file string) bool {
 	_, found := snap.Files[path.Base(file)]
 	used := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool { return f.Path(snap.RootDir) == file })
@@ -152,8 +161,8 @@ func (r *Result) UncheckedRejections() []string {
 	return config.UncheckedRejections(releases)
 }
 
-// BySimulationAlone returns a copy of the result whose answers do not rely on the running kubelet. It is for a caller
-// that has other evidence of a failed start.
+// BySimulationAlone returns a copy of the result whose answers rest only on the simulation, and do not take the running
+// kubelet as proof of a successful start. It is for a caller that has other evidence of a failed start.
 func (r *Result) BySimulationAlone() *Result {
 	doubted := *r
 	doubted.Answers = slices.Clone(r.Answers)

@@ -29,39 +29,49 @@ type Advice struct {
 	Tool string `json:"tool,omitempty"`
 }
 
-// adviceFor builds the JSON advice for a problem from the newest release that has it: the instruction,
-// alternatives, and the cost of deleting its file.
+// adviceFor returns the advice for JSON output on one problem: the instruction, its alternatives, and the cost of
+// deleting the problem's file. If several releases have the problem, the advice is that of the newest.
 func (r *Result) adviceFor(o *occurrence) Advice {
-	ad := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
-	a := o.answers[len(o.answers)-1]
-	// A problem without advice of its own, such as one that follows from another, gets the actions of the whole answer.
-	actions := a.Actions
-	for _, p := range a.Problems {
-		if p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == ad.Path {
-			hasOwnAdvice := len(p.Actions) > 0 || p.note != ""
-			if hasOwnAdvice {
-				actions = p.Actions
-			}
-			if p.note != "" {
-				ad.Instead = []string{p.note}
-			}
-		}
+	advice := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
+	actions, note := o.actionsAndNote()
+	if note != "" {
+		advice.Instead = []string{note}
 	}
 	if o.Warning {
-		ad.Do = o.Finding.Hint
+		advice.Do = o.Finding.Hint
 	} else {
-		ad.Do = inOneLine(actions)
+		advice.Do = inOneLine(actions)
 		if fix := findFirst(actions, func(a Action) bool { return a.Kind == RunFix && !a.Instead }); fix != nil {
-			ad.Tool = fix.Command
+			advice.Tool = fix.Command
 		}
 	}
-	if kubelet.KindOfName(o.File) != "" {
-		r.addCostOfDeleting(&ad, o)
-		if _, exists := r.Snapshot.Files[o.File]; exists && o.Stops && r.Options.LastResort {
-			ad.Instead = append(ad.Instead, ad.lastResort())
+	if isAboutStateFile := kubelet.KindOfName(o.File) != ""; isAboutStateFile {
+		r.addCostOfDeleting(&advice, o)
+		_, exists := r.Snapshot.Files[o.File]
+		if exists && o.Stops && r.Options.LastResort {
+			advice.Instead = append(advice.Instead, advice.lastResort())
 		}
 	}
-	return ad
+	return advice
+}
+
+// actionsAndNote returns the actions that solve the problem in the newest release that has it, and the note that goes
+// with them. A problem without advice of its own, such as one that follows from another, gets the actions of the whole
+// answer.
+func (o *occurrence) actionsAndNote() (actions []Action, note string) {
+	newest := o.answers[len(o.answers)-1]
+	actions = newest.Actions
+	for _, p := range newest.Problems {
+		isSameProblem := p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == o.DistinguishingPath()
+		hasOwnAdvice := len(p.Actions) > 0 || p.note != ""
+		if isSameProblem && hasOwnAdvice {
+			actions = p.Actions
+			if p.note != "" {
+				note = p.note
+			}
+		}
+	}
+	return actions, note
 }
 
 // lastResort returns the instruction to back up and delete the state file, after a drain if pods depend on it.

@@ -16,46 +16,63 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// findBadClaims compares the kubelet's resource claims with their drivers and CDI files. It returns a mismatch for each
-// pod on the node whose claim has a fault, and for each fault that no pod is known for. It checks nothing if no pod runs,
-// if only one manager is simulated, or if onlyFile names another state file than dra_manager_state.
-func findBadClaims(snap *node.Snapshot, onlyFile string) (all []Mismatch) {
-	asked := snap.Only == "" && (onlyFile == "" || onlyFile == startup.DRAManagerState)
-	// After a boot no driver runs yet, and the kubelet prepares all claims again.
-	if !asked || snap.Running.Idle() {
+// findBadClaims compares the kubelet's resource claims with their drivers and CDI files, and returns a mismatch for each
+// fault. A fault that affects several pods gets one for each. onlyFile is the state file that the question is about, or
+// "" for all files.
+func findBadClaims(snap *node.Snapshot, onlyFile string) []Mismatch {
+	asksAboutClaims := snap.Only == "" && (onlyFile == "" || onlyFile == startup.DRAManagerState)
+	// If no pod runs, as after a boot, no driver runs either, and the kubelet will prepare all claims again.
+	if !asksAboutClaims || snap.Running.Idle() {
 		return nil
 	}
-	add := func(pod string, f kubelet.Finding) {
-		all = append(all, Mismatch{Mismatch: holdings.Mismatch{Kind: holdings.BadClaim, Pod: pod}, File: startup.DRAManagerState, Finding: f})
-	}
+	return append(unwatchedDrivers(snap), faultyClaims(snap)...)
+}
+
+// unwatchedDrivers returns a mismatch for each DRA driver that registers in the default directory, while the kubelet
+// watches another one.
+func unwatchedDrivers(snap *node.Snapshot) (all []Mismatch) {
+	const registry, noPod = "/plugins_registry", ""
+	defaultDir, watchedDir := node.StateDir+registry, snap.Dir+registry
 	for driver, socket := range sorted.All(snap.ClaimEvidence.Sockets) {
 		if socket == dradriver.SocketUnwatched {
-			const registry = "/plugins_registry"
-			add("", finding.DriverUnwatched.At(node.StateDir+registry, driver, node.StateDir+registry, snap.Dir+registry))
+			all = append(all, claimMismatch(noPod, finding.DriverUnwatched.At(defaultDir, driver, defaultDir, watchedDir)))
 		}
 	}
-	pods := sync.OnceValue(snap.Inventory) // which is costly, and not needed for sound claims
+	return all
+}
+
+// faultyClaims returns a mismatch for each pod that may still be on the node, and whose resource claim has a fault. A
+// claim that the kubelet has dropped gets a mismatch without a pod, because only the kubelet knew its pods.
+func faultyClaims(snap *node.Snapshot) (all []Mismatch) {
+	pods := sync.OnceValue(snap.Inventory) // the inventory is costly, and not needed if all claims are sound
 	hasProcess := func(uid string) bool {
-		p := pods().Pod(uid)
-		return p != nil && p.Observed != nil && !p.Observed.Stopped
+		pod := pods().Pod(uid)
+		return pod != nil && pod.Observed != nil && !pod.Observed.Stopped
 	}
 	isGone := func(uid string) bool {
-		if p := pods().Pod(uid); p != nil {
-			return p.Presence == inventory.Gone
+		if pod := pods().Pod(uid); pod != nil {
+			return pod.Presence == inventory.Gone
 		}
 		return pods().Complete // only a complete inventory proves that a pod which it lacks is gone
 	}
 	for _, fault := range dradriver.Faults(snap.Claims(), snap.ClaimEvidence, hasProcess) {
-		if fault.Kind == dradriver.Dropped { // only the kubelet knew its pods
-			add("", claimFinding(snap, fault, ""))
+		if fault.Kind == dradriver.Dropped {
+			const noPod = ""
+			all = append(all, claimMismatch(noPod, claimFinding(snap, fault, noPod)))
 		}
 		for _, uid := range fault.Pods {
 			if !isGone(uid) {
-				add(uid, claimFinding(snap, fault, uid))
+				all = append(all, claimMismatch(uid, claimFinding(snap, fault, uid)))
 			}
 		}
 	}
 	return all
+}
+
+// claimMismatch returns the mismatch that reports a finding about a resource claim. uid is the affected pod, or "" if
+// none is known.
+func claimMismatch(uid string, f kubelet.Finding) Mismatch {
+	return Mismatch{Mismatch: holdings.Mismatch{Kind: holdings.BadClaim, Pod: uid}, File: startup.DRAManagerState, Finding: f}
 }
 
 // claimFinding says what the fault of a claim means for one of its pods.

@@ -24,26 +24,37 @@ func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	if state == nil {
 		return nil
 	}
-	what, credentials := "", []string(nil)
+	contents := envPhrase(state)
+	switch {
+	case contents == "":
+		return nil
+	case copied && !n.Collected:
+		return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "keep this copy private")}
+	case n.Exposed != "": // the path of a file that every user can read
+		return []kubelet.Finding{finding.ExposedEnv.At(file, file, contents, termtext.ShellWord(n.Exposed))}
+	}
+	return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "only root can read it")}
+}
+
+// envPhrase returns "environment variables" if the state has any, and otherwise "". If some look like credentials, it
+// names the first in alphabetical order, as in "environment variables such as DB_PASSWORD of prod/db".
+func envPhrase(state *kubelet.AllocatedState) string {
+	hasVariables := false
+	var credentials []string
 	for _, pod := range state.Pods {
 		for variable, value := range pod.Env {
-			what = "environment variables"
+			hasVariables = true
 			if value != "" && credentialName.MatchString(variable) {
 				namespace, name := pod.Name()
 				credentials = append(credentials, variable+" of "+path.Join(namespace, name))
 			}
 		}
 	}
-	if credentials != nil {
-		what += " such as " + slices.Min(credentials)
-	}
 	switch {
-	case what == "":
-		return nil
-	case copied && !n.Collected:
-		return []kubelet.Finding{finding.PlainEnv.At(file, file, what, "keep this copy private")}
-	case n.Exposed != "":
-		return []kubelet.Finding{finding.ExposedEnv.At(file, file, what, termtext.ShellWord(n.Exposed))}
+	case credentials != nil:
+		return "environment variables such as " + slices.Min(credentials)
+	case hasVariables:
+		return "environment variables"
 	}
-	return []kubelet.Finding{finding.PlainEnv.At(file, file, what, "only root can read it")}
+	return ""
 }

@@ -19,27 +19,29 @@ type Fit struct {
 	admission.Fit
 }
 
-// Outcome is good if the pod is admitted.
+// Outcome returns Good if the pod is admitted, Bad if it is rejected, and Unknown if ckpt cannot tell.
 func (f Fit) Outcome() Outcome {
 	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
 }
 
 // Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases
 // disagree.
-func (r *Result) Fits(spec *inventory.Spec) (f Fit) {
-	f.Settings = r.Options.Settings
-	agree := true
+func (r *Result) Fits(spec *inventory.Spec) (result Fit) {
+	result.Settings = r.Options.Settings
+	releasesDisagree := false
 	for i, a := range r.Answers {
-		one, assumes := a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)))
-		sameAsLast := one.Verdict == f.Verdict && reflect.DeepEqual(one.Containers, f.Containers) && assumes == f.Assumes
-		agree = agree && (i == 0 || sameAsLast)
-		f.Fit, f.Assumes = one, assumes
-		f.Releases = append(f.Releases, a.Release)
+		fit, assumes := a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)))
+		sameAsPrevious := fit.Verdict == result.Verdict && reflect.DeepEqual(fit.Containers, result.Containers) && assumes == result.Assumes
+		if i > 0 && !sameAsPrevious {
+			releasesDisagree = true
+		}
+		result.Fit, result.Assumes = fit, assumes
+		result.Releases = append(result.Releases, a.Release)
 	}
-	if !agree {
-		f.Fit, f.Assumes = unknownFit("the answer depends on the release, so name one with --kubelet"), ""
+	if releasesDisagree {
+		result.Fit, result.Assumes = unknownFit("the answer depends on the release, so name one with --kubelet"), ""
 	}
-	return f
+	return result
 }
 
 // asCreated returns a pod's spec with the defaults that the API server would add on creation. The API server is at

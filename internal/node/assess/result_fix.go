@@ -32,10 +32,7 @@ type Fix struct {
 }
 
 // PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
-//
-// The plan only undoes damage to the files in two cases: if ckpt lacks evidence about the node, or if the outcome is
-// not bad and neither o.Boot nor o.AllowLoss is set. Without o.AllowLoss, it also leaves out lossy changes that the
-// kubelet does not need in order to start (see [remedy.Plan.DropOptionalChanges]).
+// Without o.AllowLoss, the plan leaves out lossy changes that the kubelet does not need in order to start.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -46,16 +43,17 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	needsRepair := before.Outcome == Bad || o.Boot || o.AllowLoss
 	var plan remedy.Plan
 	switch {
-	case lacksEvidence || !needsRepair:
+	case lacksEvidence || !needsRepair: // only undo damage to the files, and do not adapt them to the node
 		plan, err = remedy.FindRestores(ctx, ch.startInput())
-	case ch.Plan != nil:
+	case ch.Plan != nil: // the assessment has made the plan already
 		plan = *ch.Plan
 	default:
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
 		// At boot, or if no pod is at risk, only the changes that the kubelet needs in order to start are made.
-		err = plan.DropOptionalChanges(o.Boot || snap.Running.Idle() || before.Outcome != Bad)
+		dropHarmlessToo := o.Boot || snap.Running.Idle() || before.Outcome != Bad
+		err = plan.DropOptionalChanges(dropHarmlessToo)
 	}
 	if err != nil {
 		return nil, err
@@ -68,7 +66,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 // losses, as ckpt verify would.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
-	f := &Fix{Before: before, After: before, Plan: plan, Planned: ch.Planned && ch.Node.Kubelet.Version != ""}
+	isForOtherRelease := ch.Planned && ch.Node.Kubelet.Version != ""
+	f := &Fix{Before: before, After: before, Plan: plan, Planned: isForOtherRelease}
 	if len(plan.Changes) == 0 {
 		return f, nil
 	}
@@ -79,11 +78,12 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 		return nil, err
 	}
 	f.After = after
-	a := after.Main
-	onlyAcceptedLosses := plan.Lossy() && !a.Stops && a.Start.Starts && len(f.unsolvedProblems()) == 0
+	answer := after.Main
+	onlyAcceptedLosses := plan.Lossy() && !answer.Stops && answer.Start.Starts && len(f.unsolvedProblems()) == 0
 	if onlyAcceptedLosses {
 		// The new answer is good, and has no problems or actions. Only its wording still names the losses.
-		*a = Answer{Release: a.Release, Start: a.Start, Basis: a.Basis, Wording: a.Wording, scenario: a.scenario}
+		*answer = Answer{Outcome: Good, Release: answer.Release, Start: answer.Start, Basis: answer.Basis,
+			Wording: answer.Wording, scenario: answer.scenario}
 		f.After.Outcome, f.After.Warnings = Good, nil
 	}
 	return f, nil
@@ -117,8 +117,9 @@ func (f *Fix) UnsolvedLosses() (losses []string) {
 	return losses
 }
 
-// unsolvedProblems returns what a kubelet that starts with the planned files takes from pods, apart from
-// rejections and from the losses that the plan accepts.
+// unsolvedProblems returns the problems by which pods still lose something when the kubelet starts with the fixed files.
+// It leaves out the losses that the plan accepts, and pods that are rejected or moved at admission. It returns nil if
+// the kubelet does not start.
 func (f *Fix) unsolvedProblems() []problem.Problem {
 	if f.After.Main.Stops {
 		return nil
@@ -152,8 +153,11 @@ func (f *Fix) StartEndangersPods() bool {
 // SparesRunningPods reports whether the kubelet will start without harming running pods. Any remaining problem or doubt
 // is then about pods that have yet to start, and leaving the kubelet down would not help those.
 func (r *Result) SparesRunningPods() bool {
-	isOnlyDoubt := r.Main.Gap == nil || r.Main.Gap.Part == gap.Admission
-	return r.Outcome == Good || (isOnlyDoubt && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods())
+	if r.Outcome == Good {
+		return true
+	}
+	lacksEvidence := r.Main.Gap != nil && r.Main.Gap.Part != gap.Admission
+	return !lacksEvidence && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods()
 }
 
 // Undecided returns an error that names the missing evidence if the start cannot be simulated, so that no fix can
@@ -162,7 +166,8 @@ func (f *Fix) Undecided() error {
 	if f.Before.Outcome != Unknown || f.Before.Main.Start.Undecided == "" {
 		return nil
 	}
-	return fmt.Errorf("%s cannot be judged: %w", strings.TrimSpace("kubelet "+f.Before.Snapshot.Kubelet.Minor()), f.Before.Main.Gap.Err)
+	subject := strings.TrimSpace("kubelet " + f.Before.Snapshot.Kubelet.Minor()) // the release may be unknown
+	return fmt.Errorf("%s cannot be judged: %w", subject, f.Before.Main.Gap.Err)
 }
 
 // Costs returns sentences that say how a change affects running pods.
@@ -195,7 +200,9 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 			notes = append(notes, "if you run only ckpt fix and skip the other steps, "+cost)
 		}
 	}
-	return append(notes, "to accept the loss: "+f.Before.mainChecker().fixAction(problem.Problem{}).allowingLoss().Text)
+	var noParticularProblem problem.Problem
+	lossyFix := f.Before.mainChecker().fixAction(noParticularProblem).allowingLoss()
+	return append(notes, "to accept the loss: "+lossyFix.Text)
 }
 
 // OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of

@@ -24,13 +24,12 @@ type Mismatch struct {
 }
 
 // findMismatches returns the running containers that differ from what the state files assign to them. If file is not
-// empty, it returns only the mismatches with that file. A missing entry does not count for a pod with pod-level
-// resources.
+// empty, it returns only the mismatches with that state file.
 func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil
 	}
-	var online cpuset.CPUSet
+	var online cpuset.CPUSet // empty if the machine is unknown
 	if !snap.Gaps.Has(gap.Machine) {
 		online = cpuset.New(snap.Machine.Online()...)
 	}
@@ -39,7 +38,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	for _, m := range holdings.Compare(recorded, snap.Running, online) {
 		spec := snap.Specs.ByUID[m.Pod]
 		lacksEntry := m.Kind == holdings.NoCPUEntry || m.Kind == holdings.NoMemoryEntry
-		if lacksEntry && spec != nil && spec.Resources != nil { // 1.34 and 1.35 record pod-level resources in no file
+		hasPodLevelResources := spec != nil && spec.Resources != nil
+		if lacksEntry && hasPodLevelResources { // 1.34 and 1.35 record pod-level resources in no file
 			continue
 		}
 		if worded := wordMismatch(snap, m); file == "" || worded.File == file {
@@ -52,35 +52,36 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 // wordMismatch describes how a container differs from its assignment. It returns m with a finding, and the name of the
 // state file that it contradicts.
 func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
-	const cpu, memory = startup.CPUManagerState, startup.MemoryManagerState
-	who := fmt.Sprintf("container %s of %s", m.Container, podName(n, m.Pod))
-	// say builds the result. The message of each finding takes the container first, and then args.
-	say := func(file string, row finding.Row, args ...any) Mismatch {
+	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
+	container := fmt.Sprintf("container %s of %s", m.Container, podName(n, m.Pod))
+	// withFinding builds the result. The message of each finding takes the container first, and then args.
+	withFinding := func(file string, row finding.Row, args ...any) Mismatch {
 		at := fmt.Sprintf("%s[%q][%q]", file, m.Pod, m.Container)
-		return Mismatch{Mismatch: m, File: file, Finding: row.At(at, append([]any{who}, args...)...)}
+		return Mismatch{Mismatch: m, File: file, Finding: row.At(at, append([]any{container}, args...)...)}
 	}
-	victims := holdersOf(m.Victims)
+	victims := holdersOf(m.Victims) // the pods on whose exclusive CPUs the container runs
 	switch m.Kind {
 	case holdings.OtherCPUs:
 		also := ""
 		if len(victims) > 0 {
 			also = "; it shares the exclusive CPUs of " + podsPhrase(n, victims)
 		}
-		return say(cpu, finding.OtherCPUs, m.Observed, m.Recorded, also)
+		return withFinding(cpuFile, finding.OtherCPUs, m.Observed, m.Recorded, also)
 	case holdings.Intruder:
-		return say(cpu, finding.Intruder, m.Observed, m.Recorded.String()+words.Plural(m.Recorded.Size(), " is", " are"), podsPhrase(n, victims))
+		cpusAre := m.Recorded.String() + words.Plural(m.Recorded.Size(), " is", " are")
+		return withFinding(cpuFile, finding.Intruder, m.Observed, cpusAre, podsPhrase(n, victims))
 	case holdings.OtherNUMANodes:
-		return say(memory, finding.OtherNUMANodes, numaNodesPhrase(m.Observed), numaNodesPhrase(m.Recorded))
+		return withFinding(memoryFile, finding.OtherNUMANodes, numaNodesPhrase(m.Observed), numaNodesPhrase(m.Recorded))
 	case holdings.NoCPUEntry:
-		return say(cpu, finding.NoAssignment, cpuCountPhrase(m.Requested), cpu)
+		return withFinding(cpuFile, finding.NoAssignment, cpuCountPhrase(m.Requested), cpuFile)
 	case holdings.NoMemoryEntry:
-		return say(memory, finding.NoAssignment, words.Size(m.Requested), memory)
+		return withFinding(memoryFile, finding.NoAssignment, words.Size(m.Requested), memoryFile)
 	case holdings.OtherCPUCount:
-		return say(cpu, finding.OtherSize, cpuCountPhrase(m.Requested), cpuCountPhrase(m.Assigned))
+		return withFinding(cpuFile, finding.OtherSize, cpuCountPhrase(m.Requested), cpuCountPhrase(m.Assigned))
 	case holdings.OtherMemorySize:
-		return say(memory, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
+		return withFinding(memoryFile, finding.OtherSize, words.Size(m.Requested)+" of memory", words.Size(m.Assigned))
 	}
-	return say(startup.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
+	return withFinding(startup.DeviceCheckpoint, finding.NoDeviceFile, m.DeviceFile)
 }
 
 func numaNodesPhrase(set cpuset.CPUSet) string {
@@ -95,14 +96,16 @@ func cpuCountPhrase(n uint64) string {
 	return words.Count(int(n), "CPU", "CPUs")
 }
 
-// reportMismatches adds a finding for each mismatch. It counts as a separate warning unless a problem of the main
-// answer already explains it.
+// reportMismatches adds a finding for each mismatch. The finding is also printed as a warning, unless a problem of the
+// main answer already explains the mismatch.
 func (r *Result) reportMismatches() {
 	for _, m := range r.Mismatches {
 		isExplained := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool {
-			explains := (p.Code == finding.EntryMissing.Code && p.File == m.File) || p.Code == finding.PodLevelIgnored.Code
-			return explains && problem.HasPod(p.Pods, m.Pod)
+			lacksEntry := p.Code == finding.EntryMissing.Code && p.File == m.File
+			ignoresPodLevel := p.Code == finding.PodLevelIgnored.Code
+			return (lacksEntry || ignoresPodLevel) && problem.HasPod(p.Pods, m.Pod)
 		})
-		r.addFinding(m.Finding, !isExplained)
+		printAsWarning := !isExplained
+		r.addFinding(m.Finding, printAsWarning)
 	}
 }

@@ -38,76 +38,94 @@ func (o *occurrence) releaseNames() (names []string) {
 // mergeProblems groups the problems of all releases by code, file and path, and lists with each the answers that
 // have it.
 func (r *Result) mergeProblems() (all []*occurrence) {
-	type problemKey struct{ code, file, path string }
-	// One release may have several problems with a key. Its nth is merged with the nth of the others.
-	byKey := map[problemKey][]*occurrence{}
+	type problemKind struct{ code, file, path string }
+	// One release may have several problems of a kind. Its nth is merged with the nth of the other releases.
+	type problemKey struct {
+		kind problemKind
+		nth  int
+	}
+	byKey := map[problemKey]*occurrence{}
 	for i := range r.Answers {
-		a, seen := &r.Answers[i], map[problemKey]int{}
-		for _, p := range a.found {
-			key := problemKey{p.Code, p.File, p.DistinguishingPath()}
-			seen[key]++
-			if seen[key] > len(byKey[key]) {
-				all = append(all, &occurrence{Problem: p})
-				byKey[key] = append(byKey[key], all[len(all)-1])
+		answer := &r.Answers[i]
+		countByKind := map[problemKind]int{}
+		for _, p := range answer.found {
+			kind := problemKind{p.Code, p.File, p.DistinguishingPath()}
+			countByKind[kind]++
+			key := problemKey{kind, countByKind[kind]}
+			merged := byKey[key]
+			if merged == nil {
+				merged = &occurrence{Problem: p}
+				byKey[key] = merged
+				all = append(all, merged)
 			}
-			o := byKey[key][seen[key]-1]
-			o.answers = append(o.answers, a)
+			merged.answers = append(merged.answers, answer)
 		}
 	}
 	return all
 }
 
 // buildReport fills in r.Report, r.Warnings and r.Notes, once the main answer is chosen. starts are the simulated
-// starts of the input q, one for each answer. A problem that several releases share gets one finding and one piece of
-// advice.
-//
-// A problem that stops the kubelet is an error. It is only a warning if the node's release is unknown and the kubelet
-// of the main answer is not known to fail, because the node may have a release without that problem.
-func (r *Result) buildReport(q startup.Input, starts []startup.Result) {
+// starts of the input in, one for each answer.
+func (r *Result) buildReport(in startup.Input, starts []startup.Result) {
 	r.Report = Report{Findings: []kubelet.Finding{}, Advice: []Advice{}}
+	// A problem that stops the kubelet is normally an error. It is only a warning if the node's release is unknown, and
+	// may be one that starts.
 	severityOfStop := kubelet.SeverityError
 	if r.AnyRelease && !r.Main.Stops {
 		severityOfStop = kubelet.SeverityWarning
 	}
-	for _, occurred := range r.mergeProblems() {
-		advice, f := r.adviceFor(occurred), occurred.Finding
-		r.Advice = append(r.Advice, advice)
-		if f.Code == "" {
-			continue // the problem has no finding, because the checks of the file itself report it
-		}
-		if occurred.Stops {
-			f.Severity = severityOfStop
-		}
-		if onlySomeReleases := len(occurred.answers) < len(r.Answers); onlySomeReleases {
-			f.Message = "kubelet " + releaseRanges(occurred.releaseNames()) + ": " + f.Message
-		}
-		if advice.Do != "" {
-			f.Hint = advice.Do
-		}
-		// A problem that is more than a warning normally makes the outcome bad, and the answer names it. If it has not,
-		// as when the release is unknown, --strict lists it among the warnings, which then make the outcome bad.
-		countsAsWarning := occurred.Warning || (r.Options.Strict && r.Outcome != Bad)
-		r.addFinding(f, countsAsWarning)
+	for _, merged := range r.mergeProblems() {
+		r.reportProblem(merged, severityOfStop)
 	}
-	for _, f := range problem.FileWarnings(q, starts, r.Options.File) {
+	for _, f := range problem.FileWarnings(in, starts, r.Options.File) {
 		isInAnswer := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code })
 		r.addFinding(f, !isInAnswer)
 	}
 	// Add what the next release is announced to refuse. That needs one release to start from, and a known configuration.
-	if len(starts) == 1 && q.FilesOnlyGap() == nil {
-		r.Findings = append(r.Findings, q.AnnouncedRefusals(starts[0].Release)...)
+	if len(starts) == 1 && in.FilesOnlyGap() == nil {
+		r.Findings = append(r.Findings, in.AnnouncedRefusals(starts[0].Release)...)
 	}
 	r.reportMismatches()
-	// If a release has a problem at admission, list each pod that loses something there.
-	for _, a := range r.Answers {
-		if slices.ContainsFunc(a.found, isReadmission) {
-			for _, loss := range a.scenario.simulateAdmission().Losses {
-				r.Admission = append(r.Admission, Readmission{Release: a.Release, Name: r.Snapshot.PodName(loss.Pod), Loss: loss})
-			}
-		}
-	}
+	r.reportReadmissions()
 	r.reportUncertainty(severityOfStop)
 	r.reportSnapshot()
+}
+
+// reportProblem adds one piece of advice and one finding for a problem, however many releases have it. severityOfStop
+// is the severity of the finding if the problem stops the kubelet.
+func (r *Result) reportProblem(o *occurrence, severityOfStop kubelet.Severity) {
+	advice := r.adviceFor(o)
+	r.Advice = append(r.Advice, advice)
+	f := o.Finding
+	if f.Code == "" {
+		return // the problem has no finding, because the checks of the file itself report it
+	}
+	if o.Stops {
+		f.Severity = severityOfStop
+	}
+	if onlySomeReleases := len(o.answers) < len(r.Answers); onlySomeReleases {
+		f.Message = "kubelet " + releaseRanges(o.releaseNames()) + ": " + f.Message
+	}
+	if advice.Do != "" {
+		f.Hint = advice.Do
+	}
+	// A problem may have left the outcome unknown, as when only some releases have it. --strict then counts it among the
+	// warnings, which make the outcome bad.
+	countsAsWarning := o.Warning || (r.Options.Strict && r.Outcome != Bad)
+	r.addFinding(f, countsAsWarning)
+}
+
+// reportReadmissions lists in r.Admission each pod that loses something when a restarted kubelet admits it again. It
+// covers only the releases whose answer has such a problem.
+func (r *Result) reportReadmissions() {
+	for _, a := range r.Answers {
+		if !slices.ContainsFunc(a.found, isReadmission) {
+			continue
+		}
+		for _, loss := range a.scenario.simulateAdmission().Losses {
+			r.Admission = append(r.Admission, Readmission{Release: a.Release, Name: r.Snapshot.PodName(loss.Pod), Loss: loss})
+		}
+	}
 }
 
 // addFinding appends f to the findings of r. If f is a warning and printAsWarning is set, it is also added to
@@ -119,15 +137,16 @@ func (r *Result) addFinding(f kubelet.Finding, printAsWarning bool) {
 	}
 }
 
-// reportUncertainty adds a finding for each distinct gap in the answers, except for kubelets that fail in any case. It
-// adds another if a start depends on chance, with the severity of a kubelet that does not start.
+// reportUncertainty adds a finding for each distinct reason why an answer is not certain. It skips the releases that
+// fail to start in any case. It adds one more finding, with severityOfStop, for the releases whose start depends on
+// chance.
 func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 	const printAsWarning = false // the answers say the same
-	var random []string
+	var releasesByChance []string
 	releasesByReason, hintByReason := map[string][]string{}, map[string]string{}
 	for _, a := range r.Answers {
 		if a.Start.Random {
-			random = append(random, a.Release)
+			releasesByChance = append(releasesByChance, a.Release)
 		}
 		if a.Gap != nil && !a.Stops {
 			why := a.Gap.Err.Error()
@@ -138,8 +157,8 @@ func (r *Result) reportUncertainty(severityOfStop kubelet.Severity) {
 	for why, releases := range sorted.All(releasesByReason) {
 		r.addFinding(finding.Undecided.Hinting(hintByReason[why]).At("", releaseRanges(releases), why), printAsWarning)
 	}
-	if random != nil {
-		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(random)), printAsWarning)
+	if releasesByChance != nil {
+		r.addFinding(finding.ByChance.As(severityOfStop).At("", releaseRanges(releasesByChance)), printAsWarning)
 	}
 }
 
@@ -196,18 +215,19 @@ func launchNotes(snap *node.Snapshot) []string {
 	return nil
 }
 
-// unusedArgsNotes name the settings of k3s or RKE2 that do not reach the kubelet: misspelt keys, and lists that a later
-// file replaces. The latter may be intended, and are mentioned only if the outcome is bad.
+// unusedArgsNotes returns a note for each list of kubelet flags in the files of k3s or RKE2 that does not reach the
+// kubelet. Either the list's key is misspelt, or a later file replaces the list.
 func (r *Result) unusedArgsNotes() (notes []string) {
 	snap := r.Snapshot
-	for _, u := range snap.Unused {
+	for _, unused := range snap.Unused {
+		isMisspelt := unused.ReplacedBy == ""
 		switch {
-		case u.ReplacedBy == "":
+		case isMisspelt:
 			notes = append(notes, fmt.Sprintf("%s ignores %s in %s; if you meant %s, correct the name first",
-				snap.Distribution, u.Key, u.File, snap.FlagList))
-		case r.Outcome == Bad:
+				snap.Distribution, unused.Key, unused.File, snap.FlagList))
+		case r.Outcome == Bad: // replacing a list may be intended, so it is mentioned only if something is wrong
 			notes = append(notes, fmt.Sprintf("%s in %s replaces the list in %s; to add to that list instead, first rename the key to %s+",
-				u.Key, u.ReplacedBy, u.File, u.Key))
+				unused.Key, unused.ReplacedBy, unused.File, unused.Key))
 		}
 	}
 	return notes

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -16,47 +17,59 @@ import (
 // all containers have some, or if the pod has pod-level CPUs.
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
-	cpus := snap.CPUState()
-	if cpus == nil || snap.IsBroken(startup.CPUManagerState) {
+	state := snap.CPUState()
+	if state == nil || snap.IsBroken(startup.CPUManagerState) {
 		return []string{"The CPUs of " + r.WithPodNames(uid) + " are not certain without an intact " + startup.CPUManagerState + "."}
 	}
-	if cpus.PodEntries[uid] != "" {
+	if state.PodEntries[uid] != "" {
 		return nil
-	}
-	forWholePod := func(why string) []string {
-		return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
 	}
 	var admitted kubelet.PodResources
 	// Lists is the format before 1.32. With that or without the file, admitted stays empty.
-	if st := snap.AllocatedState(); st != nil && st.Lists == nil {
-		admitted = st.Pods[uid]
+	if allocated := snap.AllocatedState(); allocated != nil && allocated.Lists == nil {
+		admitted = allocated.Pods[uid]
 	}
-	isThisPod := func(p running.Pod) bool { return p.UID == uid }
-	switch {
-	case len(cpus.Entries[uid]) > 0: // some containers have CPUs, so the reason lies with the others
-	case cpus.PolicyName != config.CPUPolicyStatic:
-		return forWholePod("cpuManagerPolicy is " + cpus.PolicyName + ", not static")
-	case !holdings.IsGuaranteed(admitted):
-		return forWholePod("it is not Guaranteed, because " + whyNotGuaranteed(admitted))
-	case snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, isThisPod):
-		return forWholePod("it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests")
-	case admitted.PodLevelResources != nil:
-		return forWholePod("it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers)
-	}
+	cpusByContainer := state.Entries[uid]
 	requestedCPUs := wholeCPURequests(snap.Running, uid, admitted)
-	if len(requestedCPUs)+len(cpus.Entries[uid]) == 0 {
-		return forWholePod("the reason is unknown, since its requests were not found")
+	if len(cpusByContainer) == 0 {
+		why := whyPodIsShared(snap, state.PolicyName, uid, admitted)
+		if why == "" && len(requestedCPUs) == 0 {
+			why = "the reason is unknown, since its requests were not found"
+		}
+		if why != "" {
+			return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
+		}
 	}
+	// Nothing rules out exclusive CPUs for the pod as a whole, so the reasons lie with single containers.
 	for name, count := range sorted.All(requestedCPUs) {
+		if cpusByContainer[name] != "" {
+			continue
+		}
 		why := "its CPU request is not a whole number"
 		if count > 0 {
 			why = fmt.Sprintf("it requests %d, but %s has no entry for it", count, startup.CPUManagerState)
 		}
-		if cpus.Entries[uid][name] == "" {
-			reasons = append(reasons, "Container "+name+" has no exclusive CPUs: "+why+".")
-		}
+		reasons = append(reasons, "Container "+name+" has no exclusive CPUs: "+why+".")
 	}
 	return reasons
+}
+
+// whyPodIsShared returns the reason why no container of a pod can have exclusive CPUs, or "" if it finds none. policy is
+// the CPU manager's policy, and admitted are the pod's resources, which are empty if they are not known.
+func whyPodIsShared(snap *node.Snapshot, policy, uid string, admitted kubelet.PodResources) string {
+	isThisPod := func(p running.Pod) bool { return p.UID == uid }
+	hasNonGuaranteedCgroup := snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, isThisPod)
+	switch {
+	case policy != config.CPUPolicyStatic:
+		return "cpuManagerPolicy is " + policy + ", not static"
+	case !holdings.IsGuaranteed(admitted):
+		return "it is not Guaranteed, because " + whyNotGuaranteed(admitted)
+	case hasNonGuaranteedCgroup:
+		return "it is not Guaranteed; all its containers, init containers too, need CPU and memory limits equal to their requests"
+	case admitted.PodLevelResources != nil:
+		return "it has pod-level resources, which need whole CPUs and feature gate " + kubelet.GatePodLevelResourceManagers
+	}
+	return ""
 }
 
 // wholeCPURequests returns the number of CPUs that each container of a pod requests, by name; 0 if that is not a whole
@@ -79,24 +92,26 @@ func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.
 	return whole
 }
 
-// whyNotGuaranteed names the first request that keeps a pod out of that QoS class.
+// whyNotGuaranteed names the first request or limit that keeps a pod out of the Guaranteed QoS class.
 func whyNotGuaranteed(pod kubelet.PodResources) string {
-	all := map[string]kubelet.Requirements{}
-	for name, c := range pod.ContainerResources {
-		all["container "+name] = c
-	}
-	if pod.PodLevelResources != nil {
-		all = map[string]kubelet.Requirements{"the pod": *pod.PodLevelResources}
-	}
-	for who, asked := range sorted.All(all) {
-		name := holdings.FirstNonGuaranteedResource(asked)
-		switch request, limit := asked.Requests[name], asked.Limits[name]; {
-		case name == "":
-		case limit.Sign() == 0:
-			return fmt.Sprintf("%s has no %s limit", who, name)
-		default:
-			return fmt.Sprintf("%s has a %s request of %s and a limit of %s", who, name, request, limit)
+	byOwner := map[string]kubelet.Requirements{}
+	if pod.PodLevelResources != nil { // these alone decide the class
+		byOwner["the pod"] = *pod.PodLevelResources
+	} else {
+		for name, requirements := range pod.ContainerResources {
+			byOwner["container "+name] = requirements
 		}
+	}
+	for owner, requirements := range sorted.All(byOwner) {
+		resource := holdings.FirstNonGuaranteedResource(requirements)
+		if resource == "" {
+			continue
+		}
+		request, limit := requirements.Requests[resource], requirements.Limits[resource]
+		if limit.Sign() == 0 {
+			return fmt.Sprintf("%s has no %s limit", owner, resource)
+		}
+		return fmt.Sprintf("%s has a %s request of %s and a limit of %s", owner, resource, request, limit)
 	}
 	return "its requests differ from its limits"
 }

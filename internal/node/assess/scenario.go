@@ -87,11 +87,11 @@ func (s *Scenario) fixPlan() *remedy.Plan {
 // derived returns a copy of the scenario for the changed node snap, with an empty cache. Its start and plan are still
 // those of s.
 func (s *Scenario) derived(snap *node.Snapshot) *Scenario {
-	then := *s
-	then.Node = snap
-	then.origin = s.original()
-	then.cache = scenarioCache{}
-	return &then
+	changed := *s
+	changed.Node = snap
+	changed.origin = s.original()
+	changed.cache = scenarioCache{}
+	return &changed
 }
 
 // withFiles returns a copy of a node that has other state files.
@@ -105,6 +105,7 @@ func withFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 // configuration file. That command cannot know with which configuration the running pods were admitted. It returns s
 // itself if no pod runs, or if the node already shows such an edit.
 func (s *Scenario) withConfigOverwritten() *Scenario {
+	// Since.Config lists the configuration files that were modified since the kubelet last started.
 	if !s.Node.Running.HasRunningPods() || s.Node.Since.Config != nil {
 		return s
 	}
@@ -116,12 +117,13 @@ func (s *Scenario) withConfigOverwritten() *Scenario {
 // afterFix returns the scenario after ckpt fix has written the files of plan, or s itself if plan changes nothing. plan
 // must have all or some of the changes of s.Plan. The result is cached only if it has all of them.
 func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
-	switch {
-	case plan == nil || len(plan.Changes) == 0:
+	if plan == nil || len(plan.Changes) == 0 {
 		return s
-	case len(plan.Changes) < len(s.Plan.Changes):
+	}
+	if isPartial := len(plan.Changes) < len(s.Plan.Changes); isPartial {
 		return s.withFilesOf(plan)
-	case s.cache.afterPlan == nil:
+	}
+	if s.cache.afterPlan == nil {
 		s.cache.afterPlan = s.withFilesOf(plan)
 	}
 	return s.cache.afterPlan
@@ -132,8 +134,11 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 	written := s.derived(withFiles(s.Node, plan.Input.Files))
 	written.Start = plan.After
-	if kept := withoutDeletedFiles(written.Node); len(kept.Files) < len(written.Node.Files) {
-		return cmp.Or(written.derived(kept).simulateStart(), written)
+	atStart := withoutDeletedFiles(written.Node)
+	if deletesSome := len(atStart.Files) < len(written.Node.Files); deletesSome {
+		if simulated := written.derived(atStart).simulateStart(); simulated != nil {
+			return simulated
+		}
 	}
 	return written
 }
@@ -142,13 +147,17 @@ func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 // changed. It returns nil if there is no damage to undo, or if the start cannot be simulated.
 func (s *Scenario) afterRestore() *Scenario {
 	plan := s.fixPlan()
-	switch {
-	case plan == nil || maps.EqualFunc(plan.Restored.Files, s.Node.Files, bytes.Equal):
+	if plan == nil {
 		return nil
-	case maps.EqualFunc(plan.Restored.Files, plan.Input.Files, bytes.Equal):
+	}
+	restored, fixed := plan.Restored.Files, plan.Input.Files
+	if maps.EqualFunc(restored, s.Node.Files, bytes.Equal) {
+		return nil
+	}
+	if maps.EqualFunc(restored, fixed, bytes.Equal) { // ckpt fix does nothing else, so its simulation can be reused
 		return s.afterFix(plan)
 	}
-	return s.derived(withFiles(s.Node, plan.Restored.Files)).simulateStart()
+	return s.derived(withFiles(s.Node, restored)).simulateStart()
 }
 
 // simulateStart sets s.Start for a scenario that was just derived, and returns s. It returns nil if the start cannot be
@@ -182,11 +191,12 @@ func (s *Scenario) startProblems() []problem.Problem {
 // installedScenario returns the scenario of the kubelet that is installed on the node, with the node's own settings and
 // no --set change. It returns nil if that start cannot be simulated, as when the installed release is unknown.
 func (s *Scenario) installedScenario() *Scenario {
-	own := *s.beforeDeletion()
-	own.Source, own.Config, own.Releases = own.OwnSource, own.Configured, nil
-	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&own), Find: s.Find, undeleted: &own}
+	snap := *s.beforeDeletion()
+	snap.Source, snap.Config = snap.OwnSource, snap.Configured // without --set
+	snap.Releases = nil                                        // without --kubelet
+	installed := &Scenario{Options: s.Options, Node: withoutDeletedFiles(&snap), Find: s.Find, undeleted: &snap}
 	installed.Settings, installed.File = nil, ""
-	installed.Start.Release = own.Kubelet.Release
+	installed.Start.Release = snap.Kubelet.Release
 	return installed.simulateStart()
 }
 
@@ -194,21 +204,26 @@ func (s *Scenario) installedScenario() *Scenario {
 // simulate that one, it returns the newest or the oldest release that it knows, whichever is nearer. An empty result
 // stands for all known releases.
 func releasesToSimulate(snap *node.Snapshot) []string {
-	known := startup.Releases()
-	switch own := snap.Kubelet.Minor(); {
-	case len(snap.Releases) > 0 || own == "":
+	installed := snap.Kubelet.Minor()
+	if len(snap.Releases) > 0 || installed == "" {
 		return snap.Releases
-	case slices.Contains(known, own):
-		return []string{own}
-	// ckpt does not know the node's release. If that is not older than all known ones, the newest stands in for it.
-	case kubelet.Span{From: known[0]}.Has(own):
-		return known[len(known)-1:]
 	}
-	return known[:1]
+	known := startup.Releases()
+	if slices.Contains(known, installed) {
+		return []string{installed}
+	}
+	oldest, newest := known[0], known[len(known)-1]
+	if isNewer := (kubelet.Span{From: oldest}).Has(installed); isNewer {
+		return []string{newest}
+	}
+	return []string{oldest}
 }
 
-// isOtherRelease reports whether the question is about an upgrade or a rollback.
+// isOtherRelease reports whether the user asks about an upgrade or a rollback to release. A running kubelet whose
+// release is unknown is taken to have another one.
 func isOtherRelease(snap *node.Snapshot, release string) bool {
-	own := snap.Kubelet.Minor()
-	return len(snap.Releases) > 0 && (own != "" || snap.Kubelet.Running) && release != own
+	installed := snap.Kubelet.Minor()
+	userNamesRelease := len(snap.Releases) > 0
+	hasKubelet := installed != "" || snap.Kubelet.Running
+	return userNamesRelease && hasKubelet && release != installed
 }

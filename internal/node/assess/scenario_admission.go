@@ -15,13 +15,13 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 	}
 	var out admission.Outcome
 	if s.Start.Starts && s.Node.Only == "" {
-		q := s.startInput()
-		k := admission.New(&q, &s.Start)
-		out = k.Restart()
-		if why := s.doubtAboutRequests(k); why != "" {
+		in := s.startInput()
+		simulated := admission.New(&in, &s.Start)
+		out = simulated.Restart()
+		if why := s.doubtAboutRequests(simulated); why != "" {
 			out.Unknown = append(out.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 		}
-		out.Unknown = append(out.Unknown, admission.DoubtsAfterBoot(&q, &out)...)
+		out.Unknown = append(out.Unknown, admission.DoubtsAfterBoot(&in, &out)...)
 	}
 	s.cache.admission = &out
 	return &out
@@ -56,9 +56,13 @@ func (s *Scenario) isReconfigured() bool {
 
 // isConfigOverwritten reports whether the node shows that its configuration has changed since the pods were admitted.
 func (s *Scenario) isConfigOverwritten() bool {
-	own := s.startInput()
-	own.Config = s.Node.Configured
-	return s.Node.Since.Config != nil || admission.OutgrowsObservedReservation(&own, s.Start.Release)
+	if filesWereModified := s.Node.Since.Config != nil; filesWereModified {
+		return true
+	}
+	// Another sign is that the configuration, without --set, reserves more than the node's cgroups show.
+	in := s.startInput()
+	in.Config = s.Node.Configured
+	return admission.OutgrowsObservedReservation(&in, s.Start.Release)
 }
 
 // previousStart simulates the start of the kubelet that has admitted the running pods, without state files. It returns
@@ -77,7 +81,8 @@ func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 		if err != nil {
 			return in, nil
 		}
-		if isRefused := !starts[0].Starts && starts[0].Reservation == nil; !isRefused {
+		// A start that gets as far as computing its reservations has accepted the configuration.
+		if acceptsConfig := starts[0].Starts || starts[0].Reservation != nil; acceptsConfig {
 			return in, &starts[0]
 		}
 	}
@@ -89,6 +94,7 @@ func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 	return in, &starts[0]
 }
 
+// holdersOf returns the pods with these UIDs as Holders, which is the form that problems and phrases use.
 func holdersOf(uids []string) (pods []startup.Holder) {
 	for _, uid := range uids {
 		pods = append(pods, startup.Holder{Pod: uid})

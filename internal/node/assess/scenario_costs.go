@@ -23,8 +23,8 @@ func deletionAsChange(n *node.Snapshot, file string) *remedy.Change {
 	return &remedy.Change{File: file, Loses: held, Unread: !readable || n.Directories[file], Idle: n.Running.Idle()}
 }
 
-// harmsPods reports whether a change takes something from a pod. In a scenario after an eviction, a pod only counts if
-// the change names it and it may still run.
+// harmsPods reports whether a change of a state file takes something from a pod. After a simulated eviction, only those
+// pods count that the change names, and that may still run.
 func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	if s.evicted {
 		return c.Lossy() && slices.ContainsFunc(c.Loses, s.mayRun)
@@ -37,8 +37,9 @@ func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
 	return filter(pods, func(h startup.Holder) bool { return !s.evicted || s.mayRun(h) })
 }
 
-// costsOf returns sentences that name the pods a lossy change takes something from, one for each reason. If the pods
-// are not known, one sentence names their kind. There are none once all pods have been evicted.
+// costsOf returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a
+// sentence. If the pods are not known, one sentence speaks of such pods in general. It returns nil if all pods have
+// been evicted.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 	switch {
 	case s.evicted && s.Node.Running.Idle():

@@ -13,40 +13,63 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start;
-// those files are moved from Files to Discarded. If a script may delete a file that the kubelet would refuse, the file
-// is removed and a gap is recorded. Files that are discarded already stay so.
+// withoutDeletedFiles returns the node as its kubelet will find it. Some nodes delete state files before each start,
+// and those files are moved from Files to Discarded. If it is unknown whether a script deletes a file that the kubelet
+// would refuse, the file is left out and a gap says so.
 func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 	if len(snap.Deleted) == 0 {
 		return snap
 	}
-	then := *snap
-	then.Files = maps.Clone(snap.Files)
-	then.Gaps = slices.Clone(snap.Gaps)
-	then.Discarded = startup.Files{}
-	maps.Copy(then.Discarded, snap.Discarded)
-	for _, d := range deletionsByFile(snap) {
-		if _, done := snap.Discarded[d.Name]; done {
+	atStart := *snap
+	atStart.Files = maps.Clone(snap.Files)
+	atStart.Gaps = slices.Clone(snap.Gaps)
+	atStart.Discarded = startup.Files{}
+	maps.Copy(atStart.Discarded, snap.Discarded)
+	for _, deletion := range deletionsByFile(snap) {
+		file := deletion.Name
+		if _, isDiscarded := snap.Discarded[file]; isDiscarded {
 			continue
 		}
-		unfit := d.When == node.IfUnfit && talosDeletionReason(snap, &snap.Input, d.Name) != ""
-		policyChanged := d.When == node.OnPolicyChange && refusalCode(snap, d.Name) == finding.PolicyChanged.Code
-		switch {
-		case d.When == node.Always, unfit, policyChanged:
+		if willDelete(snap, deletion) {
 			// nil stands for a file that does not exist, so the copy of an empty file must not be nil.
-			then.Discarded[d.Name] = nil
-			if blob, exists := snap.Files[d.Name]; exists {
-				then.Discarded[d.Name] = append([]byte{}, blob...)
+			atStart.Discarded[file] = nil
+			if blob, exists := snap.Files[file]; exists {
+				atStart.Discarded[file] = append([]byte{}, blob...)
 			}
-			delete(then.Files, d.Name)
-		// Such scripts exist to delete a file that no longer fits.
-		case d.When == node.Maybe && !snap.IsBroken(d.Name) && refusalCode(snap, d.Name) != "":
-			why := fmt.Errorf("the kubelet would refuse %s (%s), but %s may delete the file first", d.Name, refusalCode(snap, d.Name), deletedBy(d))
-			then.Gaps = append(then.Gaps, gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)})
-			delete(then.Files, d.Name)
+			delete(atStart.Files, file)
+		} else if g := uncertainDeletionGap(snap, deletion); g != nil {
+			atStart.Gaps = append(atStart.Gaps, *g)
+			delete(atStart.Files, file)
 		}
 	}
-	return &then
+	return &atStart
+}
+
+// willDelete reports whether the deletion of a state file is certain to happen before the kubelet's next start.
+func willDelete(snap *node.Snapshot, d node.Deletion) bool {
+	switch d.When {
+	case node.Always:
+		return true
+	case node.IfUnfit:
+		return talosDeletionReason(snap, &snap.Input, d.Name) != ""
+	case node.OnPolicyChange:
+		return refusalCode(snap, d.Name) == finding.PolicyChanged.Code
+	}
+	return false
+}
+
+// uncertainDeletionGap returns a gap if a script may delete an intact state file that the kubelet would refuse, and
+// otherwise nil. Such scripts exist to delete a file that no longer fits, so the refusal may never happen.
+func uncertainDeletionGap(snap *node.Snapshot, d node.Deletion) *gap.Gap {
+	if d.When != node.Maybe || snap.IsBroken(d.Name) {
+		return nil
+	}
+	code := refusalCode(snap, d.Name)
+	if code == "" {
+		return nil
+	}
+	why := fmt.Errorf("the kubelet would refuse %s (%s), but %s may delete the file first", d.Name, code, deletedBy(d))
+	return &gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)}
 }
 
 // deletionsByFile returns the node's deletions, each with the name of one state file. A command that may delete any
@@ -67,8 +90,8 @@ func reviewDeletion(d node.Deletion) string {
 	return "read " + cmp.Or(d.File, d.By) + "; if a command in it can delete a state file, remove that command before the kubelet restarts"
 }
 
-// refusalCode simulates the start, and returns the code of the first problem for which the kubelet refuses a file; ""
-// if it does not. Of several releases, the newest that refuses it counts.
+// refusalCode simulates the kubelet's start, and returns the finding code of the first problem for which the kubelet
+// refuses a state file, or "" if there is none. Of several releases, the newest that refuses the file counts.
 func refusalCode(snap *node.Snapshot, file string) string {
 	q := snap.Input
 	q.Releases = releasesToSimulate(snap)

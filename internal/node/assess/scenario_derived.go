@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
-// withDerivedSettingsGap returns the node with a gap if its distribution derives other settings from one that --set
-// changes. The configuration that its kubelet would get is then not known.
+// withDerivedSettingsGap is for distributions that compute some of the kubelet's settings from others. If a --set change
+// affects such a computation, the resulting configuration is unknown, and the result is a copy of snap with a gap that
+// says so. Otherwise it is snap itself.
 func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 	if len(o.Settings) == 0 {
 		return snap
@@ -25,19 +26,21 @@ func withDerivedSettingsGap(snap *node.Snapshot, o Options) *node.Snapshot {
 	if g == nil {
 		return snap
 	}
-	then := *snap
-	then.Gaps = append(slices.Clip(snap.Gaps), *g)
-	return &then
+	withGap := *snap
+	withGap.Gaps = append(slices.Clip(snap.Gaps), *g)
+	return &withGap
 }
 
-// talosDerivationGap returns a gap if the changes set only a part of systemReserved, or empty it. The generated file
-// does not show whether the present values are the operator's or the defaults of Talos.
+// talosDerivationGap returns a gap if the --set changes set only a part of systemReserved, or empty it, and otherwise
+// nil. Talos fills in its defaults only while no key is set, and the generated file does not show whether the present
+// values are those defaults or the operator's.
 func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.Configured.SystemReserved, snap.Config.SystemReserved
 	setsWholeMap := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved=") })
 	setsKey := slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, "systemReserved.") })
 	emptied := len(before) > 0 && len(after) == 0
-	if !emptied && (setsWholeMap || !setsKey) {
+	setsOnlyPart := setsKey && !setsWholeMap
+	if !setsOnlyPart && !emptied {
 		return nil
 	}
 	return &gap.Gap{Part: gap.Model, Err: errors.New("on Talos, systemReserved has its defaults only while no key is set"),
@@ -49,8 +52,9 @@ func talosDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 // without also setting kubeReserved.memory. Otherwise it returns nil.
 func bottlerocketDerivationGap(snap *node.Snapshot, o Options) *gap.Gap {
 	before, after := snap.Configured, snap.Config
+	hadReservedCPUs, hasReservedCPUs := before.ReservedSystemCPUs != "", after.ReservedSystemCPUs != ""
 	switch {
-	case (before.ReservedSystemCPUs == "") != (after.ReservedSystemCPUs == ""):
+	case hadReservedCPUs != hasReservedCPUs:
 		return &gap.Gap{Part: gap.Model, Err: errors.New("on Bottlerocket, adding or removing reserved-cpus also changes the reserved cgroups"),
 			Next: "drain the node, make the change, and run ckpt verify without --set; uncordon the node when the answer is good"}
 	case before.MaxPods != after.MaxPods && !o.asksAbout("kubeReserved.memory"):

@@ -40,7 +40,10 @@ func (o *Options) isCopy() bool { return o.Copied || o.Several }
 
 // lacksLiveEvidence reports whether ckpt reads a copy that shows less than the node itself would. That is true of every
 // copy, except an archive that ckpt collect has made on a running node.
-func (s *Scenario) lacksLiveEvidence() bool { return s.isCopy() && !(s.Node.Collected && s.Node.Live) }
+func (s *Scenario) lacksLiveEvidence() bool {
+	isCollectedFromLiveNode := s.Node.Collected && s.Node.Live
+	return s.isCopy() && !isCollectedFromLiveNode
+}
 
 // asksAbout reports whether the user sets or removes any of the fields with --set.
 func (o *Options) asksAbout(fields ...string) bool {
@@ -60,12 +63,15 @@ func (o *Options) settingsOf(field string) []string {
 // setsField reports whether setting, a --set change, gives field a value. It may name the field itself, its flag, the
 // map that the field is a key of, or a key within the field. Removing a field with "null" does not count.
 func setsField(setting, field string) bool {
+	if isRemoval(setting) {
+		return false
+	}
 	name, value, _ := strings.Cut(setting, "=")
-	group, key, _ := strings.Cut(field, ".")
-	setsGroup := name == group || "--"+name == config.FlagFor(field)
-	setsKeyInGroup := setsGroup && strings.Contains(value, key)
-	setsPartOfField := key == "" && strings.HasPrefix(name, field+".")
-	return !isRemoval(setting) && (name == field || setsKeyInGroup || setsPartOfField)
+	group, key, _ := strings.Cut(field, ".") // "kubeReserved" and "cpu" for kubeReserved.cpu; key is "" for maxPods
+	namesGroupOrFlag := name == group || "--"+name == config.FlagFor(field)
+	setsWithGroup := namesGroupOrFlag && strings.Contains(value, key)
+	setsKeyWithinField := key == "" && strings.HasPrefix(name, field+".")
+	return name == field || setsWithGroup || setsKeyWithinField
 }
 
 // isRemoval reports whether a --set change is field=null, which removes the field.

@@ -65,7 +65,8 @@ func (s *Scenario) hasReservedCgroup() bool {
 // readable, and the simulation is not limited to one manager.
 func (s *Scenario) knowsGates() bool {
 	n := s.Node
-	return n.Only == "" && (n.Kubelet.Minor() != "" || len(n.Releases) > 0) && !n.Config.In(s.Start.Release).Unreadable
+	knowsRelease := n.Kubelet.Minor() != "" || len(n.Releases) > 0
+	return n.Only == "" && knowsRelease && !n.Config.In(s.Start.Release).Unreadable
 }
 
 // gateTurnedOff reports whether this release has a feature gate and it is off, so that turning it on can be advised. It
@@ -80,22 +81,26 @@ const maxMisspellings = 4
 // A respelling is a misspelt field, and the scenario with its right name.
 type respelling struct {
 	config.Misspelling
-	then *Scenario
+	corrected *Scenario
 }
 
-// respellings simulates the correction of each misspelt field. The result is cached.
+// respellings returns the misspelt fields of the configuration, each with the scenario that results if only that field
+// is corrected. It simulates at most maxMisspellings of them. The result is cached.
 func (s *Scenario) respellings() (all []respelling) {
 	if s.cache.respellings != nil {
 		return *s.cache.respellings
 	}
-	found := s.Node.Source.Misspellings()
-	for _, m := range found[:min(len(found), maxMisspellings)] {
+	misspellings := s.Node.Source.Misspellings()
+	if len(misspellings) > maxMisspellings {
+		misspellings = misspellings[:maxMisspellings]
+	}
+	for _, m := range misspellings {
 		snap := *s.Node
 		respell(&snap, m)
-		then := s.derived(&snap)
-		then.Plan = nil
-		if then.simulateStart() != nil {
-			all = append(all, respelling{m, then})
+		corrected := s.derived(&snap)
+		corrected.Plan = nil // ckpt fix has to be planned again for the changed node
+		if corrected.simulateStart() != nil {
+			all = append(all, respelling{m, corrected})
 		}
 	}
 	s.cache.respellings = &all

@@ -24,15 +24,17 @@ const (
 	otherMachine     deletionReason = "the file does not fit the machine"
 )
 
-// talosDeletionReason returns why Talos, on the node snap, deletes the named CPU or memory file among files before it
-// starts the kubelet. It returns "" if Talos keeps the file, or if the file or the configuration is not there. Unlike
-// the kubelet, Talos ignores flags, checksums and the sizes of NUMA nodes.
+// talosDeletionReason returns why Talos deletes a state file before it starts the kubelet. file is cpu_manager_state or
+// memory_manager_state, and its content is taken from files. The result is "" if Talos keeps the file, if the file does
+// not exist, or if the configuration is unknown.
+//
+// Talos makes its own check of the file. Unlike the kubelet, it ignores flags, checksums and the sizes of NUMA nodes.
 func talosDeletionReason(snap *node.Snapshot, files *startup.Input, file string) deletionReason {
 	if _, exists := files.Files[file]; !exists || snap.FilesOnlyGap() != nil {
 		return ""
 	}
 	source := snap.Source
-	source.Line = config.Line{}
+	source.Line = config.Line{} // leave out the flags
 	c := source.Config()
 	if c.Unreadable {
 		return ""
@@ -59,23 +61,46 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 		}
 	}
 	shared, reserved := cpulist.Of(st.DefaultCPUSet), cpulist.Of(c.ReservedSystemCPUs)
-	inFile, online := cpulist.New(slices.Concat(shared, assigned)), cpulist.List(snap.Machine.Online())
-	unlisted, strict := online.Minus(inFile), !c.SharesReserved()
+	inFile := cpulist.New(slices.Concat(shared, assigned))
+	sharesAssignedCPUs := len(shared.Intersect(cpulist.New(assigned))) > 0
+	// The shared pool must have all reserved CPUs or, with strict-cpu-reservation, none of them.
+	misplacedReserved := reserved.Minus(shared)
+	if !c.SharesReserved() {
+		misplacedReserved = reserved.Intersect(shared)
+	}
 	switch {
 	case !c.StaticCPU() || len(inFile) == 0:
 		return ""
-	case len(shared) == 0 || len(shared.Intersect(cpulist.New(assigned))) > 0:
+	case len(shared) == 0 || sharesAssignedCPUs:
 		return contradictory
-	case strict && len(reserved.Intersect(shared)) > 0, !strict && len(reserved.Minus(shared)) > 0:
+	case len(misplacedReserved) > 0:
 		return otherReservation
 	case snap.Gaps.Has(gap.Machine):
 		return ""
-	case len(inFile.Minus(online)) > 0, !strict && len(unlisted) > 0:
+	}
+	return talosOnlineCPUsReason(c, inFile, snap.Machine.Online())
+}
+
+// talosOnlineCPUsReason returns why Talos deletes a cpu_manager_state whose CPUs, inFile, do not match the online CPUs,
+// or "" if they do. The file normally lists all online CPUs. With strict-cpu-reservation, it must leave out exactly the
+// reserved ones.
+func talosOnlineCPUsReason(c config.Config, inFile, online cpulist.List) deletionReason {
+	gone, unlisted := inFile.Minus(online), online.Minus(inFile)
+	if len(gone) > 0 {
 		return otherMachine
-	// With strict reservation, the file must leave out exactly the reserved CPUs, or as many as are reserved.
-	case strict && len(reserved) > 0 && !slices.Equal(unlisted, reserved):
-		return otherReservation
-	case strict && len(reserved) == 0 && len(unlisted) != reservedCount(c):
+	}
+	if c.SharesReserved() {
+		if len(unlisted) > 0 {
+			return otherMachine
+		}
+		return ""
+	}
+	reserved := cpulist.Of(c.ReservedSystemCPUs)
+	omitsReserved := slices.Equal(unlisted, reserved)
+	if len(reserved) == 0 { // the kubelet picks the CPUs, so only their number is known
+		omitsReserved = len(unlisted) == reservedCount(c)
+	}
+	if !omitsReserved {
 		return otherReservation
 	}
 	return ""
@@ -86,36 +111,40 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 func reservedCount(c config.Config) int {
 	kube, _ := quantity.Parse(c.KubeReserved["cpu"]) // zero if it is not set
 	system, _ := quantity.Parse(c.SystemReserved["cpu"])
-	count, _ := kube.Add(system).Scaled(0)
+	const wholeUnits = 0 // the scale is a power of ten
+	count, _ := kube.Add(system).Scaled(wholeUnits)
 	return int(count)
 }
 
 // talosMemoryStateReason returns why Talos deletes memory_manager_state, or "". It compares the file's policy and
 // reservations with the configuration, and its NUMA nodes with the machine, if that is known.
 func talosMemoryStateReason(snap *node.Snapshot, c config.Config, st *kubelet.MemoryState) deletionReason {
-	switch {
-	case st.PolicyName != c.MemoryManagerPolicy:
+	if st.PolicyName != c.MemoryManagerPolicy {
 		return otherPolicy
-	case !c.StaticMemory() || len(st.MachineState)+len(st.Entries) == 0:
+	}
+	isEmpty := len(st.MachineState) == 0 && len(st.Entries) == 0
+	if !c.StaticMemory() || isEmpty {
 		return ""
 	}
-	var ids []int
-	for _, n := range snap.Machine.Nodes {
-		ids = append(ids, n.ID)
+	var numaIDs []int
+	for _, numaNode := range snap.Machine.Nodes {
+		numaIDs = append(numaIDs, numaNode.ID)
 	}
-	if !snap.Gaps.Has(gap.Machine, gap.Memory) && !slices.Equal(ids, sorted.Keys(st.MachineState)) {
+	knowsMachine := !snap.Gaps.Has(gap.Machine, gap.Memory)
+	if knowsMachine && !slices.Equal(numaIDs, sorted.Keys(st.MachineState)) {
 		return otherMachine
 	}
-	limits := map[int]map[string]string{}
+	reservedByNUMANode := map[int]map[string]string{}
 	for _, r := range c.ReservedMemory {
-		limits[int(r.NUMANode)] = r.Limits
+		reservedByNUMANode[int(r.NUMANode)] = r.Limits
 	}
-	for id, n := range st.MachineState {
-		if n == nil {
+	for id, numaNode := range st.MachineState {
+		if numaNode == nil {
 			continue
 		}
-		for resource, table := range n.MemoryMap {
-			if want, _ := bytesOf(limits[id][string(resource)]); table != nil && table.SystemReserved != want {
+		for resource, recorded := range numaNode.MemoryMap {
+			configured, _ := bytesOf(reservedByNUMANode[id][string(resource)]) // 0 if nothing is reserved
+			if recorded != nil && recorded.SystemReserved != configured {
 				return otherReservation
 			}
 		}

@@ -60,11 +60,13 @@ func (t *trial) price() price {
 // newSearch returns a search for the cheapest plan that solves the problems of the scenario s. The search has not run
 // yet.
 func newSearch(s *Scenario) *search {
-	x := &search{node: newChecker(s), prepared: map[string]*Scenario{"": s}, known: map[*Scenario][]obstacle{}}
+	const noActions = "" // the key in prepared for the unchanged node
+	x := &search{node: newChecker(s), prepared: map[string]*Scenario{noActions: s}, known: map[*Scenario][]obstacle{}}
 	x.accessForDrain = sync.OnceValues(x.findAccessForDrain)
 	return x
 }
 
+// isExhausted reports whether the search has reached its limit, and may simulate no more plans.
 func (x *search) isExhausted() bool { return x.effort >= maxPlans }
 
 // effortOf returns how much simulating p counts against the search's limit, maxPlans: 1 for an ordinary plan. Each plan
@@ -84,10 +86,17 @@ func (x *search) effortOf(p plan) int {
 			corrections++
 		}
 	}
-	// A huge configuration adds at most a quarter of the limit. Each full batch of MaxFaults corrections adds a quarter
-	// too.
-	const heavy = maxPlans / 4
-	return 1 + min(size/ordinarySize, heavy) + corrections/startup.MaxFaults*heavy
+	const quarterOfLimit = maxPlans / 4
+	effortForSize := min(size/ordinarySize, quarterOfLimit)
+	fullBatches := corrections / startup.MaxFaults // a simulated start reports such faults in batches
+	return 1 + effortForSize + fullBatches*quarterOfLimit
+}
+
+// cheapestFrom returns the cheapest complete plan that begins with the steps of p, or nil if the search finds none. An
+// empty p searches all plans.
+func (x *search) cheapestFrom(p plan) *trial {
+	var noBestYet *trial
+	return x.cheapest(p, noBestYet)
 }
 
 // cheapest extends the plan p step by step, depth first, and returns the cheapest plan that leaves no obstacle open.
@@ -112,46 +121,54 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 		}
 		return t
 	}
-	var workingEdit []string // the fields of the last edit that led to a plan which harms no pod
+	// Once an edit has led to a plan that harms no pod, other values for the same fields are not worth trying, because
+	// the preferred value comes first.
+	var settledFields []string
 	for _, steps := range t.nextSteps() {
 		fields := steps[0].editedFields()
-		if fields != nil && slices.Equal(fields, workingEdit) {
-			continue // values come in the order of preference, so others are not worth the time
+		if fields != nil && slices.Equal(fields, settledFields) {
+			continue
 		}
-		better := x.cheapest(p.with(t.open, steps...), best)
-		if better != best && better.price().sparesPods() {
-			workingEdit = fields
+		found := x.cheapest(p.with(t.open, steps...), best)
+		if isNewBest := found != best; isNewBest && found.price().sparesPods() {
+			settledFields = fields
 		}
-		best = better
+		best = found
 	}
 	return best
 }
 
-// nextSteps returns the choices with which the plan can go on, the preferred one first: each candidate of the first
-// open obstacle, and then leaving it to the operator. A choice is usually one step. Faults of the configuration with
-// only one correction share a choice, since a release can drop dozens of feature gates. A change or an eviction that
-// the plan has made already is not tried again.
+// nextSteps returns the choices with which the plan can go on, the preferred one first. They are the candidates of the
+// first open obstacle, and then leaving that obstacle to the operator. A choice is a list of steps, usually of one.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
-	if first.hasOneCorrection() {
-		var corrections, lastResorts []step
-		for _, o := range t.open {
-			if o.hasOneCorrection() {
-				corrections = append(corrections, step{o, o.candidates[0]})
-				lastResorts = append(lastResorts, step{o, o.at.lastResort(o.Problem)})
-			}
-		}
-		if len(corrections) > 1 && !t.hasTaken(first.candidates[0]) {
+	if first.hasOneCorrection() && !t.hasTaken(first.candidates[0]) {
+		// A release can drop dozens of feature gates. Correcting them one by one would exhaust the search.
+		if corrections, lastResorts := t.stepsForSimpleFaults(); len(corrections) > 1 {
 			return [][]step{corrections, lastResorts}
 		}
 	}
 	for _, c := range first.candidates {
 		changesNode := c.proof() == byChange || c.proof() == byEviction
-		if !changesNode || !t.hasTaken(c) {
-			choices = append(choices, []step{{first, c}})
+		if changesNode && t.hasTaken(c) { // making the same change again cannot help
+			continue
+		}
+		choices = append(choices, []step{{obstacle: first, candidate: c}})
+	}
+	leaveToOperator := step{obstacle: first, candidate: first.at.lastResort(first.Problem)}
+	return append(choices, []step{leaveToOperator})
+}
+
+// stepsForSimpleFaults returns two ways to deal with all open faults of the configuration that have only one
+// correction: the steps that make those corrections, and the steps that leave the faults to the operator.
+func (t *trial) stepsForSimpleFaults() (corrections, lastResorts []step) {
+	for _, o := range t.open {
+		if o.hasOneCorrection() {
+			corrections = append(corrections, step{obstacle: o, candidate: o.candidates[0]})
+			lastResorts = append(lastResorts, step{obstacle: o, candidate: o.at.lastResort(o.Problem)})
 		}
 	}
-	return append(choices, []step{{first, first.at.lastResort(first.Problem)}})
+	return corrections, lastResorts
 }
 
 // simulate takes the actions of a plan on a copy of the node, and returns the result with the obstacles that are still
@@ -182,35 +199,38 @@ func (x *search) simulate(p plan) *trial {
 	return t
 }
 
-// prepare returns the scenario after those of the actions that can be simulated, which is the node that ckpt fix would
-// find. It is nil if the start cannot be simulated. The result is cached.
+// prepare returns the node as ckpt fix would find it after the given actions. Actions that cannot be simulated are
+// skipped. The result is nil if the start cannot be simulated, and is cached.
 func (x *search) prepare(actions []Action) *Scenario {
 	actions = filter(actions, Action.isSimulated)
 	var key strings.Builder
 	for _, a := range actions {
 		key.WriteString(a.Text + "\n")
 	}
-	then, known := x.prepared[key.String()]
-	if !known {
-		then = afterActions(x.node.Scenario, actions)
-		x.prepared[key.String()] = then
+	prepared, isCached := x.prepared[key.String()]
+	if !isCached {
+		prepared = afterActions(x.node.Scenario, actions)
+		x.prepared[key.String()] = prepared
 	}
-	return then
+	return prepared
 }
 
 // changesHelp reports whether each edit of the plan has solved its problem, or at least made progress.
 func (t *trial) changesHelp() bool {
 	for _, st := range t.steps {
-		still := findObstacle(t.search.obstacles(t.prepared), st.Problem)
-		if st.proof() == byChange && still != nil && !still.showsProgressSince(st.obstacle) {
+		if st.proof() != byChange {
+			continue
+		}
+		remaining := findObstacle(t.search.obstacles(t.prepared), st.Problem)
+		if remaining != nil && !remaining.showsProgressSince(st.obstacle) {
 			return false
 		}
 	}
 	return true
 }
 
-// withoutStep returns those obstacles in all for which the plan has no step yet. A step counts only if the way in which
-// it is verified is among proofs. Obstacles that the simulation cannot judge are left out too.
+// withoutStep returns those obstacles in all that still need a step in the plan. An obstacle needs none if the plan has a
+// step for it whose kind of proof is among proofs, or if the simulation cannot tell whether the obstacle is real.
 func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 	return filter(all, func(o obstacle) bool {
 		return !t.isUnknowable(o) && !t.hasStepFor(o.Problem, proofs...)
@@ -235,7 +255,10 @@ func (t *trial) isUnknowable(o obstacle) bool {
 func (t *trial) chooseFix() bool {
 	for _, st := range t.steps {
 		fix := findFirst(st.actions, Action.isFix)
-		if fix == nil || findObstacle(t.search.obstacles(t.prepared), st.Problem) == nil {
+		if fix == nil {
+			continue
+		}
+		if isSolved := findObstacle(t.search.obstacles(t.prepared), st.Problem) == nil; isSolved {
 			continue
 		}
 		if t.fix == nil || fix.AllowLoss {
@@ -244,39 +267,46 @@ func (t *trial) chooseFix() bool {
 		if st.untested {
 			continue
 		}
-		c := t.prepared.plannedChange(st.Problem)
-		if c == nil || (c.Lossy() && !fix.AllowLoss) {
+		change := t.prepared.plannedChange(st.Problem)
+		if change == nil || (change.Lossy() && !fix.AllowLoss) {
 			return false
 		}
 	}
 	return true
 }
 
-// runFix simulates the plan's ckpt fix, and adds to the open obstacles those that show only afterwards. It reports
-// false if a problem remains that the fix was meant to solve.
+// runFix simulates the plan's ckpt fix, and stores the result in t.written and t.fixed. Obstacles that show only after
+// the fix are added to t.open. It returns false if the plan does not work, because a problem remains that the fix was
+// meant to solve.
 func (t *trial) runFix() bool {
-	s := t.prepared
-	if s.fixPlan() == nil {
+	before := t.prepared
+	if before.fixPlan() == nil {
 		return true // ckpt fix cannot be planned, so the steps that need it are marked as untested
 	}
-	written := *s.Plan
-	if !t.fix.AllowLoss && written.DropOptionalChanges(s.Node.Running.Idle()) != nil {
-		return false
-	}
-	t.written = &written
-	t.fixed = newChecker(s.afterFix(&written))
-	for _, o := range t.withoutStep(slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss()), byTrust) {
-		switch {
-		case o.at != t.fixed && t.written.Change(o.File) != nil: // it showed only in a restored file, which the fix replaces
-		case isAcceptedLoss(o.Problem, t.written):
-		case t.hasStepFor(o.Problem, byFix):
+	written := *before.Plan
+	if !t.fix.AllowLoss {
+		dropHarmlessToo := before.Node.Running.Idle()
+		if err := written.DropOptionalChanges(dropHarmlessToo); err != nil {
 			return false
-		default:
-			t.open = append(t.open, o)
 		}
 	}
+	t.written = &written
+	t.fixed = newChecker(before.afterFix(&written))
+	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
+	for _, o := range t.withoutStep(remaining, byTrust) {
+		// An obstacle from another scenario showed only in a restored file. It is void if the fix replaces that file.
+		isVoid := o.at != t.fixed && t.written.Change(o.File) != nil
+		if isVoid || isAcceptedLoss(o.Problem, t.written) {
+			continue
+		}
+		if t.hasStepFor(o.Problem, byFix) {
+			return false
+		}
+		t.open = append(t.open, o)
+	}
 	// The operator edits the configuration before running ckpt fix, which then cannot see the previous one.
-	if len(s.Settings) > 0 || slices.ContainsFunc(t.actions(), func(a Action) bool { return a.edit != nil }) {
+	editsConfig := len(before.Settings) > 0 || slices.ContainsFunc(t.actions(), func(a Action) bool { return a.edit != nil })
+	if editsConfig {
 		t.fixed = newChecker(t.fixed.withConfigOverwritten())
 	}
 	return true
@@ -287,22 +317,25 @@ func (t *trial) runFix() bool {
 // for consequences of the loss. But a user who accepts the loss has not accepted harm to other pods.
 func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 	var losers []startup.Holder
-	for _, c := range t.lossyChanges() {
-		if c.Unread { // any pod may lose
+	for _, change := range t.lossyChanges() {
+		if change.Unread { // the file's pods are unknown, so the user has accepted a loss for any pod
 			return nil
 		}
-		losers = append(losers, c.Loses...)
+		losers = append(losers, change.Loses...)
 	}
 	if losers == nil || t.fixed.File != "" {
 		return nil
 	}
+	losesByFix := func(h startup.Holder) bool { return problem.HasPod(losers, h.Pod) }
 	for _, p := range t.fixed.readmissionLosses() {
-		p.Pods = slices.DeleteFunc(t.fixed.withoutEvicted(p.Pods), func(h startup.Holder) bool { return problem.HasPod(losers, h.Pod) })
-		if len(p.Pods) == 0 || findObstacle(t.search.obstacles(t.fixed), p) != nil {
+		p.Pods = slices.DeleteFunc(t.fixed.withoutEvicted(p.Pods), losesByFix)
+		isReported := findObstacle(t.search.obstacles(t.fixed), p) != nil
+		if len(p.Pods) == 0 || isReported {
 			continue
 		}
 		o := t.search.newObstacle(t.fixed, p)
-		for i := range o.candidates { // a plan without the fix has these rejections too, so they do not count against it
+		// A plan without the fix has these rejections too, so they must not raise the price of this plan.
+		for i := range o.candidates {
 			o.candidates[i].loses, o.candidates[i].concedes = false, false
 		}
 		hidden = append(hidden, o)
@@ -310,17 +343,20 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 	return hidden
 }
 
-// isAcceptedLoss reports whether a problem after ckpt fix is only the loss that its plan announces.
+// isAcceptedLoss reports whether the problem p, which shows after ckpt fix, is only the loss that the fix has announced
+// for p's file. written is the plan of that fix. A failed start or a rejected pod never counts as accepted.
 func isAcceptedLoss(p problem.Problem, written *remedy.Plan) bool {
-	c := written.Change(p.File)
-	return c != nil && c.Lossy() && !p.Stops && !isReadmission(p)
+	change := written.Change(p.File)
+	isLossAnnounced := change != nil && change.Lossy()
+	return isLossAnnounced && !p.Stops && !isReadmission(p)
 }
 
 // alternativeTo tries the candidate c in place of step i of the advised plan, best. It returns what an operator has to
 // do for that alternative: the actions of c, and any further ones that best lacks. It returns nil if c does not work,
 // needs an eviction, or leaves more unsolved or lost than best does.
 func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Action) {
-	other := x.cheapest(plan{steps: best.steps[:i]}.with(nil, step{best.steps[i].obstacle, c}), nil)
+	replacement := step{obstacle: best.steps[i].obstacle, candidate: c}
+	other := x.cheapestFrom(plan{steps: append(slices.Clone(best.steps[:i]), replacement)})
 	if !other.canReplace(best) {
 		return nil
 	}
@@ -332,25 +368,28 @@ func (x *search) alternativeTo(best *trial, i int, c candidate) (actions []Actio
 	return actions
 }
 
-// alternativeWithCPUsOffline returns all actions of a plan that replaces the advised one, best, and brings no CPU
-// online. It needs a search of its own, because offline CPUs can cause several problems. It returns nil if no such plan
-// can replace best.
+// alternativeWithCPUsOffline is for an advised plan, best, that brings CPUs online, which the operator may not want. It
+// returns the actions of the cheapest plan that leaves those CPUs offline. It returns nil if there is none, or if that
+// plan evicts pods or does more harm than best.
 func (x *search) alternativeWithCPUsOffline(best *trial) []Action {
-	offline := newSearch(x.node.Scenario)
-	offline.leavesCPUsOffline = true
-	other := offline.cheapest(plan{}, nil)
-	if !other.canReplace(best) {
+	// Offline CPUs can cause several problems, so the whole plan is searched again.
+	offlineSearch := newSearch(x.node.Scenario)
+	offlineSearch.leavesCPUsOffline = true
+	alternative := offlineSearch.cheapestFrom(plan{})
+	if !alternative.canReplace(best) {
 		return nil
 	}
-	actions := slices.DeleteFunc(other.actions(), Action.isFix)
-	if other.fix != nil {
-		actions = append(actions, *other.fix)
+	// Several steps may run ckpt fix. The one command that the plan needs replaces them all.
+	actions := slices.DeleteFunc(alternative.actions(), Action.isFix)
+	if alternative.fix != nil {
+		actions = append(actions, *alternative.fix)
 	}
-	return inOrder(append(x.node.edit.settingActions(actions), actions...))
+	editsForSetFlags := x.node.edit.settingActions(actions)
+	return inOrder(append(editsForSetFlags, actions...))
 }
 
-// canReplace reports whether a trial, which may be nil, is worth offering beside the advised one. It must evict no pod,
-// and leave no more unsolved or lost.
+// canReplace reports whether the simulated plan t is worth offering as an alternative to the advised one. It must evict
+// no pod, and have no more unsolved problems or losses than the advised plan. A nil t stands for no plan.
 func (t *trial) canReplace(advised *trial) bool {
 	if t == nil {
 		return false

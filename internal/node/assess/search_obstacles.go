@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// obstacles returns the problems that have to be solved in a scenario, each with its candidates. They are the harmful
-// ones, and those that show once damaged files are restored. The result is cached.
+// obstacles returns the problems that have to be solved in a scenario, each with its possible solutions. Besides the
+// present problems, they include those that show only once damaged state files are restored. The result is cached.
 func (x *search) obstacles(at checker) []obstacle {
 	all, known := x.known[at.Scenario]
 	if known {
@@ -20,7 +20,8 @@ func (x *search) obstacles(at checker) []obstacle {
 	for _, p := range at.harmfulProblems() {
 		all = append(all, x.newObstacle(at, p))
 	}
-	if slices.ContainsFunc(all, func(o obstacle) bool { return o.File != "" }) {
+	isAboutFile := func(o obstacle) bool { return o.File != "" }
+	if slices.ContainsFunc(all, isAboutFile) {
 		all = append(all, x.obstaclesBehindDamage(at.Scenario, all)...)
 	}
 	x.known[at.Scenario] = all
@@ -37,11 +38,11 @@ func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 			continue
 		}
 		if c.needsKubelet {
-			needs, possible := x.accessForDrain()
+			revival, possible := x.accessForDrain()
 			if !possible {
 				continue
 			}
-			c.actions = slices.Concat(needs, c.actions)
+			c.actions = slices.Concat(revival, c.actions)
 		}
 		o.candidates = append(o.candidates, c)
 	}
@@ -57,26 +58,32 @@ func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden 
 		return nil
 	}
 	for _, p := range decisiveProblems(restored.startProblems()) {
-		if p.Stops && s.asksAboutFile(p.File) && findObstacle(visible, p) == nil && isRealDespiteDamage(s, p) {
-			o := x.newObstacle(newChecker(restored), p)
-			// The cause of an accepted loss is worth naming only if a change of the node may still avoid the loss.
-			avoidsLoss := func(c candidate) bool { return c.proof() == byChange && !c.loses }
-			if s.Node.Accepted[p.File] == nil || slices.ContainsFunc(o.candidates, avoidsLoss) {
-				hidden = append(hidden, o)
-			}
+		isVisible := findObstacle(visible, p) != nil
+		if !p.Stops || !s.asksAboutFile(p.File) || isVisible || !isRealDespiteDamage(s, p) {
+			continue
+		}
+		o := x.newObstacle(newChecker(restored), p)
+		// If the user has accepted a loss in this file, the problem is worth naming only if a change may still avoid it.
+		isLossAccepted := s.Node.Accepted[p.File] != nil
+		if !isLossAccepted || slices.ContainsFunc(o.candidates, candidate.isHarmlessChange) {
+			hidden = append(hidden, o)
 		}
 	}
 	return hidden
 }
 
-// isRealDespiteDamage reports whether a problem that shows only after the repair of its file can be trusted. If just a
-// part of the file was salvaged, the problem may come from what is missing. It is trusted if the file was intact,
-// restored or rebuilt, or if it is a changed policy or offline CPUs.
+// isRealDespiteDamage reports whether a problem that shows only after the repair of its file can be trusted. If ckpt fix
+// could salvage only a part of the file, the problem may just come from the missing part.
 func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
-	c := s.Plan.Change(p.File)
-	recovered := c == nil || c.Steps[0].Does == remedy.Restore || c.Steps[0].Does == remedy.Rebuild
-	namesOtherPolicy := p.Code == finding.PolicyChanged.Code && p.Was != "" // damage can take the name away
-	return recovered || namesOtherPolicy || p.Cause == problem.CPUsOffline
+	change := s.Plan.Change(p.File)
+	if change == nil { // the file needs no repair
+		return true
+	}
+	repair := change.Steps[0].Does
+	isFullyRecovered := repair == remedy.Restore || repair == remedy.Rebuild
+	// A missing part cannot make the file name another policy, or CPUs that are offline.
+	namesOtherPolicy := p.Code == finding.PolicyChanged.Code && p.Was != ""
+	return isFullyRecovered || namesOtherPolicy || p.Cause == problem.CPUsOffline
 }
 
 // findAccessForDrain reports whether the node can be drained, which needs a running kubelet. If the kubelet is down but
@@ -89,7 +96,8 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 		return x.accessThroughInstalledKubelet()
 	}
 	// A copy of the node's files does not show whether the kubelet runs. It may, unless its simulated start fails.
-	return nil, x.node.lacksLiveEvidence() && x.node.Start.Error == ""
+	mayRun := x.node.lacksLiveEvidence() && x.node.Start.Error == ""
+	return nil, mayRun
 }
 
 // accessThroughInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
@@ -103,15 +111,15 @@ func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool)
 	}
 	costless := newSearch(installed)
 	costless.onlyFree = true
-	repair := costless.cheapest(plan{}, nil)
+	repair := costless.cheapestFrom(plan{})
 	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return nil, false
 	}
 	needs = slices.DeleteFunc(repair.actions(), Action.isFix)
 	if slices.ContainsFunc(needs, x.node.edit.editsAskedField) {
-		return nil, false // a field cannot be simulated with two values
+		return nil, false // the repair and --set would give one field two values, which cannot be simulated
 	}
-	if repair.written != nil {
+	if repair.written != nil { // this ckpt fix precedes other actions, so the simulation has to write its files
 		fix := *repair.fix
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
 		needs = append(needs, fix)

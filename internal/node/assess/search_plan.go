@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -38,30 +37,31 @@ func (p plan) with(open []obstacle, more ...step) plan {
 // Of two edits of the same field in the same place, only the later is kept. An edit that is made before the drain is
 // not repeated after it.
 func (p plan) actions() (all []Action) {
-	type target struct {
+	type editTarget struct {
 		place config.Place
 		field string
 		phase phase
 	}
-	taken, edited := map[actionID]bool{}, map[target]int{}
+	seen := map[actionID]bool{}
+	indexOfEdit := map[editTarget]int{} // in all
 	for _, st := range p.steps {
 		for _, a := range st.actions {
-			if a.Instead || taken[a.id()] {
+			if a.Instead || seen[a.id()] {
 				continue
 			}
-			taken[a.id()] = true
+			seen[a.id()] = true
 			if a.edit != nil {
-				at := target{a.edit.Place, a.Field, a.phase()}
-				if i, again := edited[at]; again {
+				target := editTarget{a.edit.Place, a.Field, a.phase()}
+				if i, isEdited := indexOfEdit[target]; isEdited {
 					all[i] = a
 					continue
 				}
-				edited[at] = len(all)
+				indexOfEdit[target] = len(all)
 			}
 			all = append(all, a)
 		}
 	}
-	doneBeforeDrain := func(a Action) bool { return a.phase() == editing && taken[actionID{reviving, a.Text}] }
+	doneBeforeDrain := func(a Action) bool { return a.phase() == editing && seen[actionID{phase: reviving, text: a.Text}] }
 	return inOrder(slices.DeleteFunc(all, doneBeforeDrain))
 }
 
@@ -75,6 +75,7 @@ func (p plan) hasTaken(c candidate) bool {
 	return true
 }
 
+// hasAction reports whether any step of the plan has an action with the same instruction and phase as a.
 func (p plan) hasAction(a Action) bool {
 	return slices.ContainsFunc(p.steps, func(st step) bool { return st.has(a) })
 }
@@ -89,7 +90,13 @@ func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 // isSimulated reports whether the simulation can verify every step of the plan. A step that lets its problem happen and
 // repairs the harm afterwards, such as by restarting the pods, needs no verifying.
 func (p plan) isSimulated() bool {
-	return !slices.ContainsFunc(p.steps, func(st step) bool { return st.proof() == byTrust && !st.endures })
+	for _, st := range p.steps {
+		isUnverified, repairsAfterwards := st.proof() == byTrust, st.endures
+		if isUnverified && !repairsAfterwards {
+			return false
+		}
+	}
+	return true
 }
 
 // price is what a plan costs the operator and the pods. Prices are compared field by field, in this order.
@@ -107,7 +114,8 @@ func (a price) sparesPods() bool { return a.unsolved+a.losses+a.evictions == 0 }
 // isBelow reports whether the price a is lower than b. The fields are compared in order of importance, and the first
 // one that differs decides.
 func (a price) isBelow(b price) bool {
-	return cmp.Or(a.unsolved-b.unsolved, a.losses-b.losses, a.overrides-b.overrides, a.concessions-b.concessions, a.evictions-b.evictions) < 0
+	byImportance := func(p price) []int { return []int{p.unsolved, p.losses, p.overrides, p.concessions, p.evictions} }
+	return slices.Compare(byImportance(a), byImportance(b)) < 0
 }
 
 // price returns what the plan costs. Adding a step never lowers it, so the search can drop a partial plan that already
@@ -115,7 +123,7 @@ func (a price) isBelow(b price) bool {
 func (p plan) price() (total price) {
 	evictions := map[actionID]bool{}
 	for _, st := range p.steps {
-		switch {
+		switch { // only the worst drawback of a step counts
 		case st.unsolved:
 			total.unsolved++
 		case st.loses:

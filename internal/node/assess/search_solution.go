@@ -27,9 +27,9 @@ type solution struct {
 }
 
 // solve searches for the cheapest plan that solves the scenario's problems. It returns that plan as the answer presents
-// it: each problem in words, also those that show only on the way, and the actions with their costs and alternatives.
+// it: each problem in words, and the actions with their costs and alternatives.
 func (x *search) solve() solution {
-	best := x.cheapest(plan{}, nil)
+	best := x.cheapestFrom(plan{})
 	if best == nil {
 		best = x.leftToOperator()
 	}
@@ -39,28 +39,13 @@ func (x *search) solve() solution {
 	// The advice counts as simulated only if nothing is unknown about the node as the plan leaves it.
 	endIsKnown := best.fixed.evidence().gap() == nil && !slices.ContainsFunc(x.obstacles(best.fixed), best.isUnknowable)
 	out := solution{simulated: best.isSimulated() && endIsKnown && best.costsOnReturn == nil}
-	// Several steps may run ckpt fix. One command replaces them all, and the --set changes become actions too.
 	fix := out.addFixCosts(best)
-	withoutFix := slices.DeleteFunc(best.actions(), Action.isFix)
-	out.actions = slices.Concat(x.node.edit.settingActions(withoutFix), withoutFix, fix)
-	if fix == nil && len(withoutFix) > 0 && best.specsMayAvoidLoss() {
-		out.actions = append(out.actions, x.node.command.askAgainWithPodList())
-	}
-	out.addPinningAdvice(best)
-	closing := x.node.evict.closingActions(out.actions)
-	out.actions = append(out.actions, closing...)
-	for _, o := range best.met {
-		d := best.describe(o, fix)
-		// A problem's own actions must be complete, so one that takes pods off the node also brings them back.
-		if undoingActions(d.Actions) != nil {
-			d.Actions = withoutRepeats(append(d.Actions, closing...))
-		}
-		out.problems = append(out.problems, d)
-	}
+	closing := out.addActions(best, fix)
+	out.addProblems(best, fix, closing)
 	for i, st := range best.steps {
-		d := out.problemOf(st)
-		out.addCosts(st, d)
-		out.addAlternatives(x, best, i, d)
+		described := out.problemOf(st)
+		out.addCosts(st, described)
+		out.addAlternatives(x, best, i, described)
 		if st.unsolved {
 			tried := x.whatWasTried(st)
 			out.notes = addOnce(out.notes, tried)
@@ -70,10 +55,41 @@ func (x *search) solve() solution {
 	out.actions = withoutRepeats(out.actions)
 	out.addCostsOfActions()
 	out.costs = append(out.costs, best.costsOnReturn...)
-	if best.price().evictions > 0 && x.node.fixPlan() != nil && x.node.evidence().specsMayAvoid(x.node.Plan.Changes) {
+	evictsPods := best.price().evictions > 0
+	if evictsPods && x.node.fixPlan() != nil && x.node.evidence().specsMayAvoid(x.node.Plan.Changes) {
 		out.notes = append(out.notes, "with the list of pods, a drain may not be needed: "+x.node.command.questionWithPodList())
 	}
 	return out
+}
+
+// addActions sets the solution's actions to those of the simulated plan t, preceded by the user's --set changes. fix is
+// the one ckpt fix command that replaces those of the single steps, or nil. The actions end with the steps that bring
+// the node back into service, which are also returned as closing.
+func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
+	present := t.search.node
+	withoutFix := slices.DeleteFunc(t.actions(), Action.isFix)
+	out.actions = slices.Concat(present.edit.settingActions(withoutFix), withoutFix, fix)
+	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
+	if fix == nil && len(withoutFix) > 0 && t.specsMayAvoidLoss() {
+		out.actions = append(out.actions, present.command.askAgainWithPodList())
+	}
+	out.addPinningAdvice(t)
+	closing = present.evict.closingActions(out.actions)
+	out.actions = append(out.actions, closing...)
+	return closing
+}
+
+// addProblems adds each problem that the simulated plan t has met, with its wording and its own actions. fix is the
+// plan's ckpt fix command, and closing are the steps that bring the node back into service.
+func (out *solution) addProblems(t *trial, fix, closing []Action) {
+	for _, o := range t.met {
+		described := t.describe(o, fix)
+		// A problem's own actions must be complete, so those that take pods off the node also bring them back.
+		if undoingActions(described.Actions) != nil {
+			described.Actions = withoutRepeats(append(described.Actions, closing...))
+		}
+		out.problems = append(out.problems, described)
+	}
 }
 
 // rejectionsOnReturn returns a sentence for each pod that the plan pauses, and that does not fit any more when it comes
@@ -93,9 +109,9 @@ func (t *trial) rejectionsOnReturn() (costs []string) {
 		return nil
 	}
 	in := t.fixed.startInput()
-	for i, r := range admission.New(&in, &t.fixed.Start).FitInTurn(pods) {
-		if r != nil {
-			costs = append(costs, "when "+names[i]+" comes back, it may be rejected with "+r.String())
+	for i, rejection := range admission.New(&in, &t.fixed.Start).FitInTurn(pods) {
+		if rejection != nil {
+			costs = append(costs, "when "+names[i]+" comes back, it may be rejected with "+rejection.String())
 		}
 	}
 	return costs
@@ -118,26 +134,25 @@ func (out *solution) problemOf(st step) *Problem {
 	return findFirst(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })
 }
 
-// addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. They come
-// from three sources: the step's own alternative actions, each other candidate that has an offer text and works in a
-// simulation, and leaving CPUs offline if the step brings them online. An alternative of the last two kinds also
-// becomes the note of d, the step's problem.
+// addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. d is the
+// problem that this step solves. An alternative that a simulation has found also becomes the note of d.
 func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) {
 	st := best.steps[i]
-	out.actions = append(out.actions, filter(st.actions, func(a Action) bool { return a.Instead })...)
+	ownAlternatives := filter(st.actions, func(a Action) bool { return a.Instead })
+	out.actions = append(out.actions, ownAlternatives...)
+	// Another candidate is offered only if it has an introduction for that, such as "or, without a drain: ".
 	for _, c := range st.candidates {
-		if c.offer == "" || c.offer == st.offer {
-			continue
+		if isChosen := c.offer == st.offer; c.offer != "" && !isChosen {
+			out.offer(d, c.offer, x.alternativeTo(best, i, c))
 		}
-		out.offer(d, c.offer, x.alternativeTo(best, i, c))
 	}
 	if slices.ContainsFunc(st.actions, Action.bringsCPUsOnline) {
 		out.offer(d, "if the CPUs stay offline: ", x.alternativeWithCPUsOffline(best))
 	}
 }
 
-// offer adds the actions as an alternative, and words them after lead as the note of the problem d. It does nothing
-// without actions.
+// offer adds the actions to the solution as an alternative. It also sets the note of the problem d to lead, followed by
+// the instructions of those actions. It does nothing if actions is nil.
 func (out *solution) offer(d *Problem, lead string, actions []Action) {
 	if actions == nil {
 		return
@@ -171,37 +186,27 @@ func (x *search) leftToOperator() *trial {
 }
 
 // addFixCosts adds to the solution's costs what the ckpt fix of the simulated plan t takes from pods. It returns that
-// command and any alternative to it, or nil if the plan needs no fix.
-//
-// The command gets --allow-loss if a change is lossy, or if it would start a kubelet that may harm running pods. If the
-// specs of pods may avoid the loss, the command gets --pods instead, and the one with --allow-loss becomes the
-// alternative.
+// command, with --allow-loss if pods may be harmed, or nil if the plan needs no fix. If a list of pods may avoid the
+// harm, it returns a command with --pods, followed by the one with --allow-loss as an alternative.
 func (out *solution) addFixCosts(t *trial) []Action {
 	if t.fix == nil {
 		return nil
 	}
 	fix, needsConsent := *t.fix, false
 	var losers []startup.Holder
-	for _, c := range t.lossyChanges() {
+	for _, change := range t.lossyChanges() {
 		needsConsent = true
-		losers = append(losers, t.prepared.withoutEvicted(c.Loses)...)
-		out.costs = addOnce(out.costs, t.prepared.costsOf(&c)...)
+		losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
+		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
 	}
-	// While pods run, ckpt fix needs --allow-loss to start a kubelet that may harm them.
-	startsKubelet := !isOtherRelease(t.fixed.Node, t.fixed.Start.Release)
-	isRisky := func() bool {
-		if t.fixed.Node.Kubelet.Running {
-			return !t.fixed.evidence().sparesRunningPods()
-		}
-		return t.fixed.evidence().startEndangersPods()
-	}
+	// Even without a lossy change, ckpt fix needs --allow-loss to start a kubelet that may harm running pods.
 	if t.isSimulated() && !needsConsent {
-		g := t.fixed.evidence().gap()
-		risky := startsKubelet && isRisky()
-		needsConsent = risky && (g != nil || len(t.fixed.harmfulProblems()) > 0)
+		doubt := t.fixed.evidence().gap()
+		isRisky := t.fixRisksRunningPods()
+		needsConsent = isRisky && (doubt != nil || len(t.fixed.harmfulProblems()) > 0)
 		// A doubt about admission is worth naming even if it needs no consent.
-		if g != nil && (risky || g.Part == gap.Admission) {
-			out.costs = append(out.costs, possibleImpact(g))
+		if doubt != nil && (isRisky || doubt.Part == gap.Admission) {
+			out.costs = append(out.costs, possibleImpact(doubt))
 		}
 	}
 	if needsConsent && !fix.AllowLoss {
@@ -214,38 +219,57 @@ func (out *solution) addFixCosts(t *trial) []Action {
 	return []Action{fix}
 }
 
-// preferEvidence takes lossy, a ckpt fix --allow-loss whose loss a list of pods may avoid. It returns the same command
-// with that list and without --allow-loss, followed by lossy as an alternative, and adds a note that quotes lossy. The
-// solution no longer counts as simulated, because the impact is known only once ckpt fix has the list.
+// fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
+// false if the files are for another release, because ckpt fix then leaves the kubelet stopped.
+func (t *trial) fixRisksRunningPods() bool {
+	after := t.fixed
+	if isOtherRelease(after.Node, after.Start.Release) {
+		return false
+	}
+	if after.Node.Kubelet.Running {
+		return !after.evidence().sparesRunningPods()
+	}
+	return after.evidence().startEndangersPods()
+}
+
+// preferEvidence is for a ckpt fix --allow-loss, lossy, whose loss may be avoided with a list of pods. It returns two
+// actions: ckpt fix with that list and without --allow-loss, and then lossy as an alternative. It also adds a note that
+// quotes lossy.
 func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
 	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossy.Text
 	out.notes = append(out.notes, note)
 	out.notesOnActions = append(out.notesOnActions, note)
-	out.simulated = false
-	informed := lossy.withPodList(n)
-	informed.Pods = nil
-	return append([]Action{informed}, asAlternatives(lossy)...)
+	out.simulated = false // the impact is known only once ckpt fix has the list
+	withList := lossy.withPodList(n)
+	withList.Pods = nil
+	return append([]Action{withList}, asAlternatives(lossy)...)
 }
 
 // lossyChanges returns the changes of the trial's ckpt fix that take something from pods, in the files that are asked
 // about. It returns nil if no fix was simulated, or if missing evidence blocks it.
 func (t *trial) lossyChanges() []remedy.Change {
-	if t.written == nil || t.prepared.needsEvidence(problem.Problem{}) {
+	var noParticularProblem problem.Problem
+	if t.written == nil || t.prepared.needsEvidence(noParticularProblem) {
 		return nil
 	}
 	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
 }
 
-// addCosts adds to the solution's costs what the step st takes from pods, other than by ckpt fix. There are two cases.
-// The step may let a loss happen that the answer's first line does not name; the cause in d, the step's problem, is
-// then cleared, because the cost says the same. Or the step may delete a state file.
+// addCosts adds to the solution's costs what the step st takes from pods, other than by ckpt fix. d is the problem that
+// the step deals with, as the answer presents it.
 func (out *solution) addCosts(st step, d *Problem) {
-	switch {
-	case st.endures && (d.headline == "" || newChecker(st.at.original()).stops()): // the first line does not say it
-		loss := st.at.describe(st.Problem)
-		out.costs = addOnce(out.costs, loss.lossOnceStarted())
-		d.cause, d.details = "", nil
-	case st.loses && st.proof() == byChange: // the only such candidate deletes the file
+	// The step may let a loss happen. That needs a cost only if the answer's first line does not name the loss.
+	if st.endures {
+		stopsNow := newChecker(st.at.original()).stops()
+		if isInFirstLine := d.headline != "" && !stopsNow; !isInFirstLine {
+			loss := st.at.describe(st.Problem)
+			out.costs = addOnce(out.costs, loss.lossOnceStarted())
+			d.cause, d.details = "", nil // the cost says the same
+			return
+		}
+	}
+	// The only simulated change by which pods lose something is the deletion of a state file.
+	if deletesFile := st.loses && st.proof() == byChange; deletesFile {
 		out.costs = addOnce(out.costs, st.at.costsOf(deletionAsChange(st.at.Node, st.File))...)
 	}
 }
@@ -257,14 +281,14 @@ func (out *solution) addCosts(st step, d *Problem) {
 // actions.
 func (t *trial) describe(o obstacle, fix []Action) Problem {
 	d := o.at.describe(o.Problem)
-	if o.at != t.search.node {
+	if showsOnlyAfterRepairs := o.at != t.search.node; showsOnlyAfterRepairs {
 		d = t.wordAsHidden(d, t.search.node.stops())
 	}
-	own := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
-	for _, st := range own {
+	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
+	for _, st := range ownSteps {
 		d.note = strings.Join(addOnce(nil, d.note, st.note), "; ")
 	}
-	d.Actions = plan{steps: own}.actions()
+	d.Actions = plan{steps: ownSteps}.actions()
 	if slices.ContainsFunc(d.Actions, Action.isFix) {
 		d.Actions = append(slices.DeleteFunc(d.Actions, Action.isFix), fix...)
 	}
@@ -277,25 +301,29 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 }
 
 // wordAsHidden rewords a problem d that shows only after other repairs, so that the answer's first line does not
-// present it as the node's present state. d.Stops says whether d would stop the kubelet after those repairs, and
-// stopsNow whether the kubelet fails on the node as it is. The result has Stops set only if both are true.
+// present it as the node's present state. stopsNow says whether the kubelet fails on the node as it is.
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
+	if !d.Stops {
+		// If the kubelet starts now, the first line would claim a harm that pods do not face yet. A rejection at admission
+		// keeps its headline all the same.
+		if !stopsNow && !isReadmission(d.Problem) {
+			d.headline = ""
+		}
+		return d
+	}
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
-	case !d.Stops && (stopsNow || isReadmission(d.Problem)): // a harm to pods that keeps its wording
-	case !d.Stops: // the first line would claim a harm that pods do not face yet
-		d.headline = ""
-	case d.File == "" || followsFromOther: // drop all wording; only the finding remains
+	case d.File == "" || followsFromOther: // drop all wording, so that only the finding remains
 		d = Problem{Problem: d.Problem}
 	case !stopsNow: // the kubelet starts now, so the headline becomes only a cause
 		d = Problem{Problem: d.Problem, cause: d.headline}
 	}
-	d.Stops = d.Stops && stopsNow
+	d.Stops = stopsNow
 	return d
 }
 
-// whatWasTried returns a note for an unsolved step: the candidates that have failed, or that the search gave up. It is
-// "" if there was nothing to try.
+// whatWasTried returns a note for a step whose problem is left to the operator. The note lists the candidates that the
+// search has tried in vain, or says that the search reached its limit. It is "" if there was nothing to try.
 func (x *search) whatWasTried(st step) string {
 	var tried []string
 	for _, c := range st.candidates {
@@ -310,9 +338,9 @@ func (x *search) whatWasTried(st step) string {
 	return "ckpt simulated these steps, and none solves the problem: " + strings.Join(tried, "; ")
 }
 
-// specsMayAvoidLoss reports whether a list of pods (--pods) is worth asking for. If the trial's ckpt fix is lossy, that
-// is so if the pods' specs may avoid the loss. Otherwise it is so if they may settle a doubt about the admission of
-// pods after the fix.
+// specsMayAvoidLoss reports whether it is worth asking the user for a list of pods (--pods), which has their specs. If
+// the plan's ckpt fix causes a loss, the specs must be able to avoid it. Otherwise they must be able to settle a doubt
+// about the admission of pods that remains after the plan.
 func (t *trial) specsMayAvoidLoss() bool {
 	if lossy := t.lossyChanges(); len(lossy) > 0 {
 		return t.prepared.evidence().specsMayAvoid(lossy)
@@ -325,19 +353,11 @@ func (t *trial) specsMayAvoidLoss() bool {
 // and out tells the user to correct or leave out that --set. The plan's own edits would mislead, because no file on the
 // node has the value. Otherwise blamed is false, and out is empty.
 func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
-	var wrong, better []string
+	var wrong, better []string // --set changes, as field=value
 	firstField := ""
 	for _, st := range t.steps {
-		var blamedByStep []string
-		for _, a := range st.actions {
-			if a.edit != nil {
-				blamedByStep = append(blamedByStep, x.node.settingsOf(a.Field)...)
-			} else if a.Kind == CorrectConfig {
-				blamedByStep = append(blamedByStep, x.settingsBehind(st.Problem)...)
-			}
-		}
-		if len(blamedByStep) > 0 {
-			wrong = addOnce(wrong, blamedByStep...)
+		if corrected := x.settingsCorrectedBy(st); len(corrected) > 0 {
+			wrong = addOnce(wrong, corrected...)
 			firstField = cmp.Or(firstField, st.Field)
 		}
 	}
@@ -357,6 +377,18 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 		out.problems = append(out.problems, x.node.describe(p))
 	}
 	return out, true
+}
+
+// settingsCorrectedBy returns the --set changes whose values a step edits, or asks the operator to correct.
+func (x *search) settingsCorrectedBy(st step) (settings []string) {
+	for _, a := range st.actions {
+		if a.edit != nil {
+			settings = append(settings, x.node.settingsOf(a.Field)...)
+		} else if a.Kind == CorrectConfig {
+			settings = append(settings, x.settingsBehind(st.Problem)...)
+		}
+	}
+	return settings
 }
 
 // settingsBehind returns the --set changes that cause a problem. If no single one does, but the configuration is

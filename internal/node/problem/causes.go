@@ -17,44 +17,33 @@ import (
 // problemOf turns the steps that have one cause into a Problem. Depending on the cause, it adds the file or field, the
 // CPUs or memory that differ, and the pods that are affected.
 func (f *finder) problemOf(g *group) Problem {
-	st := g.steps[0]
-	details := startup.DetailsOf(st)
+	first := g.steps[0]
+	details := startup.DetailsOf(first)
 	// A step's File and Machine are the two values that conflict: the one it has found, and the one it expects.
-	p := Problem{Code: g.cause.Code, Path: st.Path, Stops: !st.OK, Was: st.File, Is: st.Machine,
-		Resource: details.Resource, Ignored: details.Ignored, Text: cmp.Or(details.Reason, st.Error+st.Warning)}
+	found, expected := first.File, first.Machine
+	p := Problem{Code: g.cause.Code, Path: first.Path, Stops: !first.OK, Was: found, Is: expected,
+		Resource: details.Resource, Ignored: details.Ignored, Text: cmp.Or(details.Reason, first.Error+first.Warning)}
 	switch g.cause.Code {
 	case finding.FieldsIgnored.Code, finding.FieldTwice.Code:
 		p.Warning = true
 	case finding.ConfigRefused.Code, finding.ConfigUnfit.Code, finding.ReservedSum.Code, finding.NoConfigKind.Code, finding.NoCPUs.Code:
-		p.Field = st.Path
-		if st.Stage == startup.StageNodeAllocatable {
+		p.Field = first.Path
+		if first.Stage == startup.StageNodeAllocatable {
 			p.Cause = Overcommitted
 		}
 		f.addConfigDetails(&p)
 	case finding.PolicyChanged.Code:
-		c := f.input.Settings()
-		p.File = st.Path
-		p.Field, p.Is = "cpuManagerPolicy", c.CPUManagerPolicy
-		if p.File == startup.MemoryManagerState {
-			p.Field, p.Is = "memoryManagerPolicy", c.MemoryManagerPolicy
-		}
-		p.Was = f.input.Verdict(p.File).Policy
-		p.Pods = f.holdersIn(p.File)
+		p.File = first.Path
+		f.addPolicyDetails(&p)
 	case finding.FileRefused.Code, finding.StateIgnored.Code, finding.DevicesIgnored.Code:
-		p.File, p.Pods = st.Path, f.holdersIn(st.Path)
+		p.File, p.Pods = first.Path, f.holdersIn(first.Path)
 		p.Cause = f.damageOf(p.File)
 	case finding.CPUsChanged.Code:
 		p.File = startup.CPUManagerState
-		f.addCPUDetails(&p, cpulist.Of(st.File), cpulist.Of(st.Machine))
+		f.addCPUDetails(&p, cpulist.Of(found), cpulist.Of(expected))
 	case finding.ReservedCPUs.Code:
 		p.File = startup.CPUManagerState
-		if f.input.Settings().ReservedSystemCPUs != "" {
-			p.Field = "reservedSystemCPUs"
-		} else {
-			p.Better = f.reservedByOtherRelease()
-		}
-		p.CPUs = cpulist.Of(st.Machine).Minus(cpulist.Of(st.File))
-		p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), p.CPUs)
+		f.addReservedCPUDetails(&p, cpulist.Of(found), cpulist.Of(expected))
 	case finding.MemoryChanged.Code, finding.ReservedMemory.Code, finding.SumsDiffer.Code:
 		p.File = startup.MemoryManagerState
 		p.Memory = memoryChanges(g.steps)
@@ -70,7 +59,7 @@ func (f *finder) problemOf(g *group) Problem {
 		}
 	default: // any other fault that the CPU or memory manager finds in its file
 		p.File = startup.CPUManagerState
-		if st.Stage == startup.StageMemoryStart {
+		if first.Stage == startup.StageMemoryStart {
 			p.File = startup.MemoryManagerState
 		}
 		p.Pods = f.holdersIn(p.File)
@@ -78,19 +67,38 @@ func (f *finder) problemOf(g *group) Problem {
 	return p
 }
 
+// addPolicyDetails completes p, a problem in which the state file p.File was written under another policy than the
+// configured one. It sets the policy's field, the file's policy (Was), the configured one (Is), and the file's pods.
+func (f *finder) addPolicyDetails(p *Problem) {
+	settings := f.input.Settings()
+	p.Field, p.Is = "cpuManagerPolicy", settings.CPUManagerPolicy
+	if p.File == startup.MemoryManagerState {
+		p.Field, p.Is = "memoryManagerPolicy", settings.MemoryManagerPolicy
+	}
+	p.Was = f.input.Verdict(p.File).Policy
+	p.Pods = f.holdersIn(p.File)
+}
+
+// addReservedCPUDetails completes p, a problem in which the reserved CPUs conflict with the shared pool of
+// cpu_manager_state. It sets the reserved CPUs that the pool lacks, and the pods that have them.
+func (f *finder) addReservedCPUDetails(p *Problem, shared, reserved cpulist.List) {
+	if f.input.Settings().ReservedSystemCPUs != "" {
+		p.Field = "reservedSystemCPUs"
+	} else { // the kubelet picks the CPUs itself, and releases differ in what they pick
+		p.Better = f.reservedByOtherRelease()
+	}
+	p.CPUs = reserved.Minus(shared)
+	p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), p.CPUs)
+}
+
 // addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It distinguishes an
 // unreadable file, a bad value or argument, a feature gate that is unknown, locked or needs another, and reserved CPUs
 // that are not online. For a policy option whose feature gate is off, it records that gate.
 func (f *finder) addConfigDetails(p *Problem) {
 	gate, isGate := strings.CutPrefix(p.Field, "featureGates.")
-	c := f.input.Settings()
-	version := cmp.Or(c.Version, c.Release)
-	var fault config.Fault
-	if c.Unreadable { // earlier refusals, as of feature gates, are other problems
-		if last := c.Refusals[len(c.Refusals)-1].Faults[0]; last.Path == p.Path {
-			fault = last
-		}
-	}
+	settings := f.input.Settings()
+	version := cmp.Or(settings.Version, settings.Release)
+	fault := loadingFaultAt(settings, p.Path)
 	p.Arg = fault.Arg
 	switch {
 	case fault.File != "" && p.Field != "" && p.Code == finding.ConfigRefused.Code:
@@ -105,23 +113,44 @@ func (f *finder) addConfigDetails(p *Problem) {
 	case isGate && p.Was != "": // the kubelet refuses the value itself
 		p.Cause = GateLocked
 	case isGate:
-		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(c.Release, gate, c.FeatureGates)
-	case p.Field == "reservedSystemCPUs" && p.Is != "": // p.Was are the configured CPUs, and p.Is the online ones
-		asked, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list has more than MaxCPUs
-		online := cpulist.Of(p.Is)
-		missing := asked.Minus(online)
-		p.Cause, p.CPUs = CPUsGone, missing
-		p.Better = asked.Intersect(online).String()
-		if len(missing) > 0 && f.allOffline(missing) {
-			p.Cause = CPUsOffline
-		}
+		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(settings.Release, gate, settings.FeatureGates)
+	case p.Field == "reservedSystemCPUs" && p.Is != "": // the reserved CPUs do not fit the online ones, p.Is
+		f.addAbsentCPUDetails(p)
 	default:
-		if gate := startup.OptionGate(c.Release, p.Field); gate != "" && !c.GateOn(gate) {
+		if gate := startup.OptionGate(settings.Release, p.Field); gate != "" && !settings.GateOn(gate) {
 			p.Gate.Needs = []string{gate}
 		}
 	}
 }
 
+// loadingFaultAt returns the fault that keeps the kubelet from loading its configuration, if that fault is at the given
+// path of a field or flag. Otherwise it returns the zero value.
+func loadingFaultAt(settings config.Effective, path string) config.Fault {
+	if !settings.Unreadable {
+		return config.Fault{}
+	}
+	// The last refusal is the one that ended the loading. Earlier ones, such as of feature gates, are other problems.
+	lastRefusal := settings.Refusals[len(settings.Refusals)-1]
+	if fault := lastRefusal.Faults[0]; fault.Path == path {
+		return fault
+	}
+	return config.Fault{}
+}
+
+// addAbsentCPUDetails completes p, a problem in which reservedSystemCPUs (p.Was) has CPUs that are not among the online
+// ones (p.Is). It sets those CPUs, whether they are offline or gone, and the field's value without them (Better).
+func (f *finder) addAbsentCPUDetails(p *Problem) {
+	reserved, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list has more than MaxCPUs
+	online := cpulist.Of(p.Is)
+	absent := reserved.Minus(online)
+	p.Cause, p.CPUs = CPUsGone, absent
+	p.Better = reserved.Intersect(online).String()
+	if len(absent) > 0 && f.allOffline(absent) {
+		p.Cause = CPUsOffline
+	}
+}
+
+// allOffline reports whether the machine has each of the CPUs, and has it turned off.
 func (f *finder) allOffline(cpus cpulist.List) bool {
 	return len(cpus.Minus(cpulist.New(f.input.Machine.Offline))) == 0
 }
@@ -132,15 +161,18 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 // ones.
 func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	gone, added := inFile.Minus(expected), expected.Minus(inFile)
-	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile) // new CPUs have higher numbers than all known ones
-	held := f.holdersIn(startup.CPUManagerState)
+	// CPUs that are new to the machine have higher numbers than all earlier ones.
+	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
+	pods := f.holdersIn(startup.CPUManagerState)
+	podsWithAdded := holdersOfCPUs(pods, added)
+	goneAreOnline := len(gone.Minus(f.input.Machine.Online())) == 0
 	switch {
-	case len(gone) == 0 && len(holdersOfCPUs(held, added)) > 0: // the file assigns them, in a part that the kubelet skips
-		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, holdersOfCPUs(held, added)
-	case len(gone) > 0 && len(gone.Minus(f.input.Machine.Online())) == 0: // the machine has them, so only the kubelet leaves them out
+	case len(gone) == 0 && len(podsWithAdded) > 0: // the file assigns the added CPUs, in a part that the kubelet skips
+		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, podsWithAdded
+	case len(gone) > 0 && goneAreOnline: // the kubelet leaves these CPUs out, because they are strictly reserved
 		p.Cause, p.CPUs = CPUsReserved, gone
 	case len(gone) > 0:
-		p.Cause, p.CPUs, p.Pods = CPUsGone, gone, holdersOfCPUs(held, gone)
+		p.Cause, p.CPUs, p.Pods = CPUsGone, gone, holdersOfCPUs(pods, gone)
 		if f.allOffline(gone) {
 			p.Cause = CPUsOffline
 		}
@@ -159,20 +191,22 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 // release that accepts the file has presumably written it.
 func (f *finder) reservedByOtherRelease() string {
 	in := *f.input
-	in.Releases = nil
+	in.Releases = nil // simulate all known releases, the oldest first
 	results, err := startup.Start(in)
 	if err != nil {
 		return ""
 	}
 	for _, other := range slices.Backward(results) {
-		if other.Release != f.input.Releases[0] && other.CPU != nil && other.ReservedCPUs != "" {
+		acceptsFile := other.CPU != nil
+		if other.Release != f.input.Releases[0] && acceptsFile && other.ReservedCPUs != "" {
 			return other.ReservedCPUs
 		}
 	}
 	return ""
 }
 
-// holdersOfCPUs returns the pods that have any of the CPUs, each with just its share of them.
+// holdersOfCPUs returns those pods in held that have any of the given CPUs. Each result lists only the CPUs that are
+// among the given ones.
 func holdersOfCPUs(held []startup.Holder, cpus cpulist.List) (some []startup.Holder) {
 	for _, h := range held {
 		if share := cpulist.Of(h.CPUs).Intersect(cpus); len(share) > 0 {
@@ -188,27 +222,28 @@ func (f *finder) damageOf(name string) Cause {
 	if f.input.Directories[name] {
 		return FileDirectory
 	}
-	v := f.input.Verdict(name)
+	verdict := f.input.Verdict(name)
 	switch {
-	case v.Damage != nil && v.Damage.Reason == kubelet.DamageEmpty:
+	case verdict.Damage != nil && verdict.Damage.Reason == kubelet.DamageEmpty:
 		return FileEmpty
-	case v.Damage != nil && v.Damage.Reason == kubelet.DamageTruncated:
+	case verdict.Damage != nil && verdict.Damage.Reason == kubelet.DamageTruncated:
 		return FileTruncated
-	case format.IsCorruptOrDamaged(v.State):
+	case format.IsCorruptOrDamaged(verdict.State):
 		return FileCorrupt
 	}
 	return FileForeign
 }
 
 // memoryChanges returns the differences between memory_manager_state and the node that these failed steps have found.
-// Changed totals of NUMA nodes come first: changed reservations are only returned if no total differs.
+// If the total memory of any NUMA node has changed, it returns only such changes. Otherwise it returns the changed
+// reservations.
 func memoryChanges(steps []startup.Step) []startup.MemoryChange {
 	var totals, reservations []startup.MemoryChange
-	for _, st := range steps {
-		if m := startup.DetailsOf(st).Memory; m.IsReservation {
-			reservations = append(reservations, m)
-		} else if m != (startup.MemoryChange{}) {
-			totals = append(totals, m)
+	for _, step := range steps {
+		if change := startup.DetailsOf(step).Memory; change.IsReservation {
+			reservations = append(reservations, change)
+		} else if change != (startup.MemoryChange{}) {
+			totals = append(totals, change)
 		}
 	}
 	if totals == nil {

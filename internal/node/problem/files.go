@@ -13,9 +13,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// FileWarnings returns a warning for each fault in a state file that all simulated kubelets accept despite that fault.
-// If onlyFile is the name of a file, the other files are skipped. Unassigned CPUs, and what a release ignores or
-// refuses, are left to [Find], which knows more about them.
+// FileWarnings returns warnings about faults in state files that do not keep the kubelet from starting. It covers the
+// files that every simulated start in results accepts. If onlyFile is the name of a file, the other files are skipped.
 func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (all []kubelet.Finding) {
 	if blob, found := in.Files[onlyFile]; found {
 		in.Files = startup.Files{onlyFile: blob}
@@ -26,49 +25,64 @@ func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (
 			continue
 		}
 		for _, fault := range in.Findings(name) {
-			switch fault.Code {
-			case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
+			if fault.Severity == kubelet.SeverityInfo || f.isLeftToFind(fault) {
 				continue
 			}
-			// The file alone does not distinguish platform pods from others; doubleAssignments does.
-			mayBePlatformPods := fault.Code == finding.CPUHeldTwice.Code && !in.PlatformCPUs().IsEmpty()
-			if fault.Severity != kubelet.SeverityInfo && !mayBePlatformPods {
-				fault.Severity = kubelet.SeverityWarning
-				fault.Message = name + ": " + fault.Message
-				all = append(all, fault)
-			}
+			fault.Severity = kubelet.SeverityWarning
+			fault.Message = name + ": " + fault.Message
+			all = append(all, fault)
 		}
 	}
 	return all
 }
 
-// doubleAssignments finds pods to which an accepted file assigns the same CPUs or devices.
+// isLeftToFind reports whether a fault of a state file needs no warning, because [Find] judges it with more knowledge of
+// the node.
+func (f *finder) isLeftToFind(fault kubelet.Finding) bool {
+	switch fault.Code {
+	case finding.CPUsUnassigned.Code, finding.Ignores.Code, finding.Refused.Code:
+		return true
+	case finding.CPUHeldTwice.Code:
+		// Platform pods may share their CPUs, and the file alone does not distinguish them from other pods.
+		return !f.input.PlatformCPUs().IsEmpty()
+	}
+	return false
+}
+
+// doubleAssignments returns a problem for each of the CPU and device files that the kubelet accepts, although the file
+// assigns a CPU or device to more than one pod.
 func (f *finder) doubleAssignments() (all []Problem) {
-	for _, check := range []struct {
-		file string
-		row  finding.Row
-	}{{startup.CPUManagerState, finding.CPUHeldTwice}, {startup.DeviceCheckpoint, finding.DeviceHeldTwice}} {
-		// The check of the file has looked for this already, but does not name the pods.
-		isDouble := func(found kubelet.Finding) bool { return found.Code == check.row.Code }
+	checks := []struct{ file, code string }{
+		{startup.CPUManagerState, finding.CPUHeldTwice.Code},
+		{startup.DeviceCheckpoint, finding.DeviceHeldTwice.Code},
+	}
+	for _, check := range checks {
+		// The file's own findings say whether there is a double assignment, but do not name the pods.
+		isDouble := func(found kubelet.Finding) bool { return found.Code == check.code }
 		if !f.acceptedCleanly(check.file) || !slices.ContainsFunc(f.input.Verdict(check.file).Findings, isDouble) {
 			continue
 		}
-		p := Problem{Code: check.row.Code, File: check.file}
-		for _, owners := range sorted.All(f.podsByResource(check.file)) {
-			if len(owners) > 1 {
-				for _, pod := range owners {
-					p.Pods = addPod(p.Pods, pod)
-				}
-			}
-		}
-		if p.Pods != nil {
-			all = append(all, p)
+		if pods := f.podsSharingResources(check.file); pods != nil {
+			all = append(all, Problem{Code: check.code, File: check.file, Pods: pods})
 		}
 	}
 	return all
 }
 
-// podsByResource returns the pods to which an intact file assigns each CPU or device.
+// podsSharingResources returns the pods to which a state file assigns a CPU or device that another pod has too.
+func (f *finder) podsSharingResources(file string) (pods []startup.Holder) {
+	for _, owners := range sorted.All(f.podsByResource(file)) {
+		if len(owners) > 1 {
+			for _, uid := range owners {
+				pods = addPod(pods, uid)
+			}
+		}
+	}
+	return pods
+}
+
+// podsByResource returns the UIDs of the pods to which an intact state file assigns each CPU or device. A key is the
+// number of a CPU, or the resource name and ID of a device.
 func (f *finder) podsByResource(file string) map[string][]string {
 	owners := map[string][]string{}
 	switch st := f.input.IntactContent(file).(type) {

@@ -31,22 +31,27 @@ func (p *Problem) DistinguishingPath() string {
 	return ""
 }
 
-// groupByCause groups the errors and warnings of a start, in the order of their first steps.
-func groupByCause(result startup.Result) (all []*group) {
-	for _, st := range result.Steps {
-		cause := startup.DetailsOf(st).Cause
-		if cause == (finding.Row{}) {
+// groupByCause groups the steps of a start that fail or warn, so that each group makes one problem. Steps share a group
+// if they have the same cause. For some causes, they must also be about the same field or file. The groups are in the
+// order of their first steps.
+func groupByCause(result startup.Result) (groups []*group) {
+	for _, step := range result.Steps {
+		cause := startup.DetailsOf(step).Cause
+		if cause == (finding.Row{}) { // the step reports no problem
 			continue
 		}
-		isPerPath := slices.Contains(perPathCauses, cause.Code)
-		i := slices.IndexFunc(all, func(g *group) bool { return g.cause == cause && (!isPerPath || g.steps[0].Path == st.Path) })
+		pathMatters := slices.Contains(perPathCauses, cause.Code)
+		i := slices.IndexFunc(groups, func(g *group) bool {
+			samePath := g.steps[0].Path == step.Path
+			return g.cause == cause && (samePath || !pathMatters)
+		})
 		if i < 0 {
-			all = append(all, &group{cause, []startup.Step{st}})
+			groups = append(groups, &group{cause: cause, steps: []startup.Step{step}})
 		} else {
-			all[i].steps = collections.AppendUnique(all[i].steps, st)
+			groups[i].steps = collections.AppendUnique(groups[i].steps, step)
 		}
 	}
-	return all
+	return groups
 }
 
 // message returns the error or warning of the group's first step with its reason, followed by the number of further

@@ -2,12 +2,17 @@ package problem
 
 import "github.com/kubeckpt/ckpt/internal/node/startup"
 
-// isMemoryHalfWritten reports whether memory_manager_state counts memory as used that no entry has, while no pod seems
-// to have lost its entry. A kubelet leaves such a file if it is killed between two writes.
+// isMemoryHalfWritten reports whether memory_manager_state looks as if the kubelet was killed between the two writes of
+// an update. Such a file counts memory as used that is assigned to no container. The result is false if that memory
+// seems to belong to pods whose entries were lost.
 func (f *finder) isMemoryHalfWritten() bool {
-	st := f.input.IntactMemoryState()
-	return st != nil && startup.IsMidUpdate(startup.MemoryManagerState, f.input.Files[startup.MemoryManagerState], nil) &&
-		f.input.PodsUnlistedInMemory(st) == nil
+	const file = startup.MemoryManagerState
+	state := f.input.IntactMemoryState()
+	if state == nil {
+		return false
+	}
+	var onlineCPUs func() string // needed only for cpu_manager_state
+	return startup.IsMidUpdate(file, f.input.Files[file], onlineCPUs) && f.input.PodsUnlistedInMemory(state) == nil
 }
 
 // areCPUsHalfWritten reports whether cpu_manager_state looks as if the kubelet was killed between the two writes that
@@ -16,15 +21,19 @@ func (f *finder) isMemoryHalfWritten() bool {
 //
 // The result is no proof, because CPUs that have come back online are missing from the file too.
 func (f *finder) areCPUsHalfWritten(count int, mayBeNew bool) bool {
-	st := f.input.IntactCPUState()
-	if st == nil || f.input.Settings().RefusesOwnFile() {
+	state := f.input.IntactCPUState()
+	// OpenShift's kubelet can leave CPUs out of the file without being killed.
+	if state == nil || f.input.Settings().RefusesOwnFile() {
 		return false
 	}
-	unlisted := f.input.UnlistedPods(st)
-	if len(unlisted.Pods) == 0 { // the container had not started yet
-		return unlisted.All && !mayBeNew
+	// The unlisted pods may have exclusive CPUs according to the other state files, but lack them in this one.
+	unlisted := f.input.UnlistedPods(state)
+	if len(unlisted.Pods) > 0 {
+		return unlisted.IsHalfWritten(count)
 	}
-	return unlisted.IsHalfWritten(count)
+	// If certainly no pod lacks CPUs, they were meant for a container that had not started yet, unless they are new.
+	isListComplete := unlisted.All
+	return isListComplete && !mayBeNew
 }
 
 // podsInTransition returns the pods that a killed kubelet had begun to start or to remove. name is cpu_manager_state or

@@ -31,8 +31,8 @@ func Loss(file string) string {
 	return lossByKind[kubelet.KindOfName(file)]
 }
 
-// LossOf returns a clause that says what a number of pods lose with their entries in a state file, such as "2 pods, if
-// they go on running, may lose their devices to other pods". If pods is 0, their number is unknown.
+// LossOf returns a clause that says what pods risk if their entries in a state file are lost, such as "2 pods, if they
+// go on running, may lose their devices to other pods". pods is their number, or 0 if that is unknown.
 func LossOf(pods int, file string) string { return describeLoss(pods, Loss(file)) }
 
 // describeLoss returns a clause such as "2 pods, if they go on running, " followed by predicate. An n of 0 stands for

@@ -11,12 +11,13 @@ import (
 // allocated_pods_state lists none, although earlier releases never recorded them.
 var trustsAllocatedPodLevel = kubelet.Span{From: "1.36", To: "1.37"}
 
-// podLevelIgnored returns one problem for the running pods whose pod-level resources the kubelet
-// ignores, because an older kubelet did not record them. Their containers would move from shared to exclusive CPUs, or
-// be rejected for lack of a memory request. Such a pod is recognised by being Guaranteed without having an assignment.
+// podLevelIgnored looks for running pods whose pod-level resources the kubelet ignores, because an older kubelet did not
+// record them in allocated_pods_state. It returns one problem for all such pods, or nil if there are none. Their
+// containers would move from shared to exclusive CPUs, or be rejected for lack of a memory request.
 func (f *finder) podLevelIgnored() []Problem {
 	settings := f.input.Settings()
-	if !f.input.Running.HasRunningPods() || !trustsAllocatedPodLevel.Has(settings.Release) || !settings.GateOn(startup.GatePodLevelResize) {
+	reliesOnRecord := trustsAllocatedPodLevel.Has(settings.Release) && settings.GateOn(startup.GatePodLevelResize)
+	if !f.input.Running.HasRunningPods() || !reliesOnRecord {
 		return nil
 	}
 	allocated, cpuState := f.input.IntactAllocatedState(), f.input.IntactCPUState()
@@ -24,16 +25,17 @@ func (f *finder) podLevelIgnored() []Problem {
 	if allocated == nil || cpuState == nil || !hasStaticPolicy {
 		return nil
 	}
-	exclusive := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
-	// Assignments are inferred only for Guaranteed pods, so only pod-level resources explain an empty one.
+	pinnedPods := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
+	// runningPodsWith sees only Guaranteed pods. If such a pod is not pinned, it must have pod-level resources.
 	pods := f.runningPodsWith(func(c startup.Assignment) bool {
-		r, listed := allocated.Pods[c.Pod]
-		if !listed || r.PodLevelResources != nil || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(exclusive, c.Pod) {
+		resources, isListed := allocated.Pods[c.Pod]
+		lacksPodLevelRecord := isListed && resources.PodLevelResources == nil
+		if !lacksPodLevelRecord || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod) {
 			return false
 		}
 		const needsLimit = false
-		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(r.ContainerResources[c.Container], needsLimit) > 0
-		lacksMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(r)
+		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
+		lacksMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(resources)
 		return getsExclusiveCPUs || lacksMemoryRequest
 	})
 	if len(pods) == 0 {

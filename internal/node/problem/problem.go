@@ -85,8 +85,8 @@ const (
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )
 
-// Find returns the problems of one simulated start of the node in: why the kubelet stops, and what running pods lose.
-// They are in the order in which the kubelet meets them.
+// Find returns the problems that result, one simulated start of a node, shows: why the kubelet stops, and what running
+// pods lose. They are in the order in which the kubelet meets them. in is the input of that simulation.
 func Find(in startup.Input, result startup.Result) (all []Problem) {
 	in.Releases = []string{result.Release}
 	f := &finder{input: &in, results: []startup.Result{result}}
@@ -102,7 +102,9 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 		}
 		all = append(all, p)
 	}
-	if in.FilesOnlyGap() == nil && in.Only == "" {
+	// Some losses cause no error or warning in the kubelet. Only a simulation of the whole start can show them.
+	isFullSimulation := in.FilesOnlyGap() == nil && in.Only == ""
+	if isFullSimulation {
 		for _, p := range slices.Concat(f.unlistedProblems(), f.podLevelIgnored()) {
 			p.Finding = p.lossFinding()
 			all = append(all, p)
@@ -122,20 +124,23 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 // FollowsFrom reports whether p is only a consequence of the problem other, so that other is the one to solve. For
 // example, the reserved CPUs no longer match cpu_manager_state because some CPUs are offline.
 func (p *Problem) FollowsFrom(other Problem) bool {
-	if other.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" {
+	if other.Code == finding.NoCPUs.Code && p.Field == "reservedSystemCPUs" { // no CPU can be reserved if none is found
 		return true
 	}
 	switch p.Code {
-	case finding.StateIgnored.Code:
+	case finding.StateIgnored.Code: // both problems are about the same ignored pod-level CPUs
 		return other.Cause == CPUsIgnored && p.File == startup.CPUManagerState
-	case finding.CPUsChanged.Code:
+	case finding.CPUsChanged.Code: // the CPUs differ only in those that are strictly reserved
 		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
-	case finding.ReservedMemory.Code:
+	case finding.ReservedMemory.Code: // a reservedMemory with the wrong total has to be changed in any case
 		return other.Code == finding.ReservedSum.Code
-	case finding.ReservedCPUs.Code: // the kubelet picks from a changed set of CPUs, or the file lacks the reserved ones
+	case finding.ReservedCPUs.Code:
 		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
-		return cpusChanged && (p.Field == "" || len(p.Pods) == 0)
+		kubeletPicksCPUs := p.Field == "" // its pick depends on which CPUs there are
+		areOnlyMissingFromFile := len(p.Pods) == 0
+		return cpusChanged && (kubeletPicksCPUs || areOnlyMissingFromFile)
 	}
+	// If the configuration does not fit the machine in another way, that also explains why too much is reserved.
 	configDoesNotFitMachine := other.Code == finding.ConfigUnfit.Code || other.Code == finding.NoCPUs.Code
 	return p.Cause == Overcommitted && other.Cause != Overcommitted && configDoesNotFitMachine
 }

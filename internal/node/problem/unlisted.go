@@ -13,22 +13,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// unlistedProblems returns a problem for each state file that is missing, or lacks the entries of pods that have
-// assignments or are about to start. The kubelet then starts, and treats those resources as free. A loss that the user
-// has accepted with ckpt fix is returned too.
-func (f *finder) unlistedProblems() (all []Problem) {
-	for file, accepted := range sorted.All(f.input.Accepted) {
-		pods := slices.DeleteFunc(slices.Clone(accepted), func(h startup.Holder) bool { return !f.input.Inventory().MayRun(h.Pod) })
-		allHaveEnded := len(pods) == 0 && len(accepted) > 0
-		if f.acceptedCleanly(file) && !allHaveEnded {
-			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: pods})
-		}
-	}
+// unlistedProblems returns the problems of pods that a state file should list and does not, because their entries or
+// the whole file are missing. The kubelet starts all the same, and treats those pods' resources as free. Losses that
+// the user has accepted with ckpt fix come first.
+func (f *finder) unlistedProblems() []Problem {
+	all := f.acceptedLosses()
 	waiting := f.waitingPods()
 	for _, p := range f.missingFilesAndEntries() {
+		// Pods with a container that has yet to start need their entries too.
 		content := f.contentOrEmpty(p.File)
 		for _, pod := range waiting {
-			if pod.Lacks(content) != "" && !HasPod(p.Pods, pod.UID) {
+			lacksEntry := pod.Lacks(content) != ""
+			if lacksEntry && !HasPod(p.Pods, pod.UID) {
 				p.Pods = append(p.Pods, startup.Holder{Pod: pod.UID})
 				p.Waiting = append(p.Waiting, pod.UID)
 			}
@@ -40,11 +36,26 @@ func (f *finder) unlistedProblems() (all []Problem) {
 	return all
 }
 
-// missingFilesAndEntries returns a possible problem for each state file that is missing or may lack entries, with the
-// pods that have assignments which the file does not list. That may be no pod at all.
+// acceptedLosses returns a problem for each state file from which ckpt fix has dropped entries with the user's consent.
+// It leaves out a file if all affected pods have ended since, or if the kubelet finds another fault in it.
+func (f *finder) acceptedLosses() (all []Problem) {
+	hasEnded := func(h startup.Holder) bool { return !f.input.Inventory().MayRun(h.Pod) }
+	for file, affected := range sorted.All(f.input.Accepted) {
+		remaining := slices.DeleteFunc(slices.Clone(affected), hasEnded)
+		allHaveEnded := len(remaining) == 0 && len(affected) > 0 // if affected is empty, the pods are not known
+		if f.acceptedCleanly(file) && !allHaveEnded {
+			all = append(all, Problem{Code: finding.EntryMissing.Code, Cause: Accepted, Path: file, File: file, Pods: remaining})
+		}
+	}
+	return all
+}
+
+// missingFilesAndEntries returns a possible problem for each state file that is missing or may lack entries. Its Pods
+// are those that have assignments which the file does not list. If there are none, the problem is still returned, so
+// that the caller can add pods that have yet to start.
 func (f *finder) missingFilesAndEntries() (all []Problem) {
 	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
-	// isTrusted reports whether the kubelet takes a file as it is, and no accepted loss explains what that lacks.
+	// Missing entries are looked for only in a file that the kubelet accepts, and that has no accepted loss.
 	isTrusted := func(file string) bool { return f.acceptedCleanly(file) && f.input.Accepted[file] == nil }
 	add := func(row finding.Row, file string, pods []startup.Holder) {
 		all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
@@ -75,19 +86,20 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 		pods, _ := f.input.PodsRequestingDevices()
 		add(finding.FileMissing, startup.DeviceCheckpoint, pods)
 	}
-	// Actuated pods show that a kubelet had written allocated_pods_state too.
+	// If actuated_pods_state lists pods, a kubelet must have written allocated_pods_state too.
 	if f.input.IsMissing(startup.AllocatedPods) && f.input.UsesAllocatedPods() && len(f.holdersIn(startup.ActuatedPods)) > 0 {
 		add(finding.FileMissing, startup.AllocatedPods, f.input.PodsAwaitingResize())
 	}
 	return all
 }
 
-// waitingPods returns the pods with a container that has not started yet, if this kubelet harms such a pod when its
-// entry is missing from a state file. It returns nil without a static policy. It also returns nil for releases that
-// admit such a container as a new one, because package admission simulates those.
+// waitingPods returns the pods with a container that has not started yet, and whose entries in the CPU and memory files
+// have to be checked. It returns nil if no policy is static. It also returns nil for releases that admit such a
+// container like a new one: package admission simulates what happens to it there.
 func (f *finder) waitingPods() []admission.WaitingPod {
-	c := f.input.Settings()
-	if (!c.StaticCPU() && !c.StaticMemory()) || !admission.ReadsUnstartedAsZero(f.input) {
+	settings := f.input.Settings()
+	hasStaticPolicy := settings.StaticCPU() || settings.StaticMemory()
+	if !hasStaticPolicy || !admission.ReadsUnstartedAsZero(f.input) {
 		return nil
 	}
 	return admission.WaitingPods(f.input)
@@ -108,35 +120,48 @@ func (f *finder) contentOrEmpty(file string) any {
 }
 
 // podsMissingCPUs returns the pods that have more exclusive CPUs than the CPU manager's state lists for them. An empty
-// state stands for a missing file. If an existing file does not list a pod at all, the pod may just have ended, so it
-// only counts if its containers are seen to have the CPUs.
+// state stands for a missing file. The evidence is the running containers where they are conclusive, and otherwise the
+// node's other state files.
 func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder) {
+	// suspects are the pods that the other files suggest, each with the number of CPUs that it lacks. That number is 0 if
+	// it is unknown, and negative if the pod may have no exclusive CPUs at all.
 	unlisted := f.input.UnlistedPods(state)
-	maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool { return slices.Contains(unlisted.PodLevelOnly, pod) })
-	if (len(unlisted.Pods) > 0 || f.input.Running.OverridesFiles()) && f.input.InferAssignments() != nil {
-		pods = f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) })
-		// The containers have settled the matter, except for pods whose CPUs are ambiguous. Only those are still judged
-		// by the other files, below. Containers that have not started yet are left to waitingPods.
-		maps.DeleteFunc(unlisted.Pods, func(pod string, _ int) bool {
-			return !slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(d holdings.Ambiguity) bool {
-				return d.Pod == pod && d.Concerns(startup.CPUManagerState)
-			})
-		})
+	suspects := unlisted.Pods
+	for _, uid := range unlisted.PodLevelOnly {
+		delete(suspects, uid)
 	}
-	for pod, cpus := range sorted.All(unlisted.Pods) { // 0: an unknown number; negative: perhaps none
-		lostWithFile := cpus >= 0 && state.PolicyName == "" // it stands for a missing file
-		partlyListed := cpus > 0 && holdings.PodCPUs(state, pod).Size() > 0
+	asksContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
+	if asksContainers && f.input.InferAssignments() != nil {
+		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
+		pods = f.runningPodsWith(hasUnlistedCPUs)
+		maps.DeleteFunc(suspects, func(uid string, _ int) bool { return !f.hasAmbiguousCPUs(uid) })
+	}
+	// A suspect that an existing file does not list at all may just have ended, and so does not count.
+	isFileMissing := state.PolicyName == ""
+	for uid, count := range sorted.All(suspects) {
+		lostWithFile := isFileMissing && count >= 0
+		partlyListed := count > 0 && holdings.PodCPUs(state, uid).Size() > 0
 		if lostWithFile || partlyListed {
-			pods = addPod(pods, pod)
+			pods = addPod(pods, uid)
 		}
 	}
 	return pods
 }
 
+// hasAmbiguousCPUs reports whether the containers of a pod leave it open which exclusive CPUs they have. The caller must
+// have checked that assignments can be inferred from the containers at all.
+func (f *finder) hasAmbiguousCPUs(uid string) bool {
+	return slices.ContainsFunc(f.input.InferAssignments().Ambiguities, func(doubt holdings.Ambiguity) bool {
+		return doubt.Pod == uid && doubt.Concerns(startup.CPUManagerState)
+	})
+}
+
 // podsLosingState returns the pods that had entries in a state file that is now missing. Those are the pods with a
 // running or restarting container for which hasAssignment is true, and those whose assignments are ambiguous. If the
 // containers were not observed, it returns the result of fromOtherFiles, which may include pods that do not run yet.
-func (f *finder) podsLosingState(file string, hasAssignment func(startup.Assignment) bool, fromOtherFiles func() []startup.Holder) []startup.Holder {
+func (f *finder) podsLosingState(
+	file string, hasAssignment func(startup.Assignment) bool, fromOtherFiles func() []startup.Holder,
+) []startup.Holder {
 	inferred := f.input.InferAssignments()
 	if inferred == nil {
 		return fromOtherFiles()
@@ -147,9 +172,9 @@ func (f *finder) podsLosingState(file string, hasAssignment func(startup.Assignm
 			pods = addPod(pods, c.Pod)
 		}
 	}
-	for _, d := range inferred.Ambiguities {
-		if d.Concerns(file) {
-			pods = addPod(pods, d.Pod)
+	for _, doubt := range inferred.Ambiguities {
+		if doubt.Concerns(file) {
+			pods = addPod(pods, doubt.Pod)
 		}
 	}
 	return pods
@@ -176,8 +201,8 @@ func (f *finder) guaranteedPods() (pods []startup.Holder) {
 	return f.addAdmittedPods(pods, holdings.IsGuaranteed)
 }
 
-// addAdmittedPods appends to held each pod in allocated_pods_state, or its predecessor, whose resources match. It adds
-// no pod twice.
+// addAdmittedPods appends to held each admitted pod whose resources match, and adds no pod twice. The admitted pods are
+// those in allocated_pods_state, and in pod_status_manager_state, which older kubelets write instead.
 func (f *finder) addAdmittedPods(held []startup.Holder, matches func(kubelet.PodResources) bool) []startup.Holder {
 	for _, file := range []string{startup.PodStatusManager, startup.AllocatedPods} {
 		st, _ := f.input.IntactContent(file).(*kubelet.AllocatedState)
@@ -203,9 +228,9 @@ func hasClaims(r kubelet.PodResources) bool {
 	return false
 }
 
-// SuspectedPods returns the pods that probably have exclusive CPUs or guaranteed memory, judging by the node's other
-// files. file is cpu_manager_state or memory_manager_state, and is expected to have no entries itself. It returns nil
-// unless that file has the static policy.
+// SuspectedPods is for a cpu_manager_state or memory_manager_state that lists no pods. It returns the pods that probably
+// have exclusive CPUs or guaranteed memory all the same, judging by the node's other files. It returns nil unless the
+// file was written under the static policy.
 func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	f := &finder{input: in}
 	switch st := in.Content(file).(type) {
