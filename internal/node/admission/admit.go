@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/utils/cpuset"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
@@ -44,9 +43,9 @@ type attempt struct {
 	// noPlugins is set if the kubelet has just started, and no device plugin has registered yet.
 	noPlugins bool
 
-	tookFromPool bool // the attempt has made a new assignment
-	// deviceSources are the NUMA nodes of the devices among which a plugin chooses, by container.
-	deviceSources map[string]mask
+	madeNewAssignment bool // the attempt has made a new assignment
+	// possibleDeviceNodes are the NUMA nodes of the devices among which a plugin chooses, by container.
+	possibleDeviceNodes map[string]mask
 	// Later containers of the pod may reuse these resources of its init containers.
 	reusableCPUs    cpuset.CPUSet
 	reusableMemory  map[mask]amounts
@@ -61,45 +60,48 @@ type alignment func() affinity
 // a.held, and returns the first rejection, or nil.
 //
 // In pod scope, all containers share one NUMA affinity. If the managers also handle the pod's pod-level resources, only
-// CPUs and memory are assigned, and to the pod as a whole. The last check is the kubelet's refusal of pod-level
-// resources while their feature gate is off.
+// CPUs and memory are assigned, and to the pod as a whole.
 func (a *attempt) admit() *Rejection {
-	var aligned alignment
-	var r *Rejection
+	var podAlignment alignment // set only in pod scope
 	if a.podScope {
-		aligned, r = a.alignTopology((*attempt).podHints)
-		if r != nil {
-			a.blameEmptyStatus(r)
-			return r
+		var rejection *Rejection
+		podAlignment, rejection = a.alignTopology((*attempt).podHints)
+		if rejection != nil {
+			a.blameEmptyStatus(rejection)
+			return rejection
 		}
 		if a.managesPodLevel() {
-			if r := a.assignPodCPUs(aligned); r != nil {
-				return r
+			if rejection := a.assignPodCPUs(podAlignment); rejection != nil {
+				return rejection
 			}
-			return a.assignPodMemory(aligned)
+			return a.assignPodMemory(podAlignment)
 		}
 	}
 	for _, c := range a.pod.containers {
-		if !a.podScope {
-			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.containerHints(c) })
-		}
-		if r == nil {
-			r = a.assignResources(c, aligned)
-		}
-		if r != nil {
-			r.Container = c.name
-			return r
+		if rejection := a.admitContainer(c, podAlignment); rejection != nil {
+			rejection.Container = c.name
+			return rejection
 		}
 	}
-	if a.pod.podLevel != nil && a.skipsPodLevel && !a.podLevelGate {
+	// The releases whose managers skip pods with pod-level resources also refuse such pods while the feature gate is off.
+	refusesPodLevel := a.skipsPodLevel && !a.podLevelGate
+	if a.pod.podLevel != nil && refusesPodLevel {
 		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
 	}
 	return nil
 }
 
-// assignResources gives a container its devices, CPUs and memory, in the kubelet's order. It returns the first rejection,
-// or nil.
-func (a *attempt) assignResources(c container, aligned alignment) *Rejection {
+// admitContainer gives a container its devices, CPUs and memory, in the kubelet's order. It returns the first rejection,
+// or nil. In pod scope, podAlignment yields the NUMA nodes to use. In container scope, they are chosen here.
+func (a *attempt) admitContainer(c container, podAlignment alignment) *Rejection {
+	aligned := podAlignment
+	if !a.podScope {
+		var r *Rejection
+		aligned, r = a.alignTopology(func(a *attempt) []hints { return a.containerHints(c) })
+		if r != nil {
+			return r
+		}
+	}
 	if r := a.assignDevices(c, aligned); r != nil {
 		return r
 	}
@@ -114,7 +116,8 @@ func (a *attempt) assignResources(c container, aligned alignment) *Rejection {
 // that has exclusive CPUs.
 func (a *attempt) blameEmptyStatus(r *Rejection) {
 	for _, c := range a.pod.containers {
-		if c.readsAsZero && !a.held.cpus[c.name].IsEmpty() && a.podCPUCount() > 0 {
+		hasExclusiveCPUs := !a.held.cpus[c.name].IsEmpty()
+		if c.requestsReadAsZero && hasExclusiveCPUs && a.podCPUCount() > 0 {
 			r.Cause = EmptyStatus
 			r.Detail = "this kubelet release reads the request of container " + c.name + " as zero, although the container has exclusive CPUs"
 			return
@@ -125,7 +128,7 @@ func (a *attempt) blameEmptyStatus(r *Rejection) {
 // leavesUnpinned reports whether an admitted container ends up without the exclusive CPUs or the memory that it
 // requests, because the kubelet takes its request from a pod status that has none.
 func (a *attempt) leavesUnpinned(c container) bool {
-	if !c.readsAsZero || !a.getsExclusive(c) {
+	if !c.requestsReadAsZero || !a.getsExclusive(c) {
 		return false
 	}
 	lacksCPUs := a.staticCPUs && c.requests.wholeCPUs() > 0 && a.held.cpus[c.name].IsEmpty()
@@ -143,35 +146,35 @@ func (a *attempt) podHints() []hints {
 	return slices.Concat(a.podDeviceHints(), a.podCPUHints(), a.podMemoryHints())
 }
 
-// alignTopology simulates how the topology manager chooses NUMA nodes. gather returns the resource managers' hints,
+// alignTopology simulates how the topology manager chooses NUMA nodes. gatherHints returns the resource managers' hints,
 // which say on which nodes each resource fits.
 //
 // It returns a rejection if the policy accepts no set of nodes. Otherwise it returns a function that yields the chosen
-// nodes. That is a function so that the choice can be put off, because most pods need no new assignment after a
-// restart.
-func (a *attempt) alignTopology(gather func(*attempt) []hints) (alignment, *Rejection) {
+// nodes. Most pods need no new assignment after a restart, and never call that function.
+func (a *attempt) alignTopology(gatherHints func(*attempt) []hints) (alignment, *Rejection) {
 	if a.policy == noPolicy {
 		return func() affinity { return affinity{} }, nil
 	}
 	var chosen affinity
-	merged := false
-	// best-effort admits whatever the hints are, so its merge can wait until an affinity is needed.
+	isChosen := false
+	// best-effort admits whatever the hints are, so its choice can wait until an affinity is needed.
 	if a.policy != bestEffort {
-		all := gather(a)
+		all := gatherHints(a)
 		var admitted bool
 		chosen, admitted = a.mergeHints(all)
 		if !admitted {
 			return nil, a.rejectMisaligned(all)
 		}
-		merged = true
+		isChosen = true
 	}
-	before := *a // hints do not see the assignments that follow
+	snapshot := *a // a delayed choice must not see the assignments that are made in the meantime
 	return func() affinity {
-		if a.scoresHints {
+		if a.hasAllocationStrategy {
 			a.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
 		}
-		if !merged {
-			chosen, merged = a.mergeHints(gather(&before)) // best-effort always admits, so merged becomes true
+		if !isChosen {
+			chosen, _ = a.mergeHints(gatherHints(&snapshot))
+			isChosen = true
 		}
 		return chosen
 	}, nil
@@ -194,25 +197,24 @@ func (a *attempt) getsExclusive(c container) bool {
 	return a.isManaged() && (c.guaranteed || !a.managesPodLevel())
 }
 
-// exhaustsSharedPool reports whether a pod's exclusive containers use up one of its pod-level resources, given in
-// total, and so leave nothing for a container that has to share the rest. exclusiveNeed returns what a container gets
-// exclusively, and nothing for one that shares.
+// exhaustsSharedPool reports whether a container that shares its pod's resources would get nothing, because the pod's
+// exclusive containers use up one of the pod-level resources in total. exclusiveNeed returns what a container gets
+// exclusively, which is empty for a container that shares.
 func (a *attempt) exhaustsSharedPool(total amounts, exclusiveNeed func(container) amounts) bool {
-	used := amounts{}
+	used := amounts{} // by the sidecars and app containers so far
 	anyShares := false
-	exhausted := func() bool {
-		return slices.ContainsFunc(total.sortedNames(), func(name kubelet.ResourceName) bool { return used[name] >= total[name] })
-	}
 	for _, c := range a.pod.containers {
 		need := exclusiveNeed(c)
 		shares := len(need) == 0
-		switch {
-		case c.role != inventory.Init:
-			used.add(need)
-			anyShares = anyShares || shares
-		case shares && exhausted(): // an init container runs beside only the sidecars before it
-			return true
+		if c.role == inventory.Init {
+			// An init container runs beside only the sidecars before it.
+			if shares && used.usesUpAnyOf(total) {
+				return true
+			}
+			continue
 		}
+		used.add(need)
+		anyShares = anyShares || shares
 	}
-	return anyShares && exhausted()
+	return anyShares && used.usesUpAnyOf(total)
 }

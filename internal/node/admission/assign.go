@@ -39,22 +39,11 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 		held[r.UID] = r.held
 	}
 	order := slices.Clone(pods)
-	slices.SortStableFunc(order, func(a, b WaitingPod) int {
-		x, y := a.peakRequests(), b.peakRequests()
-		return cmp.Or(cmp.Compare(y[cpu], x[cpu]), cmp.Compare(y[memory], x[memory])) // descending
-	})
+	slices.SortStableFunc(order, largestFirst)
 	best := k.assignInOrder(order, held)
 	last := best
 	for round := 1; round < assignRounds && len(best.Failed) > 0; round++ {
-		var failed, fitted []WaitingPod
-		for _, w := range order {
-			if last.Failed[w.UID] != "" {
-				failed = append(failed, w)
-			} else {
-				fitted = append(fitted, w)
-			}
-		}
-		order = slices.Concat(failed, fitted)
+		order = failedFirst(order, last.Failed)
 		last = k.assignInOrder(order, held)
 		if len(last.Failed) < len(best.Failed) {
 			best = last
@@ -63,24 +52,48 @@ func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	return best
 }
 
+// largestFirst compares pods so that sorting puts the largest request for exclusive CPUs first. Among equal requests,
+// the largest memory request comes first.
+func largestFirst(a, b WaitingPod) int {
+	peakA, peakB := a.peakRequests(), b.peakRequests()
+	if peakA[cpu] != peakB[cpu] {
+		return cmp.Compare(peakB[cpu], peakA[cpu])
+	}
+	return cmp.Compare(peakB[memory], peakA[memory])
+}
+
+// failedFirst returns the pods with those that have failed at the front, and otherwise in the same order. failures maps
+// the UID of each failed pod to the reason.
+func failedFirst(pods []WaitingPod, failures map[string]string) []WaitingPod {
+	var failed, fitted []WaitingPod
+	for _, w := range pods {
+		if failures[w.UID] != "" {
+			failed = append(failed, w)
+		} else {
+			fitted = append(fitted, w)
+		}
+	}
+	return slices.Concat(failed, fitted)
+}
+
 // assignInOrder chooses the missing CPUs and memory for the pods, in the given order. held is what each pod has
 // already, by UID. A pod that does not fit takes nothing.
 func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) NewEntries {
 	out := NewEntries{CPUs: map[string]map[string]cpuset.CPUSet{}, Memory: kubelet.ContainerMemory{}, Failed: map[string]string{}}
 	k.resetSimulation()
-	free := k.initial
-	for _, w := range pods {
-		before := held[w.UID]
-		a := attempt{Kubelet: k, pod: w.toPod(before), free: free, held: before}
-		r := a.assignMissing(&w)
+	free := k.freeAtStart
+	for _, waiting := range pods {
+		before := held[waiting.UID]
+		a := attempt{Kubelet: k, pod: waiting.toPod(before), free: free, held: before}
+		rejection := a.assignMissing(&waiting)
 		switch {
 		case k.err != nil:
-			out.Failed[w.UID] = k.err.Error()
-		case r != nil:
-			out.Failed[w.UID] = "no room is left for the pod's containers that are not running"
+			out.Failed[waiting.UID] = k.err.Error()
+		case rejection != nil:
+			out.Failed[waiting.UID] = "no room is left for the pod's containers that are not running"
 		default:
 			free = a.free
-			a.recordChanges(&out, w.UID, before)
+			a.recordChanges(&out, waiting.UID, before)
 		}
 	}
 	out.Cramped = k.findCramped(pods, free)
@@ -108,11 +121,12 @@ func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]s
 			free = a.free
 		}
 		peak := w.peakRequests()
-		if w.lostCPUs {
-			wholeCPUsByWeight := w.minMilliCPU / 1000 * 1000
-			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], wholeCPUsByWeight)})
+		if w.cpuFileLost {
+			// The weight of the pod's cgroup may show a larger request than the known containers do.
+			wholeCPUsByWeight := w.minMilliCPU / 1000
+			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], wholeCPUsByWeight*1000)})
 		}
-		if w.lostMemory {
+		if w.memoryFileLost {
 			tryInit(kubelet.Memory, peak.memoryOnly())
 		}
 	}
@@ -124,7 +138,8 @@ func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]s
 func (w *WaitingPod) toPod(held assignments) *Pod {
 	pod := &Pod{guaranteed: true}
 	for _, c := range w.containers {
-		next := container{name: c.name, role: inventory.App, guaranteed: true, requests: withEntry(c.memory, cpu, int64(c.cpus)*1000)}
+		requests := withEntry(c.memory, cpu, int64(c.cpus)*1000) // a copy of the memory requests, plus the CPU request
+		next := container{name: c.name, role: inventory.App, guaranteed: true, requests: requests}
 		if c.init {
 			next.role = inventory.Init
 		}
@@ -141,60 +156,83 @@ func (w *WaitingPod) peakRequests() amounts { return w.toPod(assignments{}).tota
 
 // assignMissing assigns CPUs and memory to those containers of a waiting pod that lack an entry and whose request is
 // known. Then it adds empty memory entries for init containers that need them. It returns the first rejection, or nil.
+//
+// a.pod must have been converted from w, so that both list the same containers in the same order.
 func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 	var aligned alignment
 	for i, c := range a.pod.containers {
-		_, hasCPUs := a.held.cpus[c.name]
-		_, hasMemory := a.held.memory[c.name]
-		takesCPUs := a.staticCPUs && w.containers[i].needsCPUs && !hasCPUs && c.requests[cpu] > 0
-		takesMemory := a.staticMemory && w.containers[i].needsMemory && !hasMemory && c.requests[memory] > 0
+		takesCPUs, takesMemory := a.findMissingEntries(c, w.containers[i])
 		if !takesCPUs && !takesMemory {
 			continue
 		}
 		a.computeReusable(i)
-		var r *Rejection
 		// In pod scope, the affinity is chosen once and serves all containers.
 		if aligned == nil || !a.podScope {
-			aligned, r = a.alignTopology(func(a *attempt) []hints { return a.hintsNearMemory(w, i) })
+			var rejection *Rejection
+			aligned, rejection = a.alignTopology(func(a *attempt) []hints { return a.hintsNearMemory(w, i) })
+			if rejection != nil {
+				return rejection
+			}
 		}
-		if r == nil && takesCPUs {
-			r = a.assignCPUs(c, aligned)
+		if takesCPUs {
+			if rejection := a.assignCPUs(c, aligned); rejection != nil {
+				return rejection
+			}
 		}
-		if r == nil && takesMemory {
-			r = a.takeMemory(c.name, a.memoryNeed(c), aligned())
+		if takesMemory {
+			rejection := a.takeMemory(c.name, a.memoryNeed(c), aligned())
 			a.shrinkInitContainers(i)
-		}
-		if r != nil {
-			return r
+			if rejection != nil {
+				return rejection
+			}
 		}
 	}
 	a.addInitPlaceholders(w)
 	return nil
 }
 
-// hintsNearMemory returns the topology hints for the waiting pod's container at index i, or in pod scope for the whole
-// pod. If memory is assigned already, an extra hint keeps the new assignment on the same NUMA nodes. The kubelet's own
-// hints would not, if that memory differs from the request.
-func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
-	all := a.containerHints(a.pod.containers[i])
-	scope := w.containers[i : i+1]
-	if a.podScope {
-		all = a.podHints()
-		scope = w.containers
+// findMissingEntries reports whether a CPU entry and a memory entry have to be created for a container that is not
+// running. An entry is created if the container needs it and lacks it, and if the container's request is known. c and
+// waiting describe the same container.
+func (a *attempt) findMissingEntries(c container, waiting waitingContainer) (takesCPUs, takesMemory bool) {
+	if _, hasCPUs := a.held.cpus[c.name]; a.staticCPUs && !hasCPUs {
+		takesCPUs = waiting.needsCPUs && c.requests[cpu] > 0
 	}
-	var nodes mask
-	for _, c := range scope {
-		// Without a memory entry, use the NUMA nodes that the runtime has on record.
-		nodes |= cmp.Or(a.held.memory[c.name].nodes, a.maskOf(c.numaNodes...))
+	if _, hasMemory := a.held.memory[c.name]; a.staticMemory && !hasMemory {
+		takesMemory = waiting.needsMemory && c.requests[memory] > 0
 	}
-	if nodes == 0 {
-		return all
-	}
-	return append(all, hints{resource: memory, within: nodes, possible: nodes.contains, minimal: nodes.contains})
+	return takesCPUs, takesMemory
 }
 
-// computeReusable works out which CPUs and memory the pod's container at index i may reuse: those of the init
-// containers before it. CPUs that any other container has are excluded, even a later one, which may have started first.
+// hintsNearMemory returns the topology hints for the waiting pod's container at index i, or in pod scope for the whole
+// pod.
+//
+// If memory is assigned already, it adds a hint that keeps the new assignment on the NUMA nodes of that memory. The
+// hint is needed because the kubelet itself gives no memory hint if the assigned memory differs from the request.
+func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
+	all := a.containerHints(a.pod.containers[i])
+	inScope := []waitingContainer{w.containers[i]}
+	if a.podScope {
+		all = a.podHints()
+		inScope = w.containers
+	}
+	var memoryNodes mask
+	for _, c := range inScope {
+		nodes := a.held.memory[c.name].nodes
+		if nodes == 0 { // without a memory entry, use the NUMA nodes that the runtime has on record
+			nodes = a.maskOf(c.numaNodes...)
+		}
+		memoryNodes |= nodes
+	}
+	if memoryNodes == 0 {
+		return all
+	}
+	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: memoryNodes.contains, hasMinimalSize: memoryNodes.contains})
+}
+
+// computeReusable sets a.reusableCPUs and a.reusableMemory to what the pod's container at index i may take over from the
+// init containers before it. The CPUs of all sidecars and app containers are excluded, because even a container that
+// comes later in the pod may have started already.
 func (a *attempt) computeReusable(i int) {
 	a.reusableCPUs = cpuset.New()
 	a.reusableMemory = map[mask]amounts{}
@@ -203,10 +241,10 @@ func (a *attempt) computeReusable(i int) {
 			continue
 		}
 		own := a.held.memory[c.name]
-		left := amounts{}
-		left.add(a.reusableMemory[own.nodes])
-		left.add(own.sizes)
-		a.reusableMemory[own.nodes] = left
+		sum := amounts{}
+		sum.add(a.reusableMemory[own.nodes])
+		sum.add(own.sizes)
+		a.reusableMemory[own.nodes] = sum
 		a.reusableCPUs = a.reusableCPUs.Union(a.held.cpus[c.name])
 	}
 	for _, c := range a.pod.containers {
@@ -216,24 +254,25 @@ func (a *attempt) computeReusable(i int) {
 	}
 }
 
-// shrinkInitContainers takes the memory that container i reuses out of the entries of the init
-// containers before it, so that the file counts it once.
+// shrinkInitContainers takes the memory that the pod's container at index i reuses out of the entries of the init
+// containers before it, so that the state file counts this memory once. Memory is reused only on the same NUMA nodes.
 func (a *attempt) shrinkInitContainers(i int) {
 	own := a.held.memory[a.pod.containers[i].name]
-	need := maps.Clone(own.sizes)
+	need := maps.Clone(own.sizes) // what is not covered by reused memory yet
 	for _, c := range a.pod.containers[:i] {
 		earlier, assigned := a.held.memory[c.name]
-		if c.role != inventory.Init || !assigned || earlier.nodes != own.nodes {
+		isReusable := c.role == inventory.Init && assigned && earlier.nodes == own.nodes
+		if !isReusable {
 			continue
 		}
-		left := maps.Clone(earlier.sizes)
-		for name := range left {
-			if reused := min(left[name], need[name]); reused > 0 {
-				left[name] -= reused
+		remaining := maps.Clone(earlier.sizes)
+		for name := range remaining {
+			if reused := min(remaining[name], need[name]); reused > 0 {
+				remaining[name] -= reused
 				need[name] -= reused
 			}
 		}
-		a.held.memory = withEntry(a.held.memory, c.name, blocks{earlier.nodes, left})
+		a.held.memory = withEntry(a.held.memory, c.name, blocks{nodes: earlier.nodes, sizes: remaining})
 	}
 }
 
@@ -241,8 +280,9 @@ func (a *attempt) shrinkInitContainers(i int) {
 // kubelet would reserve additional memory for that container. Placeholders are added only if memory_manager_state is
 // lost and the pod is still starting, which means that a container with a memory entry has not started.
 func (a *attempt) addInitPlaceholders(w *WaitingPod) {
-	i := slices.IndexFunc(w.containers, func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 })
-	if i < 0 || !w.lostMemory {
+	isUnstartedWithMemory := func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 }
+	i := slices.IndexFunc(w.containers, isUnstartedWithMemory)
+	if i < 0 || !w.memoryFileLost {
 		return
 	}
 	placeholder := blocks{nodes: a.held.memory[w.containers[i].name].nodes, sizes: amounts{memory: 0}}
@@ -253,8 +293,8 @@ func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	}
 }
 
-// recordChanges adds to out the pod's CPU entries that are new, and its memory entries whose sizes
-// differ from those in before.
+// recordChanges adds to out the entries that this attempt has made for the pod with this UID. Those are new CPU entries,
+// and memory entries that are new or have changed in size. before is what the pod had before the attempt.
 func (a *attempt) recordChanges(out *NewEntries, uid string, before assignments) {
 	for name, own := range a.held.cpus {
 		if _, had := before.cpus[name]; !had {

@@ -19,11 +19,11 @@ const (
 
 // layout is the distribution of the machine's CPUs over NUMA nodes, sockets and cores.
 type layout struct {
-	places        map[int]place // by CPU
-	cpusByNode    []int64
-	socketsByNode [][]int
-	cpuNodes      mask // the NUMA nodes that have CPUs
-	threads       int  // of an average core
+	places         map[int]place // by CPU
+	cpusByNode     []int64
+	socketsByNode  [][]int
+	cpuNodes       mask // the NUMA nodes that have CPUs
+	threadsPerCore int  // of an average core
 }
 
 // place is the NUMA node, by index, and the socket of a CPU.
@@ -50,7 +50,7 @@ func newLayout(m *machine.Machine, reserved cpuset.CPUSet) layout {
 			}
 		}
 	}
-	l.threads = max(1, m.CPUs/max(1, cores))
+	l.threadsPerCore = max(1, m.CPUs/max(1, cores)) // never zero, even on a machine without CPUs
 	return l
 }
 
@@ -93,7 +93,7 @@ func (l *layout) countCPUs(set cpuset.CPUSet) freeCPUs {
 // exclusiveCPUCount returns how many exclusive CPUs the static policy gives a container; 0 if it runs on shared
 // CPUs.
 func (a *attempt) exclusiveCPUCount(c container) int {
-	if !a.staticCPUs || !a.getsExclusive(c) || c.readsAsZero {
+	if !a.staticCPUs || !a.getsExclusive(c) || c.requestsReadAsZero {
 		return 0
 	}
 	return c.requests.wholeCPUs()
@@ -137,31 +137,33 @@ func (a *attempt) containerCPUHints(c container) []hints {
 	return a.cpuHints(a.reusableCPUs, need)
 }
 
-// podCPUHints returns the CPU manager's topology hints for the whole pod, bound to the CPUs that it has already;
-// nil if it needs no exclusive CPUs.
+// podCPUHints returns the CPU manager's topology hints for the whole pod: the sets of NUMA nodes that can provide its
+// exclusive CPUs. Each set must contain the CPUs that the pod has already. It returns nil if the pod needs no exclusive
+// CPUs.
 //
-// No hint fits if the exclusive containers use up the pod-level CPUs, or if a container has another number of CPUs than
-// it needs.
+// No set fits if the exclusive containers use up the pod-level CPUs, or if a container has more or fewer CPUs than it
+// needs.
 func (a *attempt) podCPUHints() []hints {
 	need := a.podCPUCount()
 	if need == 0 {
 		return nil
 	}
-	if own, assigned := a.held.cpus[holdings.WholePod]; assigned && a.restoresPodLevel && a.managesPodLevel() {
+	keepsPodLevelCPUs := a.restoresPodLevel && a.managesPodLevel()
+	if own, assigned := a.held.cpus[holdings.WholePod]; assigned && keepsPodLevelCPUs {
 		return a.assignedCPUHints(own, need)
 	}
 	if a.exhaustsSharedCPUs() {
 		return []hints{noHints(cpu)}
 	}
-	var ofContainers cpuset.CPUSet
+	var alreadyAssigned cpuset.CPUSet
 	for _, c := range a.pod.containers {
 		own, assigned := a.held.cpus[c.name]
 		if assigned && own.Size() != a.exclusiveCPUCount(c) {
 			return a.assignedCPUHints(own, a.exclusiveCPUCount(c))
 		}
-		ofContainers = ofContainers.Union(own)
+		alreadyAssigned = alreadyAssigned.Union(own)
 	}
-	return a.cpuHints(ofContainers, need)
+	return a.cpuHints(alreadyAssigned, need)
 }
 
 // assignedCPUHints returns the topology hints for a container or pod that requests need CPUs, and already has the CPUs
@@ -171,7 +173,7 @@ func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
 	if assigned.Size() == need {
 		return a.cpuHints(assigned, need)
 	}
-	if a.resizeGate {
+	if a.cpuResizeGate {
 		a.giveUp(fmt.Errorf("ckpt does not simulate a resize from %d to %d exclusive CPUs", assigned.Size(), need))
 	}
 	return []hints{noHints(cpu)}
@@ -181,29 +183,44 @@ func (a *attempt) assignedCPUHints(assigned cpuset.CPUSet, need int) []hints {
 // CPUs, and enough free ones for the rest. It prefers sets with as few nodes as an empty machine would need or, with
 // align-by-socket, as few sockets.
 func (a *attempt) cpuHints(assigned cpuset.CPUSet, need int) []hints {
-	required := a.countCPUs(assigned).nodes
-	free := a.free.cpus.byNode
-	minNodes := a.narrowestMatch(a.cpuNodes, func(m mask) bool { return m.sum(a.cpusByNode) >= int64(need) }).count()
-	minSockets := 0
-	if nodesPerSocket := a.cpuNodes.count() / max(1, a.machine.Sockets); nodesPerSocket > 0 && a.cpuOptions[optionBySocket] {
-		minSockets = (minNodes + nodesPerSocket - 1) / nodesPerSocket
-	}
+	assignedNodes := a.countCPUs(assigned).nodes
+	freeByNode := a.free.cpus.byNode
+	fitsIfEmpty := func(nodes mask) bool { return nodes.sum(a.cpusByNode) >= int64(need) }
+	minNodes := a.narrowestMatch(a.cpuNodes, fitsIfEmpty).count()
+	minSockets := a.socketsNeededFor(minNodes)
 	h := hints{
 		resource: cpu,
 		within:   a.cpuNodes,
-		possible: func(m mask) bool {
-			return a.cpuNodes.contains(m) && m.contains(required) && m.sum(free) >= int64(need-assigned.Size())
+		fitsOn: func(nodes mask) bool {
+			if !a.cpuNodes.contains(nodes) || !nodes.contains(assignedNodes) {
+				return false
+			}
+			return nodes.sum(freeByNode) >= int64(need-assigned.Size())
 		},
-		minimal: func(m mask) bool {
-			return m.count() == minNodes || (minSockets > 0 && a.socketsOf(m).Size() == minSockets)
+		hasMinimalSize: func(nodes mask) bool {
+			if nodes.count() == minNodes {
+				return true
+			}
+			return minSockets > 0 && a.socketsOf(nodes).Size() == minSockets
 		},
 	}
 	if assigned.IsEmpty() {
 		h.shortfall = func() string {
-			return describeShortfall(cpu, int64(need)*1000, slices.Max(free)*1000, slices.Max(a.cpusByNode)*1000)
+			mostFree, largest := slices.Max(freeByNode), slices.Max(a.cpusByNode)
+			return describeShortfall(cpu, int64(need)*1000, mostFree*1000, largest*1000)
 		}
 	}
 	return []hints{h}
+}
+
+// socketsNeededFor returns how many sockets it takes to provide this number of NUMA nodes. It returns 0 if sockets play
+// no part in alignment, because align-by-socket is off or the machine has more sockets than NUMA nodes.
+func (a *attempt) socketsNeededFor(nodeCount int) int {
+	nodesPerSocket := a.cpuNodes.count() / max(1, a.machine.Sockets)
+	if nodesPerSocket == 0 || !a.cpuOptions[optionBySocket] {
+		return 0
+	}
+	return (nodeCount + nodesPerSocket - 1) / nodesPerSocket // rounded up
 }
 
 // checkWholeCores applies full-pcpus-only to a request for need CPUs. It returns an SMTAlignmentError if need is not a
@@ -213,8 +230,8 @@ func (a *attempt) checkWholeCores(need int) *Rejection {
 	switch {
 	case !a.cpuOptions[OptionWholeCores]:
 		return nil
-	case need%a.threads != 0:
-		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threads, need)
+	case need%a.threadsPerCore != 0:
+		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threadsPerCore, need)
 	case need > a.free.cpus.onUnreservedCores:
 		detail = fmt.Sprintf("%s needs %s on whole cores, with only %d free",
 			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.onUnreservedCores)
@@ -224,15 +241,17 @@ func (a *attempt) checkWholeCores(need int) *Rejection {
 	return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
 }
 
-// assignCPUs gives a container its exclusive CPUs, unless it has them already, and updates what later
-// containers may reuse. Older releases check full-pcpus-only even for a container that has its CPUs.
+// assignCPUs gives a container its exclusive CPUs, unless it has them already, and updates which CPUs later containers
+// of the pod may reuse. It returns a rejection if too few CPUs are free or full-pcpus-only is violated, and nil otherwise.
 func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 	need := a.exclusiveCPUCount(c)
 	if need == 0 {
 		return nil
 	}
 	own, assigned := a.held.cpus[c.name]
-	if !assigned || !a.keepsPartialCores {
+	// Releases before 1.37 check full-pcpus-only even for a container that has its CPUs.
+	skipsCoreCheck := assigned && a.keepsPartialCores
+	if !skipsCoreCheck {
 		if r := a.checkWholeCores(need); r != nil {
 			return r
 		}
@@ -252,49 +271,60 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 	return nil
 }
 
-// takeCPUs assigns need free or reusable CPUs to the container name, and returns them. It takes those of the given NUMA
-// nodes first or, with align-by-socket, those of these nodes' sockets. If there are too few, it assigns none and
-// returns a rejection.
+// takeCPUs assigns need free or reusable CPUs to the container called name, and returns them. It prefers the CPUs that
+// are near the given NUMA nodes. If there are too few CPUs in all, it assigns none and returns a rejection.
 func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *Rejection) {
+	const anyNodes mask = 0
 	usable := a.free.cpus.set.Union(a.reusableCPUs)
-	sockets := a.socketsOf(nodes)
-	isNear := func(id int) bool {
-		if a.cpuOptions[optionBySocket] {
-			return sockets.Contains(a.places[id].socket)
-		}
-		return nodes&(1<<a.places[id].node) != 0
-	}
-	near := cpuset.New(slices.DeleteFunc(usable.UnsortedList(), func(id int) bool { return !isNear(id) })...)
-	own := a.selectCPUs(near, min(need, near.Size()), nodes)
-	own = own.Union(a.selectCPUs(usable.Difference(own), need-own.Size(), 0))
+	near := a.cpusNear(nodes, usable)
+	fromNear := a.selectCPUs(near, min(need, near.Size()), nodes)
+	fromElsewhere := a.selectCPUs(usable.Difference(fromNear), need-fromNear.Size(), anyNodes)
+	own := fromNear.Union(fromElsewhere)
 	if own.Size() < need {
 		detail := fmt.Sprintf("it needs %s for its exclusive use, with only %d free", formatAmount(cpu, int64(need)*1000), usable.Size())
 		return own, a.rejectForShortage(cpu, detail)
 	}
 	a.free.cpus = a.countCPUs(a.free.cpus.set.Difference(own))
-	a.tookFromPool = true
+	a.madeNewAssignment = true
 	a.held.cpus = withEntry(a.held.cpus, name, own)
 	return own, nil
 }
 
-// selectCPUs picks count CPUs out of from as the static policy does, without assigning them. From 1.38 on,
-// distribute-cpus-across-numa spreads them over at least as many NUMA nodes as hint has. It returns none if there are
-// too few, or if the simulation gives up.
-func (k *Kubelet) selectCPUs(from cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
+// cpusNear returns those of cpus that are in the given NUMA nodes. With align-by-socket, it returns those in the sockets
+// of these nodes instead.
+func (a *attempt) cpusNear(nodes mask, cpus cpuset.CPUSet) cpuset.CPUSet {
+	sockets := a.socketsOf(nodes)
+	isFar := func(id int) bool {
+		if a.cpuOptions[optionBySocket] {
+			return !sockets.Contains(a.places[id].socket)
+		}
+		return !nodes.has(a.places[id].node)
+	}
+	return cpuset.New(slices.DeleteFunc(cpus.UnsortedList(), isFar)...)
+}
+
+// selectCPUs picks count CPUs out of available as the static policy does, without assigning them. It returns an empty
+// set if there are too few, or if the simulation gives up.
+//
+// hint is the NUMA nodes that the topology manager has chosen. From 1.38 on, distribute-cpus-across-numa spreads the CPUs
+// over at least that many nodes.
+func (k *Kubelet) selectCPUs(available cpuset.CPUSet, count int, hint mask) cpuset.CPUSet {
 	if count == 0 || !k.spendEffort(effortPerCPU*len(k.places)) {
 		return cpuset.New()
 	}
-	if !k.spreadsOverHint {
-		hint = 0
+	minNodes := 0
+	if k.spreadsOverHint {
+		minNodes = hint.count()
 	}
-	set, err := k.selector().Select(from, count, hint.count())
-	k.giveUp(err)
-	return set
+	selected, err := k.selector().Select(available, count, minNodes)
+	if err != nil {
+		k.giveUp(err)
+	}
+	return selected
 }
 
-// assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers. Each container with
-// exclusive CPUs gets a part, and the others share the rest. It returns a rejection if the CPUs cannot be assigned, and
-// nil otherwise.
+// assignPodCPUs assigns CPUs to the pod as a whole, and divides them among its containers. It returns a rejection if the
+// CPUs cannot be assigned, and nil otherwise.
 //
 // It does nothing if the pod needs no exclusive CPUs, or if it has pod-level CPUs already and this release keeps them
 // after a restart.
@@ -310,15 +340,23 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 	if r := a.checkWholeCores(need); r != nil {
 		return r
 	}
-	shared, r := a.takeCPUs(holdings.WholePod, need, aligned().nodes)
+	podCPUs, r := a.takeCPUs(holdings.WholePod, need, aligned().nodes)
 	if r != nil {
 		return r
 	}
+	a.dividePodCPUs(podCPUs, aligned)
+	return nil
+}
+
+// dividePodCPUs divides the CPUs of a pod among its containers, and stores the result in a.held. Each container that
+// needs exclusive CPUs gets a part, and the other containers share the rest.
+func (a *attempt) dividePodCPUs(podCPUs cpuset.CPUSet, aligned alignment) {
+	shared := podCPUs
 	for _, c := range a.pod.containers {
 		own := shared
-		if n := a.exclusiveCPUCount(c); n > 0 {
-			own = a.selectCPUs(shared, n, aligned().nodes)
-			if c.role != inventory.Init {
+		if count := a.exclusiveCPUCount(c); count > 0 {
+			own = a.selectCPUs(shared, count, aligned().nodes)
+			if c.role != inventory.Init { // an init container ends, so its CPUs stay available
 				shared = shared.Difference(own)
 			}
 		}
@@ -330,5 +368,4 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 			a.held.cpus = withEntry(a.held.cpus, c.name, shared)
 		}
 	}
-	return nil
 }

@@ -43,6 +43,11 @@ func devicesExcept(devices, excluded []device) []device {
 	return slices.DeleteFunc(slices.Clone(devices), func(d device) bool { return drop[d.id] })
 }
 
+// unionOfDevices returns a new list with the devices of both lists. A device that is in both appears once.
+func unionOfDevices(first, second []device) []device {
+	return append(devicesExcept(first, second), second...)
+}
+
 // requestedDeviceResources returns the requested resources that the device checkpoint knows, sorted.
 func (k *Kubelet) requestedDeviceResources(requests amounts) (names []kubelet.ResourceName) {
 	for name := range k.devices {
@@ -60,99 +65,117 @@ func (a *attempt) podDeviceHints() []hints {
 	own := devicesByResource{}
 	for _, byResource := range a.held.devices {
 		for name, devices := range byResource {
-			own[name] = append(devicesExcept(own[name], devices), devices...)
+			own[name] = unionOfDevices(own[name], devices)
 		}
 	}
 	return a.deviceHints(a.pod.totalRequests(), own)
 }
 
 // deviceHints returns the device manager's topology hints for each requested resource whose devices have NUMA affinity.
-// There are none before the plugins have registered.
-//
-// A hint must cover the devices that are assigned already, or else those reusable from init containers. If the number
-// assigned is not the one requested, no hint fits.
+// assigned are the devices that the container or pod has already. There are no hints before the device plugins have
+// registered.
 func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all []hints) {
 	for _, name := range a.requestedDeviceResources(requests) {
-		need := requests[name]
-		within := nodesOf(a.devices[name])
-		if a.noPlugins || within == 0 {
-			continue
+		hasAffinity := nodesOf(a.devices[name]) != 0
+		if hasAffinity && !a.noPlugins {
+			all = append(all, a.hintsForDeviceResource(name, requests[name], assigned[name]))
 		}
-		if !a.narrowsDeviceHints {
-			within = a.allNodes()
-		}
-		free, required := a.free.devices[name], a.reusableDevices[name]
-		if len(assigned[name]) > 0 {
-			free, required = nil, assigned[name]
-			if int64(len(required)) != need {
-				all = append(all, noHints(name))
-				continue
-			}
-		}
-		effortPerCount := len(a.devices[name]) / cheapChecksPerStep
-		minNodes := a.narrowestMatch(within, func(m mask) bool {
-			return a.spendEffort(effortPerCount) && countDevicesOn(a.devices[name], m) >= need
-		}).count()
-		h := hints{
-			resource: name,
-			within:   within,
-			possible: func(m mask) bool {
-				if !within.contains(m) || !a.spendEffort(effortPerCount) {
-					return false
-				}
-				// m must have all required devices whose NUMA nodes are known, and enough free ones for the rest.
-				covered := countDevicesOn(required, m)
-				return covered == countDevicesOn(required, within) && covered+countDevicesOn(free, m) >= need
-			},
-			minimal: func(m mask) bool { return m.count() == minNodes },
-		}
-		if len(required) == 0 {
-			h.shortfall = func() string { return a.deviceShortfall(name, need) }
-		}
-		all = append(all, h)
 	}
 	return all
 }
 
-// assignDevices gives a container the devices that it requests, unless it has them already, and updates what later
-// containers may reuse. Until the device plugins have registered, the kubelet rejects a container that it considers
-// stopped, even if that container has its devices.
+// hintsForDeviceResource returns the topology hints for a request of need devices of one resource.
+//
+// If devices are assigned already, a set of NUMA nodes must contain them, and no set fits unless they are exactly need.
+// Otherwise a set must contain the devices that are reusable from init containers, and enough free devices for the rest.
+func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, assigned []device) hints {
+	free, required := a.free.devices[name], a.reusableDevices[name]
+	if len(assigned) > 0 {
+		if int64(len(assigned)) != need {
+			return noHints(name)
+		}
+		free, required = nil, assigned
+	}
+	searched := a.allNodes()
+	if a.narrowsDeviceHints { // from 1.36 on, hints name only the NUMA nodes that have such devices
+		searched = nodesOf(a.devices[name])
+	}
+	countingEffort := len(a.devices[name]) / cheapChecksPerStep
+	fitsIfAllFree := func(nodes mask) bool {
+		return a.spendEffort(countingEffort) && countDevicesOn(a.devices[name], nodes) >= need
+	}
+	minNodes := a.narrowestMatch(searched, fitsIfAllFree).count()
+	h := hints{
+		resource: name,
+		within:   searched,
+		fitsOn: func(nodes mask) bool {
+			if !searched.contains(nodes) || !a.spendEffort(countingEffort) {
+				return false
+			}
+			covered := countDevicesOn(required, nodes)
+			coversRequired := covered == countDevicesOn(required, searched) // devices without known nodes do not count
+			return coversRequired && covered+countDevicesOn(free, nodes) >= need
+		},
+		hasMinimalSize: func(nodes mask) bool { return nodes.count() == minNodes },
+	}
+	if len(required) == 0 {
+		h.shortfall = func() string { return a.deviceShortfall(name, need) }
+	}
+	return h
+}
+
+// assignDevices gives a container the devices that it requests, unless it has them already, and updates which devices
+// later containers of the pod may reuse. It returns a rejection, or nil.
+//
+// Until the device plugins have registered, the kubelet rejects a container that it considers stopped, even if the
+// container has its devices.
 func (a *attempt) assignDevices(c container, aligned alignment) *Rejection {
 	for _, name := range a.requestedDeviceResources(c.requests) {
-		own := a.held.devices[c.name][name]
 		if a.noPlugins && (c.stopped || c.mayLookStopped) {
 			return rejectForLatePlugin(c, name)
 		}
-		if own == nil {
-			// The kubelet prefers reusable devices, and then aligned ones. Within each group, the plugin or chance
-			// decides.
-			nodes := aligned().nodes
-			free := a.free.devices[name]
-			near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
-			candidates := slices.Concat(a.reusableDevices[name], near, devicesExcept(free, near))
-			if int64(len(candidates)) < c.requests[name] {
-				return a.rejectForDevices(name, c.requests[name], len(candidates))
+		if a.held.devices[c.name][name] == nil {
+			if r := a.takeDevices(c, name, aligned().nodes); r != nil {
+				return r
 			}
-			// The simulation takes the first candidates. A plugin may take others, so record where those can be.
-			eligible := candidates
-			if preferred := len(a.reusableDevices[name]) + len(near); int64(preferred) >= c.requests[name] {
-				eligible = candidates[:preferred]
-			}
-			a.deviceSources = withEntry(a.deviceSources, c.name, a.deviceSources[c.name]|nodesOf(eligible))
-			own = candidates[:c.requests[name]]
-			a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, own))
-			a.tookFromPool = true
-			a.held.devices = withEntry(a.held.devices, c.name, withEntry(a.held.devices[c.name], name, own))
 		}
-		if c.role != inventory.Init && len(a.reusableDevices[name]) == 0 {
-			continue // it neither reuses devices nor leaves any
-		}
-		reusable := devicesExcept(a.reusableDevices[name], own)
+		// The devices of an init container become reusable. Those of any other container stop being reusable.
+		own, reusable := a.held.devices[c.name][name], a.reusableDevices[name]
 		if c.role == inventory.Init {
-			reusable = append(reusable, own...)
+			a.reusableDevices = withEntry(a.reusableDevices, name, unionOfDevices(reusable, own))
+		} else if len(reusable) > 0 {
+			a.reusableDevices = withEntry(a.reusableDevices, name, devicesExcept(reusable, own))
 		}
-		a.reusableDevices = withEntry(a.reusableDevices, name, reusable)
 	}
+	return nil
+}
+
+// takeDevices assigns to a container as many devices of one resource as it requests. It returns a rejection if there are
+// too few, and nil otherwise.
+//
+// Like the kubelet, it prefers devices that are reusable from init containers, and then those on the given NUMA nodes.
+func (a *attempt) takeDevices(c container, name kubelet.ResourceName, nodes mask) *Rejection {
+	need := c.requests[name]
+	free, reusable := a.free.devices[name], a.reusableDevices[name]
+	near := slices.DeleteFunc(slices.Clone(free), func(d device) bool { return d.nodes&nodes == 0 })
+	far := devicesExcept(free, near)
+	candidates := slices.Concat(reusable, near, far)
+	if int64(len(candidates)) < need {
+		return a.rejectForDevices(name, need, len(candidates))
+	}
+
+	// The simulation takes the first candidates. A real plugin may take others, so record on which nodes those can be.
+	possibleNodes := nodesOf(reusable) | nodesOf(near)
+	if int64(len(reusable)+len(near)) < need {
+		possibleNodes |= nodesOf(far)
+	}
+	a.possibleDeviceNodes = withEntry(a.possibleDeviceNodes, c.name, a.possibleDeviceNodes[c.name]|possibleNodes)
+
+	taken := candidates[:need]
+	a.free.devices = withEntry(a.free.devices, name, devicesExcept(free, taken))
+	a.madeNewAssignment = true
+	ofContainer := withEntry(a.held.devices[c.name], name, taken)
+	a.held.devices = withEntry(a.held.devices, c.name, ofContainer)
 	return nil
 }
 

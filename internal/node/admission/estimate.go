@@ -30,22 +30,21 @@ const (
 	defaultThreshold = 100 << 20
 )
 
-// UnknownOfUnrecordedMemory returns a reason if the running pods seem to request more memory than is allocatable now,
-// and "" otherwise.
+// UnknownOfUnrecordedMemory returns why it is unknown whether all pods still fit, if an estimate of their unrecorded
+// memory requests exceeds what is allocatable now. Otherwise it returns "".
 //
 // Running pods do not necessarily fit. Hugepages may have been added since they were admitted, and a kubelet that
 // starts with a larger reservation may still admit pods according to the old one.
-//
-// It also returns "" if no request has to be estimated, if no more than the default eviction threshold is withheld from
-// pods, or if the known requests alone are too large.
 func (k *Kubelet) UnknownOfUnrecordedMemory() string {
-	allocatable := k.room.allocatable[memory]
+	allocatable := k.allocatable[memory]
+	// If no more than the default eviction threshold is withheld from pods, allocatable memory is assumed not to have shrunk.
 	mayHaveShrunk := allocatable < inventory.ClampAmount(k.machine.MemoryCapacity)-defaultThreshold
 	if !mayHaveShrunk || !slices.ContainsFunc(k.residents, k.needsMemoryEstimate) {
 		return ""
 	}
 	suspected := k.totalMemoryEstimate().suspected
-	isKnownToExceed := k.totalRequestBounds().least[memory] > allocatable // rejectOvercommitted reports that
+	// If the known requests alone are too large, nothing is unknown: rejectOvercommitted reports the rejected pods.
+	isKnownToExceed := k.totalRequestBounds().least[memory] > allocatable
 	if suspected <= allocatable || isKnownToExceed {
 		return ""
 	}
@@ -71,60 +70,70 @@ func (k *Kubelet) totalMemoryEstimate() (total memoryEstimate) {
 // containers, because no better source exists. It is false if the pod may have pod-level requests, which those records
 // do not show.
 func (k *Kubelet) needsMemoryEstimate(r *resident) bool {
-	if r.Spec != nil || r.IsAllocated() || r.Observed == nil || k.podLevelGate {
+	isRecorded := r.Spec != nil || r.IsAllocated()
+	if isRecorded || r.Observed == nil || k.podLevelGate {
 		return false
 	}
-	return r.Observed.Memory == 0 && r.Observed.Unknown == "" && r.HasRunningContainer()
+	cgroupHasLimit := r.Observed.Memory != 0 // which is a better source
+	containersReadable := r.Observed.Unknown == ""
+	return !cgroupHasLimit && containersReadable && r.HasRunningContainer()
 }
 
 // estimatePodMemory estimates a pod's memory request as a likely amount and an upper bound. It adds up the estimates
-// for all containers except init containers.
-//
-// Init containers run before the others, so the largest can only raise the upper bound. One whose request has no known
-// bound is assumed to request usualRequest. A BestEffort pod requests nothing.
+// for all containers except init containers. Those run before the others, so the largest of them can only raise the
+// upper bound.
 func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
 	var largestInit int64
 	for _, c := range r.Containers {
-		own := k.estimateContainerMemory(c.Observed)
-		switch {
-		case c.Observed.OOMScoreAdj == running.BestEffortOOMScoreAdj:
-			return memoryEstimate{}
-		case c.Role != inventory.Init:
-			pod.add(own)
-		case own.most == maxAmount:
-			largestInit = max(largestInit, usualRequest)
-		default:
-			largestInit = max(largestInit, own.most)
+		if c.Observed.OOMScoreAdj == running.BestEffortOOMScoreAdj {
+			return memoryEstimate{} // a BestEffort pod requests nothing
 		}
+		own := k.estimateContainerMemory(c.Observed)
+		if c.Role != inventory.Init {
+			pod.add(own)
+			continue
+		}
+		if own.most == maxAmount { // no bound is known, so assume a usual one
+			own.most = usualRequest
+		}
+		largestInit = max(largestInit, own.most)
 	}
 	pod.most = max(pod.most, largestInit)
 	return pod
 }
 
-// estimateContainerMemory derives a container's memory request from its oom_score_adj, which the kubelet lowers by one
-// for each whole thousandth of the machine's memory that the container requests. Without that evidence it takes the
-// container's limit, which no request exceeds.
-//
-// Without a limit either, nothing is suspected. The upper bound is then usualRequest if oom_score_adj is negative, as
-// in a node-critical pod, and maxAmount otherwise.
+// estimateContainerMemory estimates a container's memory request as a likely amount and an upper bound. It uses the
+// container's oom_score_adj if that is one of a Burstable pod, and the container's limit, which no request exceeds.
 func (k *Kubelet) estimateContainerMemory(c running.Container) memoryEstimate {
 	limit := inventory.ClampAmount(c.Memory[string(memory)])
+	isBurstable := c.OOMScoreAdj > 0 && c.OOMScoreAdj < running.BestEffortOOMScoreAdj
 	switch {
-	case c.OOMScoreAdj > 0 && c.OOMScoreAdj < running.BestEffortOOMScoreAdj:
-		thousandths := int64(running.BestEffortOOMScoreAdj - c.OOMScoreAdj)
-		step := inventory.ClampAmount(k.machine.MemoryCapacity) / 1000
-		e := memoryEstimate{suspected: thousandths * step, most: (thousandths + 1) * (step + 1)}
-		if thousandths == 1 { // smaller requests get this value too, to set them apart from BestEffort pods
-			e.suspected = 0
-		}
+	case isBurstable:
+		estimate := estimateFromOOMScore(int64(c.OOMScoreAdj), inventory.ClampAmount(k.machine.MemoryCapacity))
 		if limit > 0 {
-			e.suspected, e.most = min(e.suspected, limit), min(e.most, limit)
+			estimate.suspected = min(estimate.suspected, limit)
+			estimate.most = min(estimate.most, limit)
 		}
-		return e
+		return estimate
 	case limit > 0:
 		return memoryEstimate{suspected: limit, most: limit}
-	case c.OOMScoreAdj < 0:
+	case c.OOMScoreAdj < 0: // a node-critical pod has this score regardless of its requests
 		return memoryEstimate{most: usualRequest}
 	}
-	return memoryEstimate{most: maxAmount}
+	return memoryEstimate{most: maxAmount} // nothing is known
+}
+
+// estimateFromOOMScore derives the memory request of a container in a Burstable pod from its oom_score_adj. The kubelet
+// lowers that score by one for each whole thousandth of the machine's memory (capacity) that the container requests.
+func estimateFromOOMScore(score, capacity int64) memoryEstimate {
+	thousandths := running.BestEffortOOMScoreAdj - score
+	bytesPerThousandth := capacity / 1000
+	estimate := memoryEstimate{
+		suspected: thousandths * bytesPerThousandth,
+		most:      (thousandths + 1) * (bytesPerThousandth + 1), // both factors were rounded down
+	}
+	if thousandths == 1 { // smaller requests get this score too, to set them apart from BestEffort pods
+		estimate.suspected = 0
+	}
+	return estimate
 }

@@ -41,7 +41,7 @@ func TestUnrecordedMemoryRequests(t *testing.T) {
 		{"node-critical, without room", limitedTo(0, running.ProtectedOOMScoreAdj), "15Gi", false, true},
 	} {
 		n := withContainers(t, c.container, c.container)
-		before := started(t, n.Input).room
+		before := Room{allocatable: started(t, n.Input).allocatable}
 		n.Config.KubeReserved = map[string]string{"memory": c.reserved}
 		k := started(t, n.Input)
 		if why := k.UnknownOfUnrecordedMemory(); (why != "") != c.doubtedAsItIs {

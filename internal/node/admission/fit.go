@@ -49,26 +49,14 @@ type Placement struct {
 // that this kubelet reports, or nil if it was not asked. The verdict is Unknown if it depends on a device plugin's
 // choice, or on requests that the node does not record.
 func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
-	k = new(*k) // a copy, since its devices are replaced below
+	k = new(*k) // a copy, since applyReport replaces its devices
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
 	used := k.totalRequestBounds()
-	var unchecked []string
-	if !k.podsKnown {
-		unchecked = append(unchecked, "which pods are still running (ckpt counted every pod in the state files)")
-	}
 	requests := pod.totalRequests()
 	free.devices = k.applyReport(reported, free.devices)
-	for _, name := range requests.sortedNames() {
-		_, hasPlugin := k.devices[name]
-		switch {
-		case !hasPlugin && inventory.IsExtended(name):
-			k.giveUp(fmt.Errorf("no device plugin on this node has registered %s", name))
-		case !hasPlugin && name != cpu && name != podCount && !isMemory(name):
-			unchecked = append(unchecked, "the request for "+string(name))
-		case hasPlugin && reported[string(name)] == nil && k.deviceAffinityMayMatter(name, requests[name], free):
-			k.giveUp(fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name))
-		}
+	if err := checkDevicesKnown(k, requests, reported, free); err != nil {
+		k.giveUp(err)
 	}
 	fit := k.tryNewPod(pod, free, used.least)
 	if names := k.requestedDeviceResources(requests); names != nil {
@@ -77,7 +65,8 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 			slices.Reverse(free.devices[name])
 		}
 		reversed := k.tryNewPod(pod, free, used.least)
-		k.mergeDeviceNodes(fit.Containers, reversed.Containers, reported != nil)
+		nodesKnown := reported != nil
+		k.mergeDeviceNodes(fit.Containers, reversed.Containers, nodesKnown)
 		if reversed.Verdict != fit.Verdict || !reflect.DeepEqual(reversed.Containers, fit.Containers) {
 			k.giveUp(fmt.Errorf("the result depends on which %s devices the device plugin chooses", names[0]))
 		}
@@ -90,8 +79,40 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 		fit.Verdict = Unknown
 		fit.Why = "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
 	}
-	fit.Unchecked = unchecked
+	fit.Unchecked = listUnchecked(k, requests)
 	return fit
+}
+
+// checkDevicesKnown returns an error if too little is known of the devices that a new pod requests to simulate its
+// admission. reported are the devices that the running kubelet reports, or nil if it was not asked.
+func checkDevicesKnown(k *Kubelet, requests amounts, reported holdings.DeviceNodes, free pool) error {
+	for _, name := range requests.sortedNames() {
+		_, hasPlugin := k.devices[name]
+		if !hasPlugin && inventory.IsExtended(name) {
+			return fmt.Errorf("no device plugin on this node has registered %s", name)
+		}
+		nodesUnknown := hasPlugin && reported[string(name)] == nil
+		if nodesUnknown && k.deviceAffinityMayMatter(name, requests[name], free) {
+			return fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name)
+		}
+	}
+	return nil
+}
+
+// listUnchecked returns phrases for what the verdict on a new pod with these requests does not cover, such as a request
+// for ephemeral storage.
+func listUnchecked(k *Kubelet, requests amounts) (unchecked []string) {
+	if !k.podsKnown {
+		unchecked = append(unchecked, "which pods are still running (ckpt counted every pod in the state files)")
+	}
+	for _, name := range requests.sortedNames() {
+		_, hasPlugin := k.devices[name]
+		isSimulated := name == cpu || name == podCount || isMemory(name) || hasPlugin
+		if !isSimulated {
+			unchecked = append(unchecked, "the request for "+string(name))
+		}
+	}
+	return unchecked
 }
 
 // mergeDeviceNodes takes two possible placements a and b of the same pod's containers. It sets each container's
@@ -108,35 +129,43 @@ func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 	}
 }
 
-// deviceAffinityMayMatter reports whether admitting a request for devices may depend on the NUMA nodes of the free
-// ones: the topology manager aligns, enough devices are free, and this kind of device has NUMA affinity or may have it.
+// deviceAffinityMayMatter reports whether the admission of a request for devices may depend on the NUMA nodes of the
+// free devices.
 func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int64, free pool) bool {
-	aligns := k.policy != noPolicy && len(k.machine.Nodes) > 1
+	alignsToNUMA := k.policy != noPolicy && len(k.machine.Nodes) > 1
 	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
 	// The kubelet's file has the NUMA nodes of assigned devices only, so nothing is known while all are free.
-	affinityUnknown := len(k.devices[name]) == len(k.initial.devices[name])
+	affinityUnknown := len(k.devices[name]) == len(k.freeAtStart.devices[name])
 	hasAffinity := nodesOf(k.devices[name]) != 0
-	return aligns && enoughFree && (hasAffinity || affinityUnknown)
+	return alignsToNUMA && enoughFree && (hasAffinity || affinityUnknown)
 }
 
 // applyReport updates the NUMA nodes and the health of k's devices from the running kubelet's report, because the
 // device checkpoint lags behind when a plugin stops. It returns the healthy devices in free, with their NUMA nodes.
 func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResource) devicesByResource {
-	all, healthy, offered := devicesByResource{}, devicesByResource{}, devicesByResource{}
+	all, healthy, freeAndHealthy := devicesByResource{}, devicesByResource{}, devicesByResource{}
 	for name := range k.devices {
-		withNodes := func(devices []device) (located []device) {
-			for _, d := range devices {
-				located = append(located, device{d.id, d.nodes | k.maskOf(reported[string(name)][d.id]...)})
-			}
-			return located
-		}
-		all[name] = withNodes(k.devices[name])
-		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), func(d device) bool { return reported.IsUnhealthy(string(name), d.id) })
+		nodesByID := reported[string(name)]
+		all[name] = withReportedNodes(k, k.devices[name], nodesByID)
+
+		isUnhealthy := func(d device) bool { return reported.IsUnhealthy(string(name), d.id) }
+		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), isUnhealthy)
+
 		unhealthy := devicesExcept(free[name], healthy[name])
-		offered[name] = withNodes(devicesExcept(free[name], unhealthy))
+		usable := devicesExcept(free[name], unhealthy)
+		freeAndHealthy[name] = withReportedNodes(k, usable, nodesByID)
 	}
 	k.devices, k.healthy = all, healthy
-	return offered
+	return freeAndHealthy
+}
+
+// withReportedNodes returns a copy of devices in which each also has the NUMA nodes that nodesByID lists for its ID.
+func withReportedNodes(k *Kubelet, devices []device, nodesByID map[string][]int) (located []device) {
+	for _, d := range devices {
+		d.nodes |= k.maskOf(nodesByID[d.id]...)
+		located = append(located, d)
+	}
+	return located
 }
 
 // poolWithoutGonePods returns what is free once the assignments of pods that are gone are
@@ -148,12 +177,13 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 // poolWithout returns the CPUs, memory and devices that are free after some pods have released their assignments.
 // hasLeft selects those pods.
 func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
-	free := k.initial
+	free := k.freeAtStart
 	for _, r := range k.residents {
 		if !hasLeft(r) {
 			continue
 		}
-		free.cpus = k.countCPUs(free.cpus.set.Union(slices.Collect(maps.Values(r.held.cpus))...))
+		releasedCPUs := slices.Collect(maps.Values(r.held.cpus))
+		free.cpus = k.countCPUs(free.cpus.set.Union(releasedCPUs...))
 		_, hasPodEntry := r.held.memory[holdings.WholePod]
 		for name, own := range r.held.memory {
 			if name == holdings.WholePod || !hasPodEntry { // a pod's entry includes those of its containers
@@ -162,7 +192,7 @@ func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 		}
 		for _, container := range sorted.Keys(r.held.devices) {
 			for name, own := range r.held.devices[container] {
-				free.devices = withEntry(free.devices, name, append(devicesExcept(free.devices[name], own), own...))
+				free.devices = withEntry(free.devices, name, unionOfDevices(free.devices[name], own))
 			}
 		}
 	}
@@ -178,11 +208,12 @@ func (k *Kubelet) FitInTurn(pods []*Pod) []*Rejection {
 	rejections := make([]*Rejection, len(pods))
 	for i, pod := range pods {
 		a := attempt{Kubelet: k, pod: pod, free: free}
-		if r := a.fit(used).Rejection; r == nil {
+		rejection := a.fit(used).Rejection
+		if rejection == nil {
 			free = a.free
 			used.add(pod.totalRequests())
-		} else if k.err == nil {
-			rejections[i] = r
+		} else if k.err == nil { // k.err is set once the simulation has given up
+			rejections[i] = rejection
 		}
 	}
 	return rejections
@@ -197,23 +228,27 @@ func (k *Kubelet) NeverFits(uid string) bool {
 		return false
 	}
 	k.resetSimulation()
-	empty := k.poolWithout(func(*resident) bool { return true })
+	emptyNode := k.poolWithout(func(*resident) bool { return true })
 	// A new pod has no history, so clear what only applies after a restart.
-	asNew := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.readsAsZero = false, false, false })
+	asNew := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.requestsReadAsZero = false, false, false })
 	for _, pod := range asNew.specs {
-		rejection := k.tryNewPod(pod, empty, amounts{}).Rejection
-		// Too little is known of free devices to rely on a rejection, but one for full-pcpus-only does not depend on
-		// them.
-		if rejection == nil || (pod.NeedsDevices() && rejection.Cause != WholeCores) {
+		rejection := k.tryNewPod(pod, emptyNode, amounts{}).Rejection
+		if rejection == nil {
+			return false
+		}
+		// Too little is known of free devices. Only a rejection for full-pcpus-only is certain not to depend on them.
+		mayDependOnDevices := pod.NeedsDevices() && rejection.Cause != WholeCores
+		if mayDependOnDevices {
 			return false
 		}
 	}
-	return k.err == nil
+	return k.err == nil // false if the simulation has given up
 }
 
 // tryNewPod simulates the admission of a pod, given what is free and what the other pods request.
 func (k *Kubelet) tryNewPod(pod *Pod, free pool, used amounts) Fit {
-	return (&attempt{Kubelet: k, pod: pod, free: free}).fit(used)
+	a := attempt{Kubelet: k, pod: pod, free: free}
+	return a.fit(used)
 }
 
 // fit admits the attempt's pod, and then checks that its requests fit into the node's allocatable resources. used is
@@ -233,9 +268,10 @@ func (a *attempt) fit(used amounts) Fit {
 			return Fit{Verdict: Rejected, Rejection: k.rejectForTotal(name, used[name])}
 		}
 		if requests[name] > 0 {
-			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name),
-				Detail: fmt.Sprintf("the pod requests %s, but the node has only %s left to allocate",
-					formatAmount(name, requests[name]), formatAmount(name, max(0, k.room.allocatable[name]-used[name])))}}
+			left := max(0, k.allocatable[name]-used[name])
+			detail := fmt.Sprintf("the pod requests %s, but the node has only %s left to allocate",
+				formatAmount(name, requests[name]), formatAmount(name, left))
+			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}}
 		}
 	}
 	return Fit{Verdict: Admitted, Containers: a.placements()}
@@ -244,11 +280,12 @@ func (a *attempt) fit(used amounts) Fit {
 // placements returns the CPUs and NUMA nodes of each container of an admitted pod.
 func (a *attempt) placements() (all []Placement) {
 	for _, c := range a.pod.containers {
-		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: a.numaIDs(a.deviceSources[c.name])}
+		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: a.numaIDs(a.possibleDeviceNodes[c.name])}
 		for _, id := range a.held.cpus[c.name].UnsortedList() {
-			p.CPUNodes = append(p.CPUNodes, a.machine.Nodes[a.places[id].node].ID)
+			node := a.machine.Nodes[a.places[id].node]
+			p.CPUNodes = append(p.CPUNodes, node.ID)
 		}
-		p.CPUNodes = cpuset.New(p.CPUNodes...).List()
+		p.CPUNodes = cpuset.New(p.CPUNodes...).List() // sorted, and without duplicates
 		if own := a.held.memory[c.name]; len(own.sizes) > 0 {
 			p.MemoryNodes = a.numaIDs(own.nodes)
 		}

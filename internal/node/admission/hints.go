@@ -40,6 +40,9 @@ func (m mask) count() int { return bits.OnesCount64(uint64(m)) }
 // contains reports whether every NUMA node in o is also in m.
 func (m mask) contains(o mask) bool { return m&o == o }
 
+// has reports whether the NUMA node with this index is in the set.
+func (m mask) has(index int) bool { return m&(1<<index) != 0 }
+
 // each yields the indices of the NUMA nodes in the set, in ascending order.
 func (m mask) each(yield func(int) bool) {
 	for ; m != 0; m &= m - 1 { // clears the lowest bit
@@ -51,18 +54,26 @@ func (m mask) each(yield func(int) bool) {
 
 // sum adds up the values in byNode of the NUMA nodes in m; 0 if byNode is nil.
 func (m mask) sum(byNode []int64) (total int64) {
-	for ; m != 0 && byNode != nil; m &= m - 1 {
-		total += byNode[bits.TrailingZeros64(uint64(m))]
+	if byNode == nil {
+		return 0
+	}
+	for ; m != 0; m &= m - 1 { // clears the lowest bit
+		node := bits.TrailingZeros64(uint64(m))
+		total += byNode[node]
 	}
 	return total
 }
 
-// indexAmong returns a compact number for the part of m that lies inside within. The number has one bit for each NUMA
-// node of within, so it can index a table of all subsets. The AND of two such numbers is the number of their
-// intersection.
+// indexAmong numbers the subsets of the NUMA nodes in within from 0 upwards, so that they can index a table. It returns
+// the number of the subset that m has in common with within.
+//
+// The number has one bit for each node of within. So the AND of two numbers is the number of the intersection.
 func (m mask) indexAmong(within mask) (index int) {
-	for i := range within.each {
-		index = index<<1 | int(m>>i&1)
+	for node := range within.each {
+		index <<= 1
+		if m.has(node) {
+			index |= 1
+		}
 	}
 	return index
 }
@@ -70,17 +81,17 @@ func (m mask) indexAmong(within mask) (index int) {
 // hints are the topology hints for one resource: the sets of NUMA nodes that can provide it, and which of them are
 // preferred. A kubelet lists all these sets; here they are predicates, so that a search can stop at the first match.
 type hints struct {
-	resource kubelet.ResourceName
-	within   mask // the NUMA nodes whose subsets the kubelet tries
-	possible func(mask) bool
-	minimal  func(mask) bool // a possible set is preferred if it is as small as on an empty machine
+	resource       kubelet.ResourceName
+	within         mask // the NUMA nodes whose subsets the kubelet tries
+	fitsOn         func(mask) bool
+	hasMinimalSize func(mask) bool // a fitting set is preferred if it is as small as on an empty machine
 	// shortfall explains why no single NUMA node has enough. It is nil if the resource is already assigned.
 	shortfall func() string
 }
 
 // isPreferred reports whether the resource's manager prefers the set of NUMA nodes m: the resource fits there, and an
 // empty machine would need a set of the same size.
-func (h hints) isPreferred(m mask) bool { return h.minimal(m) && h.possible(m) }
+func (h hints) isPreferred(m mask) bool { return h.hasMinimalSize(m) && h.fitsOn(m) }
 
 // isPreferredByAll reports whether every resource prefers the set of NUMA nodes m.
 func isPreferredByAll(all []hints, m mask) bool {
@@ -95,7 +106,7 @@ func isPreferredByAll(all []hints, m mask) bool {
 // noHints returns hints that no set of NUMA nodes satisfies, so that the resource cannot be aligned.
 func noHints(resource kubelet.ResourceName) hints {
 	never := func(mask) bool { return false }
-	return hints{resource: resource, possible: never, minimal: never}
+	return hints{resource: resource, fitsOn: never, hasMinimalSize: never}
 }
 
 // affinity is the set of NUMA nodes that the topology manager has chosen, and whether that is a preferred one. If it is
@@ -105,8 +116,9 @@ type affinity struct {
 	preferred bool
 }
 
-// subsetsOf returns the non-empty subsets of some NUMA nodes, the smallest and then the lowest first. For more
-// than MaxNUMANodes nodes, or on a machine that a mask cannot hold, it gives up the simulation and returns nil.
+// subsetsOf returns the non-empty subsets of the NUMA nodes in within, sorted by size and then by their value as a bit
+// mask. The result is cached. If there are too many nodes to list their subsets, the simulation gives up, and the result
+// is nil.
 func (k *Kubelet) subsetsOf(within mask) []mask {
 	if within.count() > MaxNUMANodes || len(k.machine.Nodes) > maskBits {
 		k.giveUp(errTooManyNodes)
@@ -141,8 +153,8 @@ func (k *Kubelet) spendEffort(steps int) bool {
 	return k.err == nil
 }
 
-// narrowestMatch returns the first subset of within that matches, trying smaller sets first; 0 if none does or
-// the effort is used up.
+// narrowestMatch returns the smallest subset of the NUMA nodes in within for which matches is true. It returns the empty
+// mask if there is none, or if the simulation has exceeded its limit of work.
 func (k *Kubelet) narrowestMatch(within mask, matches func(mask) bool) mask {
 	for _, m := range k.subsetsOf(within) {
 		if !k.spendEffort(1) {
@@ -155,19 +167,24 @@ func (k *Kubelet) narrowestMatch(within mask, matches func(mask) bool) mask {
 	return 0
 }
 
-// bestMatch returns the smallest subset of within that matches; 0 if none does. Among sets of that
-// size, prefer-closest-numa-nodes takes the one with the least distance, and otherwise the first wins.
+// bestMatch returns the smallest subset of the NUMA nodes in within for which matches is true, or 0 if there is none.
+// Among sets of that size, the first wins. With the option prefer-closest-numa-nodes, the set whose nodes are closest to
+// each other wins instead.
 func (k *Kubelet) bestMatch(within mask, matches func(mask) bool) mask {
 	best := k.narrowestMatch(within, matches)
-	if !k.preferClosest || best.count() < 2 {
+	size := best.count()
+	if !k.preferClosest || size < 2 {
 		return best
 	}
-	for _, m := range k.subsetsOf(within) {
-		if !k.spendEffort(1) || m.count() > best.count() {
+	for _, candidate := range k.subsetsOf(within) { // sorted by size
+		if !k.spendEffort(1) || candidate.count() > size {
 			break
 		}
-		if m.count() == best.count() && matches(m) && k.totalDistance(m) < k.totalDistance(best) {
-			best = m
+		if candidate.count() < size || !matches(candidate) {
+			continue
+		}
+		if k.totalDistance(candidate) < k.totalDistance(best) {
+			best = candidate
 		}
 	}
 	return best
@@ -205,18 +222,18 @@ func (k *Kubelet) commonNodes(all []hints) mask {
 // It picks the smallest set of NUMA nodes that all resources prefer, which under single-numa-node must be one node. If
 // there is none, only best-effort admits the pod. Without any hints, all nodes count as preferred.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
-	single := k.policy == singleNUMANode
+	needsSingleNode := k.policy == singleNUMANode
 	nodes := k.allNodes()
 	if len(all) > 0 {
 		nodes = k.bestMatch(k.commonNodes(all), func(m mask) bool {
-			if single && m.count() != 1 {
+			if needsSingleNode && m.count() != 1 {
 				return false
 			}
 			return isPreferredByAll(all, m)
 		})
 	}
 	switch {
-	case single && nodes == k.allNodes(): // the kubelet treats this as no affinity
+	case needsSingleNode && nodes == k.allNodes(): // under this policy, the kubelet turns "all nodes" into "no affinity"
 		return affinity{preferred: true}, true
 	case nodes != 0:
 		return affinity{nodes: nodes, preferred: true}, true
@@ -227,56 +244,59 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 }
 
 // bestEffortAffinity returns the NUMA nodes that the best-effort policy picks if no set is preferred by all resources.
-// Resources that fit nowhere are ignored.
 //
-// Each candidate is the intersection of one hint from every resource. The policy picks the largest candidate that has
-// no more nodes than the most demanding resource needs. If there is none, it picks the smallest candidate, and without
-// any candidate it picks all nodes.
+// The candidates are the intersections of one topology hint from every resource. Resources that fit nowhere are ignored.
 func (k *Kubelet) bestEffortAffinity(all []hints) mask {
-	all = slices.DeleteFunc(slices.Clone(all), func(h hints) bool { return k.narrowestMatch(h.within, h.possible) == 0 })
+	fitsNowhere := func(h hints) bool { return k.narrowestMatch(h.within, h.fitsOn) == 0 }
+	all = slices.DeleteFunc(slices.Clone(all), fitsNowhere)
 	if k.err != nil || len(all) == 0 {
 		return k.allNodes()
 	}
 	common := k.commonNodes(all)
-	reached := make([]bool, 1<<common.count()) // the intersections for the resources so far, by indexAmong
-	width := 0                                 // how many nodes the most demanding resource needs
-	reached[common.indexAmong(common)] = true  // before the first resource, the only candidate is all of common
+	candidates := make([]bool, 1<<common.count()) // a flag for each subset of common
+	candidates[common.indexAmong(common)] = true  // before the first resource, the only candidate is all of common
+	mostNodesNeeded := 0                          // by any one resource
 	for _, h := range all {
-		width = max(width, k.narrowestMatch(h.within, h.possible).count())
-		reached = k.intersectWithHints(reached, h, common)
+		mostNodesNeeded = max(mostNodesNeeded, k.narrowestMatch(h.within, h.fitsOn).count())
+		candidates = k.intersectWithHints(candidates, h, common)
 	}
-	isReached := func(m mask) bool { return reached[m.indexAmong(common)] }
-	for ; width > 0; width-- {
-		if m := k.bestMatch(common, func(m mask) bool { return m.count() == width && isReached(m) }); m != 0 {
-			return m
+	isCandidate := func(m mask) bool { return candidates[m.indexAmong(common)] }
+
+	// The policy picks the largest candidate that has at most mostNodesNeeded nodes.
+	for size := mostNodesNeeded; size > 0; size-- {
+		isCandidateOfSize := func(m mask) bool { return m.count() == size && isCandidate(m) }
+		if best := k.bestMatch(common, isCandidateOfSize); best != 0 {
+			return best
 		}
 	}
-	if m := k.bestMatch(common, isReached); m != 0 {
-		return m
+	// If all candidates are larger, it picks the smallest. If there is none, it picks all nodes.
+	if smallest := k.bestMatch(common, isCandidate); smallest != 0 {
+		return smallest
 	}
 	return k.allNodes()
 }
 
-// intersectWithHints does one step of merging topology hints. It intersects each set of NUMA nodes in reached with each
+// intersectWithHints does one step of merging topology hints. It intersects each candidate set of NUMA nodes with each
 // set on which the resource of h fits, and returns the resulting sets.
 //
-// All these sets are subsets of common. reached and the result are tables with one flag for each subset, which is true
-// if the subset is included. [mask.indexAmong] numbers the subsets so that the AND of two indices is the index of their
-// intersection.
-func (k *Kubelet) intersectWithHints(reached []bool, h hints, common mask) []bool {
-	var possible []int
-	for _, m := range k.subsetsOf(h.within) {
-		if k.spendEffort(1) && h.possible(m) {
-			possible = append(possible, m.indexAmong(common))
+// candidates and the result have one flag for each subset of common, which is true if the subset is included.
+// [mask.indexAmong] numbers the subsets so that the AND of two indices is the index of their intersection.
+func (k *Kubelet) intersectWithHints(candidates []bool, h hints, common mask) []bool {
+	var hintIndices []int
+	for _, nodes := range k.subsetsOf(h.within) {
+		if k.spendEffort(1) && h.fitsOn(nodes) {
+			hintIndices = append(hintIndices, nodes.indexAmong(common))
 		}
 	}
-	next := make([]bool, len(reached))
-	for index, ok := range reached {
-		if ok && k.spendEffort(1+len(possible)/cheapChecksPerStep) {
-			for _, other := range possible {
-				next[index&other] = true
-			}
+	effortPerCandidate := 1 + len(hintIndices)/cheapChecksPerStep
+	intersections := make([]bool, len(candidates))
+	for index, isCandidate := range candidates {
+		if !isCandidate || !k.spendEffort(effortPerCandidate) {
+			continue
+		}
+		for _, hintIndex := range hintIndices {
+			intersections[index&hintIndex] = true
 		}
 	}
-	return next
+	return intersections
 }

@@ -98,9 +98,9 @@ func (n testNode) expect(want ...string) {
 }
 
 func TestEmptyStatus(t *testing.T) {
-	for release, readsZero := range map[string]bool{"1.32": false, "1.33": true, "1.34": true, "1.35": false, "1.37": false} {
+	for release, readsUnstartedAsZero := range map[string]bool{"1.32": false, "1.33": true, "1.34": true, "1.35": false, "1.37": false} {
 		ifZero := func(loss string) []string {
-			if readsZero {
+			if readsUnstartedAsZero {
 				return []string{loss}
 			}
 			return nil
@@ -235,7 +235,7 @@ func TestShrinkingRoom(t *testing.T) {
 		{"storage, which is not simulated", func(c *config.Config) { c.KubeReserved = map[string]string{"ephemeral-storage": "1Gi"} }, ""},
 	} {
 		n := weighted(t, 1)
-		before := started(t, n.Input).room
+		before := Room{allocatable: started(t, n.Input).allocatable}
 		c.change(&n.Config)
 		if got := started(t, n.Input).UnknownAfterShrinking(before); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("less of %s: got %q, want %q", c.name, got, c.want)
@@ -251,7 +251,7 @@ func TestShrinkingRoom(t *testing.T) {
 func TestBestEffortPodMayHaveOverhead(t *testing.T) {
 	n := weighted(t, 6, 0)
 	n.Running.Shared[1].MaxMilliCPU = 2
-	before := started(t, n.Input).room
+	before := Room{allocatable: started(t, n.Input).allocatable}
 	n.Config.ReservedSystemCPUs = "0-1"
 	if got := started(t, n.Input).UnknownAfterShrinking(before); got == "" {
 		t.Error("no CPU is left for overhead: got a certain answer, want an unknown one")

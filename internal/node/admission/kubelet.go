@@ -39,20 +39,20 @@ type Kubelet struct {
 	machine  *machine.Machine
 	selector func() cpualloc.Selector
 
-	room              Room
-	allocatableMemory memoryTable
-	devices           devicesByResource // all devices, free or assigned
-	healthy           devicesByResource // the devices that their plugins offer
-	initial           pool
-	residents         []*resident // sorted by UID
-	podsKnown         bool        // it is known which pods exist
-	initListed        bool        // allocated_pods_state lists init containers like all others
-	otherRelease      bool        // the start is an upgrade or a rollback
-	otherBinary       bool        // the binary has been replaced, so the release may have changed
-	otherHash         bool        // this release considers all containers of the previous release changed
-	statusesEmpty     bool        // the previous kubelet has written no requests into the statuses of pods
-	usesAllocations   bool        // pods are admitted according to allocated_pods_state, and resized according to actuated_pods_state
-	hasEmptyManager   bool        // the CPU or memory manager has a static policy, and no entries
+	allocatable          amounts // what all pods may request together
+	allocatableMemory    memoryTable
+	devices              devicesByResource // all devices, free or assigned
+	healthy              devicesByResource // the devices that their plugins offer
+	freeAtStart          pool
+	residents            []*resident // sorted by UID
+	podsKnown            bool        // it is known which pods exist
+	listsInitContainers  bool        // allocated_pods_state lists init containers like all others
+	releaseChanged       bool        // the start is an upgrade or a rollback
+	binaryReplaced       bool        // the binary has been replaced, so the release may have changed
+	containerHashChanged bool        // this release considers all containers of the previous release changed
+	statusesEmpty        bool        // the previous kubelet has written no requests into the statuses of pods
+	usesAllocations      bool        // pods are admitted according to allocated_pods_state, and resized according to actuated_pods_state
+	hasEmptyManager      bool        // the CPU or memory manager has a static policy, and no entries
 
 	subsets map[mask][]mask // the cached results of subsetsOf
 	effort  int
@@ -64,15 +64,15 @@ type settings struct {
 	staticCPUs, staticMemory bool // the managers' policies
 	cpuOptions               map[string]bool
 
-	policy        topologyPolicy
-	podScope      bool // the topology manager aligns whole pods, not single containers
-	preferClosest bool // its option prefer-closest-numa-nodes
-	scoresHints   bool // its option numa-allocation-strategy
+	policy                topologyPolicy
+	podScope              bool // the topology manager aligns whole pods, not single containers
+	preferClosest         bool // its option prefer-closest-numa-nodes
+	hasAllocationStrategy bool // its option numa-allocation-strategy
 
 	podLevelGate    bool // PodLevelResources
 	podManagersGate bool // PodLevelResourceManagers
 	inPlaceGate     bool // InPlacePodVerticalScaling
-	resizeGate      bool // exclusive CPUs can be resized in place
+	cpuResizeGate   bool // exclusive CPUs can be resized in place
 	recordsPodLevel bool // allocated_pods_state has pod-level requests
 }
 
@@ -81,18 +81,18 @@ func settingsOf(in *startup.Input, release string) settings {
 	c := in.SettingsIn(release)
 	strategy := c.TopologyManagerPolicyOptions["numa-allocation-strategy"]
 	return settings{
-		staticCPUs:      c.StaticCPU(),
-		staticMemory:    c.StaticMemory(),
-		cpuOptions:      enabledOptions(c.CPUManagerPolicyOptions),
-		policy:          topologyPolicy(c.TopologyManagerPolicy),
-		podScope:        c.PodScope(),
-		preferClosest:   enabledOptions(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
-		scoresHints:     strategy != "" && strategy != "none",
-		podLevelGate:    c.GateOn(startup.GatePodLevel),
-		podManagersGate: c.GateOn(kubelet.GatePodLevelResourceManagers),
-		recordsPodLevel: c.GateOn(startup.GatePodLevelResize),
-		inPlaceGate:     c.GateOn(startup.GateInPlaceResize),
-		resizeGate:      c.GateOn(kubelet.GateExclusiveCPUResize),
+		staticCPUs:            c.StaticCPU(),
+		staticMemory:          c.StaticMemory(),
+		cpuOptions:            enabledOptions(c.CPUManagerPolicyOptions),
+		policy:                topologyPolicy(c.TopologyManagerPolicy),
+		podScope:              c.PodScope(),
+		preferClosest:         enabledOptions(c.TopologyManagerPolicyOptions)["prefer-closest-numa-nodes"],
+		hasAllocationStrategy: strategy != "" && strategy != "none",
+		podLevelGate:          c.GateOn(startup.GatePodLevel),
+		podManagersGate:       c.GateOn(kubelet.GatePodLevelResourceManagers),
+		recordsPodLevel:       c.GateOn(startup.GatePodLevelResize),
+		inPlaceGate:           c.GateOn(startup.GateInPlaceResize),
+		cpuResizeGate:         c.GateOn(kubelet.GateExclusiveCPUResize),
 	}
 }
 
@@ -110,21 +110,23 @@ func enabledOptions(options map[string]string) map[string]bool {
 func New(in *startup.Input, start *startup.Result) *Kubelet {
 	reserved := cpulist.Set(start.ReservedCPUs)
 	k := &Kubelet{
-		rules:    rulesOf(start.Release, in.SettingsIn(start.Release).Version),
-		room:     RoomOf(in, start),
-		settings: settingsOf(in, start.Release),
-		machine:  &in.Machine,
-		subsets:  map[mask][]mask{},
-		layout:   newLayout(&in.Machine, reserved),
+		rules:       rulesOf(start.Release, in.SettingsIn(start.Release).Version),
+		allocatable: RoomOf(in, start).allocatable,
+		settings:    settingsOf(in, start.Release),
+		machine:     &in.Machine,
+		subsets:     map[mask][]mask{},
+		layout:      newLayout(&in.Machine, reserved),
 	}
 	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
-	if in.Previous != "" && in.Previous != start.Release {
-		k.otherRelease = true
-		k.otherHash = hashesImageOnly.Has(in.Previous) != hashesImageOnly.Has(start.Release)
-		k.statusesEmpty = !in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) && !writesStatus.Has(in.Previous)
+	if in.Previous != "" && in.Previous != start.Release { // an upgrade or a rollback
+		k.releaseChanged = true
+		k.containerHashChanged = hashesImageOnly.Has(in.Previous) != hashesImageOnly.Has(start.Release)
+		previousWroteRequests := in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) || writesStatus.Has(in.Previous)
+		k.statusesEmpty = !previousWroteRequests
 	}
-	k.otherBinary = in.Since.Binary
+	k.binaryReplaced = in.Since.Binary
 	k.usesAllocations = in.UsesAllocatedPods()
+
 	pods := heldByPod{}
 	k.staticCPUs = k.staticCPUs && start.CPU != nil
 	if k.staticCPUs {
@@ -137,7 +139,9 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 	if st := in.DeviceState(); st != nil {
 		k.readDevices(st, pods)
 	}
-	k.hasEmptyManager = (k.staticCPUs && len(start.CPU.Entries) == 0) || (k.staticMemory && len(start.Memory.Entries) == 0)
+	cpuManagerEmpty := k.staticCPUs && len(start.CPU.Entries) == 0
+	memoryManagerEmpty := k.staticMemory && len(start.Memory.Entries) == 0
+	k.hasEmptyManager = cpuManagerEmpty || memoryManagerEmpty
 	k.readPods(in, pods)
 	return k
 }
@@ -158,7 +162,8 @@ func (k *Kubelet) resetSimulation() {
 	}
 }
 
-// maskOf converts NUMA node IDs to a mask. IDs that the machine lacks are ignored.
+// maskOf converts NUMA node IDs to a mask, which has one bit for each index in k.machine.Nodes. IDs that the machine
+// lacks are ignored, and so are nodes beyond the size of a mask.
 func (k *Kubelet) maskOf(ids ...int) (m mask) {
 	for i, n := range k.machine.Nodes[:min(len(k.machine.Nodes), maskBits)] {
 		if slices.Contains(ids, n.ID) {
@@ -180,7 +185,7 @@ func (k *Kubelet) numaIDs(m mask) (ids []int) {
 // readCPUs loads the content of cpu_manager_state. The shared CPUs that are not reserved become the free ones, and each
 // entry is added to pods.
 func (k *Kubelet) readCPUs(st *kubelet.CPUState, reserved cpuset.CPUSet, pods heldByPod) {
-	k.initial.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
+	k.freeAtStart.cpus = k.countCPUs(cpulist.Set(st.DefaultCPUSet).Difference(reserved))
 	for e := range holdings.Entries(st) {
 		if k.restoresEntry(e) {
 			pods.getOrAdd(e.Pod).cpus[e.Container] = cpulist.Set(e.CPUs)
@@ -197,23 +202,23 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 // readMemory loads the content of memory_manager_state: the free and allocatable memory of each NUMA node. Each entry
 // is added to pods.
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
-	free := &k.initial.memory
+	free := &k.freeAtStart.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
 	for i, n := range k.machine.Nodes {
 		state := st.MachineState[n.ID]
 		if state == nil || i >= maskBits {
 			continue
 		}
-		free.groups[i] = k.maskOf(state.Cells...)
-		free.blocks[i] = int32(state.NumberOfAssignments)
-		for name, t := range state.MemoryMap {
+		free.groups[i] = k.maskOf(state.Cells...) // the NUMA nodes with which this node shares its assignments
+		free.blockCounts[i] = int32(state.NumberOfAssignments)
+		for name, table := range state.MemoryMap {
 			if free.bytes[name] == nil {
 				free.bytes[name] = make([]int64, len(k.machine.Nodes))
 				k.allocatableMemory[name] = make([]int64, len(k.machine.Nodes))
 			}
-			if t != nil {
-				free.bytes[name][i] = inventory.ClampAmount(t.Free)
-				k.allocatableMemory[name][i] = inventory.ClampAmount(t.Allocatable)
+			if table != nil {
+				free.bytes[name][i] = inventory.ClampAmount(table.Free)
+				k.allocatableMemory[name][i] = inventory.ClampAmount(table.Allocatable)
 			}
 		}
 	}
@@ -223,7 +228,7 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 		}
 		own := blocks{sizes: amounts(inventory.SizesOf(e.Memory))}
 		for _, b := range e.Memory {
-			own.nodes = k.maskOf(b.NUMAAffinity...)
+			own.nodes = k.maskOf(b.NUMAAffinity...) // the kubelet gives all blocks of a container the same nodes
 		}
 		pods.getOrAdd(e.Pod).memory[e.Container] = own
 	}
@@ -232,32 +237,26 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 // readDevices loads the content of the device checkpoint: which devices exist, which are healthy and which are free.
 // Each assignment is added to pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
-	assigned := map[kubelet.ResourceName]map[string]mask{}
-	sortedDevices := func(nodes map[string]mask) (all []device) {
-		for id, nodesOfDevice := range sorted.All(nodes) {
-			all = append(all, device{id, nodesOfDevice})
-		}
-		return all
-	}
+	assigned := map[kubelet.ResourceName]map[string]mask{} // the NUMA nodes of assigned devices, by resource and ID
 	for e := range holdings.Entries(st) {
 		name := kubelet.ResourceName(e.Resource)
-		own := map[string]mask{}
+		nodesByID := map[string]mask{}
 		for node, ids := range e.DeviceIDs {
 			for _, id := range ids {
-				own[id] |= k.maskOf(int(node))
+				nodesByID[id] |= k.maskOf(int(node))
 			}
 		}
 		byContainer := pods.getOrAdd(e.Pod).devices
-		byContainer[e.Container] = withEntry(byContainer[e.Container], name, sortedDevices(own))
+		byContainer[e.Container] = withEntry(byContainer[e.Container], name, sortedDevices(nodesByID))
 		if assigned[name] == nil {
 			assigned[name] = map[string]mask{}
 		}
-		maps.Copy(assigned[name], own)
+		maps.Copy(assigned[name], nodesByID)
 	}
-	k.devices, k.initial.devices = devicesByResource{}, devicesByResource{}
-	k.healthy = devicesByResource{}
-	for name, nodes := range assigned {
-		k.devices[name] = sortedDevices(nodes)
+
+	k.devices, k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}, devicesByResource{}
+	for name, nodesByID := range assigned {
+		k.devices[name] = sortedDevices(nodesByID)
 	}
 	for resource, ids := range st.RegisteredDevices {
 		name := kubelet.ResourceName(resource)
@@ -266,9 +265,18 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
 		}
 		k.healthy[name] = sortedDevices(registered)
-		k.initial.devices[name] = devicesExcept(k.healthy[name], k.devices[name])
-		k.devices[name] = append(k.devices[name], k.initial.devices[name]...)
+		free := devicesExcept(k.healthy[name], k.devices[name]) // so far, k.devices has only the assigned devices
+		k.freeAtStart.devices[name] = free
+		k.devices[name] = append(k.devices[name], free...)
 	}
+}
+
+// sortedDevices converts a map from device IDs to their NUMA nodes into a list of devices, sorted by ID.
+func sortedDevices(nodesByID map[string]mask) (all []device) {
+	for id, nodes := range sorted.All(nodesByID) {
+		all = append(all, device{id: id, nodes: nodes})
+	}
+	return all
 }
 
 // NeighbourWithOtherHash returns the adjacent release that hashes containers differently from this one, or "" if there
@@ -279,9 +287,10 @@ func NeighbourWithOtherHash(release string) string {
 	if at < 0 {
 		return ""
 	}
-	for _, other := range known[max(at-1, 0):min(at+2, len(known))] {
-		if hashesImageOnly.Has(other) != hashesImageOnly.Has(release) {
-			return other
+	for _, i := range []int{at - 1, at + 1} {
+		exists := i >= 0 && i < len(known)
+		if exists && hashesImageOnly.Has(known[i]) != hashesImageOnly.Has(release) {
+			return known[i]
 		}
 	}
 	return ""

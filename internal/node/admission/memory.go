@@ -18,9 +18,15 @@ type blocks struct {
 // memoryTable is bytes by type and NUMA node.
 type memoryTable map[kubelet.ResourceName][]int64
 
-// covers reports whether the table has enough of each needed type of memory on these NUMA nodes together. extra is
-// memory that may be used as well, such as what init containers leave.
-func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
+// covers reports whether the table has enough of each needed type of memory on these NUMA nodes together.
+func (t memoryTable) covers(nodes mask, need amounts) bool {
+	var noExtra amounts
+	return t.coversWith(nodes, need, noExtra)
+}
+
+// coversWith reports whether the table has enough of each needed type of memory on these NUMA nodes together, if extra
+// may be used as well. extra is memory such as that which init containers leave.
+func (t memoryTable) coversWith(nodes mask, need, extra amounts) bool {
 	for name, size := range need {
 		if nodes.sum(t[name])+extra[name] < size {
 			return false
@@ -32,17 +38,17 @@ func (t memoryTable) covers(nodes mask, need, extra amounts) bool {
 // freeMemory is the unassigned memory of each NUMA node, and the groups into which assignments have tied the nodes.
 type freeMemory struct {
 	bytes memoryTable
-	// blocks counts the memory blocks on each NUMA node. A node that has any belongs to the group of nodes of its
+	// blockCounts counts the memory blocks on each NUMA node. A node that has any belongs to the group of nodes of its
 	// latest block, and can be used only together with that group.
-	groups [maskBits]mask
-	blocks [maskBits]int32
+	groups      [maskBits]mask
+	blockCounts [maskBits]int32
 }
 
 // canCombine reports whether memory may be assigned on this set of NUMA nodes: each of them is unused,
 // or already belongs to a group of exactly these nodes.
 func (f *freeMemory) canCombine(nodes mask) bool {
 	for i := range nodes.each {
-		if f.blocks[i] > 0 && f.groups[i] != nodes {
+		if f.blockCounts[i] > 0 && f.groups[i] != nodes {
 			return false
 		}
 	}
@@ -55,40 +61,41 @@ func (f *freeMemory) canCombine(nodes mask) bool {
 func (f *freeMemory) reserve(b blocks, reused amounts) {
 	for name, size := range b.sizes {
 		size = max(0, size-reused[name])
-		left := slices.Clone(f.bytes[name])
+		freeByNode := slices.Clone(f.bytes[name])
 		for i := range b.nodes.each {
 			f.groups[i] = b.nodes
-			f.blocks[i]++
+			f.blockCounts[i]++
 			if size > 0 {
-				n := min(size, left[i])
-				left[i] -= n
-				size -= n
+				taken := min(size, freeByNode[i])
+				freeByNode[i] -= taken
+				size -= taken
 			}
 		}
-		f.bytes = withEntry(f.bytes, name, left)
+		f.bytes = withEntry(f.bytes, name, freeByNode)
 	}
 }
 
-// release returns b's memory to its NUMA nodes, the lowest first and each up to its allocatable amount.
+// release gives the memory blocks b back to their NUMA nodes. The blocks do not record how much came from each node, so
+// the lowest node is refilled first, up to its allocatable amount.
 func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 	for name, size := range b.sizes {
-		left := slices.Clone(f.bytes[name])
+		freeByNode := slices.Clone(f.bytes[name]) // nil if the machine has no memory of this type
 		for i := range b.nodes.each {
-			f.blocks[i]--
-			if left != nil {
-				n := min(size, allocatable[name][i]-left[i])
-				left[i] += n
-				size -= n
+			f.blockCounts[i]--
+			if freeByNode != nil {
+				returned := min(size, allocatable[name][i]-freeByNode[i])
+				freeByNode[i] += returned
+				size -= returned
 			}
 		}
-		f.bytes = withEntry(f.bytes, name, left)
+		f.bytes = withEntry(f.bytes, name, freeByNode)
 	}
 }
 
 // memoryNeed returns the memory and hugepages that the Static policy reserves for a container; nil if it gets no
 // guaranteed memory.
 func (a *attempt) memoryNeed(c container) amounts {
-	if !a.staticMemory || !a.getsExclusive(c) || c.readsAsZero {
+	if !a.staticMemory || !a.getsExclusive(c) || c.requestsReadAsZero {
 		return nil
 	}
 	return c.requests.memoryOnly()
@@ -108,8 +115,8 @@ func (a *attempt) podMemoryNeed() amounts {
 	return need
 }
 
-// containerMemoryHints returns the memory manager's topology hints for a container: its assigned NUMA nodes if it
-// has any, or else those with room.
+// containerMemoryHints returns the memory manager's topology hints for a container. If the container has memory already,
+// the hint is the NUMA nodes of that memory. Otherwise the hints are the sets of nodes with enough free memory.
 func (a *attempt) containerMemoryHints(c container) []hints {
 	if own, assigned := a.held.memory[c.name]; assigned {
 		return own.hintsFor(a.memoryNeed(c))
@@ -151,56 +158,58 @@ func (b blocks) hintsFor(need amounts) []hints {
 		return nil
 	}
 	same := func(m mask) bool { return m == b.nodes }
-	return []hints{{resource: memory, within: b.nodes, possible: same, minimal: same}}
+	return []hints{{resource: memory, within: b.nodes, fitsOn: same, hasMinimalSize: same}}
 }
 
-// memoryHints returns hints for the sets of NUMA nodes that have room for need, repeated for each type of memory.
-// If nothing fits there are none, so it is the memory manager that rejects the pod, not the topology manager.
+// memoryHints returns the memory manager's topology hints for a new assignment: the sets of NUMA nodes that have enough
+// free memory for need. Like the kubelet, it repeats the same hints for each type of memory.
+//
+// It returns nil if no set fits. The topology manager takes that for no preference, and the memory manager rejects the
+// pod later.
 func (a *attempt) memoryHints(need amounts) []hints {
 	if len(need) == 0 {
 		return nil
 	}
-	minNodes := a.narrowestMatch(a.allNodes(), func(m mask) bool { return a.allocatableMemory.covers(m, need, nil) }).count()
+	fitsIfEmpty := func(nodes mask) bool { return a.allocatableMemory.covers(nodes, need) }
+	minNodes := a.narrowestMatch(a.allNodes(), fitsIfEmpty).count()
 	h := hints{
 		resource: memory,
 		within:   a.allNodes(),
-		possible: func(m mask) bool {
-			return a.free.memory.canCombine(m) &&
-				a.free.memory.bytes.covers(m, need, a.reusableMemory[m]) &&
-				a.allocatableMemory.covers(m, need, nil)
+		fitsOn: func(nodes mask) bool {
+			return a.free.memory.canCombine(nodes) &&
+				a.free.memory.bytes.coversWith(nodes, need, a.reusableMemory[nodes]) &&
+				fitsIfEmpty(nodes)
 		},
-		minimal:   func(m mask) bool { return m.count() == minNodes },
-		shortfall: func() string { return a.memoryShortfall(need) },
+		hasMinimalSize: func(nodes mask) bool { return nodes.count() == minNodes },
+		shortfall:      func() string { return a.memoryShortfall(need) },
 	}
-	if a.narrowestMatch(h.within, h.possible) == 0 {
+	if a.narrowestMatch(h.within, h.fitsOn) == 0 {
 		return nil
 	}
 	return slices.Repeat([]hints{h}, len(need))
 }
 
-// takeMemory assigns memory to the container name on the chosen NUMA nodes, or on a wider set if they
-// have too little. It returns a rejection if no set will do, and assigns nothing on a machine that is
-// too large to simulate.
-//
-// Newer releases also refuse a set of several NUMA nodes if one of them is already in another group.
+// takeMemory assigns memory to the container called name. It uses the NUMA nodes that the topology manager has chosen,
+// or more nodes if those have too little. It returns a rejection if no set of nodes will do, and nil otherwise.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
 	if a.subsetsOf(a.allNodes()) == nil {
-		return nil // the answer is unknown
+		return nil // the machine has too many NUMA nodes, so the simulation has given up
 	}
 	nodes := chosen.nodes
-	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need, nil) {
+	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need) {
 		nodes = a.extendForMemory(chosen, need)
 		if nodes == 0 {
 			return a.rejectForMemory(need, chosen.nodes)
 		}
 	}
+	// From 1.32 on, several NUMA nodes are refused if one of them already shares memory with a different set of nodes.
 	if a.checksGroups && nodes.count() > 1 && !a.free.memory.canCombine(nodes) {
 		return a.rejectForMemory(need, nodes)
 	}
 	own := blocks{nodes: nodes, sizes: need}
 	a.free.memory.reserve(own, a.reusableMemory[nodes])
 	a.held.memory = withEntry(a.held.memory, name, own)
-	a.tookFromPool = true
+	a.madeNewAssignment = true
 	return nil
 }
 
@@ -215,34 +224,34 @@ func (a *attempt) extendForMemory(chosen affinity, need amounts) mask {
 		return 0
 	}
 	h := all[0] // they are the same for each type of memory
-	nodes := a.narrowestMatch(a.allNodes(), func(m mask) bool { return m.contains(chosen.nodes) && h.possible(m) })
-	if chosen.preferred && !h.minimal(nodes) {
+	nodes := a.narrowestMatch(a.allNodes(), func(m mask) bool { return m.contains(chosen.nodes) && h.fitsOn(m) })
+	if chosen.preferred && !h.hasMinimalSize(nodes) {
 		return 0
 	}
 	return nodes
 }
 
-// assignMemory gives a container its memory blocks, unless it has them already or its request is not
-// known, and updates what later containers may reuse.
-//
-// It returns a rejection if the memory does not fit or is not a whole number of bytes, and nil otherwise. Newer
-// releases skip a container that gets no exclusive memory. Older ones look for NUMA nodes for it too, and can reject
-// it.
+// assignMemory gives a container its memory blocks, unless it has them already, and updates which memory later
+// containers of the pod may reuse. It returns a rejection if the memory does not fit or is not a whole number of bytes,
+// and nil otherwise.
 func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
-	skipped := !a.getsExclusive(c) && a.skipsSharedMemory
-	if !a.staticMemory || !a.isManaged() || skipped {
+	if !a.staticMemory || !a.isManaged() {
+		return nil
+	}
+	// Releases before 1.37 look for NUMA nodes even for a container without exclusive memory, and can reject it.
+	if a.skipsSharedMemory && !a.getsExclusive(c) {
 		return nil
 	}
 	if _, assigned := a.held.memory[c.name]; !assigned {
-		requestUnknown := c.requests[memory] == 0 && a.getsExclusive(c) // a Guaranteed container always has one
-		if requestUnknown {
+		// A container with exclusive memory always requests some, so zero means that ckpt does not know the request.
+		if c.requests[memory] == 0 && a.getsExclusive(c) {
 			return nil
 		}
 		if c.fractionalMemory {
 			return &Rejection{Cause: BadRequest, Reason: reasonUnexpected, Detail: "its memory request is not a whole number of bytes"}
 		}
 		if r := a.takeMemory(c.name, a.memoryNeed(c), aligned()); r != nil {
-			if c.readsAsZero {
+			if c.requestsReadAsZero {
 				r.Cause = EmptyStatus
 				r.Detail = "it has no memory assignment, and this kubelet release reads its request as zero"
 			}
@@ -258,7 +267,7 @@ func (a *attempt) assignMemory(c container, aligned alignment) *Rejection {
 func (a *attempt) updateReusableMemory(c container) {
 	own := a.held.memory[c.name]
 	if c.role != inventory.Init && a.reusableMemory[own.nodes] == nil {
-		return
+		return // there is nothing to subtract from
 	}
 	reusable := amounts{}
 	reusable.add(a.reusableMemory[own.nodes])

@@ -48,6 +48,16 @@ func (a amounts) add(b amounts) {
 	}
 }
 
+// usesUpAnyOf reports whether a is at least as large as total for any resource that total lists.
+func (a amounts) usesUpAnyOf(total amounts) bool {
+	for name, available := range total {
+		if a[name] >= available {
+			return true
+		}
+	}
+	return false
+}
+
 // maxWholeCPUs is more than any machine has, and fits an int of 32 bits.
 const maxWholeCPUs = 1 << 20
 
@@ -89,29 +99,35 @@ type Pod struct {
 
 // container is one container of a Pod, as the simulated managers see it.
 type container struct {
-	name             string
-	role             inventory.Role // a container of unknown role counts as App
-	requests         amounts
-	desired          amounts // the spec's requests; set only if the managers read different ones from the status
-	guaranteed       bool    // it has limits for CPU and memory, equal to its requests
-	fractionalMemory bool    // its memory request is not a whole number of bytes
-	stopped          bool    // it does not run, so its devices need their plugin
-	mayLookStopped   bool    // it runs, but the device manager may look at an earlier, stopped instance
-	readsAsZero      bool    // the CPU and memory managers read its requests from a status that has none
+	name               string
+	role               inventory.Role // a container of unknown role counts as App
+	requests           amounts
+	desired            amounts // the spec's requests; set only if the managers read different ones from the status
+	guaranteed         bool    // it has limits for CPU and memory, equal to its requests
+	fractionalMemory   bool    // its memory request is not a whole number of bytes
+	stopped            bool    // it does not run, so its devices need their plugin
+	mayLookStopped     bool    // it runs, but the device manager may look at an earlier, stopped instance
+	requestsReadAsZero bool    // the CPU and memory managers read its requests from a status that has none
 }
 
 // NewPod converts the spec of a pod that is not on the node yet to the form that [Kubelet.Fit] takes.
 func NewPod(spec *inventory.Spec) *Pod {
 	pod := &Pod{Name: spec.Name, overhead: amountsOf(spec.Overhead)}
-	for _, known := range spec.Containers {
-		r := known.Resources
-		c := container{name: known.Name, role: cmp.Or(known.Role, inventory.App), requests: amountsOf(r.Requests), guaranteed: isGuaranteed(r)}
-		_, whole := r.Requests[memory].Int64()
-		c.fractionalMemory = !whole && c.requests[memory] < maxAmount
+	for _, given := range spec.Containers {
+		c := container{
+			name:       given.Name,
+			role:       cmp.Or(given.Role, inventory.App),
+			requests:   amountsOf(given.Resources.Requests),
+			guaranteed: isGuaranteed(given.Resources),
+		}
+		// Int64 fails for a fraction of a byte, and also for an amount that is too large.
+		_, isWhole := given.Resources.Requests[memory].Int64()
+		isTooLarge := c.requests[memory] >= maxAmount
+		c.fractionalMemory = !isWhole && !isTooLarge
 		pod.containers = append(pod.containers, c)
 	}
 	pod.guaranteed = pod.hasOnlyGuaranteedContainers()
-	if spec.Resources != nil {
+	if spec.Resources != nil { // pod-level resources decide the QoS class
 		pod.podLevel = amountsOf(spec.Resources.Requests)
 		pod.guaranteed = isGuaranteed(*spec.Resources)
 	}
@@ -127,11 +143,12 @@ func (p *Pod) hasOnlyGuaranteedContainers() bool {
 	return true
 }
 
-// appContainerRequests reports whether the managers see a request for the resource in any app container.
+// appContainerRequests reports whether any app container requests the resource. A container does not count if the
+// managers read its requests as zero, which happens when they read them from an empty pod status.
 func (p *Pod) appContainerRequests(name kubelet.ResourceName) bool {
 	return slices.ContainsFunc(p.containers, func(c container) bool {
 		_, requested := c.requests[name]
-		return requested && c.role == inventory.App && !c.readsAsZero
+		return requested && c.role == inventory.App && !c.requestsReadAsZero
 	})
 }
 
@@ -149,18 +166,18 @@ func (p *Pod) peakNeed(need func(container) amounts) amounts {
 		}
 		return total
 	}
-	// lasting is the sum for the containers so far that keep running. Each container adds its need to that.
-	lasting, most := amounts{}, amounts{}
+	stillRunning := amounts{} // the sum for the sidecars and app containers so far
+	peak := amounts{}
 	for _, c := range p.containers {
-		for name, n := range need(c) {
-			n = min(lasting[name]+n, maxAmount)
-			most[name] = max(most[name], n)
+		for name, own := range need(c) {
+			together := min(stillRunning[name]+own, maxAmount)
+			peak[name] = max(peak[name], together)
 			if c.role != inventory.Init {
-				lasting[name] = n
+				stillRunning[name] = together
 			}
 		}
 	}
-	return most
+	return peak
 }
 
 // totalRequests returns what the pod uses of the node's allocatable resources: its containers' peak need, its overhead,

@@ -82,9 +82,10 @@ func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 		Detail: fmt.Sprintf("topology policy %s cannot align the resources: %s", a.policy, strings.Join(slices.Compact(parts), "; "))}
 }
 
-// describeHints says on which NUMA nodes a resource fits, and what is lacking if that is no single one.
+// describeHints returns a phrase that says on which NUMA nodes a resource fits, such as "cpu fits on NUMA 0 or 1". If
+// it fits on no single node, the phrase also says how much is lacking.
 func (a *attempt) describeHints(h hints) string {
-	const maxSets = 8
+	const maxSets = 8 // keeps the phrase short
 	var preferred []string
 	for _, m := range a.subsetsOf(h.within) {
 		if len(preferred) == maxSets || !a.spendEffort(1) {
@@ -94,7 +95,7 @@ func (a *attempt) describeHints(h hints) string {
 			preferred = append(preferred, a.numaList(m))
 		}
 	}
-	narrowest := a.narrowestMatch(h.within, h.possible)
+	narrowest := a.narrowestMatch(h.within, h.fitsOn)
 	text := fmt.Sprintf("%s fits on no NUMA node", h.resource)
 	switch {
 	case preferred != nil:
@@ -108,40 +109,49 @@ func (a *attempt) describeHints(h hints) string {
 	return text + " (" + h.shortfall() + ")"
 }
 
-// rejectForMemory returns the memory manager's rejection, which says what each group of NUMA nodes has free. boundTo
-// are the nodes on which the memory has to be, or 0 for any. need is empty for a container that shares its pod's
-// memory.
+// rejectForMemory returns the memory manager's rejection of a container, which says what is needed and what is free.
+// boundTo are the NUMA nodes on which the memory has to be, or 0 for any. need is empty for a container that shares its
+// pod's memory.
 func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	if len(need) == 0 {
 		return a.rejectForShortage(memory, "this kubelet release finds no NUMA nodes for a container that shares its pod's memory")
 	}
-	var needs, groups []string
+	var needs []string
 	for _, name := range need.sortedNames() {
 		needs = append(needs, formatAmount(name, need[name]))
-	}
-	free := &a.free.memory
-	for i := range a.machine.Nodes {
-		group := mask(1) << i
-		if free.blocks[i] > 0 {
-			group = free.groups[i]
-		}
-		var sizes []string
-		for _, name := range need.sortedNames() {
-			sizes = append(sizes, FormatBytes(group.sum(free.bytes[name])))
-		}
-		if text := strings.Join(sizes, " and ") + " on NUMA " + a.numaList(group); !slices.Contains(groups, text) {
-			groups = append(groups, text)
-		}
 	}
 	detail := "it needs " + strings.Join(needs, " and ")
 	if boundTo != 0 {
 		detail += " on NUMA " + a.numaList(boundTo)
 	}
-	detail += ", but the free memory is " + strings.Join(groups, ", ")
-	if boundTo.count() != 1 && free.bytes.covers(a.allNodes(), need, nil) {
+	detail += ", but the free memory is " + a.describeFreeMemory(need.sortedNames())
+	maySpanNodes := boundTo.count() != 1
+	if maySpanNodes && a.free.memory.bytes.covers(a.allNodes(), need) { // the whole machine has enough
 		detail += " (NUMA nodes that are in use cannot be combined)"
 	}
 	return a.rejectForShortage(memory, detail)
+}
+
+// describeFreeMemory says how much of these types of memory each NUMA node has free, as in "1 GiB on NUMA 0, 3 GiB on
+// NUMA 1-2". Nodes that share an assignment can only be used together, so they are listed as one group.
+func (a *attempt) describeFreeMemory(types []kubelet.ResourceName) string {
+	free := &a.free.memory
+	var parts []string
+	for i := range a.machine.Nodes {
+		group := mask(1) << i
+		if free.blockCounts[i] > 0 {
+			group = free.groups[i]
+		}
+		var sizes []string
+		for _, name := range types {
+			sizes = append(sizes, FormatBytes(group.sum(free.bytes[name])))
+		}
+		part := strings.Join(sizes, " and ") + " on NUMA " + a.numaList(group)
+		if !slices.Contains(parts, part) { // each node of a group gives the same text
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // numaList formats the IDs of the NUMA nodes in m as a list, such as "0-1".

@@ -27,20 +27,23 @@ type resident struct {
 	specUnknown string
 	// unknownMemory names the ended containers whose memory request is not recorded anywhere.
 	unknownMemory []string
-	// replaced is set for a static pod that comes back under a new UID. mayStay is set if it may keep its UID after
+	// replaced is set for a static pod that comes back under a new UID. mayKeepUID is set if it may keep its UID after
 	// all.
-	replaced, mayStay bool
+	replaced, mayKeepUID bool
 	// lostAssignments is set if the pod had assignments under its old UID.
 	lostAssignments bool
 }
 
-// isKnownToExist reports whether the pod is certainly still on the node. A cgroup whose containers could not be read is
-// not enough, since it may be a leftover; the pod then also needs a running container or a known spec.
+// isKnownToExist reports whether the pod is certainly still on the node. A cgroup alone may be a leftover. So the pod
+// must also have a running container, a known spec, or containers that ckpt could read.
 func (r *resident) isKnownToExist() bool {
 	if r.Presence != inventory.Exists {
 		return false
 	}
-	return r.HasRunningContainer() || r.Spec != nil || r.Observed.Unknown == ""
+	if r.HasRunningContainer() || r.Spec != nil {
+		return true
+	}
+	return r.Observed.Unknown == "" // Unknown says why the containers could not be read
 }
 
 // heldByPod is the assignments that the managers have restored from their state files, by pod UID.
@@ -63,7 +66,7 @@ func (all heldByPod) getOrAdd(uid string) assignments {
 func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	inv := in.Inventory()
 	k.podsKnown = inv.Complete || in.Specs.Listed
-	k.initListed = !inv.InitUnlisted
+	k.listsInitContainers = !inv.InitUnlisted
 	for _, p := range inv.Pods {
 		r := &resident{Pod: p, held: held[p.UID]}
 		k.inferSpecs(r)
@@ -71,8 +74,9 @@ func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	}
 }
 
-// inferSpecs sets a pod's candidate specs. If the real spec is known, it is the only one. Otherwise the candidates are
-// derived from the state files and cgroups, and r.specUnknown says why if they are not reliable.
+// inferSpecs sets r.specs, the specs that the pod may have. If the real spec is known, it is the only candidate.
+// Otherwise the candidates are derived from the state files and cgroups. If too little is known to rely on them,
+// r.specUnknown says what is missing.
 func (k *Kubelet) inferSpecs(r *resident) {
 	pod := k.specWithoutContainers(r)
 	r.specs = []*Pod{pod}
@@ -105,20 +109,19 @@ func (k *Kubelet) inferSpecs(r *resident) {
 
 // specWithoutContainers returns a spec for pod r that says only whether it is Guaranteed, and what it requests at pod
 // level. The caller adds the containers.
-//
-// If no pod-level requests are recorded, the pod's pod-level CPU and memory assignments are used in their place. The
-// pod then counts as Guaranteed if it has any CPU or memory assignment. It also does if it is in that QoS class, and
-// the managers do not seem to have skipped it.
 func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
 	}
+	// Only a Guaranteed pod gets assignments. A Guaranteed pod that the managers have skipped is treated like any other.
 	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
 	pod := &Pod{guaranteed: hasAssignments || (r.IsGuaranteed() && !k.seemsSkipped(r))}
+
+	// No pod-level requests are recorded, so use the sizes of the pod-level assignments in their place.
 	assigned := amounts{}
 	assigned.add(r.held.memory[holdings.WholePod].sizes)
-	if set, ok := r.held.cpus[holdings.WholePod]; ok {
-		assigned[cpu] = int64(set.Size()) * 1000
+	if cpus, ok := r.held.cpus[holdings.WholePod]; ok {
+		assigned[cpu] = int64(cpus.Size()) * 1000
 	}
 	if len(assigned) > 0 {
 		pod.podLevel = assigned
@@ -146,22 +149,33 @@ func (k *Kubelet) mayBeSkipped(r *resident) bool {
 	return k.skipsPodLevel && k.podLevelGate && len(r.held.cpus)+len(r.held.memory) == 0
 }
 
-// mayHaveCompletedApp reports whether a supposed init container with exclusive CPUs may really be an app
-// container that has completed, as in a Job: the pod has no spec, and no other container reuses these CPUs.
+// mayHaveCompletedApp reports whether a container that ckpt takes for an init container may really be an app container
+// that has completed, as in a Job. That is possible if the pod's spec is not known, and the container has exclusive CPUs
+// that no other container reuses.
 func (r *resident) mayHaveCompletedApp() bool {
-	return r.Spec == nil && slices.ContainsFunc(r.Containers, func(c inventory.Container) bool {
-		reused := slices.ContainsFunc(r.Containers, func(other inventory.Container) bool { return c.SharesAssignment(&other) })
-		return c.Role == inventory.Init && !c.Assigned.CPUs.IsEmpty() && !reused
-	})
+	if r.Spec != nil {
+		return false
+	}
+	for _, c := range r.Containers {
+		if c.Role != inventory.Init || c.Assigned.CPUs.IsEmpty() {
+			continue
+		}
+		reusesIt := func(other inventory.Container) bool { return c.SharesAssignment(&other) }
+		if !slices.ContainsFunc(r.Containers, reusesIt) {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *resident) hasUnstartedContainer() bool {
 	return slices.ContainsFunc(r.Containers, func(c inventory.Container) bool { return c.State == inventory.NotStarted })
 }
 
-// addKnownContainers adds to pod, a candidate spec for r, the containers that the state files and cgroups show. It
-// notes in r which ended containers have an unknown memory request. A container without any sign of a request is taken
-// for a debug container, which needs no admission, and is left out.
+// addKnownContainers adds to pod, a candidate spec for r, the containers that the state files and cgroups show. It adds
+// to r.unknownMemory the ended containers that need a memory assignment of unknown size.
+//
+// A container without any sign of a request is left out. It is taken for a debug container, which needs no admission.
 func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	needsMemoryBlocks := k.staticMemory && pod.guaranteed && pod.podLevel == nil
 	onlyPodLevelKnown := pod.podLevel != nil && !r.IsAllocated()
@@ -169,12 +183,14 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 		known := &r.Containers[i]
 		c := k.containerOf(r, known)
 		hasEnded := known.State == inventory.Completed || known.State == inventory.BetweenRestarts
-		memoryUnknown := needsMemoryBlocks && hasEnded && !known.MemoryKnown() && known.Observed.Memory == nil
-		if memoryUnknown {
+		memoryRecorded := known.MemoryKnown() || known.Observed.Memory != nil
+		needsUnknownMemory := needsMemoryBlocks && hasEnded && !memoryRecorded
+		if needsUnknownMemory {
 			r.unknownMemory = append(r.unknownMemory, c.name)
 		}
-		_, listed := r.Allocated.ContainerResources[c.name]
-		if listed || onlyPodLevelKnown || memoryUnknown || len(c.requests) > 0 {
+		_, inAllocatedPodsState := r.Allocated.ContainerResources[c.name]
+		mayHaveRequests := len(c.requests) > 0 || inAllocatedPodsState || onlyPodLevelKnown || needsUnknownMemory
+		if mayHaveRequests {
 			pod.containers = append(pod.containers, c)
 		}
 	}
@@ -186,6 +202,7 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 // The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
 // pod-level assignment that this release keeps after a restart.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
+	// In container scope, only the releases that look for memory even for sharing containers depend on the requests.
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
 	mayBeGuaranteed := pod.guaranteed || r.InGuaranteedCgroup
@@ -195,14 +212,19 @@ func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 // needsUnrecordedHugePages reports whether r still needs a memory assignment, and one of its containers may request an
 // unknown amount of hugepages. By default, containerd does not record hugepages. pod is a candidate spec of r.
 func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
-	if !k.staticMemory || !pod.guaranteed || len(r.held.memory) > 0 || r.Observed == nil {
+	needsMemoryAssignment := k.staticMemory && pod.guaranteed && len(r.held.memory) == 0
+	if !needsMemoryAssignment || r.Observed == nil {
 		return false
 	}
-	for name, allocatable := range k.allocatableMemory {
-		limit, isLimited := r.Observed.HugePages[string(name)]
-		mayHaveSome := name != memory && slices.Max(allocatable) > 0 && (limit > 0 || !isLimited)
-		showsOnlyMemory := func(c inventory.Container) bool { return c.Inferred[memory] > 0 && c.Inferred[name] == 0 }
-		if mayHaveSome && slices.ContainsFunc(r.Containers, showsOnlyMemory) {
+	for pageType, bytesByNode := range k.allocatableMemory {
+		if pageType == memory || slices.Max(bytesByNode) <= 0 {
+			continue // not a type of hugepages that the machine has
+		}
+		if limit, isLimited := r.Observed.HugePages[string(pageType)]; isLimited && limit <= 0 {
+			continue // the pod's cgroup allows none
+		}
+		showsOnlyMemory := func(c inventory.Container) bool { return c.Inferred[memory] > 0 && c.Inferred[pageType] == 0 }
+		if slices.ContainsFunc(r.Containers, showsOnlyMemory) {
 			return true
 		}
 	}
@@ -210,33 +232,51 @@ func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 }
 
 // containerOf converts known, a container of pod r in the inventory, to the form in which the starting kubelet's
-// managers see it.
-//
-// If the container's resources are not recorded, it gets the requests that the inventory has inferred, and counts as
-// Guaranteed. An init container in an unknown state counts as stopped.
+// managers see it. If the container's resources are not recorded, it gets the requests that the inventory has inferred,
+// and counts as Guaranteed.
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: cmp.Or(known.Role, inventory.App), requests: amounts(known.Inferred), guaranteed: true}
-	c.stopped = known.State.IsStopped() || (known.State == inventory.StateUnknown && c.role == inventory.Init)
-	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt                // older releases may look at an earlier, stopped instance
-	c.readsAsZero = known.State == inventory.NotStarted && k.readsStatusOf(r, c) // its status has no requests yet
+	isInitInUnknownState := c.role == inventory.Init && known.State == inventory.StateUnknown
+	c.stopped = known.State.IsStopped() || isInitInUnknownState
+	// Older releases may look at an earlier, stopped instance of a restarted container.
+	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt
+	// The pod's status has no requests for a container that has not started.
+	readsStatus := k.readsStatusOf(r, c)
+	c.requestsReadAsZero = readsStatus && known.State == inventory.NotStarted
 	if resources := k.admittedResources(r, known); resources != nil {
 		c.requests = amountsOf(resources.Requests)
 		c.guaranteed = isGuaranteed(*resources)
-		maps.Copy(c.requests, known.Assigned.Devices) // it requests as many devices as it has
-		// A starting kubelet gives no devices to a running container that has lost its entry.
-		maps.DeleteFunc(c.requests, func(name kubelet.ResourceName, _ int64) bool {
-			return inventory.IsExtended(name) && !c.stopped && r.held.devices[c.name][name] == nil
-		})
+		c.matchDeviceRequests(known.Assigned.Devices, r.held.devices[c.name])
 	}
-	// The managers see the requests in the status, which differ from the spec during a resize. The totals still use the
-	// spec.
-	if r.Spec != nil && !r.IsAllocated() && k.readsStatusOf(r, c) {
-		if status := amountsOf(r.Spec.Container(c.name).Allocated); status[memory] > 0 {
-			c.desired = maps.Clone(c.requests)
-			c.requests[cpu], c.requests[memory] = status[cpu], status[memory]
-		}
+	if readsStatus && r.Spec != nil && !r.IsAllocated() {
+		c.useStatusRequests(amountsOf(r.Spec.Container(c.name).Allocated))
 	}
 	return c
+}
+
+// matchDeviceRequests makes a container request as many devices as it has, which counts gives by resource. restored are
+// the container's devices in the device checkpoint. A running container stops requesting a resource that is missing
+// there, because a starting kubelet gives it no new devices.
+func (c *container) matchDeviceRequests(counts inventory.Amounts, restored devicesByResource) {
+	maps.Copy(c.requests, counts)
+	if c.stopped {
+		return
+	}
+	for name := range c.requests {
+		if inventory.IsExtended(name) && restored[name] == nil {
+			delete(c.requests, name)
+		}
+	}
+}
+
+// useStatusRequests replaces a container's CPU and memory requests with those in the pod's status, which differ from the
+// spec during a resize. The spec's requests are kept in c.desired, because the node's totals still use them. It does
+// nothing if the status has no memory request.
+func (c *container) useStatusRequests(status amounts) {
+	if status[memory] > 0 {
+		c.desired = maps.Clone(c.requests)
+		c.requests[cpu], c.requests[memory] = status[cpu], status[memory]
+	}
 }
 
 // admittedResources returns the resources with which the kubelet admits a container, or nil if they are not known. A
@@ -248,8 +288,9 @@ func (k *Kubelet) admittedResources(r *resident, c *inventory.Container) *kubele
 	return c.Resources
 }
 
-// readsStatusOf reports whether the CPU and memory managers take a container's requests from the
-// pod's status. A static pod has none when it is admitted.
+// readsStatusOf reports whether the CPU and memory managers take a container's requests from the pod's status instead of
+// its spec. Some releases do that while feature gate InPlacePodVerticalScaling is on. A static pod has no status when it
+// is admitted.
 func (k *Kubelet) readsStatusOf(r *resident, c container) bool {
 	inStatus := c.role == inventory.App || (c.role == inventory.Sidecar && k.readsSidecarStatus)
 	return k.readsStatus && k.inPlaceGate && inStatus && !r.IsStatic()
@@ -270,54 +311,73 @@ func isInit(c container) bool { return c.role == inventory.Init }
 // mostCPUFirst compares containers so that sorting puts the largest CPU request first.
 func mostCPUFirst(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) }
 
-// orderByCreation sorts the containers of a pod without a known spec as they were created. The inventory
-// has decided which are init containers; any other that was created before one of them must be a sidecar.
+// orderByCreation sorts the containers of pod, a candidate spec for r, in the order in which they were created. If the
+// times are equal, the largest CPU request comes first.
+//
+// It also marks the sidecars. A container that is not an init container, but was created before one, must be a sidecar.
 func (r *resident) orderByCreation(pod *Pod) {
-	all := pod.containers
 	created := func(c container) time.Time { return r.Container(c.name).Observed.Created }
-	slices.SortStableFunc(all, func(a, b container) int { return cmp.Or(created(a).Compare(created(b)), mostCPUFirst(a, b)) })
-	for i, c := range all {
-		if !isInit(c) && slices.ContainsFunc(all[i:], isInit) {
-			all[i].role = inventory.Sidecar
+	slices.SortStableFunc(pod.containers, func(a, b container) int {
+		if byTime := created(a).Compare(created(b)); byTime != 0 {
+			return byTime
+		}
+		return mostCPUFirst(a, b)
+	})
+	for i, c := range pod.containers {
+		later := pod.containers[i+1:]
+		if !isInit(c) && slices.ContainsFunc(later, isInit) {
+			pod.containers[i].role = inventory.Sidecar
 		}
 	}
 }
 
-// guessOrders orders the containers of pod, the first candidate spec, when their real order is not known. Init
+// guessOrders orders the containers of pod, the first candidate spec for r, when their real order is not known. Init
 // containers come first, and within each group the largest CPU request.
 //
-// It also adds a candidate spec for each other order that can change the outcome: one with the init containers
-// reversed, and one for each remaining container as a sidecar before the init containers.
-//
-// A container is not tried as a sidecar if it is the only one that could be the app container. Nor is it if it must
-// come after every init container, because it shares an assignment with that container or has not started although that
-// one has.
+// It also adds to r.specs a candidate for each other order that can change the outcome of admission.
 func (r *resident) guessOrders(pod *Pod) {
-	all := pod.containers
-	slices.SortStableFunc(all, mostCPUFirst)
-	inits := slices.DeleteFunc(slices.Clone(all), func(c container) bool { return !isInit(c) })
-	others := slices.DeleteFunc(all, isInit)
-	pod.containers = slices.Concat(inits, others)
-	add := func(parts ...[]container) {
-		other := *pod
-		other.containers = slices.Concat(parts...)
-		r.specs = append(r.specs, &other)
+	slices.SortStableFunc(pod.containers, mostCPUFirst)
+	var inits, others []container
+	for _, c := range pod.containers {
+		if isInit(c) {
+			inits = append(inits, c)
+		} else {
+			others = append(others, c)
+		}
 	}
+	pod.containers = slices.Concat(inits, others)
+
+	addCandidate := func(containers []container) {
+		candidate := *pod
+		candidate.containers = containers
+		r.specs = append(r.specs, &candidate)
+	}
+	// The init containers may run in the opposite order.
 	slices.Reverse(inits)
 	if len(inits) > 1 {
-		add(inits, others)
+		addCandidate(slices.Concat(inits, others))
 	}
+	// Any other container may be a sidecar that starts first, as long as an app container remains.
 	for i, c := range others {
-		mayPrecede := func(init container) bool {
-			own, other := r.Container(c.name), r.Container(init.name)
-			startsLater := own.State == inventory.NotStarted && other.State != inventory.NotStarted
-			return !startsLater && !own.SharesAssignment(other)
-		}
-		if len(others) > 1 && slices.ContainsFunc(inits, mayPrecede) {
+		if len(others) > 1 && r.mayStartBeforeAny(c, inits) {
 			c.role = inventory.Sidecar
-			add([]container{c}, inits, others[:i], others[i+1:])
+			addCandidate(slices.Concat([]container{c}, inits, others[:i], others[i+1:]))
 		}
 	}
+}
+
+// mayStartBeforeAny reports whether the pod's container c may come before at least one of the init containers. c must
+// come after an init container whose assignment it reuses, and after one that has started while c has not.
+func (r *resident) mayStartBeforeAny(c container, inits []container) bool {
+	own := r.Container(c.name)
+	for _, initContainer := range inits {
+		other := r.Container(initContainer.name)
+		startsLater := own.State == inventory.NotStarted && other.State != inventory.NotStarted
+		if !startsLater && !own.SharesAssignment(other) {
+			return true
+		}
+	}
+	return false
 }
 
 // withContainers returns a copy of the pod, with edit applied to each container of each of its specs.

@@ -24,8 +24,8 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 		if p.AwaitsStart || !p.MayExist() {
 			continue
 		}
-		restarts.All = restarts.All || k.otherHash
-		policies := k.policiesOfUnrecorded(p)
+		restarts.All = restarts.All || k.containerHashChanged
+		policies := k.policiesOfResizedContainers(p)
 		switch {
 		case slices.Contains(policies, inventory.ResizeRestarts):
 			restarts.Resized = append(restarts.Resized, p.UID)
@@ -36,10 +36,12 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 	return restarts
 }
 
-// policiesOfUnrecorded returns the resize policies of the running containers that the kubelet will resize because
+// policiesOfResizedContainers returns the resize policies of the running containers that the kubelet will resize because
 // actuated_pods_state does not list their pod. An unknown policy is "".
-func (k *Kubelet) policiesOfUnrecorded(r *resident) (policies []inventory.ResizePolicy) {
-	if !k.usesAllocations || k.fillsActuated || !r.mayBeResized() || r.Actuated.ContainerResources != nil {
+func (k *Kubelet) policiesOfResizedContainers(r *resident) (policies []inventory.ResizePolicy) {
+	resizesUnlistedPods := k.usesAllocations && !k.fillsActuated // from 1.37 on, the kubelet fills in the missing record instead
+	isListed := r.Actuated.ContainerResources != nil
+	if !resizesUnlistedPods || isListed || !r.mayBeResized() {
 		return nil
 	}
 	for _, c := range r.Containers {
@@ -63,7 +65,14 @@ func (r *resident) mayBeResized() bool {
 // MayGrantPendingResize reports whether the kubelet ignores the recorded allocation of a pod whose spec is not known.
 // The kubelet then admits the pod with the requests in its spec, which may include a pending resize.
 func (k *Kubelet) MayGrantPendingResize() bool {
-	return !k.usesAllocations && slices.ContainsFunc(k.residents, func(r *resident) bool {
-		return r.Observed != nil && r.Spec == nil && r.IsAllocated() && r.mayBeResized()
-	})
+	if k.usesAllocations {
+		return false
+	}
+	for _, r := range k.residents {
+		runsWithUnknownSpec := r.Observed != nil && r.Spec == nil
+		if runsWithUnknownSpec && r.IsAllocated() && r.mayBeResized() {
+			return true
+		}
+	}
+	return false
 }

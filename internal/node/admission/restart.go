@@ -2,8 +2,6 @@ package admission
 
 import (
 	"cmp"
-	"math"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -74,23 +72,17 @@ func (k *Kubelet) Restart() (out Outcome) {
 	out.Restarts = k.FindRestarts()
 	// A static pod that may keep its UID may not need the new assignments that it was given here. More would then be
 	// free for the other pods, so their losses are uncertain.
-	competitorInDoubt := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayStay && p.needsNewAssignments })
+	competitorInDoubt := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayKeepUID && p.needsNewAssignments })
 	for _, p := range results {
-		_, hasPodCPUs := p.held.cpus[holdings.WholePod]
-		reassignsPodCPUs := hasPodCPUs && k.podScope && !k.restoresPodLevel
-		losesPodLevelCPUs := reassignsPodCPUs && p.isRejectedOrMoved() && !p.kept
-		switch why, rejection := k.whyUnknown(p); {
-		case why != "" && losesPodLevelCPUs:
-			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true}) // this release reassigns pod-level CPUs in any case
-		case why != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: why, Rejection: rejection})
+		whyUnknown, rejection := k.whyUnknown(p)
+		switch {
+		case whyUnknown != "" && losesPodLevelCPUs(k, p): // the loss is certain despite what is unknown
+			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true})
+		case whyUnknown != "":
+			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: whyUnknown, Rejection: rejection})
 		case p.isRejectedOrMoved():
-			// The pod is rejected in every simulated restart, or moved in every one.
-			endsAlike := !p.kept && (p.rejection == nil || !p.moved)
-			certain := endsAlike && !competitorInDoubt && !p.mayStay
-			out.Losses = append(out.Losses, Loss{Pod: p.UID, Rejection: p.rejection, Certain: certain,
-				Unpinned: p.unpinned && p.rejection == nil, Replaced: p.replaced})
-		case p.replaced && !p.mayStay:
+			out.Losses = append(out.Losses, p.toLoss(competitorInDoubt))
+		case p.replaced && !p.mayKeepUID:
 			out.Replaced = append(out.Replaced, p.UID)
 		case p.memoryUnpinned:
 			out.MemoryUnpinned = append(out.MemoryUnpinned, p.UID)
@@ -99,46 +91,73 @@ func (k *Kubelet) Restart() (out Outcome) {
 	return out
 }
 
-// podsToAdmit returns the pods that the starting kubelet has to admit: all that may still exist. A static pod counts as
-// new after an edit, an upgrade or a rollback. Its UID is a hash of the kubelet's internal pod structure, which changes
-// with each minor release.
+// losesPodLevelCPUs reports whether a pod certainly loses its pod-level CPUs. Releases before 1.38 assign such CPUs anew
+// at every start. The loss is certain if the pod was rejected or got other CPUs in every simulated restart.
+func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
+	_, hasPodCPUs := p.held.cpus[holdings.WholePod]
+	assignsAnew := k.podScope && !k.restoresPodLevel
+	neverKept := p.isRejectedOrMoved() && !p.kept
+	return hasPodCPUs && assignsAnew && neverKept
+}
+
+// toLoss describes the loss of a pod that was rejected or moved in at least one simulated restart. The loss is certain
+// only if all restarts ended alike, and no doubt about a static pod's UID affects it. competitorInDoubt says that some
+// static pod may not need the new assignments that the simulation gave it.
+func (p *podResult) toLoss(competitorInDoubt bool) Loss {
+	rejected := p.rejection != nil
+	outcomesDiffer := p.kept || (rejected && p.moved)
+	return Loss{
+		Pod:       p.UID,
+		Rejection: p.rejection,
+		Certain:   !outcomesDiffer && !competitorInDoubt && !p.mayKeepUID,
+		Unpinned:  p.unpinned && !rejected,
+		Replaced:  p.replaced,
+	}
+}
+
+// podsToAdmit returns the pods that the starting kubelet has to admit: all that may still exist.
+//
+// The UID of a static pod is a hash of the kubelet's internal pod structure. So the pod comes back under a new UID if its
+// manifest was edited, or if the minor release changes.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
-		isHashed := running.IsStaticUID(r.UID)
-		switch {
-		case !r.MayExist() || r.LacksManifest:
+		if !r.MayExist() || r.LacksManifest {
 			continue
-		case isHashed && (k.otherRelease || r.ManifestState() == inventory.Edited):
+		}
+		switch {
+		case !running.IsStaticUID(r.UID): // the UID is not a hash, so it stays
+		case k.releaseChanged || r.ManifestState() == inventory.Edited:
 			r = r.asReplaced()
-		case isHashed && (k.otherBinary || r.ManifestState() == inventory.Rewritten):
+		case k.binaryReplaced || r.ManifestState() == inventory.Rewritten: // the release or the spec may have changed
 			r = r.asReplaced()
-			r.mayStay = true
+			r.mayKeepUID = true
 		}
 		pods = append(pods, r)
 	}
 	return pods
 }
 
-// simulateEmptyStatuses simulates the first start after an upgrade to a release that reads requests from pod statuses,
-// if the previous kubelet wrote none there. The new kubelet then reads the requests as zero. In any other case it does
-// nothing.
+// simulateEmptyStatuses simulates the first start after an upgrade, if the new release reads requests from pod statuses
+// and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
-// results come from an ordinary restart of the same pods, and are updated in place. If the first start rejects or moves
-// a pod, that becomes the pod's result. Any other pod is marked as kept, so that a loss at a later start is reported as
-// uncertain.
+// results come from an ordinary restart of the same pods, and are updated in place. Setting their field kept makes a
+// loss count as uncertain.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesEmpty || !k.readsStatus {
 		return
 	}
-	var atFirst []*resident
+	var withEmptyStatus []*resident
 	for _, r := range pods {
-		atFirst = append(atFirst, r.withContainers(func(c *container) { c.readsAsZero = k.readsStatusOf(r, *c) }))
+		readAsZero := func(c *container) { c.requestsReadAsZero = k.readsStatusOf(r, *c) }
+		withEmptyStatus = append(withEmptyStatus, r.withContainers(readAsZero))
 	}
-	for i, first := range k.readmitAll(atFirst) {
-		if first.isRejectedOrMoved() {
-			*results[i] = *first
-			results[i].kept = first.kept || first.mayHaveCompletedApp() // kept makes the loss uncertain
-		} else {
+	for i, firstStart := range k.readmitAll(withEmptyStatus) {
+		if !firstStart.isRejectedOrMoved() {
+			results[i].kept = true // the pod survives this start, so any loss comes only at a later one
+			continue
+		}
+		*results[i] = *firstStart
+		if firstStart.mayHaveCompletedApp() { // the simulation may have given a container the wrong role
 			results[i].kept = true
 		}
 	}
@@ -148,13 +167,13 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 // candidate spec and in whether device plugins have registered.
 type podResult struct {
 	*resident
-	kept, moved         bool // the pod kept, or changed, its assignments in at least one restart
-	unpinned            bool // it is moved to the shared pool
-	memoryUnpinned      bool // see [Outcome.MemoryUnpinned]
-	rejection           *Rejection
-	needsNewAssignments bool // the pod competes with others for free resources
-	specDecides         bool // the outcome differs between its possible specs
-	sizeDecides         bool // the outcome depends on the memory request of a container in unknownMemory
+	kept, moved             bool // the pod kept, or changed, its assignments in at least one restart
+	unpinned                bool // it is moved to the shared pool
+	memoryUnpinned          bool // see [Outcome.MemoryUnpinned]
+	rejection               *Rejection
+	needsNewAssignments     bool // the pod competes with others for free resources
+	dependsOnContainerOrder bool // the outcome differs between its possible specs
+	dependsOnUnknownMemory  bool // the outcome depends on the memory request of a container in unknownMemory
 }
 
 // isRejectedOrMoved reports whether the pod loses its assignments in any simulated restart.
@@ -162,20 +181,21 @@ func (p *podResult) isRejectedOrMoved() bool { return p.moved || p.rejection != 
 
 // whyUnknown returns why the simulated result for a pod cannot be relied on, or "" if it can. It also returns the pod's
 // rejection if the only doubt is whether the pod is still on the node.
-//
-// p.sizeDecides and p.specDecides say that the outcome depends on an unknown memory request, or on the unknown order of
-// the containers. p.specUnknown says what is not known of the pod's spec.
 func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
+	if !p.isRejectedOrMoved() {
+		if p.dependsOnUnknownMemory {
+			return "the memory request of the ended container " + p.unknownMemory[0] + " is not known", nil
+		}
+		return p.specUnknown, nil // says what is not known of the pod's spec; "" if enough is known
+	}
+	// The pod lost something in the simulation.
+	hasPodLevelResources := p.specs[0].podLevel != nil
 	switch {
-	case p.sizeDecides && !p.isRejectedOrMoved():
-		return "the memory request of the ended container " + p.unknownMemory[0] + " is not known", nil
-	case !p.isRejectedOrMoved():
-		return p.specUnknown, nil // "" if its spec is known
-	case p.specUnknown != "" && p.specs[0].podLevel != nil:
+	case p.specUnknown != "" && hasPodLevelResources:
 		return p.specUnknown, nil
 	case k.dependsOnHiddenPodLevel(p):
 		return "it may be rejected unless it has pod-level resources, which are not recorded on the node", nil
-	case p.specDecides:
+	case p.dependsOnContainerOrder:
 		return "the order of its containers is not known", nil
 	case p.isKnownToExist():
 		return "", nil
@@ -202,32 +222,34 @@ func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 // It returns what is still free after one of the cases. restartNumber selects that case, so that consecutive restarts
 // cycle through all of them.
 func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
-	left := free
+	stillFree := free
 	cases := k.countCases(p)
 	keptWithFirstSpec := false
 	var a attempt // outside the loop, because it is large and escapes to the heap
 	for i := range cases {
 		// The cases with registered plugins come first, and then the same specs without them.
-		spec := i % len(p.specs)
-		a = attempt{Kubelet: k, pod: p.specs[spec], free: free, held: p.held, noPlugins: i >= len(p.specs)}
+		specIndex := i % len(p.specs)
+		noPlugins := i >= len(p.specs)
+		a = attempt{Kubelet: k, pod: p.specs[specIndex], free: free, held: p.held, noPlugins: noPlugins}
 		if !k.spendEffort(effortPerContainer * len(a.pod.containers)) {
 			break
 		}
 		rejection := a.admit()
 		kept := p.addAttempt(&a, rejection)
-		if spec == 0 {
+		if specIndex == 0 {
 			keptWithFirstSpec = kept
+		} else if kept != keptWithFirstSpec {
+			p.dependsOnContainerOrder = true // the candidate specs differ only in the order of containers
 		}
-		p.specDecides = p.specDecides || kept != keptWithFirstSpec
 		if i == restartNumber%cases {
-			left = a.free
+			stillFree = a.free
 		}
 	}
-	return left
+	return stillFree
 }
 
-// countCases returns how many admissions readmitPod simulates for a pod: one for each candidate spec, or two if the pod
-// uses devices.
+// countCases returns how many admissions of a pod have to be simulated. There is one for each spec that the pod may have.
+// If the pod uses devices, each is simulated twice: with and without registered device plugins.
 func (k *Kubelet) countCases(p *podResult) int {
 	usesDevices := len(p.held.devices) > 0 || (len(k.devices) > 0 && p.specs[0].NeedsDevices())
 	if usesDevices {
@@ -239,20 +261,28 @@ func (k *Kubelet) countCases(p *podResult) int {
 // addAttempt records how one finished admission of the pod has ended; rejection is nil if the pod was admitted. It
 // reports whether the pod kept its assignments in that admission.
 func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
-	p.needsNewAssignments = p.needsNewAssignments || a.tookFromPool
-	switch {
-	case rejection != nil:
-		p.rejection = cmp.Or(p.rejection, rejection)
-	case slices.ContainsFunc(a.pod.containers, a.leavesUnpinned):
-		p.moved, p.unpinned = true, true
-	case !p.AwaitsStart && (p.lostAssignments || (a.tookFromPool && a.movesContainers(p.held))):
-		p.moved = true
-	default:
-		p.kept = true
-		p.memoryUnpinned = p.memoryUnpinned || (a.tookFromPool && a.assignsToUnpinnedContainer(p.resident))
-		return true
+	if a.madeNewAssignment {
+		p.needsNewAssignments = true
 	}
-	return false
+	if rejection != nil {
+		p.rejection = cmp.Or(p.rejection, rejection) // keep the first
+		return false
+	}
+	if slices.ContainsFunc(a.pod.containers, a.leavesUnpinned) {
+		p.moved, p.unpinned = true, true
+		return false
+	}
+	// A pod that still waits to start uses no assignment yet, so it cannot be moved.
+	assignmentsChanged := p.lostAssignments || (a.madeNewAssignment && a.movesContainers(p.held))
+	if assignmentsChanged && !p.AwaitsStart {
+		p.moved = true
+		return false
+	}
+	p.kept = true
+	if a.madeNewAssignment && a.assignsToUnpinnedContainer(p.resident) {
+		p.memoryUnpinned = true
+	}
+	return true
 }
 
 // assignsToUnpinnedContainer reports whether this admission has made a memory entry that a running container of the pod
@@ -280,104 +310,12 @@ func (a *attempt) movesContainers(before assignments) bool {
 	})
 }
 
-// Up to allOrders competing pods are tried in every order. With more pods, sampledOrders random orders are tried.
-const allOrders, sampledOrders = 5, 32
-
-// readmitAll simulates a restart with these pods, and returns a result for each, in the same order.
+// findMemoryPlaceholders checks whether a rejection can be prevented by giving completed init containers a memory entry
+// of zero bytes. The kubelet then reserves no new memory for them. It returns these entries if they help, and nil
+// otherwise.
 //
-// It first admits each pod alone. The pods that then take a new assignment compete for what is free, so their outcome
-// can depend on the order of admission, which is partly random. If there are such pods, it admits all pods one after
-// the other. It tries further orders only if that shows a loss or little room. Every admission adds its outcome to the
-// pod's result.
-func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
-	var results, competing, others []*podResult
-	for _, r := range pods {
-		p := &podResult{resident: r}
-		k.readmitPod(p, k.initial, 0)
-		if p.needsNewAssignments {
-			competing = append(competing, p)
-		} else {
-			others = append(others, p)
-		}
-		results = append(results, p)
-	}
-	restartNumber := 0 // counts the calls of restartInOrder, so that readmitPod continues from another case each time
-	// restartInOrder admits the competing pods in this order, but static pods first, and returns what they leave free.
-	// It then checks the other pods against that remainder.
-	restartInOrder := func(order []*podResult) pool {
-		free := k.initial
-		for _, wantStatic := range []bool{true, false} { // manifests are read before the API server answers
-			for _, p := range order {
-				if p.IsStatic() == wantStatic {
-					free = k.readmitPod(p, free, restartNumber)
-				}
-			}
-		}
-		for _, p := range others {
-			// These pods took nothing new. One that kept its assignments can fail now only because fewer CPUs are free:
-			// older releases check full-pcpus-only even for a container that has its CPUs.
-			if p.isRejectedOrMoved() || free.cpus.set.Size() != k.initial.cpus.set.Size() {
-				k.readmitPod(p, free, restartNumber)
-			}
-		}
-		restartNumber++
-		return free
-	}
-	if len(competing) == 0 {
-		return results
-	}
-	// Usually there is room to spare: after all pods are admitted, each would fit a second time, so the order does not
-	// matter. tight are the pods that would not fit a second time.
-	leftOver := restartInOrder(competing)
-	tight := slices.DeleteFunc(slices.Clone(competing), func(p *podResult) bool {
-		again := podResult{resident: p.resident} // a separate result, because this admission is only a probe
-		k.readmitPod(&again, leftOver, 0)
-		return !again.isRejectedOrMoved()
-	})
-	if len(tight) == 0 && !slices.ContainsFunc(competing, (*podResult).isRejectedOrMoved) {
-		return results
-	}
-	if len(competing) > allOrders {
-		sampleOrders(competing, tight, restartInOrder)
-		return results
-	}
-	// What a pod leaves free can differ between its cases (see readmitPod), and one restart continues from only one of
-	// them. So repeat each order until every case of every pod has been used.
-	mostCases := 1
-	for _, p := range competing {
-		mostCases = max(mostCases, k.countCases(p))
-	}
-	for _, order := range sorted.Permutations(competing, math.MaxInt) {
-		for range mostCases {
-			restartInOrder(order)
-		}
-	}
-	return results
-}
-
-// sampleOrders calls restart with some orders of pods, when there are too many orders to try all. It first tries
-// sampledOrders shuffles with a fixed seed. It reorders pods in place.
-//
-// tight are the pods that only just fit. Each of them is also tried in the last place, where the least is free, unless
-// it has been rejected or moved already.
-func sampleOrders(pods, tight []*podResult, restart func(order []*podResult) pool) {
-	random := rand.New(rand.NewPCG(1, 1))
-	for range sampledOrders {
-		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
-		restart(pods)
-	}
-	for _, p := range tight {
-		if !p.isRejectedOrMoved() {
-			i, last := slices.Index(pods, p), len(pods)-1
-			pods[i], pods[last] = pods[last], p
-			restart(pods)
-		}
-	}
-}
-
-// findMemoryPlaceholders returns memory entries of zero bytes for the completed init containers that have none, if
-// adding them prevents a rejection; otherwise nil. results are those of a restart of the same pods without such
-// entries. The rejections that would be prevented get the cause InitMemory.
+// results come from a restart of the same pods without such entries. The rejections in results that would be prevented
+// get the cause InitMemory.
 func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult) kubelet.ContainerMemory {
 	if !slices.ContainsFunc(results, (*podResult).isRejectedOrMoved) {
 		return nil
@@ -385,29 +323,25 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 	placeholders := kubelet.ContainerMemory{}
 	patched := slices.Clone(pods)
 	for i, r := range pods {
-		names := sorted.Keys(r.held.memory)
-		_, hasPodEntry := r.held.memory[holdings.WholePod]
-		if len(names) == 0 || hasPodEntry || r.Observed == nil { // without a cgroup, its init containers will run again
+		names, nodes := r.endedInitsWithoutMemory()
+		if len(names) == 0 {
 			continue
 		}
-		nodes := r.held.memory[names[0]].nodes // those of any container will do
-		patched[i] = new(*r)
-		for _, c := range r.specs[0].containers {
-			state := r.Container(c.name).State
-			isDone := c.role == inventory.Init && state != inventory.NotStarted && state != inventory.Running
-			if isDone && nodes != 0 && !slices.Contains(names, c.name) {
-				patched[i].held.memory = withEntry(patched[i].held.memory, c.name, blocks{nodes: nodes, sizes: amounts{memory: 0}})
-				placeholders[r.UID] = withEntry(placeholders[r.UID], c.name, []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}})
-			}
+		pod := *r
+		for _, name := range names {
+			pod.held.memory = withEntry(pod.held.memory, name, blocks{nodes: nodes, sizes: amounts{memory: 0}})
+			entry := []kubelet.Block{{NUMAAffinity: k.numaIDs(nodes), Type: memory}}
+			placeholders[r.UID] = withEntry(placeholders[r.UID], name, entry)
 		}
+		patched[i] = &pod
 	}
 	if len(placeholders) == 0 {
 		return nil
 	}
 	helps := false
-	for i, p := range k.readmitAll(patched) {
-		if r := results[i].rejection; r != nil && !p.isRejectedOrMoved() {
-			r.Cause = InitMemory
+	for i, withPlaceholders := range k.readmitAll(patched) {
+		if rejection := results[i].rejection; rejection != nil && !withPlaceholders.isRejectedOrMoved() {
+			rejection.Cause = InitMemory
 			helps = true
 		}
 	}
@@ -417,31 +351,65 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 	return placeholders
 }
 
-// simulateUnknownMemory checks whether unknown memory requests affect the outcome. It simulates the restart with each
-// such request at its maximum: the memory of the largest NUMA node, or of the group of nodes that its pod uses. If any
-// pod then loses something, it sets sizeDecides for all pods with an unknown request.
+// endedInitsWithoutMemory returns the names of the pod's init containers that have ended and have no memory entry. It also
+// returns the NUMA nodes of another container's memory, on which an entry for them can be placed. It returns nothing
+// unless the pod has memory entries for single containers.
+func (r *resident) endedInitsWithoutMemory() (names []string, nodes mask) {
+	if r.Observed == nil { // without a cgroup, its init containers will run again
+		return nil, 0
+	}
+	withEntries := sorted.Keys(r.held.memory)
+	if len(withEntries) == 0 || slices.Contains(withEntries, holdings.WholePod) {
+		return nil, 0
+	}
+	nodes = r.held.memory[withEntries[0]].nodes // those of any container will do
+	if nodes == 0 {
+		return nil, 0
+	}
+	for _, c := range r.specs[0].containers {
+		state := r.Container(c.name).State
+		hasEnded := state != inventory.NotStarted && state != inventory.Running
+		if isInit(c) && hasEnded && !slices.Contains(withEntries, c.name) {
+			names = append(names, c.name)
+		}
+	}
+	return names, nodes
+}
+
+// simulateUnknownMemory checks whether the unknown memory requests of ended containers affect the outcome of a restart.
+// It simulates the restart with each such request at its maximum. If any pod then loses something, it marks the results
+// of all pods with an unknown request as depending on that request.
 func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) {
-	largest := slices.Clone(pods)
+	worstCase := slices.Clone(pods)
+	anyUnknown := false
 	for i, r := range pods {
-		if r.unknownMemory == nil {
-			continue
+		if r.unknownMemory != nil {
+			worstCase[i] = r.withLargestMemoryRequests(k.allocatableMemory[memory])
+			anyUnknown = true
 		}
-		// The 1 keeps slices.Max from panicking if there is no memory table.
-		size := slices.Max(append([]int64{1}, k.allocatableMemory[memory]...))
-		for _, own := range r.held.memory {
-			size = max(size, own.nodes.sum(k.allocatableMemory[memory]))
-		}
-		largest[i] = r.withContainers(func(c *container) {
-			if slices.Contains(r.unknownMemory, c.name) {
-				c.requests = withEntry(c.requests, memory, size)
-			}
-		})
-		largest[i].specs = largest[i].specs[:1]
 	}
-	anyUnknown := !slices.Equal(largest, pods) // only pods with an unknown request were replaced by a copy
-	if anyUnknown && slices.ContainsFunc(k.readmitAll(largest), (*podResult).isRejectedOrMoved) {
+	if anyUnknown && slices.ContainsFunc(k.readmitAll(worstCase), (*podResult).isRejectedOrMoved) {
 		for _, p := range results {
-			p.sizeDecides = p.unknownMemory != nil
+			p.dependsOnUnknownMemory = p.unknownMemory != nil
 		}
 	}
+}
+
+// withLargestMemoryRequests returns a copy of the pod in which each unknown memory request is at its maximum. That is the
+// memory of the largest NUMA node, or of a group of nodes that the pod uses. The copy has only the likeliest spec.
+func (r *resident) withLargestMemoryRequests(allocatableByNode []int64) *resident {
+	largest := int64(1) // zero would mean that the request is unknown
+	for _, bytes := range allocatableByNode {
+		largest = max(largest, bytes)
+	}
+	for _, own := range r.held.memory {
+		largest = max(largest, own.nodes.sum(allocatableByNode))
+	}
+	pod := r.withContainers(func(c *container) {
+		if slices.Contains(r.unknownMemory, c.name) {
+			c.requests = withEntry(c.requests, memory, largest)
+		}
+	})
+	pod.specs = pod.specs[:1]
+	return pod
 }

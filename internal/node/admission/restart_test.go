@@ -76,7 +76,7 @@ func TestOrders(t *testing.T) {
 			all = append(all, &podResult{resident: r})
 		}
 		for _, order := range sorted.Permutations(all, math.MaxInt) {
-			free := k.initial
+			free := k.freeAtStart
 			for _, one := range order {
 				free = k.readmitPod(one, free, 0)
 			}

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,41 +41,53 @@ func (a *attempt) deviceShortfall(name kubelet.ResourceName, need int64) string 
 	}
 	var mostFree, largest int64
 	for i := range a.allNodes().each {
-		mostFree = max(mostFree, countDevicesOn(a.free.devices[name], 1<<i))
-		largest = max(largest, countDevicesOn(a.devices[name], 1<<i))
+		node := mask(1) << i
+		mostFree = max(mostFree, countDevicesOn(a.free.devices[name], node))
+		largest = max(largest, countDevicesOn(a.devices[name], node))
 	}
 	return describeShortfall(name, need, mostFree, largest)
 }
 
-// memoryShortfall says why no single NUMA node has the memory that is needed. Nodes that assignments have tied into a
+// memoryShortfall says why no single NUMA node has the memory that is needed. Nodes that an assignment has tied into a
 // group cannot serve a container alone. The text names those groups, and gives amounts only for the other nodes.
 func (a *attempt) memoryShortfall(need amounts) string {
-	var parts, groups []string
+	var groups []string
 	ungrouped := a.allNodes()
 	for i := range a.allNodes().each {
-		if node := mask(1) << i; ungrouped.contains(node) && !a.free.memory.canCombine(node) {
-			ungrouped &^= a.free.memory.groups[i]
-			groups = append(groups, a.numaList(a.free.memory.groups[i]))
+		usableAlone := a.free.memory.canCombine(mask(1) << i)
+		if ungrouped.has(i) && !usableAlone {
+			group := a.free.memory.groups[i]
+			ungrouped &^= group
+			groups = append(groups, a.numaList(group))
 		}
 	}
+	if groups == nil {
+		return a.memoryShortfallOn(ungrouped, need)
+	}
+	text := "another container has memory across NUMA " + words.And(groups...) + ", so these nodes can only be used together"
+	if ungrouped == 0 {
+		return text
+	}
+	return text + "; on the other nodes, " + a.memoryShortfallOn(ungrouped, need)
+}
+
+// memoryShortfallOn says why none of these NUMA nodes can provide the needed memory alone. It gives the amounts for each
+// type of memory of which every node has too little.
+func (a *attempt) memoryShortfallOn(nodes mask, need amounts) string {
+	var parts []string
 	for _, name := range need.sortedNames() {
 		var mostFree, largest int64
-		for i := range ungrouped.each {
+		for i := range nodes.each {
 			node := mask(1) << i
 			largest = max(largest, node.sum(a.allocatableMemory[name]))
 			mostFree = max(mostFree, node.sum(a.free.memory.bytes[name]))
 		}
-		if ungrouped != 0 && mostFree < need[name] {
+		if nodes != 0 && mostFree < need[name] {
 			parts = append(parts, describeShortfall(name, need[name], mostFree, largest))
 		}
 	}
-	text := cmp.Or(strings.Join(parts, "; "), "no single NUMA node has enough free memory of every requested type")
-	if groups == nil {
-		return text
+	if len(parts) == 0 {
+		return "no single NUMA node has enough free memory of every requested type"
 	}
-	grouped := "another container has memory across NUMA " + words.And(groups...) + ", so these nodes can only be used together"
-	if ungrouped == 0 {
-		return grouped
-	}
-	return grouped + "; on the other nodes, " + text
+	return strings.Join(parts, "; ")
 }

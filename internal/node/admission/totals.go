@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -22,25 +23,34 @@ type Room struct{ allocatable amounts }
 // RoomOf returns what the node can allocate after the simulated start: the machine's capacity less the
 // reservation, with hugepages taken out of memory, and the limit on the number of pods.
 func RoomOf(in *startup.Input, start *startup.Result) Room {
-	m := &in.Machine
-	c := in.SettingsIn(start.Release)
+	allocatable := capacityOf(&in.Machine)
+	for name, reserved := range parseAmounts(start.Reservation) {
+		allocatable[name] = max(0, allocatable[name]-reserved)
+	}
+	settings := in.SettingsIn(start.Release)
+	podLimit := int64(settings.PodLimit())
+	if settings.PodsPerCore > 0 {
+		podLimit = min(podLimit, int64(settings.PodsPerCore)*int64(in.Machine.CPUs))
+	}
+	allocatable[podCount] = podLimit
+	return Room{allocatable: allocatable}
+}
+
+// capacityOf returns the machine's CPUs in millicores, and its memory and hugepages in bytes. The hugepages are
+// subtracted from the memory.
+func capacityOf(m *machine.Machine) amounts {
 	const inThousandths = false // page sizes are whole bytes
-	all := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
-	for _, n := range m.Nodes {
-		for _, h := range n.Hugepages {
-			name := "hugepages-" + quantity.New(inventory.ClampAmount(h.PageSizeKiB<<10), inThousandths, quantity.BinarySI).String()
-			bytes := inventory.ClampAmount(h.PageSizeKiB << 10 * h.NumPages)
-			all.add(amounts{kubelet.ResourceName(name): bytes, memory: -bytes})
+	capacity := amounts{cpu: int64(m.CPUs) * 1000, memory: inventory.ClampAmount(m.MemoryCapacity)}
+	for _, node := range m.Nodes {
+		for _, pages := range node.Hugepages {
+			pageBytes := pages.PageSizeKiB * 1024
+			pageSize := quantity.New(inventory.ClampAmount(pageBytes), inThousandths, quantity.BinarySI)
+			name := kubelet.ResourceName("hugepages-" + pageSize.String())
+			bytes := inventory.ClampAmount(pageBytes * pages.NumPages)
+			capacity.add(amounts{name: bytes, memory: -bytes})
 		}
 	}
-	for name, n := range parseAmounts(start.Reservation) {
-		all[name] = max(0, all[name]-n)
-	}
-	all[podCount] = int64(c.PodLimit())
-	if c.PodsPerCore > 0 {
-		all[podCount] = min(all[podCount], int64(c.PodsPerCore)*int64(m.CPUs))
-	}
-	return Room{allocatable: all}
+	return capacity
 }
 
 // ObservedConfig approximates an earlier configuration whose files have been overwritten. It derives the reservation
@@ -60,14 +70,20 @@ func ObservedConfig(in *startup.Input) config.Config {
 	return config.Config{SystemReserved: reserved}
 }
 
-// OutgrowsObservedReservation reports whether the configuration reserves more memory than is reserved on the running
-// node. The latter is the machine's memory less the limit of the parent cgroup of all pods. If so, the pods were
-// admitted under another configuration, regardless of the files' timestamps.
+// OutgrowsObservedReservation reports whether the configuration reserves more memory than the running node does. If so,
+// the pods were admitted under another configuration, regardless of the files' timestamps.
+//
+// The running node's reservation is the machine's memory less the limit of the parent cgroup of all pods. The result is
+// false if that limit is not known, or if the configuration sets none.
 func OutgrowsObservedReservation(in *startup.Input, release string) bool {
-	c := in.SettingsIn(release)
-	reserved := inventory.ClampAmount(c.ReservedMemoryBytes())
-	isObserved := in.Running != nil && in.Running.Room.Memory > 0 && c.LimitsPodsCgroup()
-	return isObserved && reserved > parseAmounts(ObservedConfig(in).SystemReserved)[memory]
+	settings := in.SettingsIn(release)
+	limitKnown := in.Running != nil && in.Running.Room.Memory > 0
+	if !limitKnown || !settings.LimitsPodsCgroup() {
+		return false
+	}
+	configured := inventory.ClampAmount(settings.ReservedMemoryBytes())
+	observed := parseAmounts(ObservedConfig(in).SystemReserved)[memory]
+	return configured > observed
 }
 
 // parseAmounts converts quantities such as "500m" or "1Gi", by resource name, to integers. CPU is in millicores. The
@@ -94,11 +110,11 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 			b.most[name] = max(b.most[name], n)
 		}
 	}
-	// Containers of unknown role request the least if they run one after another, like init containers. If the pod's
-	// presence is unknown, they are assumed to run together instead, because a rejection then only makes the outcome
-	// unknown.
+	// Containers of unknown role request the least if they run one after another, like init containers. A pod that may
+	// be gone keeps the higher bound: its rejection is only reported as unknown, so it cannot be a false alarm.
 	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
-		b.least = r.withContainers(func(c *container) { c.role = inventory.Init }).specs[0].totalRequests()
+		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
+		b.least = allInit.specs[0].totalRequests()
 	}
 	if r.Spec != nil {
 		return b
@@ -116,8 +132,10 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 // corresponds to a range of CPU requests, and both CPU bounds are moved into that range. If the cgroup has a memory
 // limit, both memory bounds become that limit.
 func (b *bounds) correctByCgroup(cgroup *running.Pod) {
-	if low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU; high > 0 {
-		if low > b.most[cpu] { // it has overhead or pod-level requests, which may include memory
+	low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU
+	if weightKnown := high > 0; weightKnown {
+		// A larger request than expected means that the pod has overhead or pod-level requests, which may include memory.
+		if low > b.most[cpu] {
 			b.most[cpu], b.most[memory] = high, maxAmount
 		}
 		b.least[cpu] = max(low, min(b.least[cpu], high))
@@ -136,7 +154,7 @@ func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 //   - The pod has no memory entries, in which reused memory would reveal an init container.
 func (k *Kubelet) hasUnknownRoles(r *resident) bool {
 	mayBeInInit := !r.HasRunningContainer() || r.hasUnstartedContainer()
-	return r.Spec == nil && k.initListed && mayBeInInit && len(r.held.memory) == 0
+	return r.Spec == nil && k.listsInitContainers && mayBeInInit && len(r.held.memory) == 0
 }
 
 // mayRequestMoreThanRecorded reports whether a pod without a spec may request more than
@@ -184,9 +202,11 @@ func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total.most[memory] = k.totalMemoryEstimate().most
 	total.most.add(k.unseenOverhead())
 	for _, name := range k.overcommittedResources(total.most) {
-		hasShrunk := k.room.allocatable[name] < before.allocatable[name]
-		if hasShrunk && total.least[name] <= k.room.allocatable[name] {
-			return fmt.Sprintf("pods can now use only %s, and the node does not record all their requests", formatAmount(name, k.room.allocatable[name]))
+		hasShrunk := k.allocatable[name] < before.allocatable[name]
+		mayStillFit := total.least[name] <= k.allocatable[name] // otherwise the answer is known: they do not fit
+		if hasShrunk && mayStillFit {
+			allocatable := formatAmount(name, k.allocatable[name])
+			return fmt.Sprintf("pods can now use only %s, and the node does not record all their requests", allocatable)
 		}
 	}
 	return ""
@@ -220,56 +240,70 @@ func (k *Kubelet) unseenOverhead() amounts {
 }
 
 // rejectOvercommitted adds a rejection to the results of the pods that exceed what the node can allocate, as after a
-// larger reservation. A kubelet admits pods one by one, and goes on after it has rejected one. Such a rejection is
-// never certain: the kubelet may still use the allocatable resources that the API server has on record.
+// larger reservation. Such a rejection is never certain: the kubelet may still use the allocatable resources that the API
+// server has on record.
 //
 // Nothing is rejected unless even the lower bounds of the requests add up to too much. The upper bounds then decide
 // which pods may be the ones that no longer fit.
 func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	var admitted []*podResult
+	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results)), leastTotal: amounts{}}
 	for _, p := range results {
-		if p.kept || p.moved {
-			admitted = append(admitted, p)
+		if !p.kept && !p.moved {
+			continue // the resource managers have rejected it in every simulated restart
 		}
-	}
-	mostRequested := make(map[*podResult]amounts, len(admitted))
-	leastTotal := amounts{}
-	for _, p := range admitted {
-		own := k.requestBounds(p.resident)
+		admitted = append(admitted, p)
+		requests := k.requestBounds(p.resident)
 		if p.mayHideOverhead() {
-			own.most.add(usualOverhead)
+			requests.most.add(usualOverhead)
 		}
-		mostRequested[p] = own.most
-		leastTotal.add(own.least)
+		check.mostRequested[p] = requests.most
+		check.leastTotal.add(requests.least)
 	}
-	overcommitted := k.overcommittedResources(leastTotal)
-	if overcommitted == nil {
+	check.overcommitted = k.overcommittedResources(check.leastTotal)
+	if check.overcommitted == nil {
 		return
 	}
-	used := amounts{} // the most that the earlier batches use
+	used := amounts{}
 	for _, batch := range admissionBatches(admitted) {
-		usedWithBatch := maps.Clone(used)
-		for _, p := range batch {
-			usedWithBatch.add(mostRequested[p])
-		}
-		rejected := false
-		for _, p := range batch {
-			exceeds := func(name kubelet.ResourceName) bool {
-				return mostRequested[p][name] > 0 && usedWithBatch[name] > k.room.allocatable[name]
-			}
-			if i := slices.IndexFunc(overcommitted, exceeds); i >= 0 {
-				rejected = true
-				if p.rejection == nil {
-					p.rejection = k.rejectForTotal(overcommitted[i], leastTotal[overcommitted[i]])
+		used = check.admitBatch(batch, used)
+	}
+}
+
+// overcommitCheck finds the pods that may be rejected on a node whose pods together request too much.
+type overcommitCheck struct {
+	kubelet       *Kubelet
+	mostRequested map[*podResult]amounts // the upper bound of each pod's requests
+	leastTotal    amounts                // the lower bound of what all pods request together
+	overcommitted []kubelet.ResourceName // the resources for which leastTotal is too much
+}
+
+// admitBatch simulates the admission of some pods whose order is not known. Any of them may come last, so if the batch
+// exceeds what the node can allocate of a resource, every pod that requests that resource gets a rejection.
+//
+// used is the most that the pods before the batch use. The result is the most that is used after the batch.
+func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
+	usedWithBatch := maps.Clone(used)
+	for _, p := range batch {
+		usedWithBatch.add(c.mostRequested[p])
+	}
+	anyRejected := false
+	for _, p := range batch {
+		for _, name := range c.overcommitted {
+			if c.mostRequested[p][name] > 0 && usedWithBatch[name] > c.kubelet.allocatable[name] {
+				anyRejected = true
+				if p.rejection == nil { // keep the first
+					p.rejection = c.kubelet.rejectForTotal(name, c.leastTotal[name])
 				}
 			}
 		}
-		// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
-		certainlyRejected := rejected && len(batch) == 1 && batch[0].Spec != nil
-		if !certainlyRejected {
-			used = usedWithBatch
-		}
 	}
+	// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
+	certainlyRejected := anyRejected && len(batch) == 1 && batch[0].Spec != nil
+	if certainlyRejected {
+		return used
+	}
+	return usedWithBatch
 }
 
 // admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is
@@ -296,10 +330,13 @@ func admissionBatches(results []*podResult) (batches [][]*podResult) {
 	slices.SortStableFunc(others, func(a, b *podResult) int { return created(a).Compare(created(b)) })
 	batches = [][]*podResult{static}
 	for i, p := range others {
-		if i == 0 || !created(p).Equal(created(others[i-1])) {
-			batches = append(batches, nil)
+		createdWithPrevious := i > 0 && created(p).Equal(created(others[i-1]))
+		if createdWithPrevious {
+			last := len(batches) - 1
+			batches[last] = append(batches[last], p)
+		} else {
+			batches = append(batches, []*podResult{p})
 		}
-		batches[len(batches)-1] = append(batches[len(batches)-1], p)
 	}
 	return batches
 }
@@ -307,18 +344,18 @@ func admissionBatches(results []*podResult) (batches [][]*podResult) {
 // rejectForTotal returns the rejection for a resource of which all pods together request total, which is more than the
 // node can allocate.
 func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Rejection {
-	limit := k.room.allocatable[name]
-	allocatable := FormatBytes(limit) + " is"
-	if name == cpu {
-		cpus := strconv.FormatFloat(float64(limit)/1000, 'f', -1, 64)
-		allocatable = cpus + " are"
-		if cpus == "1" {
-			allocatable = "1 is"
-		}
-	}
-	detail := fmt.Sprintf("pods request %s, and only %s allocatable", formatAmount(name, total), allocatable)
-	if name == podCount {
+	limit := k.allocatable[name]
+	var detail string
+	switch {
+	case name == podCount:
 		detail = fmt.Sprintf("the node has %s, and its limit is %d", words.Count(int(total), "pod", "pods"), limit)
+	case name == cpu && limit == 1000:
+		detail = fmt.Sprintf("pods request %s, and only 1 is allocatable", formatAmount(name, total))
+	case name == cpu:
+		cpus := strconv.FormatFloat(float64(limit)/1000, 'f', -1, 64)
+		detail = fmt.Sprintf("pods request %s, and only %s are allocatable", formatAmount(name, total), cpus)
+	default:
+		detail = fmt.Sprintf("pods request %s, and only %s is allocatable", formatAmount(name, total), FormatBytes(limit))
 	}
 	return &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}
 }
@@ -327,9 +364,17 @@ func (k *Kubelet) rejectForTotal(name kubelet.ResourceName, total int64) *Reject
 // order in which the kubelet checks them: pods, CPU, memory, hugepages. The last two are skipped if the
 // machine's memory is not known.
 func (k *Kubelet) overcommittedResources(total amounts) (names []kubelet.ResourceName) {
-	for _, name := range append([]kubelet.ResourceName{podCount, cpu, memory}, total.memoryOnly().sortedNames()...) {
-		known := !isMemory(name) || k.machine.MemoryCapacity > 0
-		if known && total[name] > k.room.allocatable[name] && !slices.Contains(names, name) {
+	checked := []kubelet.ResourceName{podCount, cpu}
+	if k.machine.MemoryCapacity > 0 {
+		checked = append(checked, memory)
+		for _, name := range total.sortedNames() {
+			if inventory.IsHugePages(name) {
+				checked = append(checked, name)
+			}
+		}
+	}
+	for _, name := range checked {
+		if total[name] > k.allocatable[name] {
 			names = append(names, name)
 		}
 	}

@@ -25,10 +25,10 @@ type WaitingPod struct {
 	// mayHaveUnlisted is set if the pod may have containers of any role that no source lists. mayHaveUnlistedInit is
 	// set if only init containers can be missing.
 	mayHaveUnlisted, mayHaveUnlistedInit bool
-	// lostCPUs and lostMemory are set if the manager's policy is static, but there is no intact state file with that
+	// cpuFileLost and memoryFileLost are set if the manager's policy is static, but there is no intact state file with that
 	// policy.
-	lostCPUs, lostMemory bool
-	minMilliCPU          int64 // a lower bound for the pod's CPU request, from the weight of its cgroup
+	cpuFileLost, memoryFileLost bool
+	minMilliCPU                 int64 // a lower bound for the pod's CPU request, from the weight of its cgroup
 }
 
 // waitingContainer is a container of a WaitingPod, with its requests and the entries that it needs.
@@ -89,10 +89,10 @@ func hasLostContainerList(in *startup.Input) bool {
 type waitingFinder struct {
 	rules
 	settings
-	input       *startup.Input
-	readsZero   bool // the result of ReadsUnstartedAsZero
-	recordsInit bool // allocated_pods_state lists init containers like all others
-	listLost    bool // a pod that allocated_pods_state does not list was once in it
+	input                *startup.Input
+	readsUnstartedAsZero bool // the result of ReadsUnstartedAsZero
+	listsInitContainers  bool // allocated_pods_state lists init containers like all others
+	containerListLost    bool // a pod that allocated_pods_state does not list was once in it
 	// The entries are those of intact files of the static policies.
 	hasCPUFile, hasMemoryFile bool
 	cpuEntries                map[string]map[string]string
@@ -107,12 +107,12 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 
 	release := in.Releases[0]
 	f := &waitingFinder{
-		rules:       rulesOf(release, ""),
-		settings:    settingsOf(in, release),
-		input:       &intact,
-		readsZero:   ReadsUnstartedAsZero(in),
-		recordsInit: !intact.Inventory().InitUnlisted,
-		listLost:    hasLostContainerList(in),
+		rules:                rulesOf(release, ""),
+		settings:             settingsOf(in, release),
+		input:                &intact,
+		readsUnstartedAsZero: ReadsUnstartedAsZero(in),
+		listsInitContainers:  !intact.Inventory().InitUnlisted,
+		containerListLost:    hasLostContainerList(in),
 	}
 	if st := intact.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		f.hasCPUFile = true
@@ -127,23 +127,22 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 
 // wasAdmitted reports whether an earlier kubelet admitted the pod, and the next kubelet will see it again with the same
 // containers.
-//
-// A pod that waits to start, for example for the network, has no cgroup. It counts only if it is not a static pod, none
-// of its containers has started, and this release cannot create its entries. Such a release reads the requests of
-// unstarted containers as zero (f.readsZero).
 func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
-	if p.AwaitsStart {
-		hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
-		return f.readsZero && !p.IsStatic() && !slices.ContainsFunc(p.Containers, hasStarted)
+	if !p.AwaitsStart {
+		return p.Presence == inventory.Exists && !p.LacksManifest && p.ManifestState() != inventory.Edited
 	}
-	return p.Presence == inventory.Exists && !p.LacksManifest && p.ManifestState() != inventory.Edited
+	// The pod waits to start, for example for the network, and has no cgroup. Normally the next kubelet creates its
+	// entries, so it does not count. It counts only if that kubelet would read all its requests as zero, from a status
+	// that is still empty. The requests of a static pod are never read from a status.
+	hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
+	return f.readsUnstartedAsZero && !p.IsStatic() && !slices.ContainsFunc(p.Containers, hasStarted)
 }
 
 // getsContainerEntries reports whether the CPU and memory managers create an entry for each container of a pod. They do
 // that for a Guaranteed pod. With pod-level resources, they may instead skip the pod, or assign to it as a whole.
 func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
-	classUnknown := p.AwaitsStart && len(p.Containers) == 0
-	if !p.IsGuaranteed() && !classUnknown {
+	qosClassUnknown := p.AwaitsStart && len(p.Containers) == 0
+	if !p.IsGuaranteed() && !qosClassUnknown {
 		return false
 	}
 	// If its containers do not make it Guaranteed, pod-level resources must, even if none are recorded.
@@ -153,40 +152,45 @@ func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
 	return !assignedAsWhole && !skipped
 }
 
-// describePod returns the pod's containers, except debug containers, with the entries that they need.
-// Without a spec, it also guesses their order, and whether the pod has more than are known.
-//
-// A debug container is one that requests nothing, or an unstarted one that a complete entry in allocated_pods_state
-// omits.
+// describePod returns the pod's containers, except debug containers, with the CPU and memory entries that they need. If
+// the pod's spec is not known, it also guesses their order, and whether the pod has more containers than are known.
 func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
-	w := WaitingPod{UID: p.UID, lostCPUs: f.staticCPUs && !f.hasCPUFile, lostMemory: f.staticMemory && !f.hasMemoryFile}
+	w := WaitingPod{UID: p.UID, cpuFileLost: f.staticCPUs && !f.hasCPUFile, memoryFileLost: f.staticMemory && !f.hasMemoryFile}
 	if p.Observed != nil {
 		w.minMilliCPU = p.Observed.MinMilliCPU
 	}
 	for _, c := range p.Containers {
-		requestsNothing := c.Resources != nil && len(c.Resources.Requests) == 0
-		missingFromFullList := c.Resources == nil && p.IsAllocated() && f.recordsInit
-		isDebug := requestsNothing || (missingFromFullList && isUnstarted(c))
-		if !isDebug {
+		if !f.isDebugContainer(p, c) {
 			w.containers = append(w.containers, f.describeContainer(p, c))
 		}
 	}
 	if p.Spec != nil {
 		return w
 	}
+	// Started containers come first, and within each group the init containers.
 	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int {
 		return cmp.Or(sorted.TrueFirst(a.started, b.started), sorted.TrueFirst(a.init, b.init))
 	})
-	// Decide whether the pod may have containers that no file lists.
 	switch {
-	case f.memoryEntries[p.UID] != nil: // these name every container that has yet to start
-	case !w.lostCPUs && !w.lostMemory: // no entry is lost
+	case f.memoryEntries[p.UID] != nil: // the memory entries name every container that has yet to start
+	case !w.cpuFileLost && !w.memoryFileLost: // no entry is lost, so unlisted containers do not matter
 	case p.IsAllocated(): // allocated_pods_state lists the pod, but older releases leave out its init containers
-		w.mayHaveUnlistedInit = !f.recordsInit && slices.ContainsFunc(p.Containers, isUnstarted)
+		w.mayHaveUnlistedInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
 	default:
-		w.mayHaveUnlisted = (f.readsZero && f.listLost) || p.AwaitsStart || f.showsUnlistedContainers(p)
+		needsLostList := f.readsUnstartedAsZero && f.containerListLost
+		w.mayHaveUnlisted = needsLostList || p.AwaitsStart || f.showsUnlistedContainers(p)
 	}
 	return w
+}
+
+// isDebugContainer reports whether a container seems to be an ephemeral one, as kubectl debug adds them. The signs are
+// that it requests nothing, or that it does not run and is missing from a complete entry in allocated_pods_state.
+func (f *waitingFinder) isDebugContainer(p *inventory.Pod, c inventory.Container) bool {
+	if c.Resources != nil {
+		return len(c.Resources.Requests) == 0
+	}
+	entryIsComplete := p.IsAllocated() && f.listsInitContainers
+	return entryIsComplete && isUnstarted(c)
 }
 
 // isUnstarted reports whether a container has not started, or does not run for an unknown reason.
@@ -200,53 +204,62 @@ func isActive(c inventory.Container) bool {
 }
 
 // describeContainer returns what a container requests, and whether it needs a CPU or memory entry although it does not
-// run. Without recorded resources, the requests come from its old entries or from the runtime.
-//
-// An unstarted container needs entries if the file is lost, if it had them, or if the kubelet would never make them. A
-// completed app container needs its memory entry if that file is lost. A container that is not Guaranteed needs none.
+// run. A container that is not Guaranteed needs none.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
 	role := f.provenRole(p, c)
-	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes, memory: amounts{}}
-	cpuEntry, hadCPUs := f.cpuEntries[p.UID][c.Name]
-	memoryEntry, hadMemory := f.memoryEntries[p.UID][c.Name]
-	cpusKnown := true
-	switch {
-	case c.Resources != nil && !isGuaranteed(*c.Resources):
+	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes}
+	if c.Resources != nil && !isGuaranteed(*c.Resources) {
+		w.memory = amounts{}
 		return w
-	case c.Resources != nil:
-		const needsLimit = true // a request counts only if it has an equal limit
-		w.cpus = holdings.WholeCPUs(*c.Resources, needsLimit)
-		w.memory = amountsOf(c.Resources.Requests).memoryOnly()
-	default:
-		w.cpus = cmp.Or(len(cpulist.Of(cpuEntry)), c.Observed.Asked)
-		cpusKnown = f.hasCPUFile // in an intact file, no entry means no exclusive CPUs
-		if memoryEntry == nil {
-			memoryEntry = holdings.Blocks(c.Observed)
-		}
-		w.memory = amounts(inventory.SizesOf(memoryEntry))
 	}
-	// A kubelet releases the memory of init containers only.
-	keepsMemory := c.State == inventory.Completed && role == inventory.App && len(c.Observed.NUMANodes) > 0
+	w.cpus, w.memory = f.requestsOf(p, c)
 	if w.started {
+		// A completed app container keeps its memory, because the kubelet releases only that of init containers.
+		keepsMemory := c.State == inventory.Completed && role == inventory.App && len(c.Observed.NUMANodes) > 0
 		w.needsMemory = f.staticMemory && keepsMemory && !f.hasMemoryFile
 		return w
 	}
-	// A release that reads the request as zero never makes a missing entry by itself.
-	neededEvenIfAbsent := f.readsZero && f.mustBeListed(p)
-	mayBeExclusive := w.cpus > 0 || !cpusKnown
-	w.needsCPUs = f.staticCPUs && mayBeExclusive && (!f.hasCPUFile || hadCPUs || neededEvenIfAbsent)
-	w.needsMemory = f.staticMemory && (!f.hasMemoryFile || hadMemory || neededEvenIfAbsent)
+
+	// An unstarted container needs an entry if the file is lost, or if it has an entry now. It also needs one if the
+	// kubelet would never create it, because this release reads the container's requests as zero.
+	neverCreated := f.readsUnstartedAsZero && f.mustBeListed(p)
+	_, hasCPUEntry := f.cpuEntries[p.UID][c.Name]
+	_, hasMemoryEntry := f.memoryEntries[p.UID][c.Name]
+	cpusKnown := c.Resources != nil || f.hasCPUFile // in an intact file, no entry means no exclusive CPUs
+	mayHaveExclusiveCPUs := f.staticCPUs && (w.cpus > 0 || !cpusKnown)
+	w.needsCPUs = mayHaveExclusiveCPUs && (!f.hasCPUFile || hasCPUEntry || neverCreated)
+	w.needsMemory = f.staticMemory && (!f.hasMemoryFile || hasMemoryEntry || neverCreated)
 	return w
 }
 
-// mustBeListed reports whether the intact CPU and memory state files have to list a pod. They need not list it while a
-// running kubelet may be admitting or removing pods, or if the managers may have skipped it because of unrecorded
-// pod-level resources.
+// requestsOf returns how many exclusive CPUs a container requests, and how much of each type of memory. If its resources
+// are not recorded, the amounts come from its entries in the state files, or else from the container runtime. An unknown
+// amount is zero.
+func (f *waitingFinder) requestsOf(p *inventory.Pod, c inventory.Container) (cpus int, memorySizes amounts) {
+	if c.Resources != nil {
+		const needsLimit = true // a request counts only if it has an equal limit
+		return holdings.WholeCPUs(*c.Resources, needsLimit), amountsOf(c.Resources.Requests).memoryOnly()
+	}
+	cpus = len(cpulist.Of(f.cpuEntries[p.UID][c.Name]))
+	if cpus == 0 {
+		cpus = c.Observed.Asked
+	}
+	memoryBlocks := f.memoryEntries[p.UID][c.Name]
+	if memoryBlocks == nil {
+		memoryBlocks = holdings.Blocks(c.Observed)
+	}
+	return cpus, amounts(inventory.SizesOf(memoryBlocks))
+}
+
+// mustBeListed reports whether the intact CPU and memory state files have to list a Guaranteed pod. Normally they do.
+// There are two exceptions:
+//   - The managers may have skipped the pod because of pod-level resources that no file records.
+//   - A running kubelet may be admitting or removing pods right now.
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
+	mayHaveHiddenPodLevel := f.podLevelGate && !f.recordsPodLevel && p.Spec == nil
 	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
 	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // when the lost file is rebuilt
-	mayHavePodLevel := f.podLevelGate && f.skipsPodLevel && !f.recordsPodLevel && p.Spec == nil
-	mayBeSkipped := mayHavePodLevel && !hasEntries && !getsEntries
+	mayBeSkipped := f.skipsPodLevel && mayHaveHiddenPodLevel && !hasEntries && !getsEntries
 	return !mayBeSkipped && !f.input.Running.MayBeChanging()
 }
 
@@ -260,9 +273,9 @@ func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inve
 	switch {
 	case p.Spec != nil:
 		return c.Role
-	case !listed && p.IsAllocated(): // older releases leave out init containers
+	case !listed && p.IsAllocated(): // older releases leave init containers out of allocated_pods_state
 		return inventory.Init
-	case listed && !f.recordsInit:
+	case listed && !f.listsInitContainers: // and so what they list is not an init container
 		return inventory.App
 	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && mustRunInTurn(p):
 		return inventory.Init
@@ -282,37 +295,44 @@ func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) 
 // init container. That is so if exactly two have not completed, one of them is unstarted, and together they request
 // more CPU than the weight of the pod's cgroup allows.
 func mustRunInTurn(p *inventory.Pod) bool {
-	left := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
-	if len(left) != 2 || !slices.ContainsFunc(left, isUnstarted) || left[0].Resources == nil || left[1].Resources == nil {
+	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
+	if len(remaining) != 2 || !slices.ContainsFunc(remaining, isUnstarted) {
 		return false
 	}
-	together := amountsOf(left[0].Resources.Requests)[cpu] + amountsOf(left[1].Resources.Requests)[cpu]
-	return p.Observed != nil && p.Observed.MaxMilliCPU > 0 && together > p.Observed.MaxMilliCPU
+	first, second := remaining[0].Resources, remaining[1].Resources
+	weightKnown := p.Observed != nil && p.Observed.MaxMilliCPU > 0
+	if first == nil || second == nil || !weightKnown {
+		return false
+	}
+	together := amountsOf(first.Requests)[cpu] + amountsOf(second.Requests)[cpu]
+	return together > p.Observed.MaxMilliCPU
 }
 
-// showsUnlistedContainers reports whether a pod seems to have more containers than are known. The signs are that no
-// known container is active, or that the weight of the pod's cgroup shows a larger CPU request than theirs.
-//
-// If some containers request a fraction of a CPU, their sum is not known. The weight then counts only if
-// cpu_manager_state is lost, and there are exclusive CPUs that no known container has.
+// showsUnlistedContainers reports whether a pod seems to have more containers than are known. One sign is that no known
+// container is active. The other is that the weight of the pod's cgroup shows a larger CPU request than the known
+// containers have.
 func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
-	if p.Observed.Unknown != "" { // that is reported as an ambiguity already
+	if p.Observed.Unknown != "" { // the containers could not be read, which is reported separately
 		return false
 	}
 	if !slices.ContainsFunc(p.Containers, isActive) {
 		return true
 	}
-	var knownMilliCPU int64 // of the containers that request whole CPUs
+	var knownMilliCPU int64
 	hasFractions := false
 	for _, c := range p.Containers {
-		knownMilliCPU += int64(c.Observed.Asked) * 1000
-		hasFractions = hasFractions || c.Observed.Asked == 0
+		wholeCPUs := c.Observed.Asked // 0 unless the container requests whole CPUs
+		knownMilliCPU += int64(wholeCPUs) * 1000
+		hasFractions = hasFractions || wholeCPUs == 0
 	}
 	if !hasFractions {
 		return p.Observed.MinMilliCPU > knownMilliCPU
 	}
+	// The sum of the requests is not known, so the weight alone proves nothing. It counts only if cpu_manager_state is
+	// lost, and the node has exclusive CPUs that no known container has.
 	weightUnknown := p.Observed.MaxMilliCPU == 0
-	mayHaveMoreCPUs := p.Observed.MaxMilliCPU >= knownMilliCPU+1000 || (weightUnknown && knownMilliCPU == 0)
+	weightAllowsAnotherCPU := p.Observed.MaxMilliCPU >= knownMilliCPU+1000
+	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && knownMilliCPU == 0)
 	return mayHaveMoreCPUs && !f.hasCPUFile && !f.strandedCPUs().IsEmpty()
 }
 
@@ -325,32 +345,37 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 }
 
 // Lacks checks whether the decoded content of a CPU or memory state file has all entries that the pod needs. It returns
-// why an entry is or may be missing, or "" if all are there. If the node's own CPU file was lost, an entry with the
-// wrong number of CPUs counts as missing.
+// why an entry is or may be missing, or "" if all are there. For any other content it returns "".
 func (w *WaitingPod) Lacks(content any) (why string) {
-	var lost bool
-	var lacks func(waitingContainer) bool
+	var fileLost bool // the node's own file of this kind is lost
+	var lacksEntry func(waitingContainer) bool
 	switch st := content.(type) {
 	case *kubelet.CPUState:
-		lost = w.lostCPUs
-		lacks = func(c waitingContainer) bool {
-			have := len(cpulist.Of(st.Entries[w.UID][c.name]))
-			damaged := lost && c.cpus > 0 && have != c.cpus
-			return c.needsCPUs && (have == 0 || damaged)
-		}
+		fileLost = w.cpuFileLost
+		lacksEntry = func(c waitingContainer) bool { return w.lacksCPUs(c, st) }
 	case *kubelet.MemoryState:
-		lost = w.lostMemory
-		lacks = func(c waitingContainer) bool { return c.needsMemory && st.Entries[w.UID][c.name] == nil }
+		fileLost = w.memoryFileLost
+		lacksEntry = func(c waitingContainer) bool { return c.needsMemory && st.Entries[w.UID][c.name] == nil }
 	default:
 		return ""
 	}
-	if i := slices.IndexFunc(w.containers, lacks); i >= 0 {
+	if i := slices.IndexFunc(w.containers, lacksEntry); i >= 0 {
 		return "container " + w.containers[i].name + " is not running, and its request is not known"
 	}
-	if lost && w.mayHaveUnlisted {
+	if fileLost && w.mayHaveUnlisted {
 		return "the pod may have containers that have not started yet, and no file on the node lists them"
 	}
 	return ""
+}
+
+// lacksCPUs reports whether one of the pod's containers needs exclusive CPUs, and has none in st. If the node's own
+// cpu_manager_state was lost, st may stem from a damaged file. An entry with the wrong number of CPUs then counts as
+// missing too.
+func (w *WaitingPod) lacksCPUs(c waitingContainer, st *kubelet.CPUState) bool {
+	assigned := len(cpulist.Of(st.Entries[w.UID][c.name]))
+	differsFromRequest := c.cpus > 0 && assigned != c.cpus
+	isMissing := assigned == 0 || (w.cpuFileLost && differsFromRequest)
+	return c.needsCPUs && isMissing
 }
 
 // Accepts reports whether memory blocks that were recovered from a damaged file are a plausible entry for one of the
@@ -358,7 +383,11 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 // if that is known.
 func (w *WaitingPod) Accepts(container string, blocks []kubelet.Block) bool {
 	sizes := inventory.SizesOf(blocks)
-	return sizes[memory] > 0 && slices.ContainsFunc(w.containers, func(c waitingContainer) bool {
-		return c.name == container && c.needsMemory && (len(c.memory) == 0 || maps.Equal(c.memory, sizes))
+	if sizes[memory] <= 0 {
+		return false
+	}
+	return slices.ContainsFunc(w.containers, func(c waitingContainer) bool {
+		mayMatchRequest := len(c.memory) == 0 || maps.Equal(c.memory, sizes)
+		return c.name == container && c.needsMemory && mayMatchRequest
 	})
 }

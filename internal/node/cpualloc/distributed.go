@@ -27,17 +27,17 @@ const maxChoices = 1 << 25
 // It gives out CPUs in chunks: single CPUs, or a core's worth with full-pcpus-only. A budget bounds its search.
 type distributor struct {
 	*Topology
-	ids        []int // the NUMA node IDs, ascending; all other fields refer to nodes by their index here
-	free       []int // CPUs by node
-	nodes      []int // in the order of visits
-	hasRepeats bool  // that order has a node twice
-	need       int
-	chunk      int // CPUs are given out in multiples of this
+	ids          []int // the NUMA node IDs, ascending; all other fields refer to nodes by their index here
+	free         []int // CPUs by node
+	nodesInOrder []int // in the order in which the kubelet visits them
+	hasRepeats   bool  // that order has a node twice
+	need         int
+	chunk        int // CPUs are given out in multiples of this
 	distribution
-	inSocket []map[int]bool // the sockets of a node
-	budget   int            // what is left of maxChoices
+	socketsOfNode []map[int]bool // the sockets of a node
+	budget        int            // what is left of maxChoices
 
-	left, after []int // scratch: free CPUs by node after the even shares, and after the remainder
+	freeAfterShares, freeAfterRemainder []int // scratch space, by node
 }
 
 // distribution is the rules for spreading CPUs over NUMA nodes, which depend on the policy options and the release.
@@ -51,26 +51,29 @@ type distribution struct {
 // choice is a combination of NUMA nodes to take CPUs from. Each gives an equal share, and some of them also give the
 // remainder.
 type choice struct {
-	nodes, rest []int   // rest are the nodes that also give the remainder
-	balance     float64 // standard deviation of the free CPUs that remain; lower is better
-	oneSocket   bool
+	nodes          []int
+	remainderNodes []int   // those of nodes that also give the remainder
+	balance        float64 // standard deviation of the free CPUs that remain; lower is better
+	oneSocket      bool
 }
 
-// takeDistributed returns need of the free CPUs, spread evenly over as few NUMA nodes as possible, in multiples of
-// chunk. It uses at least how.minNodes nodes if it can. If need is not a multiple of chunk, or no combination of nodes
-// fits, it falls back to takePacked. It returns nil if too few CPUs are free.
-func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distribution, o takeOptions) ([]int, error) {
+// takeDistributed chooses need of the free CPUs, as the option distribute-cpus-across-numa does. It spreads them evenly
+// over as few NUMA nodes as possible, but over at least how.minNodes if it can. Each node gives a multiple of chunk CPUs.
+//
+// If need is not a multiple of chunk, or no combination of nodes fits, it packs the CPUs close together instead. It
+// returns nil if too few CPUs are free, and an error if the kubelet would crash or hang, or the search is too large.
+func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distribution, options takeOptions) ([]int, error) {
 	if chunk == 0 {
 		return nil, ErrDivideByZero
 	}
-	o.uncore = false // uncore caches play no part in a distribution, not even in its fallback
+	options.uncore = false // uncore caches play no part in a distribution, not even in its fallback
 	if need%chunk != 0 {
-		return t.takePacked(free, need, o)
+		return t.takePacked(free, need, options)
 	}
 	if need < 1 || need > len(free) {
 		return nil, nil
 	}
-	a := t.newAccumulator(free, need, o)
+	a := t.newAccumulator(free, need, options)
 	d := t.newDistributor(a, chunk, how)
 	fewest, most := d.nodeCountRange()
 	if how.minNodes <= most {
@@ -85,29 +88,32 @@ func (t *Topology) takeDistributed(free []cpuPlace, need, chunk int, how distrib
 			return d.takeChoice(a, best)
 		}
 	}
-	return t.takePacked(free, need, o)
+	return t.takePacked(free, need, options)
 }
 
 // newDistributor returns a distributor for the CPUs that the accumulator still needs, in multiples of chunk. It takes
 // no CPUs yet.
 func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) distributor {
-	d := distributor{Topology: t, ids: sorted.Keys(a.counts[byNode]), need: a.need, chunk: chunk, distribution: how, budget: maxChoices}
-	index := map[int]int{}
+	freeByNodeID := a.freeCounts[byNode]
+	d := distributor{Topology: t, ids: sorted.Keys(freeByNodeID), need: a.need, chunk: chunk, distribution: how, budget: maxChoices}
+	// The distributor refers to a NUMA node by its index in d.ids, which has the nodes with free CPUs.
+	indexOfID := map[int]int{}
 	for i, id := range d.ids {
-		index[id] = i
-		d.free = append(d.free, a.counts[byNode][id])
-		d.inSocket = append(d.inSocket, map[int]bool{})
+		indexOfID[id] = i
+		d.free = append(d.free, freeByNodeID[id])
+		d.socketsOfNode = append(d.socketsOfNode, map[int]bool{})
 	}
 	for _, id := range a.visitOrder(byNode) {
-		d.nodes = append(d.nodes, index[id])
+		d.nodesInOrder = append(d.nodesInOrder, indexOfID[id])
 	}
-	d.hasRepeats = len(d.nodes) > len(d.ids)
-	for _, p := range t.places {
-		if i, hasFree := index[p.group[byNode]]; hasFree {
-			d.inSocket[i][p.group[bySocket]] = true
+	d.hasRepeats = len(d.nodesInOrder) > len(d.ids) // the kubelet can visit a node twice if it spans two sockets
+	for _, place := range t.places {
+		if i, hasFree := indexOfID[place.group[byNode]]; hasFree {
+			socket := place.group[bySocket]
+			d.socketsOfNode[i][socket] = true
 		}
 	}
-	d.left, d.after = make([]int, len(d.ids)), make([]int, len(d.ids))
+	d.freeAfterShares, d.freeAfterRemainder = make([]int, len(d.ids)), make([]int, len(d.ids))
 	return d
 }
 
@@ -115,31 +121,33 @@ func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) d
 // chunks of d.chunk. fewest is how many nodes would suffice if all were free and of average size. most is reached when
 // each node gives only one chunk, or when all nodes with free CPUs are used.
 func (d *distributor) nodeCountRange() (fewest, most int) {
-	ceilDiv := func(n, by int) int { return (n-1)/by + 1 }
-	perNode := ceilDiv(ceilDiv(len(d.places), d.chunk), d.NumNodes)
-	chunks := ceilDiv(d.need, d.chunk)
-	return ceilDiv(chunks, perNode), min(chunks, len(d.free))
+	divideRoundingUp := func(n, by int) int { return (n-1)/by + 1 }
+	chunksOfMachine := divideRoundingUp(len(d.places), d.chunk)
+	chunksPerNode := divideRoundingUp(chunksOfMachine, d.NumNodes)
+	chunksNeeded := divideRoundingUp(d.need, d.chunk)
+	return divideRoundingUp(chunksNeeded, chunksPerNode), min(chunksNeeded, len(d.free))
 }
 
-// bestChoice returns the combination of k NUMA nodes that leaves the free CPUs most even, or a choice without
-// nodes if none fits. With preferOneSocket, a combination within one socket beats all others.
-func (d *distributor) bestChoice(k int) (choice, error) {
-	best := choice{balance: math.MaxFloat64}
-	for nodes := range d.combinations(d.nodes, k) {
+// bestChoice returns the combination of nodeCount NUMA nodes that leaves the free CPUs most evenly spread, or a choice
+// without nodes if none fits. With preferOneSocket, a combination within one socket beats all others. It fails if the
+// search is too large, or if the kubelet would hang.
+func (d *distributor) bestChoice(nodeCount int) (choice, error) {
+	best := choice{balance: math.MaxFloat64} // a lower balance is better, and 0 is perfectly even
+	for nodes := range d.combinations(d.nodesInOrder, nodeCount) {
 		unbeatable := best.balance == 0 && (!d.preferOneSocket || best.oneSocket)
 		if unbeatable {
 			break
 		}
-		c, err := d.evaluateNodes(nodes)
+		candidate, err := d.evaluateNodes(nodes)
 		if err != nil {
 			return choice{}, err
 		}
-		better := c.balance < best.balance
-		if d.preferOneSocket && c.oneSocket != best.oneSocket {
-			better = c.oneSocket
+		better := candidate.balance < best.balance
+		if d.preferOneSocket && candidate.oneSocket != best.oneSocket {
+			better = candidate.oneSocket
 		}
-		if c.nodes != nil && better {
-			best = c
+		if fits := candidate.nodes != nil; fits && better {
+			best = candidate
 		}
 	}
 	return best, nil
@@ -159,51 +167,57 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.spendBudget() {
 		return choice{}, errTooMany
 	}
-	cpus, chunks := 0, 0
-	for i, n := range nodes {
-		// A node that occurs twice counts once for the CPUs, but twice for the chunks.
-		if !d.hasRepeats || !slices.Contains(nodes[:i], n) {
-			cpus += d.free[n]
-		}
-		chunks += d.free[n] / d.chunk
-	}
-	if cpus < d.need || chunks*d.chunk < d.need {
+	if !d.haveEnoughFree(nodes) {
 		return choice{}, nil
 	}
-	// The rating caps the shares only with preferOneSocket, even in releases where takeChoice always caps them.
+	// Each node gives an equal share. The kubelet's rating caps the shares only with preferOneSocket, even in releases
+	// that always cap them when they take the CPUs.
 	share := d.sharePerNode(nodes, d.preferOneSocket)
-	left := d.left
-	copy(left, d.free)
-	for _, n := range nodes {
-		if d.free[n] < share {
+	copy(d.freeAfterShares, d.free)
+	for _, node := range nodes {
+		if d.free[node] < share {
 			return choice{}, nil
 		}
-		left[n] -= share
+		d.freeAfterShares[node] -= share
 	}
 	c := choice{nodes: nodes, balance: math.MaxFloat64, oneSocket: d.preferOneSocket && d.inOneSocket(nodes)}
 	remainder := d.need - share*len(nodes)
 	if remainder == 0 {
-		c.balance = d.standardDeviation(left)
+		c.balance = d.standardDeviation(d.freeAfterShares)
 	} else if err := d.placeRemainder(&c, remainder); err != nil {
 		return choice{}, err
 	}
 	return c, nil
 }
 
+// haveEnoughFree reports whether these NUMA nodes together have the needed CPUs free, counted both singly and in whole
+// chunks of d.chunk CPUs. As in the kubelet, a node that occurs twice counts once for the CPUs, but twice for the chunks.
+func (d *distributor) haveEnoughFree(nodes []int) bool {
+	cpus, chunks := 0, 0
+	for i, node := range nodes {
+		isRepeat := d.hasRepeats && slices.Contains(nodes[:i], node)
+		if !isRepeat {
+			cpus += d.free[node]
+		}
+		chunks += d.free[node] / d.chunk
+	}
+	return cpus >= d.need && chunks*d.chunk >= d.need
+}
+
 // placeRemainder decides which of the NUMA nodes in c give the remainder: the CPUs that are still needed after each
 // node has given an equal share. It looks for the subset that leaves the free CPUs most evenly spread, and stores it in
-// c.rest and its rating in c.balance.
+// c.remainderNodes and its rating in c.balance.
 //
 // If no subset has enough CPUs, c stays as it is. It fails if the search is too large, or if the kubelet would hang.
 func (d *distributor) placeRemainder(c *choice, remainder int) error {
-	var able []int // the nodes that can give some of the remainder
-	for _, n := range c.nodes {
-		if d.left[n] >= d.chunk {
-			able = append(able, n)
+	var haveSpare []int // the nodes that can give some of the remainder
+	for _, node := range c.nodes {
+		if d.freeAfterShares[node] >= d.chunk {
+			haveSpare = append(haveSpare, node)
 		}
 	}
-	for k := len(able); k >= 1; k-- {
-		for subset := range d.combinations(able, k) {
+	for subsetSize := len(haveSpare); subsetSize >= 1; subsetSize-- {
+		for subset := range d.combinations(haveSpare, subsetSize) {
 			if !d.spendBudget() {
 				return errTooMany
 			}
@@ -212,7 +226,7 @@ func (d *distributor) placeRemainder(c *choice, remainder int) error {
 				return err
 			}
 			if balance < c.balance {
-				c.balance, c.rest = balance, subset
+				c.balance, c.remainderNodes = balance, subset
 			}
 		}
 	}
@@ -222,51 +236,52 @@ func (d *distributor) placeRemainder(c *choice, remainder int) error {
 // sharePerNode returns the equal share of the needed CPUs that each of nodes gives, rounded down to whole chunks. If
 // capped, it is at most what the node with the fewest free CPUs has.
 func (d *distributor) sharePerNode(nodes []int, capped bool) int {
-	each := d.need / len(nodes) / d.chunk * d.chunk
+	chunks := d.need / len(nodes) / d.chunk
 	if capped {
-		for _, n := range nodes {
-			each = min(each, d.free[n]/d.chunk*d.chunk)
+		for _, node := range nodes {
+			chunks = min(chunks, d.free[node]/d.chunk)
 		}
 	}
-	return each
+	return chunks * d.chunk
 }
 
-// tryRemainder rates taking remainder CPUs from a subset of the NUMA nodes, d.chunk CPUs from each node in turn. It
-// changes no counts of free CPUs. d.left is what each node has free beforehand.
+// tryRemainder rates taking remainder more CPUs from a subset of the NUMA nodes, after each node has given its equal
+// share. The nodes of the subset give d.chunk CPUs each, in turn. No CPUs are really taken.
 //
 // balance is the standard deviation of the CPUs that stay free on each node, so lower is better. It is math.MaxFloat64
 // if the subset has too few CPUs. If the subset has enough, but not in whole chunks, the kubelet loops forever and the
 // error is errNeverEnd.
 func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64, err error) {
-	sum := 0
-	for _, n := range subset {
-		sum += d.left[n]
+	available := 0
+	for _, node := range subset {
+		available += d.freeAfterShares[node]
 		if d.exact { // from 1.38 on, the kubelet counts only whole chunks
-			sum -= d.left[n] % d.chunk
+			available -= d.freeAfterShares[node] % d.chunk
 		}
 	}
-	if sum < remainder {
+	if available < remainder {
 		return math.MaxFloat64, nil
 	}
-	after := d.after
-	copy(after, d.left)
+	free := d.freeAfterRemainder // scratch space
+	copy(free, d.freeAfterShares)
 	for remainder > 0 {
-		before := remainder
-		for _, n := range subset {
-			if remainder != 0 && after[n] >= d.chunk {
-				after[n] -= d.chunk
+		tookAny := false
+		for _, node := range subset {
+			if remainder != 0 && free[node] >= d.chunk {
+				free[node] -= d.chunk
 				remainder -= d.chunk
+				tookAny = true
 			}
 		}
-		if remainder == before {
+		if !tookAny {
 			return 0, errNeverEnd
 		}
 	}
-	return d.standardDeviation(after), nil
+	return d.standardDeviation(free), nil
 }
 
-// standardDeviation is the standard deviation of the free CPUs of all nodes, rounded
-// where the kubelet rounds.
+// standardDeviation returns the standard deviation of the numbers of free CPUs on the NUMA nodes. Like the kubelet, it
+// rounds the mean and the result to three decimals.
 func (d *distributor) standardDeviation(freeByNode []int) float64 {
 	round := func(x float64) float64 { return math.Round(x*1000) / 1000 }
 	n, sum := float64(len(freeByNode)), 0.0
@@ -285,7 +300,7 @@ func (d *distributor) standardDeviation(freeByNode []int) float64 {
 func (d *distributor) inOneSocket(nodes []int) bool {
 	sockets := map[int]bool{}
 	for _, n := range nodes {
-		maps.Copy(sockets, d.inSocket[n])
+		maps.Copy(sockets, d.socketsOfNode[n])
 	}
 	return len(sockets) <= 1
 }
@@ -294,24 +309,29 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 // returns the CPUs, or nil if their number is not the one needed. It returns errNeverEnd where the kubelet would loop
 // forever.
 func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
-	share := d.sharePerNode(best.nodes, d.capShares)
-	takeFrom := func(node, n int) {
-		if cpus, _ := d.takePacked(a.freeIn(byNode, d.ids[node]), n, a.takeOptions); cpus != nil {
+	takeFrom := func(node, count int) {
+		freeOnNode := a.freeIn(byNode, d.ids[node])
+		if cpus, _ := d.takePacked(freeOnNode, count, a.takeOptions); cpus != nil {
 			a.takeCPUs(cpulist.New(cpus)) // as a set, so that no CPU counts twice
 		}
 	}
-	for _, n := range best.nodes {
-		takeFrom(n, share)
+	share := d.sharePerNode(best.nodes, d.capShares)
+	for _, node := range best.nodes {
+		takeFrom(node, share)
 	}
-	for rest := d.need - share*len(best.nodes); rest > 0; {
-		before := rest
-		for _, n := range best.rest {
-			if rest != 0 && a.counts[byNode][d.ids[n]] >= d.chunk {
-				takeFrom(n, d.chunk)
-				rest -= d.chunk
+	// The nodes that were chosen for the remainder give one chunk each, in turn.
+	remainder := d.need - share*len(best.nodes)
+	for remainder > 0 {
+		tookAny := false
+		for _, node := range best.remainderNodes {
+			freeCount := a.freeCounts[byNode][d.ids[node]]
+			if remainder != 0 && freeCount >= d.chunk {
+				takeFrom(node, d.chunk)
+				remainder -= d.chunk
+				tookAny = true
 			}
 		}
-		if rest == before {
+		if !tookAny {
 			return nil, errNeverEnd
 		}
 	}
@@ -327,16 +347,17 @@ func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 // so a later one may overwrite one that the caller has kept.
 func (d *distributor) combinations(list []int, k int) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
+		// extend yields every way to complete chosen with elements of list[from:]. It returns false if the caller stops.
 		var extend func(chosen []int, from int) bool
 		extend = func(chosen []int, from int) bool {
-			more := k - len(chosen)
-			if more == 0 {
+			missing := k - len(chosen)
+			if missing == 0 {
 				if d.exact { // 1.38 and later do not have the bug
 					chosen = slices.Clone(chosen)
 				}
 				return yield(chosen)
 			}
-			for i := from; i <= len(list)-more; i++ {
+			for i := from; i <= len(list)-missing; i++ {
 				if !extend(append(chosen, list[i]), i+1) {
 					return false
 				}

@@ -13,18 +13,18 @@ import (
 // is one of these four kinds.
 type accumulator struct {
 	*Topology
-	free   []cpuPlace
-	counts [levels]map[int]int // free CPUs by group
-	need   int
-	taken  []int
-	crash  error
+	free       []cpuPlace
+	freeCounts [levels]map[int]int // free CPUs by group
+	need       int
+	taken      []int
+	crash      error
 	takeOptions
 }
 
 // takeOptions are the rules for packing CPUs, which depend on the policy options and the release.
 type takeOptions struct {
-	spread bool // single CPUs across cores, and no whole cores
-	uncore bool // whole uncore groups before cores
+	acrossCores bool // single CPUs across cores, and no whole cores
+	uncore      bool // whole uncore groups before cores
 	// roundsUp makes a partly used core count as a whole one when part of an uncore group is taken.
 	roundsUp bool
 	// exact makes a group count as whole if all its CPUs are free. Older releases compare with the size of an average
@@ -41,12 +41,12 @@ func (t *Topology) newAccumulator(free []cpuPlace, need int, o takeOptions) *acc
 
 // countFreeCPUs counts again how many free CPUs each NUMA node, socket, uncore cache and core has.
 func (a *accumulator) countFreeCPUs() {
-	for i := range a.counts {
-		a.counts[i] = make(map[int]int, len(a.counts[i]))
+	for level := range a.freeCounts {
+		a.freeCounts[level] = make(map[int]int, len(a.freeCounts[level]))
 	}
-	for _, p := range a.free {
-		for i, id := range p.group {
-			a.counts[i][id]++
+	for _, place := range a.free {
+		for level, id := range place.group {
+			a.freeCounts[level][id]++
 		}
 	}
 }
@@ -64,7 +64,8 @@ func (a *accumulator) takeCPUs(cpus []int) {
 // sortByFreeCPUs sorts the IDs of NUMA nodes, sockets, uncore caches or cores in place, and returns them. level says
 // which of these they are. Those with the fewest free CPUs come first, and the lower ID breaks a tie.
 func (a *accumulator) sortByFreeCPUs(level int, ids []int) []int {
-	slices.SortFunc(ids, func(x, y int) int { return cmp.Or(a.counts[level][x]-a.counts[level][y], cmp.Compare(x, y)) })
+	freeCount := a.freeCounts[level]
+	slices.SortFunc(ids, func(x, y int) int { return cmp.Or(cmp.Compare(freeCount[x], freeCount[y]), cmp.Compare(x, y)) })
 	return ids
 }
 
@@ -79,8 +80,8 @@ func (a *accumulator) freeIn(level, id int) (free []cpuPlace) {
 	return free
 }
 
-// outerLevels returns byNode and bySocket, the larger unit first: byNode if a NUMA node has one or more sockets, and
-// bySocket if a socket has several nodes.
+// outerLevels returns the two largest units into which CPUs are grouped, the larger first. Normally a NUMA node has one
+// or more sockets, and the result is byNode, bySocket. If a socket has several nodes, the order is reversed.
 func (a *accumulator) outerLevels() (first, second int) {
 	if a.NumSockets >= a.NumNodes {
 		return byNode, bySocket
@@ -94,12 +95,12 @@ func (a *accumulator) outerLevels() (first, second int) {
 // The kubelet sorts the largest units first, and then the smaller ones within each, always with the fewest free CPUs
 // first. A unit that spans two larger ones can therefore appear twice.
 func (a *accumulator) visitOrder(level int) []int {
-	first, second := a.outerLevels()
+	largest, secondLargest := a.outerLevels() // NUMA nodes and sockets, in the order of their size
 	switch level {
-	case first:
-		return a.sortByFreeCPUs(first, sorted.Keys(a.counts[first]))
-	case second:
-		return a.visitOrderWithin(first, second)
+	case largest:
+		return a.sortByFreeCPUs(largest, sorted.Keys(a.freeCounts[largest]))
+	case secondLargest:
+		return a.visitOrderWithin(largest, secondLargest)
 	case byUncore:
 		ids := a.visitOrderWithin(byNode, byUncore)
 		if a.exact { // from 1.38 on, an uncore cache that spans two NUMA nodes is visited once
@@ -107,19 +108,21 @@ func (a *accumulator) visitOrder(level int) []int {
 		}
 		return ids
 	}
-	return a.visitOrderWithin(second, byCore)
+	return a.visitOrderWithin(secondLargest, byCore)
 }
 
 // visitOrderWithin returns the IDs of the units of level inner, such as cores, that have free CPUs. It goes through the
 // units of level outer, such as sockets, in the kubelet's order. Within each, the inner units with the fewest free CPUs
 // come first.
 func (a *accumulator) visitOrderWithin(outer, inner int) (ids []int) {
-	within := map[int][]int{}
-	for _, p := range a.free {
-		within[p.group[outer]] = append(within[p.group[outer]], p.group[inner])
+	innerByOuter := map[int][]int{}
+	for _, place := range a.free {
+		outerID, innerID := place.group[outer], place.group[inner]
+		innerByOuter[outerID] = append(innerByOuter[outerID], innerID)
 	}
-	for _, id := range a.visitOrder(outer) {
-		ids = append(ids, a.sortByFreeCPUs(inner, cpulist.New(within[id]))...)
+	for _, outerID := range a.visitOrder(outer) {
+		innerIDs := cpulist.New(innerByOuter[outerID]) // without duplicates
+		ids = append(ids, a.sortByFreeCPUs(inner, innerIDs)...)
 	}
 	return ids
 }
@@ -145,7 +148,9 @@ func (a *accumulator) takeWholeGroups(level int) {
 	var cpus []int
 	for _, id := range a.visitOrder(level) {
 		group := a.members[level]()[id]
-		if a.counts[level][id] == a.groupSize(level, id) && a.need-len(cpus) >= len(group) {
+		entirelyFree := a.freeCounts[level][id] == a.groupSize(level, id)
+		stillNeeded := a.need - len(cpus)
+		if entirelyFree && len(group) <= stillNeeded {
 			cpus = append(cpus, group...)
 		}
 	}
@@ -203,12 +208,13 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 		a.need = 0 // so that the remaining steps take nothing
 		return
 	}
-	cores := a.need / perCore
+	coresNeeded := a.need / perCore
 	if a.roundsUp {
-		cores = (a.need + perCore - 1) / perCore
+		coresNeeded = (a.need + perCore - 1) / perCore
 	}
-	chosen := cpulist.List(sorted.Keys(groupCPUs(a.freeIn(byUncore, uncore), byCore)))
-	chosen = chosen[:min(cores, len(chosen))]
+	freeByCore := groupCPUs(a.freeIn(byUncore, uncore), byCore)
+	freeCores := cpulist.List(sorted.Keys(freeByCore))
+	chosen := freeCores[:min(coresNeeded, len(freeCores))]
 	var cpus []int
 	for _, p := range a.free {
 		if chosen.Has(p.group[byCore]) {
@@ -228,13 +234,13 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 // distribute-cpus-across-cores, socket by socket.
 func (a *accumulator) takeSingleCPUs() {
 	level := byCore
-	if a.spread {
+	if a.acrossCores {
 		level = bySocket
 	}
 	groups := groupCPUs(a.free, level)
 	var order []int
 	for _, id := range a.visitOrder(level) {
-		if a.spread && a.exact { // from 1.38 on, the kubelet takes one thread of each core before any second thread
+		if a.acrossCores && a.exact { // from 1.38 on, the kubelet takes one thread of each core before any second thread
 			order = append(order, a.freeCPUsAcrossCores(id)...)
 		} else {
 			order = append(order, groups[id]...)
@@ -246,14 +252,16 @@ func (a *accumulator) takeSingleCPUs() {
 // freeCPUsAcrossCores returns the free CPUs of a socket in an order that spreads them: the first thread of each core,
 // then the second, and so on. Cores with the fewest free CPUs come first.
 func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
-	ofCore := groupCPUs(a.freeIn(bySocket, socket), byCore)
-	cores := a.sortByFreeCPUs(byCore, sorted.Keys(ofCore))
-	for i, more := 0, true; more; i++ {
-		more = false
+	freeByCore := groupCPUs(a.freeIn(bySocket, socket), byCore)
+	cores := a.sortByFreeCPUs(byCore, sorted.Keys(freeByCore))
+	mostThreads := 0
+	for _, threads := range freeByCore {
+		mostThreads = max(mostThreads, len(threads))
+	}
+	for thread := range mostThreads {
 		for _, core := range cores {
-			if i < len(ofCore[core]) {
-				cpus = append(cpus, ofCore[core][i])
-				more = true
+			if thread < len(freeByCore[core]) {
+				cpus = append(cpus, freeByCore[core][thread])
 			}
 		}
 	}
@@ -261,7 +269,7 @@ func (a *accumulator) freeCPUsAcrossCores(socket int) (cpus []int) {
 }
 
 // takePacked chooses need of the free CPUs, as close together as possible. It takes whole NUMA nodes and sockets first.
-// Then it takes CPUs by uncore cache if o.uncore is set, whole cores unless o.spread is set, and finally single CPUs.
+// Then it takes CPUs by uncore cache if o.uncore is set, whole cores unless o.acrossCores is set, and finally single CPUs.
 //
 // It returns nil if too few CPUs are free, and an error where the kubelet would divide by zero.
 func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) ([]int, error) {
@@ -269,13 +277,13 @@ func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) ([]int, 
 	if need > len(free) {
 		return nil, nil
 	}
-	first, second := a.outerLevels()
-	a.takeWholeGroups(first)
-	a.takeWholeGroups(second)
+	largest, secondLargest := a.outerLevels()
+	a.takeWholeGroups(largest)
+	a.takeWholeGroups(secondLargest)
 	if o.uncore {
 		a.takeUncore()
 	}
-	if !o.spread {
+	if !o.acrossCores {
 		a.takeWholeGroups(byCore)
 	}
 	if a.need >= 1 {

@@ -18,20 +18,28 @@ type Selector struct {
 	how        distribution
 }
 
-// Selector returns the selector of a release, given the policy options that are on.
-//
-// A selector chooses CPUs as the static policy of that release does. The exact fields are set for releases that use the
-// real size of each core and socket, where older ones use averages.
+// Selector returns a selector that chooses CPUs on this machine as the static policy of a release does. options are the
+// policy options that are on.
 func (t *Topology) Selector(release string, options map[string]bool) Selector {
-	exact := takesExactly.Has(release)
+	exact := takesExactly.Has(release) // uses the real size of each core and socket, where older releases use averages
 	socketAware := distributesBySocket.Has(release)
 	s := Selector{
-		topology: t, acrossNUMA: options[OptionAcrossNUMA], chunk: 1,
-		options: takeOptions{spread: options[OptionAcrossCores], uncore: options[OptionUncore],
-			roundsUp: options[OptionUncore] && uncoreRoundsUp.Has(release), exact: exact},
-		how: distribution{preferOneSocket: socketAware && options[OptionBySocket], capShares: socketAware, exact: exact},
+		topology:   t,
+		acrossNUMA: options[OptionAcrossNUMA],
+		chunk:      1,
+		options: takeOptions{
+			acrossCores: options[OptionAcrossCores],
+			uncore:      options[OptionUncore],
+			roundsUp:    options[OptionUncore] && uncoreRoundsUp.Has(release),
+			exact:       exact,
+		},
+		how: distribution{
+			preferOneSocket: socketAware && options[OptionBySocket],
+			capShares:       socketAware,
+			exact:           exact,
+		},
 	}
-	if options[OptionFullCores] {
+	if options[OptionFullCores] { // distribute whole cores instead of single CPUs
 		s.chunk = t.cpusPerCore()
 	}
 	return s
@@ -47,7 +55,8 @@ func (s Selector) Select(free cpuset.CPUSet, count, minNUMA int) (cpuset.CPUSet,
 	return cpuset.New(cpus...), err
 }
 
-// SelectReserved returns count of all the machine's CPUs, as the kubelet reserves them.
+// SelectReserved chooses count CPUs out of all that the machine has, as the kubelet does when it reserves CPUs for the
+// system. An error means that the kubelet would crash or hang, or that the search is too large.
 func (s Selector) SelectReserved(count int) (cpulist.List, error) {
 	return s.selectFrom(s.topology.places, count)
 }

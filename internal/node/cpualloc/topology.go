@@ -54,12 +54,13 @@ func NewTopology(m *machine.Machine) *Topology {
 				t.Err = cmp.Or(t.Err, "no cpus provided")
 				continue
 			}
-			if len(cpulist.New(c.Threads)) != len(c.Threads) {
+			if distinct := cpulist.New(c.Threads); len(distinct) != len(c.Threads) {
 				t.Err = cmp.Or(t.Err, "cpus provided are not unique")
 			}
-			core := slices.Min(c.Threads)
+			coreID := slices.Min(c.Threads) // the kubelet identifies a core by its lowest CPU
+			group := [levels]int{byNode: n.ID, bySocket: c.Socket, byUncore: c.Uncore, byCore: coreID}
 			for _, cpu := range c.Threads {
-				places[cpu] = cpuPlace{cpu, [levels]int{byNode: n.ID, bySocket: c.Socket, byUncore: c.Uncore, byCore: core}}
+				places[cpu] = cpuPlace{cpu: cpu, group: group}
 			}
 		}
 	}
@@ -68,7 +69,7 @@ func NewTopology(m *machine.Machine) *Topology {
 	for i, cpu := range t.CPUs {
 		t.places[i] = places[cpu]
 	}
-	for level := range t.members {
+	for level := range t.members { // computed on demand, because most starts select no CPUs
 		t.members[level] = sync.OnceValue(func() map[int][]int { return groupCPUs(t.places, level) })
 	}
 	t.NumNodes, t.numUncores = len(t.members[byNode]()), len(t.members[byUncore]())

@@ -52,7 +52,8 @@ func appendRanges(out []Range, text string) ([]Range, error) {
 // Parse expands a list such as "0-3,8", whose ranges may overlap. It reports false for one that is malformed, or that
 // has more than limit CPUs.
 func Parse(text string, limit int) (List, bool) {
-	ranges, err := appendRanges(make([]Range, 0, 8), text) // which usually stay on the stack
+	const usualRanges = 8 // room for this many stays on the stack
+	ranges, err := appendRanges(make([]Range, 0, usualRanges), text)
 	if err != nil {
 		return nil, false
 	}
@@ -60,18 +61,20 @@ func Parse(text string, limit int) (List, bool) {
 	var out List
 	for _, r := range ranges {
 		from := r.From
-		if len(out) > 0 {
+		if len(out) > 0 { // skip the CPUs that earlier ranges have added
 			highest := out[len(out)-1]
 			if r.To <= highest {
 				continue
 			}
 			from = max(from, highest+1)
 		}
-		if r.To-from >= limit-len(out) {
+		spaceLeft := limit - len(out)
+		if r.To-from >= spaceLeft { // checked before adding 1, which could overflow
 			return nil, false
 		}
-		out = slices.Grow(out, r.To-from+1)
-		for i := range r.To - from + 1 { // counting to r.To would overflow at the largest int
+		count := r.To - from + 1
+		out = slices.Grow(out, count)
+		for i := range count { // counting to r.To would overflow at the largest int
 			out = append(out, from+i)
 		}
 	}
@@ -94,7 +97,8 @@ func Set(text string) cpuset.CPUSet { return cpuset.New(Of(text)...) }
 // MaxID is greater than the ID of any real CPU or NUMA node.
 const MaxID = 1 << 14
 
-// ParseSet reads a set from the kernel or a runtime, and refuses numbers that no machine has.
+// ParseSet parses a list such as "0-3,8" that comes from the kernel or a container runtime. It returns an error for a
+// malformed list, and for one with larger or more numbers than any machine has.
 func ParseSet(text string) (cpuset.CPUSet, error) {
 	ranges, err := ParseRanges(text)
 	if err != nil {
@@ -149,23 +153,24 @@ func (l List) filter(keep func(int) bool) (out List) {
 	return out
 }
 
-// String is the set as the kernel and the kubelet write it: "0-3,8".
+// String formats the set as the kernel and the kubelet do, such as "0-3,8".
 func (l List) String() string {
 	var b strings.Builder
-	for i := 0; i < len(l); {
-		end := i
-		for end+1 < len(l) && l[end+1] == l[end]+1 {
-			end++
+	for first := 0; first < len(l); {
+		// l[first] to l[last] is a run of consecutive numbers.
+		last := first
+		for last+1 < len(l) && l[last+1] == l[last]+1 {
+			last++
 		}
-		if i > 0 {
+		if first > 0 {
 			b.WriteByte(',')
 		}
-		b.WriteString(strconv.Itoa(l[i]))
-		if end > i {
+		b.WriteString(strconv.Itoa(l[first]))
+		if last > first {
 			b.WriteByte('-')
-			b.WriteString(strconv.Itoa(l[end]))
+			b.WriteString(strconv.Itoa(l[last]))
 		}
-		i = end + 1
+		first = last + 1
 	}
 	return b.String()
 }

@@ -102,7 +102,7 @@ func parseMachine(blob []byte) (Machine, error) {
 	if err := d.checkForm(blob); err != nil {
 		return Machine{}, err
 	}
-	off, err := d.offlineCPUs()
+	offline, err := d.offlineCPUs()
 	if err != nil {
 		return Machine{}, err
 	}
@@ -113,15 +113,17 @@ func parseMachine(blob []byte) (Machine, error) {
 	if err := checkNodes(nodes); err != nil {
 		return Machine{}, err
 	}
-	if err := d.checkOffline(nodes, off); err != nil {
+	if err := d.checkOffline(nodes, offline); err != nil {
 		return Machine{}, err
 	}
-	return d.buildMachine(nodes, off)
+	return d.buildMachine(nodes, offline)
 }
 
-// checkForm returns an error if the description both lists its nodes under "numa" and gives counts such as "sockets", and the two
-// disagree. It also refuses "numa": [] or null, unless the description says that the topology could not be read. blob is the JSON
-// of d, which alone shows whether an empty "numa" was given.
+// checkForm returns an error if the description lists its NUMA nodes under "numa", and also gives counts such as "sockets"
+// that disagree with that list. It also refuses an empty or null "numa", unless the description says that the topology
+// could not be read.
+//
+// blob is the JSON from which d was decoded. Only the JSON shows whether "numa" is null or absent.
 func (d description) checkForm(blob []byte) error {
 	if name := d.regular.contradiction(d.NUMA); name != "" {
 		return fmt.Errorf(`%q contradicts the nodes in "numa"`, name)
@@ -139,8 +141,8 @@ func (d description) checkForm(blob []byte) error {
 	return nil
 }
 
-// lacksTopology reports whether this describes a machine whose topology could not be read, which is written as
-// "numCores": 0 without any field of the regular form.
+// lacksTopology reports whether d describes a machine whose topology could not be read. Such a description has
+// "numCores": 0, and none of the counts from which nodes are generated, such as "sockets".
 func (d description) lacksTopology() bool {
 	return d.regular.isZero() && d.NumCores != nil && *d.NumCores == 0
 }
@@ -196,7 +198,7 @@ func checkNodes(nodes []describedNode) error {
 		}
 		seenNode[n.ID] = true
 		memory += n.Memory
-		if n.Memory > math.MaxInt64 || memory > math.MaxInt64 {
+		if n.Memory > math.MaxInt64 || memory > math.MaxInt64 { // the sum alone could have wrapped around
 			return fmt.Errorf("NUMA node %d has more memory than the kubelet can represent", n.ID)
 		}
 		if err := checkHugepages(n.Hugepages); err != nil {
@@ -245,21 +247,21 @@ func checkHugepages(list []Hugepages) error {
 func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (Machine, error) {
 	m := Machine{MemoryCapacity: d.MemoryCapacity, Sockets: d.NumSockets, CgroupV1: d.CgroupV1, Offline: sorted.Keys(offline)}
 	sockets := make(map[int]bool)
-	for _, from := range nodes {
-		n := Node{ID: from.ID, Memory: from.Memory, Hugepages: from.Hugepages, Distances: from.Distances}
-		for _, c := range from.Cores {
-			on := slices.DeleteFunc(slices.Clone(c.Threads), func(cpu int) bool { return offline[cpu] })
-			if len(on) == 0 {
+	for _, described := range nodes {
+		node := Node{ID: described.ID, Memory: described.Memory, Hugepages: described.Hugepages, Distances: described.Distances}
+		for _, core := range described.Cores {
+			online := slices.DeleteFunc(slices.Clone(core.Threads), func(cpu int) bool { return offline[cpu] })
+			if len(online) == 0 {
 				continue
 			}
-			n.Cores = append(n.Cores, Core{ID: c.ID, Socket: c.Socket, Threads: on, Uncore: c.uncore()})
-			m.CPUs += len(on)
-			sockets[c.Socket] = true
+			node.Cores = append(node.Cores, Core{ID: core.ID, Socket: core.Socket, Threads: online, Uncore: core.uncore()})
+			m.CPUs += len(online)
+			sockets[core.Socket] = true
 		}
 		if d.MemoryCapacity == 0 {
-			m.MemoryCapacity += n.Memory
+			m.MemoryCapacity += node.Memory
 		}
-		m.Nodes = append(m.Nodes, n)
+		m.Nodes = append(m.Nodes, node)
 	}
 	slices.SortFunc(m.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	if m.Sockets == 0 {
@@ -297,12 +299,13 @@ func decodeStrict(blob []byte, into any) error {
 	case errors.As(err, &syntax):
 		return fmt.Errorf("not JSON: %w at byte %d", err, syntax.Offset)
 	case errors.As(err, &mistyped):
-		errors.As(oldjson.Unmarshal(blob, into), &mistyped) // Go 1.27 names the field in another way
+		// Go 1.27 names the field differently. Decode again in the old way, so that the text is the same with every Go version.
+		errors.As(oldjson.Unmarshal(blob, into), &mistyped)
 		if mistyped.Field == "" {
 			return fmt.Errorf("found a JSON %s where an object was expected", mistyped.Value)
 		}
-		return fmt.Errorf("field %q is a JSON %s, not %s",
-			strings.TrimPrefix(mistyped.Field, "regular."), mistyped.Value, jsonType(mistyped.Type.Kind()))
+		field := strings.TrimPrefix(mistyped.Field, "regular.") // an embedded Go struct, which is not part of the JSON
+		return fmt.Errorf("field %q is a JSON %s, not %s", field, mistyped.Value, jsonType(mistyped.Type.Kind()))
 	case err != nil:
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
 	}

@@ -28,35 +28,39 @@ func checkMembers(blob []byte) error {
 			return err
 		}
 		depth := dec.StackDepth()
-		within, tokens := dec.StackIndex(depth) // the enclosing bracket, and how many keys and values it has had
+		enclosing, tokensSoFar := dec.StackIndex(depth)
+		isKey := enclosing == '{' && tokensSoFar%2 == 1 // keys and values alternate
+		isNullInList := enclosing == '[' && token.Kind() == 'n'
 		switch {
 		case token.Kind() == '{':
 			keys[depth] = nil
-		case within == '{' && tokens%2 == 1: // a key, since keys and values alternate
+		case isKey: // Go's decoder ignores the case of keys
 			key := token.String()
 			if slices.ContainsFunc(keys[depth], func(other string) bool { return strings.EqualFold(key, other) }) {
 				return fmt.Errorf("key %q appears twice in one object", termtext.Clip(key))
 			}
 			keys[depth] = append(keys[depth], key)
-		case token.Kind() == 'n' && within == '[':
+		case isNullInList:
 			path := slices.Collect(dec.StackPointer().Tokens())
-			isHugepagesOfNode := len(path) == 2 && path[0] == "hugepages"
+			isHugepagesOfNode := len(path) == 2 && path[0] == "hugepages" // there, null means that a NUMA node has none
 			if !isHugepagesOfNode {
 				return fmt.Errorf("field %q is null: give a value, or leave it out", strings.Join(path, "."))
 			}
 		}
 	}
-	if len(keys[1]) == 0 {
+	const topLevel = 1
+	if len(keys[topLevel]) == 0 {
 		return errors.New("it has no fields; write a description with ckpt debug machine -o json")
 	}
 	return nil
 }
 
-// checkOffline returns an error for an offline CPU whose number is out of range or, in the regular form, not among the
-// machine's threads. Listed nodes need not include their offline CPUs, because ckpt debug machine leaves them out.
+// checkOffline returns an error if a CPU that is listed as offline cannot exist. If the nodes were generated from counts
+// such as "sockets", the CPU must be one of theirs. If the description lists the nodes, any valid CPU number will do,
+// because ckpt debug machine leaves offline CPUs out of the nodes.
 func (d description) checkOffline(nodes []describedNode, offline map[int]bool) error {
 	limit := MaxCPUs
-	if len(d.NUMA) == 0 { // the regular form numbers its CPUs from 0
+	if len(d.NUMA) == 0 { // generated CPUs are numbered from 0
 		limit = 0
 		for _, n := range nodes {
 			limit += len(n.Cores) * countOrOne(d.ThreadsPerCore)

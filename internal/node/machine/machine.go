@@ -81,11 +81,12 @@ func (m Machine) TurnOn(cpus []int) Machine {
 			}
 		}
 		core := Core{Threads: []int{cpu}}
-		for _, c := range nearest.Cores { // the next free ID, and the place of the last core
+		// The new core gets the next free ID, and the socket and uncore cache of the node's last core.
+		for _, c := range nearest.Cores {
 			core.ID = max(core.ID, c.ID+1)
 			core.Socket, core.Uncore = c.Socket, c.Uncore
 		}
-		nearest.Cores = append(slices.Clip(nearest.Cores), core)
+		nearest.Cores = append(slices.Clip(nearest.Cores), core) // Clip forces a copy, so the original machine is unchanged
 		m.CPUs++
 	}
 	return m

@@ -28,30 +28,39 @@ func (r regular) expandNodes() ([]describedNode, error) {
 	if err := r.validate(); err != nil {
 		return nil, err
 	}
-	sockets, perSocket := countOrOne(r.Sockets), countOrOne(r.NUMAPerSocket)
-	perNode, threads := countOrOne(r.CoresPerNUMA), countOrOne(r.ThreadsPerCore)
-	total := sockets * perSocket * perNode // cores
+	nodeCount := countOrOne(r.Sockets) * countOrOne(r.NUMAPerSocket)
+	coresPerNode := countOrOne(r.CoresPerNUMA)
 	var nodes []describedNode
-	for id := range sockets * perSocket {
-		n := describedNode{ID: id, Memory: nthOrLast(r.MemoryPerNUMA, id), Hugepages: nthOrLast(r.HugepagesOf, id)}
-		for c := range perNode {
-			index := id*perNode + c // among all cores
-			core := describedCore{ID: index % (perSocket * perNode), Socket: id / perSocket}
-			for t := range threads {
-				if r.Numbering == "adjacent" {
-					core.Threads = append(core.Threads, index*threads+t)
-				} else {
-					core.Threads = append(core.Threads, index+t*total)
-				}
-			}
-			if r.CoresPerUncore > 0 {
-				core.Uncore = new(index / r.CoresPerUncore)
-			}
-			n.Cores = append(n.Cores, core)
+	nextCore := 0
+	for id := range nodeCount {
+		node := describedNode{ID: id, Memory: nthOrLast(r.MemoryPerNUMA, id), Hugepages: nthOrLast(r.HugepagesOf, id)}
+		for range coresPerNode {
+			node.Cores = append(node.Cores, r.generateCore(nextCore))
+			nextCore++
 		}
-		nodes = append(nodes, n)
+		nodes = append(nodes, node)
 	}
 	return nodes, nil
+}
+
+// generateCore returns one core of a machine whose sockets, NUMA nodes and cores are all alike. index is the core's
+// position among all cores of the machine. Its ID counts from 0 within its socket.
+func (r regular) generateCore(index int) describedCore {
+	coresPerSocket := countOrOne(r.NUMAPerSocket) * countOrOne(r.CoresPerNUMA)
+	coreCount := countOrOne(r.Sockets) * coresPerSocket
+	threadsPerCore := countOrOne(r.ThreadsPerCore)
+	core := describedCore{ID: index % coresPerSocket, Socket: index / coresPerSocket}
+	for thread := range threadsPerCore {
+		if r.Numbering == "adjacent" { // the threads of a core have consecutive numbers
+			core.Threads = append(core.Threads, index*threadsPerCore+thread)
+		} else { // the first threads of all cores are numbered before the second ones
+			core.Threads = append(core.Threads, thread*coreCount+index)
+		}
+	}
+	if r.CoresPerUncore > 0 {
+		core.Uncore = new(index / r.CoresPerUncore)
+	}
+	return core
 }
 
 // contradiction compares the counts and sizes in r, such as "coresPerNuma", with a list of NUMA nodes. It returns the JSON name of
@@ -91,7 +100,7 @@ func (r regular) contradiction(nodes []describedNode) string {
 	return ""
 }
 
-// validate returns an error for a negative count, more CPUs than Linux supports, or an unknown numbering.
+// validate returns an error for a count that is zero or negative, more CPUs than Linux supports, or an unknown numbering.
 func (r regular) validate() error {
 	cpus := 1
 	for _, f := range []struct {
@@ -132,7 +141,8 @@ func countOrOne(count *int) int {
 	return *count
 }
 
-// nthOrLast returns the element of index i, or the last one if there are fewer.
+// nthOrLast returns the element at index i, or the last element if the list is too short. For an empty list it returns
+// the zero value.
 func nthOrLast[T any](list []T, i int) (v T) {
 	if len(list) == 0 {
 		return v

@@ -19,25 +19,33 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 		return nil
 	}
 	next := fmt.Sprintf("1.%d", minor+1)
-	var gone, locked []string
-	set := in.Config.In(release).FeatureGates
-	for _, gate := range sorted.Keys(set) {
-		switch {
-		case !config.KnowsGate(release, gate): // refused already
-		case !config.KnowsGate(next, gate):
-			gone = append(gone, gate)
-		case config.GateOn(next, gate, set) != config.GateOn(release, gate, set):
-			locked = append(locked, gate)
-		}
-	}
-	if gone != nil {
-		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names "+strings.Join(gone, " or ")))
+	removed, locked := gatesRefusedNext(in.Config.In(release).FeatureGates, release, next)
+	if removed != nil {
+		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names "+strings.Join(removed, " or ")))
 	}
 	if locked != nil {
 		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
 	}
-	if v := in.Verdict(AllocatedPods); v.State == kubelet.StateOK && v.Format != currentAllocatedFormat && refusesOldAllocated.Has(next) {
-		all = append(all, finding.Announced.At(AllocatedPods, next, "refuse the current format of "+AllocatedPods+", so do not skip "+release+" when you upgrade"))
+	verdict := in.Verdict(AllocatedPods)
+	hasOldFormat := verdict.State == kubelet.StateOK && verdict.Format != currentAllocatedFormat
+	if hasOldFormat && refusesOldAllocated.Has(next) {
+		text := "refuse the current format of " + AllocatedPods + ", so do not skip " + release + " when you upgrade"
+		all = append(all, finding.Announced.At(AllocatedPods, next, text))
 	}
 	return all
+}
+
+// gatesRefusedNext returns the configured feature gates that release accepts and the next release does not. The next
+// release has either removed them, or locked them to the other value.
+func gatesRefusedNext(configured map[string]bool, release, next string) (removed, locked []string) {
+	for _, gate := range sorted.Keys(configured) {
+		switch {
+		case !config.KnowsGate(release, gate): // release refuses it already
+		case !config.KnowsGate(next, gate):
+			removed = append(removed, gate)
+		case config.GateOn(next, gate, configured) != config.GateOn(release, gate, configured):
+			locked = append(locked, gate)
+		}
+	}
+	return removed, locked
 }

@@ -48,16 +48,19 @@ func (in *Input) recordedNodes() map[int]*machine.Node {
 		return nodes
 	}
 	for id, recorded := range st.MachineState {
-		n := &machine.Node{ID: id}
-		nodes[id] = n
+		node := &machine.Node{ID: id}
+		nodes[id] = node
 		if recorded == nil {
 			continue
 		}
 		for name, table := range recorded.MemoryMap {
-			if name == resourceMemory && table != nil {
-				n.Memory = min(table.TotalMemSize, plenty)
-			} else if kib := pageKiB(string(name)); kib > 0 && table != nil {
-				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: table.TotalMemSize / 1024 / kib})
+			if table == nil {
+				continue
+			}
+			if name == resourceMemory {
+				node.Memory = min(table.TotalMemSize, plenty) // capped, so that a sum over the nodes cannot overflow
+			} else if kib := pageKiB(string(name)); kib > 0 {
+				node.Hugepages = append(node.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: table.TotalMemSize / 1024 / kib})
 			}
 		}
 	}
@@ -68,22 +71,23 @@ func (in *Input) recordedNodes() map[int]*machine.Node {
 // empty, no state file shows which hugepage sizes exist, so the new nodes also get plenty of each reserved size.
 func addReservedNodes(nodes map[int]*machine.Node, reservations []MemoryReservation) {
 	sizesKnown := len(nodes) > 0
-	for _, r := range reservations {
-		id := int(r.NUMANode)
+	for _, reservation := range reservations {
+		id := int(reservation.NUMANode)
 		if nodes[id] == nil {
 			nodes[id] = &machine.Node{ID: id, Memory: plenty}
 		}
-		n := nodes[id]
-		for _, name := range sorted.Keys(r.Limits) {
+		node := nodes[id]
+		for _, name := range sorted.Keys(reservation.Limits) {
 			if kib := pageKiB(name); kib > 0 && !sizesKnown {
-				n.Hugepages = append(n.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
-				n.Memory += plenty
+				node.Hugepages = append(node.Hugepages, machine.Hugepages{PageSizeKiB: kib, NumPages: plenty / 1024 / kib})
+				node.Memory += plenty // a node's memory includes its hugepages
 			}
 		}
 	}
 }
 
-// withAssumedMemory returns the machine with its real CPUs and the memory of assumedMachine.
+// withAssumedMemory returns a copy of the machine for the case that its CPUs are known but its memory is not. Each NUMA
+// node gets the memory and hugepages that the state files and the configuration imply. Nodes that only they name are added.
 func (in *Input) withAssumedMemory() machine.Machine {
 	m := in.Machine
 	m.Nodes = slices.Clone(m.Nodes)

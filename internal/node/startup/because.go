@@ -11,16 +11,19 @@ import (
 
 // Because returns a sentence that names the conflicting values of a failed step, such as "reservedSystemCPUs is 0-9 in
 // the configuration, but the kubelet expects 0-7". It returns "" if the step has no such values.
+//
+// st.File is the value in the state file or the configuration, and st.Machine is the value that the kubelet expects.
 func (st Step) Because() string {
 	field := st.Path
 	source := "the configuration"
 	switch st.Stage {
-	case StageCPUStart, StageMemoryStart, StageDRA, StageAllocated:
+	case StageCPUStart, StageMemoryStart, StageDRA, StageAllocated: // these stages read state files
 		source = "the file"
 	}
 	switch {
 	case st.cause == finding.ReservedCPUs:
-		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), words.CPUsAre(cpulist.Of(st.Machine).String()))
+		reserved := cpulist.Of(st.Machine).String()
+		return fmt.Sprintf("%s is %s in the file, and %s reserved", field, cmp.Or(st.File, "empty"), words.CPUsAre(reserved))
 	case st.cause == finding.SharedEmpty:
 		return fmt.Sprintf("%s is empty in the file, although the file assigns CPUs to pods", field)
 	case st.cause == finding.CPUsChanged:

@@ -94,12 +94,15 @@ func (in *Input) Verdict(name string) kubelet.Verdict {
 		return kubelet.Verdict{}
 	}
 	f := in.openFile(name)
-	if f.verdict == nil { // one release is enough to find a file intact, and judge then sets f.verdict
-		f.judge(in.optionsFor(name, []string{in.newestSelected()}))
+	if f.verdict != nil {
+		return *f.verdict
 	}
-	if f.verdict == nil {
-		f.verdict = new(f.Judge(in.optionsFor(name, nil)))
+	// Checking one release is cheaper, and is enough if the file turns out to be intact.
+	verdict := f.Judge(in.optionsFor(name, []string{in.newestSelected()}))
+	if verdict.State != kubelet.StateOK {
+		verdict = f.Judge(in.optionsFor(name, allReleases))
 	}
+	f.verdict = &verdict
 	return *f.verdict
 }
 
@@ -108,14 +111,17 @@ func (in *Input) Findings(name string) []kubelet.Finding {
 	return in.openFile(name).Judge(in.optionsFor(name, in.Releases)).Findings
 }
 
+// allReleases is the empty list of releases, which stands for all.
+var allReleases []string
+
 // optionsFor returns the options with which package kubelet checks the state file called name against the given
 // releases. An empty list of releases stands for all.
 func (in *Input) optionsFor(name string, releases []string) kubelet.Options {
 	return kubelet.Options{FileName: name, Releases: releases, Containers: in.Containers}
 }
 
-// Diagnose searches for what damaged a state file, with hints from the others. The search can
-// take seconds and does not depend on the release, so it runs once for each content.
+// Diagnose searches for what damaged a state file, and uses the content of the other state files as hints. The search can
+// take seconds and does not depend on the release, so its result is cached.
 func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanation {
 	f := in.openFile(name)
 	if !f.diagnosed {
@@ -125,7 +131,7 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 				others = append(others, content)
 			}
 		}
-		o := kubelet.DiagnoseOptions{Options: in.optionsFor(name, nil), Hints: kubelet.HintsOf(others...)}
+		o := kubelet.DiagnoseOptions{Options: in.optionsFor(name, allReleases), Hints: kubelet.HintsOf(others...)}
 		f.explanations = kubelet.Diagnose(ctx, f.blob, o)
 		f.diagnosed = true
 	}
@@ -136,7 +142,8 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 // cpu_manager_state. The CPU field of the result is nil if the manager does not start. The result is cached by release,
 // configuration and machine.
 func (in *Input) startCPUManagerWithoutFile() Result {
-	return in.cache().cpuStarts.get(cpuStartKey{in.Releases[0], in.Settings().Config, in.Machine}, func() Result {
+	key := cpuStartKey{release: in.Releases[0], config: in.Settings().Config, machine: in.Machine}
+	return in.cache().cpuStarts.get(key, func() Result {
 		withoutFiles := *in
 		withoutFiles.Files, withoutFiles.Backups = nil, nil
 		withoutFiles.Only = kubelet.CPU
@@ -168,11 +175,12 @@ func (in *Input) Judge(name string, blob []byte, gates map[string]bool) kubelet.
 	return f.verdicts.get(o, func() kubelet.Verdict { return f.Judge(o) })
 }
 
-// Changes returns the values that differ between two contents of a state file; none if one cannot be decoded. Callers must
-// not change them.
-func (in *Input) Changes(name string, old, new []byte) []kubelet.Change {
-	return in.cache().open(name, old).changesTo.get(new, func() []kubelet.Change {
-		before, after := in.ContentOf(name, old), in.ContentOf(name, new)
+// Changes returns the values that differ between two contents of the state file called name. It returns nil if either
+// cannot be decoded. The result is cached, so callers must not change it.
+func (in *Input) Changes(name string, oldBlob, newBlob []byte) []kubelet.Change {
+	oldFile := in.cache().open(name, oldBlob)
+	return oldFile.changesTo.get(newBlob, func() []kubelet.Change {
+		before, after := in.ContentOf(name, oldBlob), in.ContentOf(name, newBlob)
 		if before == nil || after == nil {
 			return nil
 		}
@@ -202,7 +210,8 @@ type encodingKey struct {
 // Encode returns the bytes that the first selected release, with these feature gates, writes for the decoded content of
 // a state file. The cache keeps both content and the result, so callers must not change either afterwards.
 func (in *Input) Encode(content any, gates map[string]bool) ([]byte, error) {
-	return in.cache().encodings.try(encodingKey{writer{in.Releases[0], gates}, content}, func() ([]byte, error) {
+	key := encodingKey{writer: writer{release: in.Releases[0], gates: gates}, content: content}
+	return in.cache().encodings.try(key, func() ([]byte, error) {
 		return kubelet.Encode(content, in.Releases[0], gates)
 	})
 }
@@ -212,7 +221,7 @@ func (in *Input) Encode(content any, gates map[string]bool) ([]byte, error) {
 func (in *Input) Convert(name string, gates map[string]bool) ([]byte, error) {
 	f := in.openFile(name)
 	return f.conversions.try(writer{in.Releases[0], gates}, func() ([]byte, error) {
-		return kubelet.Convert(f.blob, in.Releases[0], gates, in.optionsFor(name, nil))
+		return kubelet.Convert(f.blob, in.Releases[0], gates, in.optionsFor(name, allReleases))
 	})
 }
 

@@ -11,21 +11,22 @@ import (
 // checkConfig records the errors with which the kubelet refuses to load its configuration. Each refusal is one line in
 // the kubelet's log, and may name several faults.
 func (s *start) checkConfig() {
-	for _, r := range s.config.Refusals {
+	for _, refusal := range s.config.Refusals {
 		prefix := ""
-		if r.Panics {
+		if refusal.Panics {
 			prefix = "panic: "
 		}
 		var faults []Step
-		for _, f := range r.Faults {
+		for _, fault := range refusal.Faults {
 			// Step.File is the offending value, here from the configuration.
-			st := Step{Error: f.Text, Prefix: prefix, Path: f.Path, File: f.Value, Own: r.Own}
-			if f.Path == "kind" {
+			// Own says that the text is ckpt's own wording, not the kubelet's.
+			st := Step{Error: fault.Text, Prefix: prefix, Path: fault.Path, File: fault.Value, Own: refusal.Own}
+			if fault.Path == "kind" {
 				st.cause = finding.NoConfigKind
 			}
 			faults = append(faults, st)
 		}
-		s.failTogether(StageConfig, faults, r.Lines)
+		s.failTogether(StageConfig, faults, refusal.Lines)
 	}
 	s.checkStrictDecoding()
 	s.markPassed(StageConfig)
@@ -34,33 +35,41 @@ func (s *start) checkConfig() {
 // checkStrictDecoding handles unknown and duplicate fields in the configuration. With Input.Lenient it records a
 // warning, since a kubelet logs and then tolerates them. Without it they fail the start.
 func (s *start) checkStrictDecoding() {
-	if len(s.config.Strict) == 0 {
+	faults := s.config.Strict
+	if len(faults) == 0 {
 		return
 	}
-	text := config.StrictError(s.config.Strict).Error()
-	if !s.input.Lenient {
-		s.fail(StageConfig, Step{Error: text, Path: quotedName(text)})
+	if s.input.Lenient {
+		s.addStep(StageConfig, toleratedFieldsStep(faults))
 		return
 	}
+	text := config.StrictError(faults).Error()
+	s.fail(StageConfig, Step{Error: text, Path: quotedName(text)})
+}
+
+// toleratedFieldsStep returns the warning for unknown and duplicate fields in the configuration, which the kubelet logs
+// and then tolerates. faults has the decoder's error for each such field.
+func toleratedFieldsStep(faults []error) Step {
 	isUnknown := func(fault error) bool { return strings.HasPrefix(fault.Error(), "unknown field") }
 	isDuplicate := func(fault error) bool { return !isUnknown(fault) }
 	cause := finding.FieldTwice
 	var effects []string
-	if slices.ContainsFunc(s.config.Strict, isUnknown) {
+	if slices.ContainsFunc(faults, isUnknown) {
 		cause = finding.FieldsIgnored
 		effects = append(effects, "ignores the unknown fields")
 	}
-	if slices.ContainsFunc(s.config.Strict, isDuplicate) {
+	if slices.ContainsFunc(faults, isDuplicate) {
 		effects = append(effects, "uses the last value of each duplicate field")
 	}
-	warning := "the kubelet logs \"" + text + "\" and " + strings.Join(effects, ", and ")
-	for _, fault := range s.config.Strict[:min(len(s.config.Strict), MaxFaults)] {
+	logged := config.StrictError(faults).Error()
+	warning := "the kubelet logs \"" + logged + "\" and " + strings.Join(effects, ", and ")
+	for _, fault := range faults[:min(len(faults), MaxFaults)] {
 		name := quotedName(fault.Error())
 		if meant := config.IntendedField(name); meant != "" && isUnknown(fault) {
 			warning += "; " + name + " is probably a misspelling of " + meant
 		}
 	}
-	s.addStep(StageConfig, Step{OK: true, cause: cause, Path: quotedName(text), Warning: warning})
+	return Step{OK: true, cause: cause, Path: quotedName(logged), Warning: warning}
 }
 
 // quotedName returns the first quoted name in a text.

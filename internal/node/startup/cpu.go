@@ -23,8 +23,8 @@ import (
 // or reservation. The state file is not read yet.
 func (s *start) newCPUManager() {
 	policy := s.config.CPUManagerPolicy
-	discovers := discoversAlways.Has(s.release) || policy == config.CPUPolicyStatic
-	if discovers && s.topology.Err != "" {
+	discoversTopology := discoversAlways.Has(s.release) || policy == config.CPUPolicyStatic
+	if discoversTopology && s.topology.Err != "" {
 		s.fail(StageCPUNew, Step{cause: finding.NoCPUs, Error: s.topology.Err, Path: "numCores", Machine: fmt.Sprint(s.input.Machine.CPUs)})
 	}
 	switch policy {
@@ -48,11 +48,11 @@ const staticPolicyPrefix = "new static policy error: "
 // invalid or unknown.
 func (s *start) newStaticPolicy() {
 	amount, isReserved := s.reservation[resourceCPU]
-	if s.cpuKnown && !isReserved {
+	if s.cpuReservationKnown && !isReserved {
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", Error: message.NoCPUReserved.With()})
 	}
 	options, faults := s.readCPUOptions()
-	for i := range faults {
+	for i := range faults { // the kubelet wraps these errors; reason keeps the bare text
 		faults[i].reason = faults[i].Error
 		faults[i].Error = staticPolicyPrefix + faults[i].Error
 	}
@@ -61,24 +61,23 @@ func (s *start) newStaticPolicy() {
 	if options[cpualloc.OptionBySocket] {
 		s.checkAlignBySocket()
 	}
-	if s.input.Gaps.Has(gap.Machine) && len(s.reserved) == 0 { // a choice among assumed CPUs would mean nothing
-		s.markNotReached(StageCPUNew)
-		return
-	}
-	if g := s.input.Gaps.Find(gap.Cores); g != nil {
-		s.stopAtGap(StageCPUNew, g)
-		return
-	}
+
+	mustChooseCPUs := len(s.reservedCPUs) == 0 // reservedSystemCPUs does not name them
+	missingTopology := s.input.Gaps.Find(gap.Cores)
 	switch {
-	case options == nil || !s.cpuKnown:
+	case mustChooseCPUs && s.input.Gaps.Has(gap.Machine): // a choice among the CPUs of an invented machine would mean nothing
+		s.markNotReached(StageCPUNew)
+	case missingTopology != nil:
+		s.stopAtGap(StageCPUNew, missingTopology)
+	case options == nil || !s.cpuReservationKnown: // the options or the reservation are invalid
 		s.markNotReached(StageCPUNew)
 	case s.topology.Err == "" && isReserved:
 		s.reserveCPUs(amount)
 	}
 }
 
-// checkAlignBySocket fails the start if align-by-socket meets the single-numa-node policy, or a machine with more
-// sockets than NUMA nodes.
+// checkAlignBySocket checks that the option align-by-socket can be used. It fails the start if the topology manager's
+// policy is single-numa-node, or if the machine has more sockets than NUMA nodes.
 func (s *start) checkAlignBySocket() {
 	switch t := s.topology; {
 	case s.config.TopologyManagerPolicy == topologySingleNode:
@@ -91,8 +90,10 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs decides which CPUs the static policy reserves: reservedSystemCPUs, or else as many as the CPU reservation
-// rounds up to. It fails the start if there are too few or the kubelet would panic, and leaves it undecided if the
+// reserveCPUs decides which CPUs the static policy reserves, and stores them in s.reservedCPUs. They are reservedSystemCPUs
+// if that is set. Otherwise the kubelet chooses as many CPUs as amount, the CPU reservation, rounds up to.
+//
+// It fails the start if the machine has too few CPUs or the kubelet would panic. It leaves the start undecided if the
 // choice cannot be simulated.
 func (s *start) reserveCPUs(amount quantity.Quantity) {
 	milli, ok := amount.Scaled(resource.Milli)
@@ -101,7 +102,7 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 		return
 	}
 	number := int(math.Ceil(float64(milli) / 1000))
-	reserved := s.reserved
+	reserved := s.reservedCPUs
 	var err error
 	if len(reserved) == 0 {
 		reserved, err = s.selectReservedCPUs(number)
@@ -119,7 +120,7 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 			Error: staticPolicyPrefix + message.TooManyCPUsReserved.With(reserved, number)})
 		return
 	}
-	s.reserved, s.reservedKnown = reserved, true
+	s.reservedCPUs, s.reservedCPUsKnown = reserved, true
 	if !s.ended { // the kubelet gets this far
 		s.result.ReservedCPUs = reserved.String()
 	}
@@ -128,8 +129,9 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 // selectReservedCPUs chooses which CPUs the kubelet reserves if the configuration gives only their number. Releases
 // that use the same algorithm share a cached result.
 func (s *start) selectReservedCPUs(number int) (cpulist.List, error) {
-	key := selectionKey{number, s.topology.Selector(s.release, s.options)}
-	return s.selections.try(key, func() (cpulist.List, error) { return key.selector.SelectReserved(number) })
+	selector := s.topology.Selector(s.release, s.options)
+	key := selectionKey{number: number, selector: selector}
+	return s.selections.try(key, func() (cpulist.List, error) { return selector.SelectReserved(number) })
 }
 
 // selectionKey is all that the choice of reserved CPUs depends on.
@@ -143,30 +145,31 @@ type selectionKey struct {
 // consistent in itself.
 func (s *start) startCPUManager() {
 	policy := s.config.CPUManagerPolicy
-	if policy != config.CPUPolicyNone && policy != config.CPUPolicyStatic {
+	if policy != config.CPUPolicyNone && policy != config.CPUPolicyStatic { // an earlier stage has refused the policy
 		s.markNotReached(StageCPUStart)
 		return
 	}
 	empty := &kubelet.CPUState{PolicyName: policy, Entries: map[string]map[string]string{}}
 	st, _ := s.restoreFile(StageCPUStart, CPUManagerState, policy, empty).(*kubelet.CPUState)
-	if st == nil {
+	if st == nil { // the kubelet refuses the file, or the answer is unknown
 		return
 	}
 	if policy == config.CPUPolicyNone {
 		s.result.CPU = st
 		return
 	}
-	if !s.reservedKnown || s.topology.Err != "" {
+	if !s.reservedCPUsKnown || s.topology.Err != "" {
 		s.checkCPUConsistency(st)
 		s.markNotReached(StageCPUStart)
 		return
 	}
 	earlierSteps := len(s.result.Steps)
 	accepted := s.checkCPUState(st)
-	if slices.ContainsFunc(s.result.Steps[earlierSteps:], func(step Step) bool { return !step.OK }) {
+	newSteps := s.result.Steps[earlierSteps:]
+	if slices.ContainsFunc(newSteps, func(step Step) bool { return !step.OK }) {
 		return
 	}
-	s.result.AllocatableCPUs = s.topology.CPUs.Minus(s.reserved).String()
+	s.result.AllocatableCPUs = s.topology.CPUs.Minus(s.reservedCPUs).String()
 	s.result.CPU = accepted
 }
 
@@ -180,16 +183,18 @@ func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 }
 
 // checkCPUState simulates the static policy's validateState: it records a failure for each conflict between st, the
-// reserved CPUs and the machine. It returns st even if there are conflicts. If the default cpuset is empty, it returns
-// a copy with that cpuset filled in, or nil if the kubelet refuses to fill it in.
+// reserved CPUs and the machine.
+//
+// It returns the state with which the CPU manager would go on. Normally that is st, even if there are conflicts. If the
+// default cpuset is empty, it is a copy with that cpuset filled in, or nil if the kubelet refuses to fill it in.
 func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 	expected := s.topology.CPUs
 	if !s.config.SharesReserved() {
-		expected = expected.Minus(s.reserved)
+		expected = expected.Minus(s.reservedCPUs)
 	}
 	defaults := cpulist.Of(st.DefaultCPUSet)
 	if len(defaults) == 0 {
-		if s.checkEmptyDefaultCPUSet(st, expected) {
+		if refused := s.checkEmptyDefaultCPUSet(st, expected); refused {
 			return nil
 		}
 		filled := *st
@@ -197,14 +202,14 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		s.result.CPUWritten = true
 		return &filled
 	}
-	reservedInDefault := s.reserved.Intersect(defaults)
+	reservedInDefault := s.reservedCPUs.Intersect(defaults)
 	switch {
 	case s.options[cpualloc.OptionStrictReservation] && len(reservedInDefault) > 0:
-		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
+		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reservedCPUs.String(),
 			Error: message.ReservedStillShared.With(reservedInDefault, defaults)})
-	case s.config.SharesReserved() && len(reservedInDefault) < len(s.reserved):
-		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reserved.String(),
-			Error: message.ReservedNotShared.With(s.reserved, defaults)})
+	case s.config.SharesReserved() && len(reservedInDefault) < len(s.reservedCPUs):
+		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reservedCPUs.String(),
+			Error: message.ReservedNotShared.With(s.reservedCPUs, defaults)})
 	}
 	s.fail(StageCPUStart, overlapFaults(st)...)
 	s.checkCPUTotal(st, expected)
@@ -212,50 +217,58 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 }
 
 // checkCPUTotal fails the start unless the default cpuset and the assignments in st add up to exactly the expected
-// CPUs. Some vendors' kubelets compare with all online CPUs instead; see [config.ReservedCPUs].
+// CPUs. Some vendors' kubelets treat reserved CPUs differently, and compare with all online CPUs instead.
 func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 	inFile := cpulist.Of(st.DefaultCPUSet)
 	for _, containers := range st.Entries {
-		for _, set := range containers {
-			inFile = append(inFile, cpulist.Of(set)...)
+		for _, cpus := range containers {
+			inFile = append(inFile, cpulist.Of(cpus)...)
 		}
 	}
 	if s.gateOn(gatePodManagers) {
-		for _, set := range st.PodEntries {
-			inFile = append(inFile, cpulist.Of(set)...)
+		for _, cpus := range st.PodEntries {
+			inFile = append(inFile, cpulist.Of(cpus)...)
 		}
 	}
 	switch s.config.Reserved {
-	case config.ReservedUnchecked:
+	case config.ReservedUnchecked: // this kubelet accepts a file with or without the reserved CPUs
 		expected = s.topology.CPUs
-		inFile = append(inFile, s.reserved...) // so that the file passes with or without them
-	case config.ReservedCounted:
+		inFile = append(inFile, s.reservedCPUs...)
+	case config.ReservedCounted: // this kubelet always expects them in the file
 		expected = s.topology.CPUs
 	}
-	if total := cpulist.New(inFile); total.String() != expected.String() {
-		cause := finding.CPUsChanged
-		if s.config.Reserved == config.ReservedExcluded && len(total.Intersect(s.reserved)) > 0 {
-			cause = finding.ReservedCPUs
-		}
-		s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
-			Error: message.CPUsDiffer.With(expected, total)})
+	total := cpulist.New(inFile)
+	if total.String() == expected.String() {
+		return
 	}
+	cause := finding.CPUsChanged
+	listsReserved := len(total.Intersect(s.reservedCPUs)) > 0
+	if listsReserved && s.config.Reserved == config.ReservedExcluded { // this kubelet refuses a file that lists them
+		cause = finding.ReservedCPUs
+	}
+	s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
+		Error: message.CPUsDiffer.With(expected, total)})
 }
 
-// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. It fails the start, and returns true, if
-// the state has assignments or, in releases that check them, resize baselines. The fault names expected as the cpuset
-// that the state should have.
+// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. The kubelet accepts that only in a state that
+// is empty otherwise too. If it refuses the state, the start fails, and the fault names expected as the right cpuset.
 func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
-	text := message.SharedPoolEmpty.With()
-	switch knowsBaselines := checksBaselines.Has(s.release); {
-	case knowsBaselines && len(st.Entries) > 0:
-		text += " when assignments exist"
-	case knowsBaselines && len(st.Baselines) > 0 && s.gateOn(gateCPUResize):
-		text += " when baselines exist and assignments don't exist"
-	case len(st.Entries) == 0:
+	// From 1.38 on, the kubelet also looks at the baselines of resized containers, and its error says what it has found.
+	knowsBaselines := checksBaselines.Has(s.release)
+	hasAssignments := len(st.Entries) > 0
+	hasBaselines := knowsBaselines && s.gateOn(gateCPUResize) && len(st.Baselines) > 0
+	if !hasAssignments && !hasBaselines {
 		return false
 	}
-	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: expected.String(), Error: text})
+	text := message.SharedPoolEmpty.With()
+	switch {
+	case !hasAssignments:
+		text += " when baselines exist and assignments don't exist"
+	case knowsBaselines:
+		text += " when assignments exist"
+	}
+	s.fail(StageCPUStart, Step{cause: finding.SharedEmpty, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: expected.String(),
+		Error: text})
 	return true
 }
 

@@ -26,32 +26,32 @@ var evictionSignals = []string{signalMemory, "allocatableMemory.available", "nod
 // It returns the memory that the memory.available threshold reserves. ok is false if that amount is unknown, because
 // the threshold is invalid, may be misspelt, or is a percentage of an unknown machine's memory.
 func (s *start) checkEviction() (memory quantity.Quantity, ok bool) {
-	c := &s.config
-	if c.IgnoreEvictionThreshold { // nothing is validated or reserved
+	if s.config.IgnoreEvictionThreshold { // nothing is validated or reserved
 		return memory, true
 	}
 	ok = true
 	var faults []Step
-	for signal, text := range sorted.All(c.EvictionHard) {
+	for signal, text := range sorted.All(s.config.EvictionHard) {
 		if s.input.Only != "" && signal != signalMemory {
 			continue // a manager that is simulated alone receives only the memory threshold
 		}
 		threshold, err := s.evictionThreshold(signal, text)
-		if signal == signalMemory && err == nil && s.input.Gaps.Has(gap.Machine) && strings.HasSuffix(text, "%") {
-			ok = false // a percentage of an unknown capacity
-			continue
-		}
 		if err != nil {
 			faults = append(faults, Step{Path: "evictionHard." + signal, File: text, Error: err.Error()})
 		}
-		if signal == signalMemory {
+		if signal != signalMemory {
+			continue
+		}
+		isShareOfUnknownMemory := strings.HasSuffix(text, "%") && s.input.Gaps.Has(gap.Machine)
+		ok = err == nil && !isShareOfUnknownMemory
+		if ok {
 			memory = threshold
-			ok = err == nil
 		}
 	}
 	s.fail(StageReservation, faults...)
-	_, isSet := c.EvictionHard[signalMemory] // if it is not set, a refused signal may be a misspelling of it
-	return memory, ok && (isSet || faults == nil)
+	_, isSet := s.config.EvictionHard[signalMemory]
+	mayBeMisspelt := !isSet && faults != nil // a refused signal may have been meant as memory.available
+	return memory, ok && !mayBeMisspelt
 }
 
 // evictionThreshold parses one hard eviction threshold, a quantity or a percentage of the machine's memory, and
@@ -64,27 +64,34 @@ func (s *start) evictionThreshold(signal, text string) (quantity.Quantity, error
 	case config.IsThresholdOff(text):
 		return none, nil
 	case strings.HasSuffix(text, "%"):
-		f, err := strconv.ParseFloat(strings.TrimRight(text, "%"), 32)
-		share := float32(f) / 100
-		switch {
-		case err != nil:
-			return none, err
-		case share < 0:
-			return none, errors.New(message.EvictionShareOutside.With(signal, ">= 0%", text))
-		case share > 1:
-			return none, errors.New(message.EvictionShareOutside.With(signal, "<= 100%", text))
-		case math.IsNaN(float64(share)): // "NaN%", which amd64 converts to this number
-			return quantity.New(math.MinInt64, false, quantity.BinarySI), nil
-		}
-		amount := float64(int64(s.input.Machine.MemoryCapacity)) * float64(share)
-		return quantity.New(int64(amount), false, quantity.BinarySI), nil
+		return percentageThreshold(signal, text, int64(s.input.Machine.MemoryCapacity))
 	}
-	q, err := quantity.Parse(text)
-	switch {
-	case err != nil:
+	amount, err := quantity.Parse(text)
+	if err != nil {
 		return none, err
-	case q.Sign() <= 0:
-		return none, errors.New(message.EvictionAmountNegative.With(signal, q))
 	}
-	return q, nil
+	if amount.Sign() <= 0 {
+		return none, errors.New(message.EvictionAmountNegative.With(signal, amount))
+	}
+	return amount, nil
+}
+
+// percentageThreshold converts an eviction threshold such as "10%" to that share of capacity, or returns the kubelet's
+// error. Like the kubelet, it keeps the share as a float32, which affects the resulting number of bytes.
+func percentageThreshold(signal, text string, capacity int64) (quantity.Quantity, error) {
+	var none quantity.Quantity
+	percent, err := strconv.ParseFloat(strings.TrimRight(text, "%"), 32)
+	if err != nil {
+		return none, err
+	}
+	share := float32(percent) / 100
+	switch {
+	case share < 0:
+		return none, errors.New(message.EvictionShareOutside.With(signal, ">= 0%", text))
+	case share > 1:
+		return none, errors.New(message.EvictionShareOutside.With(signal, "<= 100%", text))
+	case math.IsNaN(float64(share)): // the kubelet accepts "NaN%", and amd64 converts NaN to the smallest integer
+		return byteQuantity(math.MinInt64), nil
+	}
+	return byteQuantity(int64(float64(capacity) * float64(share))), nil
 }

@@ -21,19 +21,23 @@ func (in *Input) IsBroken(name string) bool {
 	if in.Directories[name] {
 		return true
 	}
-	v := in.Verdict(name)
-	has := func(row finding.Row) bool {
-		return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == row.Code })
+	verdict := in.Verdict(name)
+	hasFinding := func(row finding.Row) bool {
+		return slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Code == row.Code })
 	}
-	switch {
-	case has(finding.WrongKind):
+	if hasFinding(finding.WrongKind) {
 		return true
-	case v.State == "" || v.State == kubelet.StateOK:
-		return false
-	case in.Gaps.Has(gap.Model) && (v.State == kubelet.StateOther || has(finding.UnknownField) || has(finding.WrongType)):
-		return false // it may be in a format that only the unknown kubelet has
 	}
-	return v.State == kubelet.StateCorrupt || allRefuse(v)
+	isMissing := verdict.State == ""
+	if isMissing || verdict.State == kubelet.StateOK {
+		return false
+	}
+	kubeletUnknown := in.Gaps.Has(gap.Model)
+	hasUnknownFormat := verdict.State == kubelet.StateOther || hasFinding(finding.UnknownField) || hasFinding(finding.WrongType)
+	if kubeletUnknown && hasUnknownFormat {
+		return false // a kubelet that ckpt does not know may read that format
+	}
+	return verdict.State == kubelet.StateCorrupt || allRefuse(verdict)
 }
 
 // allRefuse reports whether the verdict on a state file lists at least one kubelet release, and all that it lists
@@ -72,7 +76,7 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 	for _, stage := range stages[1:] { // all after StageConfig
 		s.checkStageWithoutConfig(stage)
 	}
-	if len(s.ends) == 0 {
+	if len(s.possibleEnds) == 0 {
 		s.result.Undecided, s.result.Stage = why.Err.Error(), StageConfig
 	}
 	return s.buildResult(StageStarted)
@@ -81,52 +85,68 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 // checkFileWithoutConfig records the failures that a state file causes under any configuration: damage, or
 // contradictions within it.
 func (s *start) checkFileWithoutConfig(f StateFile) {
-	v := s.input.Verdict(f.Name)
-	switch broken := s.input.IsBroken(f.Name) || legacyHalfDamaged(v); {
-	case broken && f.Stage == StageDevices:
-		s.checkDevices()
-	case broken:
-		s.restoreFile(f.Stage, f.Name, "", nil)
-	case v.State != kubelet.StateOK: // missing, or acceptable to some kubelet
-	// The file's own policy can be assumed below, since a kubelet with another one refuses the file anyway.
-	case f.Name == CPUManagerState && v.Policy == config.CPUPolicyStatic:
-		s.checkCPUConsistency(v.Content.(*kubelet.CPUState))
-	case f.Name == MemoryManagerState && v.Policy == config.MemoryPolicyStatic:
-		s.checkMemoryConsistency(v.Content.(*kubelet.MemoryState))
+	verdict := s.input.Verdict(f.Name)
+	if s.input.IsBroken(f.Name) || legacyHalfDamaged(verdict) {
+		if f.Stage == StageDevices { // a bad device checkpoint is only a warning
+			s.checkDevices()
+		} else {
+			s.restoreFile(f.Stage, f.Name, anyPolicy, noDefaultState)
+		}
+		return
+	}
+	if verdict.State != kubelet.StateOK { // the file is missing, or acceptable to some kubelet
+		return
+	}
+	// The file's own policy can be assumed, since a kubelet with another policy refuses the file anyway.
+	switch {
+	case f.Name == CPUManagerState && verdict.Policy == config.CPUPolicyStatic:
+		s.checkCPUConsistency(verdict.Content.(*kubelet.CPUState))
+	case f.Name == MemoryManagerState && verdict.Policy == config.MemoryPolicyStatic:
+		s.checkMemoryConsistency(verdict.Content.(*kubelet.MemoryState))
 	}
 }
 
 // checkMemoryConsistency checks the content of memory_manager_state against the machine when the configuration is
-// unknown, taking the reservation from the file itself. It checks nothing if the file has no NUMA nodes, if the kubelet
-// cannot be simulated, or if there are pod-level entries, which count only with a feature gate.
+// unknown. It assumes that the configuration reserves what the file records as reserved.
 func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
-	if len(st.PodEntries) > 0 || len(st.MachineState) == 0 || s.input.Gaps.Has(gap.Model) {
+	dependsOnFeatureGate := len(st.PodEntries) > 0 // pod-level entries count only if a gate is on
+	kubeletUnknown := s.input.Gaps.Has(gap.Model)
+	if dependsOnFeatureGate || kubeletUnknown || len(st.MachineState) == 0 {
 		return
 	}
-	s.systemReserved = map[int]map[string]uint64{}
-	for id, n := range st.MachineState {
-		s.systemReserved[id] = map[string]uint64{}
-		if n == nil {
-			continue
-		}
-		for name, table := range n.MemoryMap {
-			if table != nil {
-				s.systemReserved[id][string(name)] = table.SystemReserved
-			}
-		}
-	}
+	s.reservedByNode = recordedReservation(st.MachineState)
 	s.checkMemoryState(st)
 }
 
-// stopIfUnreadable reports whether a state file could not be read, and if so ends the start
-// undecided. A kubelet that fails before it reads that file still fails.
-func (s *start) stopIfUnreadable(stage, name string) bool {
-	g := s.input.Gaps.File(name)
-	if g != nil {
-		s.stopAtGap(stage, g)
-		s.result.Steps[len(s.result.Steps)-1].Path = name
+// recordedReservation returns the bytes that memory_manager_state records as reserved for the system, by NUMA node and
+// type of memory.
+func recordedReservation(nodes kubelet.NUMANodes) map[int]map[string]uint64 {
+	reserved := map[int]map[string]uint64{}
+	for id, node := range nodes {
+		reserved[id] = map[string]uint64{}
+		if node == nil {
+			continue
+		}
+		for name, table := range node.MemoryMap {
+			if table != nil {
+				reserved[id][string(name)] = table.SystemReserved
+			}
+		}
 	}
-	return g != nil
+	return reserved
+}
+
+// stopIfUnreadable reports whether ckpt could not read the state file called name. If so, it ends the start as undecided
+// in this stage, unless an earlier fault has already ended it.
+func (s *start) stopIfUnreadable(stage, name string) bool {
+	unreadable := s.input.Gaps.File(name)
+	if unreadable == nil {
+		return false
+	}
+	s.stopAtGap(stage, unreadable)
+	addedStep := &s.result.Steps[len(s.result.Steps)-1]
+	addedStep.Path = name
+	return true
 }
 
 // stopAtGap records that a stage cannot be simulated because the information that g describes is missing. It leaves the

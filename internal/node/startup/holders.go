@@ -26,9 +26,8 @@ type Holder struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Holders returns the pods that a state file lists, each with what the file assigns to it. Pods that have only
-// [Input.PlatformCPUs] are left out, and a missing file lists none. readable is false for a broken file, whose list may
-// be incomplete.
+// Holders returns the pods that a state file lists, each with what the file assigns to it. A missing file lists none.
+// readable is false for a broken file, whose list may be incomplete.
 func (in *Input) Holders(file string) (held []Holder, readable bool) {
 	if _, found := in.Files[file]; !found {
 		return nil, true
@@ -38,6 +37,7 @@ func (in *Input) Holders(file string) (held []Holder, readable bool) {
 		return nil, false
 	}
 	held = holdersOf(v.Content)
+	// On StarlingX, platform pods have an entry with the reserved CPUs. Those are shared, so such pods are left out.
 	if platform := in.PlatformCPUs(); !platform.IsEmpty() && file == CPUManagerState {
 		held = slices.DeleteFunc(held, func(h Holder) bool { return cpulist.Set(h.CPUs).IsSubsetOf(platform) })
 	}
@@ -57,11 +57,12 @@ func holdersOf(content any) (held []Holder) {
 	byPod := map[string]Holder{}
 	counted := map[heldDevice]bool{}
 	for e := range holdings.Entries(content) {
-		sharesPodMemory := memory != nil && e.Container != holdings.WholePod && len(memory.PodEntries[e.Pod].MemoryBlocks) > 0
-		if !sharesPodMemory {
-			uid := holderID(e)
-			byPod[uid] = addEntryToHolder(byPod[uid], e, counted)
+		hasPodLevelMemory := memory != nil && len(memory.PodEntries[e.Pod].MemoryBlocks) > 0
+		if hasPodLevelMemory && e.Container != holdings.WholePod {
+			continue // the pod's own entry includes the memory of this container
 		}
+		uid := holderID(e)
+		byPod[uid] = addEntryToHolder(byPod[uid], e, counted)
 	}
 	for _, h := range sorted.All(byPod) {
 		held = append(held, h)
@@ -83,7 +84,8 @@ type heldDevice struct{ pod, resource, id string }
 func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) Holder {
 	h.Pod = holderID(e)
 	if e.CPUs != "" {
-		h.CPUs = cpulist.New(slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))).String()
+		both := slices.Concat(cpulist.Of(h.CPUs), cpulist.Of(e.CPUs))
+		h.CPUs = cpulist.New(both).String()
 	}
 	for _, b := range e.Memory {
 		if h.Memory == nil {
@@ -96,8 +98,9 @@ func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) H
 			h.Devices = map[string]int{}
 		}
 		for _, id := range ids {
-			if d := (heldDevice{e.Pod, e.Resource, id}); !counted[d] {
-				counted[d] = true
+			device := heldDevice{pod: e.Pod, resource: e.Resource, id: id}
+			if !counted[device] {
+				counted[device] = true
 				h.Devices[e.Resource]++
 			}
 		}

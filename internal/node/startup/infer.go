@@ -26,10 +26,13 @@ func (in *Input) InferAssignments() *holdings.Inferred {
 	if started.CPU == nil {
 		return nil
 	}
-	s := holdings.Setup{CPUs: started.CPU.DefaultCPUSet, Reserved: started.ReservedCPUs, WholePods: in.Settings().AssignsToPods()}
-	s.HugePages = in.HasHugePages()
-	s.Allocated = in.IntactAllocatedState()
-	return holdings.Infer(in.Running, s)
+	return holdings.Infer(in.Running, holdings.Setup{
+		CPUs:      started.CPU.DefaultCPUSet,
+		Reserved:  started.ReservedCPUs,
+		WholePods: in.Settings().AssignsToPods(),
+		HugePages: in.HasHugePages(),
+		Allocated: in.IntactAllocatedState(),
+	})
 }
 
 // HasHugePages reports whether any NUMA node of the machine has hugepages.

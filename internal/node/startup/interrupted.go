@@ -14,25 +14,24 @@ import (
 )
 
 // IsMidUpdate reports whether blob, the content of a CPU or memory state file, may have been read in the middle of an
-// update. The kubelet makes two writes: first what remains free, and then the exclusive assignment. Between them, an
-// online CPU is unassigned, or the memory file has finding.Interrupted. online returns the machine's online CPUs, such
-// as "0-7".
-//
-// A pod that has pod-level memory but no entry for any container is a sign of an update too.
+// update. The kubelet updates these files with several writes, and between them the content does not add up. online
+// returns the machine's online CPUs, such as "0-7".
 func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	name := path.Base(file)
 	if name != CPUManagerState && name != MemoryManagerState {
 		return false
 	}
-	v := kubelet.Judge(blob, kubelet.Options{FileName: name, Releases: []string{config.NewestRelease()}})
-	if st, ok := v.Content.(*kubelet.CPUState); ok && st.PolicyName == config.CPUPolicyStatic {
-		cpus, _ := cpulist.Parse(online(), machine.MaxCPUs)
-		return len(cpus.Minus(knownCPUs(st))) > 0
+	verdict := kubelet.Judge(blob, kubelet.Options{FileName: name, Releases: []string{config.NewestRelease()}})
+	if st, ok := verdict.Content.(*kubelet.CPUState); ok && st.PolicyName == config.CPUPolicyStatic {
+		// Between two writes, some CPUs are neither in the default cpuset nor in an assignment.
+		onlineCPUs, _ := cpulist.Parse(online(), machine.MaxCPUs)
+		return len(onlineCPUs.Minus(knownCPUs(st))) > 0
 	}
-	if st, ok := v.Content.(*kubelet.MemoryState); ok && PodsWithoutContainers(st) != nil {
+	// A pod's own memory entry is written before the entries of its containers, and is removed after them.
+	if st, ok := verdict.Content.(*kubelet.MemoryState); ok && PodsWithoutContainers(st) != nil {
 		return true
 	}
-	return slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
+	return slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
 }
 
 // PodsWithoutContainers returns the pods that have pod-level memory, but no entry for any container. The kubelet writes

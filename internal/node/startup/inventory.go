@@ -32,28 +32,42 @@ type cachedInventory struct {
 func (in *Input) Inventory() *inventory.Inventory {
 	withCache := *in // a copy that has a cache even if in has none, so that each file is decoded once
 	withCache.Cache = in.cache()
-	writer := cmp.Or(withCache.Previous, withCache.newestSelected()) // the release that wrote the files
-	key := inventoryKey{running: withCache.Running, specsListed: withCache.Specs.Listed, initUnlisted: !listsInit.Has(writer)}
-	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
-		if _, found := withCache.Files[name]; found {
-			key.files[i] = withCache.openFile(name)
-		}
-	}
+	key := withCache.keyOfInventory()
 	for _, cached := range withCache.Cache.inventories {
-		if cached.key == key && maps.Equal(cached.specs, withCache.Specs.ByUID) {
+		if cached.key == key && maps.Equal(cached.specs, in.Specs.ByUID) {
 			return cached.Inventory
 		}
 	}
-	src := inventory.Sources{Specs: withCache.Specs, Assigned: withCache.assignmentsByPod(), Observed: withCache.Running, InitUnlisted: key.initUnlisted}
-	if st := withCache.AllocatedState(); st != nil {
-		src.Allocated = st.ByPod()
-	}
-	if st, ok := withCache.Content(ActuatedPods).(*kubelet.AllocatedState); ok {
-		src.Actuated = st.ByPod()
-	}
-	built := inventory.Build(src)
-	withCache.Cache.inventories = append(withCache.Cache.inventories, cachedInventory{key, maps.Clone(withCache.Specs.ByUID), built})
+	built := withCache.buildInventory(key.initUnlisted)
+	entry := cachedInventory{key: key, specs: maps.Clone(in.Specs.ByUID), Inventory: built}
+	withCache.Cache.inventories = append(withCache.Cache.inventories, entry)
 	return built
+}
+
+// keyOfInventory returns the key under which the inventory of the node's pods is cached. It identifies all evidence
+// except the pods' specs.
+func (in *Input) keyOfInventory() inventoryKey {
+	wroteFiles := cmp.Or(in.Previous, in.newestSelected()) // the release that wrote the state files
+	key := inventoryKey{running: in.Running, specsListed: in.Specs.Listed, initUnlisted: !listsInit.Has(wroteFiles)}
+	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
+		if _, found := in.Files[name]; found {
+			key.files[i] = in.openFile(name)
+		}
+	}
+	return key
+}
+
+// buildInventory lists the node's pods from their specs, the state files and the running containers. initUnlisted says
+// that allocated_pods_state was written by a release that leaves init containers out of it.
+func (in *Input) buildInventory(initUnlisted bool) *inventory.Inventory {
+	sources := inventory.Sources{Specs: in.Specs, Assigned: in.assignmentsByPod(), Observed: in.Running, InitUnlisted: initUnlisted}
+	if st := in.AllocatedState(); st != nil {
+		sources.Allocated = st.ByPod()
+	}
+	if st, ok := in.Content(ActuatedPods).(*kubelet.AllocatedState); ok {
+		sources.Actuated = st.ByPod()
+	}
+	return inventory.Build(sources)
 }
 
 // assignmentsByPod returns what the CPU, memory and device state files assign, by pod UID and container name. A broken
@@ -64,7 +78,7 @@ func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 		v := in.Verdict(file)
 		intact := !format.IsCorruptOrDamaged(v.State)
 		for e := range holdings.Entries(v.Content) {
-			if e.Pod == "" {
+			if e.Pod == "" { // very old files name only the container
 				continue
 			}
 			containers := all[e.Pod]

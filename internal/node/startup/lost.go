@@ -36,7 +36,7 @@ func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 		isObserved := p.Presence == inventory.Exists && p.Observed != nil
 		waitsBesideOthers := p.AwaitsStart && in.Running.HasRunningPods() // for example, it has its devices and waits for the network
 		switch {
-		case !isObserved && !waitsBesideOthers:
+		case !isObserved && !waitsBesideOthers: // the pod does not count
 		case slices.ContainsFunc(p.Containers, requestsExtendedResource):
 			pods = append(pods, Holder{Pod: p.UID})
 		case p.IsUnrecorded():
@@ -84,7 +84,8 @@ func MayAwaitResize(p *inventory.Pod) bool {
 	if p.Spec == nil {
 		return true
 	}
-	if actuated := p.Actuated.PodLevelResources; actuated != nil && p.Spec.Resources != nil && requestsDiffer(*actuated, *p.Spec.Resources) {
+	actuatedForPod, desiredForPod := p.Actuated.PodLevelResources, p.Spec.Resources
+	if actuatedForPod != nil && desiredForPod != nil && requestsDiffer(*actuatedForPod, *desiredForPod) {
 		return true
 	}
 	return slices.ContainsFunc(p.Spec.Containers, func(c inventory.ContainerSpec) bool {

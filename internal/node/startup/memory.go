@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/quantity"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -25,7 +26,7 @@ func (s *start) newMemoryManager() {
 		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: message.PolicyForWindows.With()})
 	default:
 		text := message.UnknownPolicy.With(policy)
-		if !knowsBestEffort.Has(s.release) {
+		if !knowsBestEffort.Has(s.release) { // these older releases also do not escape the name in their error
 			text = message.UnknownPolicy.With(message.Verbatim(policy))
 		}
 		s.fail(StageMemoryNew, Step{Path: "memoryManagerPolicy", File: policy, Error: text})
@@ -33,53 +34,67 @@ func (s *start) newMemoryManager() {
 }
 
 // checkReservedMemory fails the start if reservedMemory names an absent NUMA node, or does not add up to the node's
-// total reservation. It keeps the amounts by NUMA node even if the sums differ, so that the state file can still be
-// checked against them.
+// total reservation. It stores the amounts in s.reservedByNode even if the sums differ, so that the state file can
+// still be checked against them.
 func (s *start) checkReservedMemory() {
-	nodes := map[int]bool{}
-	for _, n := range s.input.Machine.Nodes {
-		nodes[n.ID] = true
-	}
 	totals := amounts{}
-	for i, r := range s.config.ReservedMemory {
-		if !nodes[int(r.NUMANode)] {
-			s.fail(StageMemoryNew, Step{Path: fmt.Sprintf("reservedMemory[%d].numaNode", i),
-				File: fmt.Sprint(r.NUMANode), Machine: fmt.Sprintf("%d NUMA nodes", len(nodes)), capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
-				Error: message.ReservedNUMANodeGone.With(r.NUMANode)})
+	for i, reservation := range s.config.ReservedMemory {
+		if fault := absentNodeFault(&s.input.Machine, i, reservation); fault != nil {
+			s.fail(StageMemoryNew, *fault)
 			return
 		}
-		for name, text := range r.Limits {
-			q, err := quantity.Parse(text)
+		for name, text := range reservation.Limits {
+			limit, err := quantity.Parse(text)
 			if err != nil {
 				s.stopUndecided(StageMemoryNew, fmt.Sprintf("reservedMemory[%d].limits.%s: %v", i, name, err))
 				return
 			}
-			totals[name] = q.Add(totals[name]) // the kubelet prints the sum in the notation of its last part
+			totals[name] = limit.Add(totals[name]) // the kubelet prints the sum in the notation of its last part
 		}
 	}
-	if !s.memoryKnown {
+	if !s.memoryReservationKnown { // the sum of ordinary memory cannot be checked
 		s.markNotReached(StageMemoryNew)
 	}
-	faults := s.reservedSumFaults(totals)
-	s.fail(StageMemoryNew, faults...)
+	sumFaults := s.reservedSumFaults(totals)
+	s.fail(StageMemoryNew, sumFaults...)
 	reserved, fault := s.convertReserved()
 	if fault == nil {
-		s.systemReserved = reserved
-	} else if len(faults) == 0 { // a wrong sum has ended the start already
+		s.reservedByNode = reserved
+	} else if len(sumFaults) == 0 { // a wrong sum would have ended the start already
 		s.fail(StageMemoryNew, *fault)
 	}
 }
 
+// absentNodeFault returns a fault if an entry of reservedMemory names a NUMA node that the machine lacks, and nil
+// otherwise. index is the entry's position in that list.
+func absentNodeFault(m *machine.Machine, index int, reservation MemoryReservation) *Step {
+	nodes := map[int]bool{}
+	for _, node := range m.Nodes {
+		nodes[node.ID] = true
+	}
+	if nodes[int(reservation.NUMANode)] {
+		return nil
+	}
+	return &Step{
+		Path:     fmt.Sprintf("reservedMemory[%d].numaNode", index),
+		File:     fmt.Sprint(reservation.NUMANode),
+		Machine:  fmt.Sprintf("%d NUMA nodes", len(nodes)),
+		capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
+		Error:    message.ReservedNUMANodeGone.With(reservation.NUMANode),
+	}
+}
+
 // reservedSumFaults returns a fault for each type of memory whose total in reservedMemory differs from what
-// kubeReserved, systemReserved and evictionHard reserve together. Ordinary memory is skipped if that sum is unknown. It
-// may add keys to totals, and delete some.
+// kubeReserved, systemReserved and evictionHard reserve together. totals are the sums of reservedMemory by type, and the
+// map is modified. Ordinary memory is skipped if its reservation is unknown.
 func (s *start) reservedSumFaults(totals amounts) (faults []Step) {
+	// A type of memory that reservedMemory does not list counts as zero there.
 	for name := range s.reservation {
 		if _, listed := totals[name]; !listed && name != resourceCPU {
 			totals[name] = quantity.Quantity{}
 		}
 	}
-	if !s.memoryKnown {
+	if !s.memoryReservationKnown {
 		delete(totals, resourceMemory)
 	}
 	for name, total := range sorted.All(totals) {
@@ -96,11 +111,10 @@ func (s *start) reservedSumFaults(totals amounts) (faults []Step) {
 // does not convert or no ordinary memory is reserved.
 func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 	reserved := map[int]map[string]uint64{}
-	var memory uint64
 	for i, r := range s.config.ReservedMemory {
 		for name, limit := range sorted.All(r.Limits) {
-			q, _ := quantity.Parse(limit)
-			n, ok := q.Plain()
+			amount, _ := quantity.Parse(limit) // the caller has checked the syntax
+			bytes, ok := amount.Plain()        // like the kubelet, this refuses even an amount such as 1.5Gi
 			if !ok {
 				return nil, &Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: limit,
 					Error: message.ReservedMemoryInexact.With()}
@@ -109,9 +123,10 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 			if reserved[node] == nil {
 				reserved[node] = map[string]uint64{}
 			}
-			reserved[node][name] = uint64(n)
+			reserved[node][name] = uint64(bytes)
 		}
 	}
+	var memory uint64
 	for _, ofNode := range reserved {
 		memory += ofNode[resourceMemory]
 	}
@@ -125,31 +140,31 @@ func (s *start) convertReserved() (map[int]map[string]uint64, *Step) {
 // type. A reservation larger than its node is not refused: the subtraction wraps around, as the kubelet's does.
 func (sh *shared) emptyMachineState(reserved map[int]map[string]uint64) kubelet.NUMANodes {
 	nodes := kubelet.NUMANodes{}
-	for _, n := range sh.input.Machine.Nodes {
+	for _, node := range sh.input.Machine.Nodes {
 		tables := map[kubelet.ResourceName]*kubelet.MemoryTable{}
-		var huge uint64
-		for _, h := range n.Hugepages {
-			name := pageName(h.PageSizeKiB)
-			t := newMemoryTable(h.NumPages*h.PageSizeKiB*1024, reserved[n.ID][name], 0)
-			tables[kubelet.ResourceName(name)] = t
-			huge += t.TotalMemSize
+		var inHugepages uint64
+		for _, pages := range node.Hugepages {
+			name := pageName(pages.PageSizeKiB)
+			bytes := pages.NumPages * pages.PageSizeKiB * 1024
+			tables[kubelet.ResourceName(name)] = newMemoryTable(bytes, reserved[node.ID][name], 0)
+			inHugepages += bytes
 		}
-		tables[resourceMemory] = newMemoryTable(n.Memory, reserved[n.ID][resourceMemory], huge)
-		nodes[n.ID] = &kubelet.NUMANode{MemoryMap: tables, Cells: []int{n.ID}}
+		tables[resourceMemory] = newMemoryTable(node.Memory, reserved[node.ID][resourceMemory], inHugepages)
+		nodes[node.ID] = &kubelet.NUMANode{MemoryMap: tables, Cells: []int{node.ID}}
 	}
 	return nodes
 }
 
 // pageName returns the resource name for a page size in KiB, such as hugepages-2Mi for 2048.
 func pageName(kib uint64) string {
-	return hugepagesPrefix + quantity.New(int64(kib)*1024, false, quantity.BinarySI).String()
+	return hugepagesPrefix + byteQuantity(int64(kib)*1024).String()
 }
 
 // newMemoryTable returns a table without assignments: all that is neither reserved nor in hugepages is allocatable
 // and free.
-func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
-	left := total - reserved - huge
-	return &kubelet.MemoryTable{TotalMemSize: total, SystemReserved: reserved, Allocatable: left, Free: left}
+func newMemoryTable(total, reserved, inHugepages uint64) *kubelet.MemoryTable {
+	allocatable := total - reserved - inHugepages
+	return &kubelet.MemoryTable{TotalMemSize: total, SystemReserved: reserved, Allocatable: allocatable, Free: allocatable}
 }
 
 // startMemoryManager simulates the memory manager loading and validating memory_manager_state, or filling in an empty
@@ -157,7 +172,7 @@ func newMemoryTable(total, reserved, huge uint64) *kubelet.MemoryTable {
 // was valid too.
 func (s *start) startMemoryManager() {
 	policy := s.config.MemoryManagerPolicy
-	if policy != config.MemoryPolicyNone && policy != config.MemoryPolicyStatic {
+	if policy != config.MemoryPolicyNone && policy != config.MemoryPolicyStatic { // an earlier stage has refused the policy
 		s.markNotReached(StageMemoryStart)
 		return
 	}
@@ -165,28 +180,29 @@ func (s *start) startMemoryManager() {
 	empty := &kubelet.MemoryState{PolicyName: policy, MachineState: kubelet.NUMANodes{}, Entries: kubelet.ContainerMemory{}}
 	st, _ := s.restoreFile(StageMemoryStart, MemoryManagerState, policy, empty).(*kubelet.MemoryState)
 	switch {
-	case st == nil:
+	case st == nil: // the kubelet refuses the file, or the answer is unknown
 		return
 	case policy == config.MemoryPolicyNone:
 		s.result.Memory = st
 		s.result.AllocatableMemory = []kubelet.Block{}
 		return
-	case s.systemReserved == nil:
+	case s.reservedByNode == nil: // reservedMemory is invalid, so there is nothing to compare the file with
 		s.markNotReached(StageMemoryStart)
 		return
 	}
-	if len(st.MachineState) == 0 {
-		if len(st.Entries) > 0 {
-			s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState",
-				Error: message.MachineStateEmpty.With()})
+	switch {
+	case len(st.MachineState) > 0:
+		if accepted := s.checkMemoryState(st); !accepted {
 			return
 		}
+	case len(st.Entries) > 0: // assignments without any NUMA node
+		s.fail(StageMemoryStart, Step{cause: finding.SumsDiffer, Path: "machineState", Error: message.MachineStateEmpty.With()})
+		return
+	default: // the kubelet fills in an empty state, and writes the file
 		filled := *st
-		filled.MachineState = s.emptyMachineState(s.systemReserved)
+		filled.MachineState = s.emptyMachineState(s.reservedByNode)
 		st = &filled
 		s.result.MemoryWritten = managerCreated
-	} else if !s.checkMemoryState(st) {
-		return
 	}
 	if !managerCreated {
 		return
@@ -195,10 +211,11 @@ func (s *start) startMemoryManager() {
 	s.result.AllocatableMemory = allocatableBlocks(st.MachineState)
 }
 
-// checkMemoryState replays the file's assignments on an empty machine, and compares the outcome with the file. It
-// reports whether the kubelet accepts the state in at least one order of the replay.
+// checkMemoryState simulates how the kubelet validates memory_manager_state: it subtracts the assignments in st from an
+// empty machine, and compares the outcome with the file. The kubelet does that in random order. The result is true if
+// at least one order matches the file.
 //
-// Differences from the file are recorded as possible failures. They end the start only if no order matches the file.
+// Differences from the file are recorded as possible failures. They end the start only if no order matches.
 func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	replay := s.replayMemory(st)
 	if len(replay.faults) > 0 {

@@ -20,8 +20,8 @@ const (
 // maxDifferences bounds the differences that are reported one by one.
 const maxDifferences = 64
 
-// compareWithFile compares the machineState of memory_manager_state with every outcome of the replay. mayEqual is true
-// if at least one outcome matches the file.
+// compareWithFile compares the machineState of memory_manager_state with every outcome that the kubelet can compute from
+// the assignments. mayEqual is true if at least one outcome matches the file.
 //
 // It returns several differences, because the kubelet's areMachineStatesEqual iterates over maps and may find any of
 // them first. With byGroup, free and reserved memory are compared as sums over each group of NUMA nodes, rather than
@@ -37,38 +37,42 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 				File: "a NUMA node", Machine: listKeys(replay.machine)})
 		}
 	}
-	roundEqual := slices.Repeat([]bool{faults == nil}, replay.rounds) // whether all partitions so far may match the file in that round
-	for _, p := range replay.partitions {
-		more, partitionEqual := replay.comparePartition(p, file, byGroup)
-		faults = append(faults, more...)
-		for r := range roundEqual {
-			roundEqual[r] = roundEqual[r] && partitionEqual[r]
+	// A round is one choice of the pod that the kubelet restores first. A partition is an independent set of NUMA nodes.
+	// The file matches only if all partitions match in the same round.
+	hasSameNodes := len(faults) == 0
+	roundMatches := slices.Repeat([]bool{hasSameNodes}, replay.rounds)
+	for _, part := range replay.partitions {
+		differences, partMatches := replay.comparePartition(part, file, byGroup)
+		faults = append(faults, differences...)
+		for round := range roundMatches {
+			roundMatches[round] = roundMatches[round] && partMatches[round]
 		}
 	}
-	return limitFaults(faults), slices.Contains(roundEqual, true)
+	return limitFaults(faults), slices.Contains(roundMatches, true)
 }
 
-// comparePartition compares the NUMA nodes of one partition in the file with each state in which the replay can leave
-// them. With byGroup, free and reserved memory are compared as sums over each group of nodes.
+// comparePartition compares some NUMA nodes in memory_manager_state with each state that the kubelet can compute for them
+// from the assignments. p has these nodes and states. With byGroup, free and reserved memory are compared as sums over
+// each group of nodes.
 //
-// It returns the differences as faults. mayEqual has an element for each round of the replay, that is, for each choice
-// of the pod that the kubelet restores first. The element is true if some state of that round matches the file.
+// It returns the differences as faults. mayEqual has an element for each round, that is, for each choice of the pod that
+// the kubelet restores first. The element is true if some state of that round matches the file.
 func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANodes, byGroup bool) (faults []Step, mayEqual []bool) {
 	mayEqual = make([]bool, len(p.outcomes))
-	judged := map[string]bool{} // whether an outcome matches the file, by its key; rounds often share outcomes
-	for r, outcomes := range p.outcomes {
+	matches := map[string]bool{} // by the key of an outcome; rounds often share outcomes
+	for round, outcomes := range p.outcomes {
 		for key, outcome := range sorted.All(outcomes) {
-			equal, known := judged[key]
-			if !known {
+			if _, compared := matches[key]; !compared {
 				c := comparison{memoryReplay: replay, outcome: outcome, file: file, byGroup: byGroup}
 				for _, id := range p.nodes {
 					c.compareNode(id)
 				}
-				equal = len(c.faults) == 0
-				judged[key] = equal
+				matches[key] = len(c.faults) == 0
 				faults = mergeFaults(faults, c.faults)
 			}
-			mayEqual[r] = mayEqual[r] || equal
+			if matches[key] {
+				mayEqual[round] = true
+			}
 		}
 	}
 	return faults, mayEqual
@@ -137,23 +141,28 @@ func (c *comparison) addCrash(path string) {
 	c.faults = append(c.faults, Step{cause: finding.StartCrash, Error: textNil, Path: path})
 }
 
-// compareNode records a fault where the file differs from the expected state of one NUMA node, in the order of the
-// kubelet's checks.
-// Like the kubelet, it goes on to the memory tables only if the rest of the node matches.
+// compareNode compares one NUMA node in memory_manager_state with what the kubelet expects, and records the differences
+// as faults. Like the kubelet, it goes on to the memory tables only if the rest of the node matches.
 func (c *comparison) compareNode(id int) {
-	path := nodePath(id)
 	node, listed := c.file[id]
-	switch group := c.groupIn(c.outcome, id); {
-	case !listed: // compareWithFile reports the node that the file has instead
+	if !listed { // the file has another node in its place, which is reported separately
 		return
-	case node == nil:
+	}
+	path := nodePath(id)
+	if node == nil {
 		c.addCrash(path)
-	case node.NumberOfAssignments != c.count[id]:
-		c.addDifference(finding.SumsDiffer, path+".numberOfAssignments", node.NumberOfAssignments, c.count[id])
-	case !slices.Equal(slices.Sorted(slices.Values(node.Cells)), group):
-		c.addDifference(finding.SumsDiffer, path+".cells", commaList(node.Cells), commaList(group))
-	case len(node.MemoryMap) != len(c.machine[id].MemoryMap):
-		c.addDifference(finding.MemoryChanged, path+".memoryMap", listKeys(node.MemoryMap), listKeys(c.machine[id].MemoryMap))
+		return
+	}
+	sortedCells := slices.Sorted(slices.Values(node.Cells))
+	wantCells := c.groupIn(c.outcome, id)
+	wantTables := c.machine[id].MemoryMap
+	switch {
+	case node.NumberOfAssignments != c.blocksByNode[id]:
+		c.addDifference(finding.SumsDiffer, path+".numberOfAssignments", node.NumberOfAssignments, c.blocksByNode[id])
+	case !slices.Equal(sortedCells, wantCells):
+		c.addDifference(finding.SumsDiffer, path+".cells", commaList(node.Cells), commaList(wantCells))
+	case len(node.MemoryMap) != len(wantTables):
+		c.addDifference(finding.MemoryChanged, path+".memoryMap", listKeys(node.MemoryMap), listKeys(wantTables))
 	default:
 		for _, name := range sorted.Keys(node.MemoryMap) {
 			c.compareTable(id, name)
@@ -161,44 +170,54 @@ func (c *comparison) compareNode(id int) {
 	}
 }
 
-// compareTable records a fault for each field of one memory table of a NUMA node that differs from the expected value.
-// In releases that compare by group, free and reserved memory are left to compareGroupSums.
-//
-// got is the table in the file, and want is that of the machine before any assignment. If the file has a nil table, it
-// records that the kubelet crashes.
+// compareTable compares the file's table for one type of memory on one NUMA node with what the kubelet expects. It
+// records a fault for each field that differs. A nil table in the file is recorded as a crash of the kubelet.
 func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 	path := tablePath(id, memoryType)
-	got, want := tableOf(c.file, id, memoryType), tableOf(c.machine, id, memoryType)
-	switch {
-	case want == nil:
+	inFile := tableOf(c.file, id, memoryType)
+	empty := tableOf(c.machine, id, memoryType) // the machine before any assignment
+	if empty == nil {
 		c.addDifference(finding.MemoryChanged, path, "listed", listKeys(c.machine[id].MemoryMap))
 		return
-	case got == nil:
+	}
+	if inFile == nil {
 		c.addCrash(path)
 		return
 	}
-	before := len(c.faults)
-	compareField := func(cause finding.Row, field string, got, want uint64) {
-		if got != want {
-			c.addDifference(cause, path+"."+field, got, want)
-			// The total or the reservation has changed, so keep the amounts with the fault.
-			if cause != finding.SumsDiffer {
-				c.faults[len(c.faults)-1].memory = MemoryChange{Node: id, Type: string(memoryType), Was: got, Is: want,
-					IsReservation: cause == finding.ReservedMemory}
-			}
-		}
+	earlierFaults := len(c.faults)
+	if inFile.TotalMemSize != empty.TotalMemSize {
+		change := MemoryChange{Node: id, Type: string(memoryType), Was: inFile.TotalMemSize, Is: empty.TotalMemSize}
+		c.addMemoryChange(finding.MemoryChanged, path+".total", change)
 	}
-	compareField(finding.MemoryChanged, "total", got.TotalMemSize, want.TotalMemSize)
-	compareField(finding.ReservedMemory, "systemReserved", got.SystemReserved, want.SystemReserved)
-	compareField(finding.SumsDiffer, "allocatable", got.Allocatable, want.Allocatable)
+	if inFile.SystemReserved != empty.SystemReserved {
+		change := MemoryChange{Node: id, Type: string(memoryType), Was: inFile.SystemReserved, Is: empty.SystemReserved, IsReservation: true}
+		c.addMemoryChange(finding.ReservedMemory, path+".systemReserved", change)
+	}
+	c.compareSum(path, "allocatable", inFile.Allocatable, empty.Allocatable)
 	if !c.byGroup {
-		free := c.freeIn(c.outcome, id, memoryType)
-		compareField(finding.SumsDiffer, "free", got.Free, free)
-		compareField(finding.SumsDiffer, "reserved", got.Reserved, want.Free-free)
+		wantFree := c.freeIn(c.outcome, id, memoryType)
+		c.compareSum(path, "free", inFile.Free, wantFree)
+		c.compareSum(path, "reserved", inFile.Reserved, empty.Free-wantFree)
 		return
 	}
-	if len(c.faults) == before { // else the kubelet stops before the sums
+	// Newer releases compare free and reserved memory over the node's whole group, but only if all else matches.
+	if len(c.faults) == earlierFaults {
 		c.compareGroupSums(path, c.file[id].Cells, memoryType)
+	}
+}
+
+// addMemoryChange records a fault at path for a NUMA node whose total or reserved memory differs from the file. The
+// fault keeps the amounts, so that the change can be explained later.
+func (c *comparison) addMemoryChange(cause finding.Row, path string, change MemoryChange) {
+	c.addDifference(cause, path, change.Was, change.Is)
+	c.faults[len(c.faults)-1].memory = change
+}
+
+// compareSum records a fault if a computed field of the memory table at path, such as "free", differs between the file
+// and what the kubelet expects.
+func (c *comparison) compareSum(path, field string, inFile, want uint64) {
+	if inFile != want {
+		c.addDifference(finding.SumsDiffer, path+"."+field, inFile, want)
 	}
 }
 
@@ -207,23 +226,20 @@ func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 func (c *comparison) compareGroupSums(path string, group []int, memoryType kubelet.ResourceName) {
 	var gotFree, gotReserved, wantFree, wantReserved uint64
 	for _, id := range group {
-		got, want := tableOf(c.file, id, memoryType), tableOf(c.machine, id, memoryType)
-		if got == nil || want == nil {
+		inFile := tableOf(c.file, id, memoryType)
+		empty := tableOf(c.machine, id, memoryType) // the machine before any assignment
+		if inFile == nil || empty == nil {
 			c.addCrash(tablePath(id, memoryType))
 			return
 		}
 		free := c.freeIn(c.outcome, id, memoryType)
-		gotFree += got.Free
-		gotReserved += got.Reserved
+		gotFree += inFile.Free
+		gotReserved += inFile.Reserved
 		wantFree += free
-		wantReserved += want.Free - free
+		wantReserved += empty.Free - free
 	}
-	if gotFree != wantFree {
-		c.addDifference(finding.SumsDiffer, path+".free", gotFree, wantFree)
-	}
-	if gotReserved != wantReserved {
-		c.addDifference(finding.SumsDiffer, path+".reserved", gotReserved, wantReserved)
-	}
+	c.compareSum(path, "free", gotFree, wantFree)
+	c.compareSum(path, "reserved", gotReserved, wantReserved)
 }
 
 // nodePath returns where memory_manager_state has a NUMA node, such as "machineState.0".

@@ -13,9 +13,10 @@ import (
 // or if the state depends on the order in which the pods were admitted.
 func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState, error) {
 	s := newStart(newShared(&in), in.Releases[0])
+	// These two stages of the start work out how much memory is reserved on each NUMA node.
 	s.checkReservation()
 	s.newMemoryManager()
-	if s.systemReserved == nil {
+	if s.reservedByNode == nil {
 		return nil, errors.New("the amount of reserved memory is not known")
 	}
 	replay := s.replayMemory(st)
@@ -23,18 +24,18 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 		return nil, errors.New(replay.faults[0].Error)
 	}
 	content := *st
-	content.MachineState = replay.machine
+	content.MachineState = replay.machine // still empty; applyOutcome fills it in
 	for _, p := range replay.partitions {
-		outcome, single := p.onlyOutcome()
-		if !single {
+		outcome, isOnlyOutcome := p.onlyOutcome()
+		if !isOnlyOutcome {
 			return nil, errors.New("the free memory of each NUMA node is ambiguous, because pods use overlapping groups of NUMA nodes")
 		}
 		if err := replay.applyOutcome(p, outcome); err != nil {
 			return nil, err
 		}
 	}
-	for name, unbooked := range sorted.All(replay.needed) {
-		if unbooked != 0 {
+	for name, unplacedBytes := range sorted.All(replay.needed) {
+		if unplacedBytes != 0 {
 			return nil, fmt.Errorf("the machine has less %s than is assigned to pods", name)
 		}
 	}
@@ -49,16 +50,16 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 func (replay *memoryReplay) applyOutcome(p *partition, outcome nodesState) error {
 	for _, id := range p.nodes {
 		node := replay.machine[id]
-		node.NumberOfAssignments = replay.count[id]
+		node.NumberOfAssignments = replay.blocksByNode[id]
 		node.Cells = replay.groupIn(outcome, id)
-		for name, t := range sorted.All(node.MemoryMap) {
-			if t.Allocatable > t.TotalMemSize { // it has wrapped around
+		for name, table := range sorted.All(node.MemoryMap) {
+			if table.Allocatable > table.TotalMemSize { // subtracting the reservation has wrapped around
 				return fmt.Errorf("NUMA node %d has less %s than is reserved on that node", id, name)
 			}
 			free := replay.freeIn(outcome, id, name)
-			t.Reserved = t.Free - free
-			t.Free = free
-			replay.needed[name] -= t.Reserved
+			table.Reserved = table.Free - free // so far, Free is the amount before any assignment
+			table.Free = free
+			replay.needed[name] -= table.Reserved
 		}
 	}
 	return nil

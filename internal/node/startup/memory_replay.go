@@ -13,11 +13,11 @@ import (
 
 // block is a memory block in the form in which it is replayed.
 type block struct {
-	nodes []int
-	kind  int // index in memoryReplay.kinds
-	size  uint64
-	group int // identifies the set of nodes; see internNodes
-	seq   int // identifies the nodes and their order
+	nodes     []int
+	typeIndex int // index in memoryReplay.memoryTypes
+	size      uint64
+	group     int // identifies the set of nodes; see internNodes
+	nodeOrder int // identifies the nodes and their order
 }
 
 // assignment is the blocks of one container, or of a pod that is counted as a whole.
@@ -25,9 +25,9 @@ type assignment []block
 
 // pod is the memory assignments of one pod. The kubelet replays all of them before it goes on to the next pod.
 type pod struct {
-	position    int // its index among the pods that have memory
-	assignments []assignment
-	rotates     bool // the kubelet visits the assignments in order, but may begin with any of them
+	position          int // its index among the pods that have memory
+	assignments       []assignment
+	onlyFirstIsRandom bool // the kubelet visits the assignments in order, but may begin with any of them
 }
 
 // replayKey identifies a cached memoryReplay.
@@ -41,22 +41,22 @@ type replayKey struct {
 // The kubelet visits pods and containers in the random order of Go maps, so a replay can have several outcomes. It has
 // one round for each pod that can come first, and a budget that bounds its work. memory_walk.go explains both.
 type memoryReplay struct {
-	faults     []Step                          // blocks that cannot be replayed; the kubelet may report any of them
-	incomplete bool                            // there may be more outcomes
-	machine    kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
-	kinds      []kubelet.ResourceName          // ascending
-	nodeLists  [][]int                         // by the number that internNodes gives them
-	count      map[int]int                     // assignments by node
-	needed     map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
-	partitions []*partition
-	local      map[int]int // index of a node in its partition
-	rotates    bool        // the kubelet visits the pods in order, but may begin with any of them
-	rounds     int         // with rotates, one for each pod that may come first; else 1
+	faults               []Step                          // blocks that cannot be replayed; the kubelet may report any of them
+	incomplete           bool                            // there may be more outcomes
+	machine              kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
+	memoryTypes          []kubelet.ResourceName          // ascending
+	nodeLists            [][]int                         // by the number that internNodes gives them
+	blocksByNode         map[int]int                     // the number of blocks on each NUMA node
+	needed               map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
+	partitions           []*partition
+	indexInPartition     map[int]int // index of a node in its partition
+	onlyFirstPodIsRandom bool        // the kubelet visits the pods in order, but may begin with any of them
+	rounds               int         // with onlyFirstPodIsRandom, one for each pod that may come first; else 1
 
 	// Working state:
-	parent map[int]int // union-find forest of the nodes
-	intern map[string]int
-	budget int
+	parent        map[int]int    // union-find forest of the nodes
+	nodeListIndex map[string]int // the index of each list in nodeLists, by a key made from its IDs
+	budget        int
 }
 
 // partition is a set of NUMA nodes with the pods that have memory on them. No pod has memory in two partitions, so each
@@ -72,10 +72,12 @@ type partition struct {
 // machine lacks, it has faults instead. Releases with the same settings share a cached result.
 func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 	podLevel := s.gateOn(gatePodManagers)
-	return s.replays.get(replayKey{state: st, reserved: s.systemReserved, pods: podLevel}, func() *memoryReplay {
-		replay := newMemoryReplay(s.emptyMachineState(s.systemReserved))
-		pods := replay.readPods(st, podLevel, kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory))
-		if replay.rotates { // the order of the pods is fixed except for the first, so try each as the first
+	key := replayKey{state: st, reserved: s.reservedByNode, pods: podLevel}
+	return s.replays.get(key, func() *memoryReplay {
+		replay := newMemoryReplay(s.emptyMachineState(s.reservedByNode))
+		hasSortedKeys := kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory)
+		pods := replay.readPods(st, podLevel, hasSortedKeys)
+		if replay.onlyFirstPodIsRandom { // the order of the pods is fixed except for the first, so try each as the first
 			replay.rounds = max(1, len(pods))
 		}
 		if len(replay.faults) == 0 {
@@ -91,16 +93,24 @@ func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 // newMemoryReplay prepares a replay, which simulates how a restarting kubelet subtracts the assigned memory from an
 // empty machine. machine is the state of the NUMA nodes before any assignment.
 func newMemoryReplay(machine kubelet.NUMANodes) *memoryReplay {
-	replay := &memoryReplay{machine: machine, count: map[int]int{}, needed: map[kubelet.ResourceName]uint64{},
-		local: map[int]int{}, rounds: 1, parent: map[int]int{}, intern: map[string]int{}, budget: maxReplaySteps}
-	kinds := map[kubelet.ResourceName]bool{}
+	replay := &memoryReplay{
+		machine:          machine,
+		blocksByNode:     map[int]int{},
+		needed:           map[kubelet.ResourceName]uint64{},
+		indexInPartition: map[int]int{},
+		rounds:           1,
+		parent:           map[int]int{},
+		nodeListIndex:    map[string]int{},
+		budget:           maxReplaySteps,
+	}
+	memoryTypes := map[kubelet.ResourceName]bool{}
 	for id, node := range machine {
-		replay.parent[id] = id // at first, each NUMA node is a partition of its own
+		replay.parent[id] = id // in this union-find forest, no NUMA node is connected to another yet
 		for name := range node.MemoryMap {
-			kinds[name] = true
+			memoryTypes[name] = true
 		}
 	}
-	replay.kinds = sorted.Keys(kinds)
+	replay.memoryTypes = sorted.Keys(memoryTypes)
 	return replay
 }
 
@@ -110,21 +120,22 @@ const smallMap = 8
 // readPods converts the memory assignments in st to the form in which they are replayed, and leaves out pods without
 // memory. If podLevel is set, a pod's own blocks replace those of its containers.
 //
-// asWritten says that the file has sorted keys, as a kubelet writes them. Go iterates over a small map in insertion
-// order, starting at a random entry. So in such a file, the kubelet visits a few pods or containers in sorted order,
-// and only the first is random. The rotates fields record where that applies.
-func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, asWritten bool) (pods []pod) {
-	replay.rotates = asWritten && len(st.Entries) <= smallMap
+// hasSortedKeys says that the file has sorted keys, as a kubelet writes them. Go iterates over a small map in insertion
+// order, starting at a random entry. So if such a file has few pods, or a pod has few containers, only the first one that
+// the kubelet visits is random. readPods records where that applies.
+func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, hasSortedKeys bool) (pods []pod) {
+	const wholePod = "" // in place of a container's name
+	replay.onlyFirstPodIsRandom = hasSortedKeys && len(st.Entries) <= smallMap
 	for uid, containers := range sorted.All(st.Entries) {
-		p := pod{position: len(pods), rotates: asWritten && len(containers) <= smallMap}
-		if held := st.PodEntries[uid].MemoryBlocks; podLevel && len(held) > 0 {
-			p.assignments = []assignment{replay.readAssignment(uid, "", held)}
+		p := pod{position: len(pods), onlyFirstIsRandom: hasSortedKeys && len(containers) <= smallMap}
+		if podBlocks := st.PodEntries[uid].MemoryBlocks; podLevel && len(podBlocks) > 0 {
+			p.assignments = []assignment{replay.readAssignment(uid, wholePod, podBlocks)}
 		} else {
 			for name, blocks := range sorted.All(containers) {
 				p.assignments = append(p.assignments, replay.readAssignment(uid, name, blocks))
 			}
 		}
-		p.assignments = slices.DeleteFunc(p.assignments, func(u assignment) bool { return len(u) == 0 })
+		p.assignments = slices.DeleteFunc(p.assignments, func(blocks assignment) bool { return len(blocks) == 0 })
 		if len(p.assignments) > 0 {
 			pods = append(pods, p)
 		}
@@ -150,34 +161,40 @@ func (replay *memoryReplay) readAssignment(uid, container string, blocks []kubel
 			}
 			if replay.machine[id].MemoryMap[b.Type] == nil {
 				replay.faults = append(replay.faults, Step{cause: finding.MemoryChanged, Path: blockPath(uid, container, i),
-					File: string(b.Type), Machine: fmt.Sprint(replay.kinds),
+					File: string(b.Type), Machine: fmt.Sprint(replay.memoryTypes),
 					Error: message.AssignedMemoryGone.With(uid, container)})
 				return nil
 			}
-			replay.count[id]++
+			replay.blocksByNode[id]++
 		}
 		replay.needed[b.Type] += b.Size
-		converted = append(converted, block{nodes: b.NUMAAffinity, kind: replay.kindOf(b.Type), size: b.Size,
-			group: replay.internNodes(slices.Sorted(slices.Values(b.NUMAAffinity))), seq: replay.internNodes(b.NUMAAffinity)})
+		sortedNodes := slices.Sorted(slices.Values(b.NUMAAffinity))
+		converted = append(converted, block{
+			nodes:     b.NUMAAffinity,
+			typeIndex: replay.indexOfType(b.Type),
+			size:      b.Size,
+			group:     replay.internNodes(sortedNodes),
+			nodeOrder: replay.internNodes(b.NUMAAffinity),
+		})
 	}
 	return converted
 }
 
-// kindOf returns the index of a type of memory in replay.kinds, the sorted list of the types that the machine has.
-func (replay *memoryReplay) kindOf(memoryType kubelet.ResourceName) int {
-	kind, _ := slices.BinarySearch(replay.kinds, memoryType)
-	return kind
+// indexOfType returns the index of a type of memory in replay.memoryTypes, the sorted list of the types that the machine has.
+func (replay *memoryReplay) indexOfType(memoryType kubelet.ResourceName) int {
+	index, _ := slices.BinarySearch(replay.memoryTypes, memoryType)
+	return index
 }
 
 // internNodes returns a number that identifies a list of NUMA node IDs, so that lists are cheap to compare. Lists with
 // the same IDs in the same order get the same number, which is their index in replay.nodeLists.
 func (replay *memoryReplay) internNodes(ids []int) int {
 	key := string(appendNumbers(nil, ids))
-	if _, known := replay.intern[key]; !known {
-		replay.intern[key] = len(replay.nodeLists)
+	if _, known := replay.nodeListIndex[key]; !known {
+		replay.nodeListIndex[key] = len(replay.nodeLists)
 		replay.nodeLists = append(replay.nodeLists, ids)
 	}
-	return replay.intern[key]
+	return replay.nodeListIndex[key]
 }
 
 // blockPath returns the path of a memory block in the file, such as "entries.UID.app[0]". An empty container stands for
@@ -192,8 +209,8 @@ func blockPath(uid, container string, index int) string {
 // shape returns a text that is equal for pods with the same assignments, in any order.
 func (p pod) shape() string {
 	var texts []string
-	for _, u := range p.assignments {
-		texts = append(texts, fmt.Sprint(u))
+	for _, blocks := range p.assignments {
+		texts = append(texts, fmt.Sprint(blocks))
 	}
 	slices.Sort(texts)
 	return strings.Join(texts, "")
@@ -206,7 +223,7 @@ func (p pod) firstNode() int { return p.assignments[0][0].nodes[0] }
 // partition.
 func (replay *memoryReplay) findRoot(n int) int {
 	for replay.parent[n] != n {
-		replay.parent[n] = replay.parent[replay.parent[n]]
+		replay.parent[n] = replay.parent[replay.parent[n]] // shortens the path for later calls
 		n = replay.parent[n]
 	}
 	return n
@@ -216,25 +233,31 @@ func (replay *memoryReplay) findRoot(n int) int {
 // on which one pod has memory end up in the same partition.
 func (replay *memoryReplay) splitIntoPartitions(pods []pod) {
 	for _, p := range pods {
-		for _, bl := range slices.Concat(p.assignments...) {
-			for _, n := range bl.nodes {
-				replay.parent[replay.findRoot(n)] = replay.findRoot(p.firstNode())
-			}
-		}
+		replay.connectNodesOf(p)
 	}
-	byRoot := map[int]*partition{}
-	for _, n := range sorted.Keys(replay.machine) {
-		root := replay.findRoot(n)
+	byRoot := map[int]*partition{} // connected nodes have the same root
+	for _, node := range sorted.Keys(replay.machine) {
+		root := replay.findRoot(node)
 		if byRoot[root] == nil {
 			byRoot[root] = &partition{}
 			replay.partitions = append(replay.partitions, byRoot[root])
 		}
 		part := byRoot[root]
-		replay.local[n] = len(part.nodes)
-		part.nodes = append(part.nodes, n)
+		replay.indexInPartition[node] = len(part.nodes)
+		part.nodes = append(part.nodes, node)
 	}
 	for _, p := range pods {
 		part := byRoot[replay.findRoot(p.firstNode())]
 		part.pods = append(part.pods, p)
+	}
+}
+
+// connectNodesOf gives all NUMA nodes on which a pod has memory the same root in the union-find forest.
+func (replay *memoryReplay) connectNodesOf(p pod) {
+	root := replay.findRoot(p.firstNode())
+	for _, b := range slices.Concat(p.assignments...) {
+		for _, node := range b.nodes {
+			replay.parent[replay.findRoot(node)] = root
+		}
 	}
 }

@@ -51,34 +51,36 @@ type stateSet map[string]nodesState
 // add puts st into the set, unless an equal state is in it already.
 func (set stateSet) add(st nodesState) { set[st.key()] = st }
 
-// freeIndex returns the index in nodesState.free of the free memory of one type on one NUMA node. node is the node's
-// ID, and kind is the index of the type in replay.kinds.
-func (replay *memoryReplay) freeIndex(node, kind int) int {
-	return replay.local[node]*len(replay.kinds) + kind
+// freeIndex returns the index in nodesState.free of the free memory of one type on one NUMA node. That slice is a table
+// with a row for each node and a column for each type. node is the node's ID, and typeIndex is the index of the type in
+// replay.memoryTypes.
+func (replay *memoryReplay) freeIndex(node, typeIndex int) int {
+	row := replay.indexInPartition[node]
+	return row*len(replay.memoryTypes) + typeIndex
 }
 
 // freeIn returns how much of a type of memory is free on a NUMA node in st.
 func (replay *memoryReplay) freeIn(st nodesState, node int, memoryType kubelet.ResourceName) uint64 {
-	return st.free[replay.freeIndex(node, replay.kindOf(memoryType))]
+	return st.free[replay.freeIndex(node, replay.indexOfType(memoryType))]
 }
 
-// groupIn returns the sorted NUMA nodes with which a node shares its assignments in st ("cells" in the file), including
-// itself.
+// groupIn returns the group of a NUMA node in st: the sorted nodes over which its memory blocks are spread. The file
+// calls them "cells". A node without blocks is a group by itself.
 func (replay *memoryReplay) groupIn(st nodesState, node int) []int {
-	if g := st.group[replay.local[node]]; g != noGroup {
-		return replay.nodeLists[g]
+	if listIndex := st.group[replay.indexInPartition[node]]; listIndex != noGroup {
+		return replay.nodeLists[listIndex]
 	}
 	return []int{node}
 }
 
 // initialState returns the state of a partition's NUMA nodes before any memory is assigned.
 func (replay *memoryReplay) initialState(p *partition) nodesState {
-	st := nodesState{free: make([]uint64, len(p.nodes)*len(replay.kinds)), group: make([]int, len(p.nodes))}
-	for i, n := range p.nodes {
+	st := nodesState{free: make([]uint64, len(p.nodes)*len(replay.memoryTypes)), group: make([]int, len(p.nodes))}
+	for i, node := range p.nodes {
 		st.group[i] = noGroup
-		for k, name := range replay.kinds {
-			if t := replay.machine[n].MemoryMap[name]; t != nil {
-				st.free[replay.freeIndex(n, k)] = t.Free
+		for typeIndex, name := range replay.memoryTypes {
+			if table := replay.machine[node].MemoryMap[name]; table != nil {
+				st.free[replay.freeIndex(node, typeIndex)] = table.Free
 			}
 		}
 	}
@@ -91,16 +93,16 @@ func (replay *memoryReplay) initialState(p *partition) nodesState {
 func (replay *memoryReplay) stateAfter(st nodesState, assignments ...assignment) nodesState {
 	st = nodesState{free: slices.Clone(st.free), group: slices.Clone(st.group)}
 	replay.budget -= len(st.free) + len(st.group)
-	for _, bl := range slices.Concat(assignments...) {
-		want := bl.size
-		for _, n := range bl.nodes {
-			st.group[replay.local[n]] = bl.group
-			free := &st.free[replay.freeIndex(n, bl.kind)]
-			got := min(want, *free)
-			*free -= got
-			want -= got
+	for _, b := range slices.Concat(assignments...) {
+		missing := b.size
+		for _, node := range b.nodes {
+			st.group[replay.indexInPartition[node]] = b.group
+			i := replay.freeIndex(node, b.typeIndex)
+			taken := min(missing, st.free[i])
+			st.free[i] -= taken
+			missing -= taken
 		}
-		replay.budget -= len(bl.nodes)
+		replay.budget -= len(b.nodes)
 	}
 	return st
 }
@@ -116,38 +118,38 @@ func assignmentsOf(pods []pod) (all []assignment) {
 // isOrderIndependent reports whether the order in which the kubelet restores the memory of the partition's pods cannot
 // affect the outcome. That is so if any two memory blocks that share a NUMA node list the same nodes in the same order.
 func (p *partition) isOrderIndependent() bool {
-	seqOfNode := map[int]int{} // by NUMA node: the number that identifies the node list of its blocks
-	for _, bl := range slices.Concat(assignmentsOf(p.pods)...) {
-		for _, n := range bl.nodes {
-			if s, known := seqOfNode[n]; known && s != bl.seq {
+	orderByNode := map[int]int{} // a block's nodeOrder is a number that identifies its list of nodes
+	for _, b := range slices.Concat(assignmentsOf(p.pods)...) {
+		for _, node := range b.nodes {
+			if earlier, seen := orderByNode[node]; seen && earlier != b.nodeOrder {
 				return false
 			}
-			seqOfNode[n] = bl.seq
+			orderByNode[node] = b.nodeOrder
 		}
 	}
 	return true
 }
 
-// findOutcomes replays the pods of a partition in every order that the kubelet may choose, and stores the resulting
-// states in the partition. If the replay's budget runs out, it tries only some orders and marks the replay as
-// incomplete.
+// findOutcomes computes the states in which the NUMA nodes of partition p can end after the kubelet has restored the
+// memory of p's pods, in any order that it may choose. If that is too much work, it tries only some orders and marks the
+// replay as incomplete.
 //
-// A partition is a set of NUMA nodes with the pods that have memory on them. The states are stored by round. If the
-// kubelet's order is fixed except for the first pod, there is a round for each pod that can come first. Otherwise there
-// is one round.
+// The states are stored in p.outcomes by round. If only the first pod of the kubelet's order is random, there is a round
+// for each pod that can come first. Otherwise there is one round.
 func (replay *memoryReplay) findOutcomes(p *partition) {
-	st := replay.initialState(p)
-	if p.isOrderIndependent() {
-		st = replay.stateAfter(st, assignmentsOf(p.pods)...)
-		p.outcomes = slices.Repeat([]stateSet{{st.key(): st}}, replay.rounds)
+	initial := replay.initialState(p)
+	if p.isOrderIndependent() { // all rounds have the same single outcome
+		only := stateSet{}
+		only.add(replay.stateAfter(initial, assignmentsOf(p.pods)...))
+		p.outcomes = slices.Repeat([]stateSet{only}, replay.rounds)
 		return
 	}
 	for round := range replay.rounds {
 		pods := rotatedPods(p.pods, round)
-		outcomes := replay.walkPods(st, pods)
+		outcomes := replay.walkPods(initial, pods)
 		if replay.budget < 0 {
 			replay.incomplete = true
-			outcomes = replay.sampleOrders(st, pods)
+			outcomes = replay.sampleOrders(initial, pods)
 		}
 		p.outcomes = append(p.outcomes, outcomes)
 	}
@@ -160,24 +162,34 @@ func (p *partition) onlyOutcome() (nodesState, bool) {
 	for _, outcomes := range p.outcomes {
 		maps.Copy(all, outcomes)
 	}
-	return all[sorted.Keys(all)[0]], len(all) == 1
+	firstKey := sorted.Keys(all)[0]
+	return all[firstKey], len(all) == 1
 }
 
 // walkPods returns the states of the NUMA nodes that can result from st when the kubelet restores the memory of pods.
-// If replay.rotates is set, the caller has chosen the order of the pods, and only that order is used. Otherwise all
-// orders are tried.
+// If only the first pod of the kubelet's order is random, the caller has chosen that pod, and the pods are restored in
+// the given order. Otherwise all orders are tried.
 //
 // If replay.budget is negative afterwards, the search was abandoned and the result is invalid.
 func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
-	if !replay.rotates {
-		shapes, counts := countByShape(pods)
-		return replay.walkAllOrders(st, counts, func(before nodesState, i int) stateSet {
-			outcomes := replay.walkContainers(before, shapes[i])
-			replay.budget -= len(outcomes) * len(counts) // for their keys
-			return outcomes
-		})
+	if replay.onlyFirstPodIsRandom {
+		return replay.walkPodsInOrder(st, pods)
 	}
-	reached := stateSet{"": st} // the only state in a set needs no real key
+	// Pods with identical assignments are interchangeable, so only their number matters.
+	distinct, counts := countByShape(pods)
+	restorePod := func(before nodesState, i int) stateSet {
+		outcomes := replay.walkContainers(before, distinct[i])
+		replay.budget -= len(outcomes) * len(counts) // the work of building a map key for each outcome
+		return outcomes
+	}
+	return replay.walkAllOrders(st, counts, restorePod)
+}
+
+// walkPodsInOrder returns the states of the NUMA nodes that can result from st when the kubelet restores the memory of
+// pods in the given order. There can be several, because the order of each pod's containers is random. It returns nil if
+// the budget for the search runs out.
+func (replay *memoryReplay) walkPodsInOrder(st nodesState, pods []pod) stateSet {
+	reached := singleState(st)
 	for _, pd := range pods {
 		next := stateSet{}
 		for _, before := range reached {
@@ -190,6 +202,10 @@ func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 	}
 	return reached
 }
+
+// singleState returns a set that has only st. It saves the work of building a key, so the set must not be merged with
+// another.
+func singleState(st nodesState) stateSet { return stateSet{"": st} }
 
 // countByShape groups pods that have identical memory assignments, which is called having the same shape. shapes has
 // one pod of each group, and counts[i] is the size of the group of shapes[i].
@@ -207,9 +223,8 @@ func countByShape(pods []pod) (shapes []pod, counts []int) {
 	return shapes, counts
 }
 
-// rotatedPods returns pods in the same circular order, but beginning with the first pod whose position in the file is
-// at least first. If there is no such pod, the order is unchanged. The positions can have holes, because pods may be
-// only some of the file's pods.
+// rotatedPods returns pods in the order in which the kubelet visits them if it begins at position first in the file, and
+// wraps around at the end. pods are sorted by position, and may be only some of the file's pods.
 func rotatedPods(pods []pod, first int) []pod {
 	from := slices.IndexFunc(pods, func(p pod) bool { return p.position >= first })
 	if from < 0 {
@@ -218,30 +233,34 @@ func rotatedPods(pods []pod, first int) []pod {
 	return slices.Concat(pods[from:], pods[:from])
 }
 
-// walkAllOrders returns the states that can be reached from st by placing some items, pods or containers, in any order.
-// counts[i] of them are of kind i, and place returns the states that one of that kind leads to. It places one item at a
-// time, and merges the orders that have reached the same state with the same items left.
-func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, place func(st nodesState, i int) stateSet) stateSet {
+// walkAllOrders returns the states of the NUMA nodes that can result from st when the memory of some items is restored in
+// any order. The items are pods or containers, and counts[i] of them are of kind i. restore returns the states that can
+// follow when one item of a kind is restored.
+//
+// Orders that have reached the same state with the same items left are merged, which keeps the search small. It returns
+// nil if the budget for the search runs out anyway.
+func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, restore func(before nodesState, kind int) stateSet) stateSet {
 	type walk struct {
-		left []int
-		st   nodesState
+		itemsLeft []int // by kind
+		state     nodesState
 	}
 	outcomes := stateSet{}
-	// Each pass places one more item in every walk. A walk without items left is an outcome, and is not continued.
-	for walks := map[string]walk{"": {counts, st}}; len(walks) > 0; {
+	walks := map[string]walk{"start": {itemsLeft: counts, state: st}}
+	for len(walks) > 0 { // each pass restores one more item in every walk
 		next := map[string]walk{}
 		for _, w := range walks {
-			if slices.Max(w.left) == 0 {
-				outcomes.add(w.st)
+			if slices.Max(w.itemsLeft) == 0 {
+				outcomes.add(w.state)
+				continue
 			}
-			for i, n := range w.left {
-				if n == 0 {
+			for kind, count := range w.itemsLeft {
+				if count == 0 {
 					continue
 				}
-				rest := slices.Clone(w.left)
-				rest[i]--
-				for _, after := range place(w.st, i) {
-					next[after.key(rest...)] = walk{rest, after}
+				itemsLeft := slices.Clone(w.itemsLeft)
+				itemsLeft[kind]--
+				for _, after := range restore(w.state, kind) {
+					next[after.key(itemsLeft...)] = walk{itemsLeft: itemsLeft, state: after}
 				}
 				if replay.budget < 0 {
 					return nil
@@ -254,54 +273,54 @@ func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, place fun
 }
 
 // walkContainers returns the states of the NUMA nodes that can result from st when the kubelet restores the memory of
-// one pod's containers, in any order that it may choose.
-//
-// If pd.rotates is set, the order is fixed and only the first container is random. Otherwise all orders are tried. If
-// that would be for more than maxUnordered containers, it makes replay.budget negative to abandon the search, and
-// returns nil.
+// one pod's containers, in any order that it may choose. If there are too many orders to try, it makes replay.budget
+// negative to abandon the search, and returns nil.
 func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 	count := len(pd.assignments)
-	switch {
-	case pd.rotates:
+	if pd.onlyFirstIsRandom { // the kubelet goes on in order from the first container, and wraps around
 		outcomes := stateSet{}
 		for first := range count {
-			outcomes.add(replay.stateAfter(st, slices.Concat(pd.assignments[first:], pd.assignments[:first])...))
+			order := slices.Concat(pd.assignments[first:], pd.assignments[:first])
+			outcomes.add(replay.stateAfter(st, order...))
 		}
 		return outcomes
-	case count > maxUnordered:
+	}
+	if count > maxUnordered {
 		replay.budget = -1
 		return nil
 	}
-	// Each assignment is a kind of its own, with a count of 1, and leads to a single state.
-	return replay.walkAllOrders(st, slices.Repeat([]int{1}, count), func(before nodesState, i int) stateSet {
-		return stateSet{"": replay.stateAfter(before, pd.assignments[i])}
-	})
+	eachOnce := slices.Repeat([]int{1}, count)
+	restoreContainer := func(before nodesState, i int) stateSet {
+		return singleState(replay.stateAfter(before, pd.assignments[i]))
+	}
+	return replay.walkAllOrders(st, eachOnce, restoreContainer)
 }
 
 // sampleOrders returns the states that result from st when the memory of pods is restored in a few orders. It is used
 // when there are too many orders to try all.
 //
-// It always tries the given order. If replay.rotates is set, the caller has chosen that order, and no other is tried.
-// Otherwise it also tries the reverse order, and some shuffles with a fixed seed.
+// It tries the given order, the reverse order and some random ones. If only the first pod of the kubelet's order is
+// random, the caller has chosen that pod, and only the given order is tried.
 func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	outcomes := stateSet{}
-	try := func(pods []pod) { outcomes.add(replay.stateAfter(st, assignmentsOf(pods)...)) }
+	try := func(order []pod) { outcomes.add(replay.stateAfter(st, assignmentsOf(order)...)) }
 	try(pods)
-	if replay.rotates {
+	if replay.onlyFirstPodIsRandom {
 		return outcomes
 	}
+	// Reorder copies, so that the caller's pods stay as they are.
 	pods = slices.Clone(pods)
-	slices.Reverse(pods)
-	try(pods)
-	random := rand.New(rand.NewPCG(1, 2))
 	for i := range pods {
 		pods[i].assignments = slices.Clone(pods[i].assignments)
 	}
+	slices.Reverse(pods)
+	try(pods)
+	random := rand.New(rand.NewPCG(1, 2)) // a fixed seed, so that the answer is always the same
 	for range sampledOrders {
-		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
+		shuffle(random, pods)
 		for _, pd := range pods {
-			if !pd.rotates {
-				random.Shuffle(len(pd.assignments), func(i, j int) { pd.assignments[i], pd.assignments[j] = pd.assignments[j], pd.assignments[i] })
+			if !pd.onlyFirstIsRandom {
+				shuffle(random, pd.assignments)
 			}
 		}
 		try(pods)
@@ -309,10 +328,17 @@ func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	return outcomes
 }
 
+// shuffle puts the elements of list in a random order.
+func shuffle[T any](random *rand.Rand, list []T) {
+	random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+}
+
 // key returns a map key that is equal for equal states. The optional progress, such as the numbers of pods left,
 // becomes part of the key.
 func (st nodesState) key(progress ...int) string {
-	return string(appendNumbers(appendNumbers(nil, slices.Concat(progress, st.group)), st.free))
+	key := appendNumbers(nil, slices.Concat(progress, st.group))
+	key = appendNumbers(key, st.free)
+	return string(key)
 }
 
 // appendNumbers appends numbers to a map key. Keys are built for every block and every step, for which fmt is too slow.

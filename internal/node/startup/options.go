@@ -58,30 +58,30 @@ var conflictingOptions = [][2]string{
 // cpuOptions are the options that are on.
 type cpuOptions map[string]bool
 
-// readCPUOptions parses cpuManagerPolicyOptions. It returns nil and faults for options that are unknown, gated
-// off, malformed or in conflict; the kubelet may print any of them.
+// readCPUOptions parses cpuManagerPolicyOptions, and returns which options are on. If any is unknown, needs a feature gate
+// that is off, is malformed or conflicts with another, it returns only faults. The kubelet may print any one of them.
 func (s *start) readCPUOptions() (cpuOptions, []Step) {
 	on := cpuOptions{}
 	var faults []Step
 	for name, given := range sorted.All(s.config.CPUManagerPolicyOptions) {
-		add := func(text message.Text, values ...any) {
+		addFault := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given, Error: text.With(values...)})
 		}
 		level, known := findMaturity(optionLevels, name, s.release)
-		if name == cpualloc.OptionUncore && s.config.UngatedUncore {
+		if name == cpualloc.OptionUncore && s.config.UngatedUncore { // this vendor's kubelet has the option without a feature gate
 			level, known = stable, true
 		}
 		if !known {
-			add(message.UnknownCPUOption, name)
+			addFault(message.UnknownCPUOption, name)
 			continue
 		}
 		if s.isGatedOff(level) {
-			add(message.CPUOptionGated, level.name, name)
+			addFault(message.CPUOptionGated, level.name, name)
 			continue
 		}
 		value, err := strconv.ParseBool(given)
 		if err != nil {
-			add(message.BadOptionValue, name, err)
+			addFault(message.BadOptionValue, name, err)
 		}
 		on[name] = value
 	}
@@ -89,9 +89,10 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 		return nil, faults
 	}
 	for _, pair := range conflictingOptions {
-		if on[pair[0]] && on[pair[1]] {
-			return nil, []Step{{Path: "cpuManagerPolicyOptions", File: pair[0] + ", " + pair[1],
-				Error: message.OptionsConflict.With(pair[0], pair[1])}}
+		first, second := pair[0], pair[1]
+		if on[first] && on[second] {
+			conflict := Step{Path: "cpuManagerPolicyOptions", File: first + ", " + second, Error: message.OptionsConflict.With(first, second)}
+			return nil, []Step{conflict}
 		}
 	}
 	return on, nil

@@ -89,13 +89,14 @@ func ReleaseRanges(releases []string) (out []string) {
 		n, _ := strconv.Atoi(strings.TrimPrefix(name, "1."))
 		return n
 	}
-	var first string // of the last range
+	var rangeStart string
 	for i, name := range releases {
-		if i > 0 && minor(name) == minor(releases[i-1])+1 {
-			out[len(out)-1] = first + "–" + name
+		followsPrevious := i > 0 && minor(name) == minor(releases[i-1])+1
+		if followsPrevious { // extend the last range
+			out[len(out)-1] = rangeStart + "–" + name
 		} else {
 			out = append(out, name)
-			first = name
+			rangeStart = name
 		}
 	}
 	return out

@@ -22,7 +22,19 @@ import (
 // amounts are quantities by resource.
 type amounts map[string]quantity.Quantity
 
-// capacityOf is what the machine has of each resource that can be reserved.
+// byteQuantity returns a number of bytes as a quantity that prints with a binary suffix, such as 2Mi.
+func byteQuantity(bytes int64) quantity.Quantity {
+	const inThousandths = false
+	return quantity.New(bytes, inThousandths, quantity.BinarySI)
+}
+
+// cpuQuantity returns a number of millicores as a quantity that prints in the given format.
+func cpuQuantity(millicores int64, format resource.Format) quantity.Quantity {
+	const inThousandths = true
+	return quantity.New(millicores, inThousandths, format)
+}
+
+// capacityOf returns what the machine has of each resource that can be reserved.
 func capacityOf(m *machine.Machine) amounts {
 	bytes := map[string]uint64{resourceMemory: m.MemoryCapacity}
 	for _, n := range m.Nodes {
@@ -30,9 +42,9 @@ func capacityOf(m *machine.Machine) amounts {
 			bytes[pageName(h.PageSizeKiB)] += h.NumPages * h.PageSizeKiB * 1024
 		}
 	}
-	all := amounts{resourceCPU: quantity.New(int64(m.CPUs)*1000, true, quantity.DecimalSI)}
+	all := amounts{resourceCPU: cpuQuantity(int64(m.CPUs)*1000, quantity.DecimalSI)}
 	for name, n := range bytes {
-		all[name] = quantity.New(int64(n), false, quantity.BinarySI)
+		all[name] = byteQuantity(int64(n))
 	}
 	return all
 }
@@ -46,30 +58,37 @@ func (s *start) checkReservation() {
 	maps.Copy(system, s.config.SystemReserved)
 	reservedCPUsOK := true
 	if s.config.ReservedSystemCPUs != "" {
-		s.reserved, reservedCPUsOK = s.reservedSystemCPUs()
+		s.reservedCPUs, reservedCPUsOK = s.reservedSystemCPUs()
 	}
-	if len(s.reserved) > 0 { // the size of the set replaces the CPU amounts of both reservations
+	if len(s.reservedCPUs) > 0 { // the size of the set replaces the CPU amounts of both reservations
 		delete(kube, resourceCPU)
-		system[resourceCPU] = strconv.Itoa(len(s.reserved))
+		system[resourceCPU] = strconv.Itoa(len(s.reservedCPUs))
 	}
 	kubeAmounts, kubeBad := s.parseReserved("kube", kube)
 	systemAmounts, systemBad := s.parseReserved("system", system)
 	eviction, evictionOK := s.checkEviction()
 	s.checkOptionGates()
-	s.cpuKnown = reservedCPUsOK && !kubeBad[resourceCPU] && !systemBad[resourceCPU]
-	s.memoryKnown = evictionOK && !kubeBad[resourceMemory] && !systemBad[resourceMemory]
-	s.reservation = amounts{}
-	for _, part := range []amounts{systemAmounts, kubeAmounts, {resourceMemory: eviction}} { // a sum keeps the format of its first part
-		for name, q := range part {
-			if _, has := s.capacity[name]; has && q.Sign() != 0 { // the kubelet ignores a page size that the machine lacks
-				s.reservation[name] = s.reservation[name].Add(q)
-			}
-		}
-	}
-	if s.ended || !s.cpuKnown || !s.memoryKnown {
+	s.cpuReservationKnown = reservedCPUsOK && !kubeBad[resourceCPU] && !systemBad[resourceCPU]
+	s.memoryReservationKnown = evictionOK && !kubeBad[resourceMemory] && !systemBad[resourceMemory]
+	s.reservation = sumReservations(s.capacity, systemAmounts, kubeAmounts, amounts{resourceMemory: eviction})
+	if s.ended || !s.cpuReservationKnown || !s.memoryReservationKnown {
 		return
 	}
 	s.result.Reservation = collections.MapValues(s.reservation, quantity.Quantity.String)
+}
+
+// sumReservations adds up reservations by resource. Each sum prints in the format of its first part. Zero amounts are
+// left out, and so are resources that capacity does not list, such as a page size that the machine lacks.
+func sumReservations(capacity amounts, parts ...amounts) amounts {
+	sum := amounts{}
+	for _, part := range parts {
+		for name, amount := range part {
+			if _, exists := capacity[name]; exists && amount.Sign() != 0 {
+				sum[name] = sum[name].Add(amount)
+			}
+		}
+	}
+	return sum
 }
 
 // maxListed is the largest range of reserved CPUs that a kubelet can surely expand without running out of memory.
@@ -115,52 +134,80 @@ func (s *start) parseReserved(prefix string, texts map[string]string) (valid amo
 	valid, bad = amounts{}, map[string]bool{}
 	var faults []Step
 	for name, text := range sorted.All(texts) {
-		add := func(format string, args ...any) {
-			bad[name] = true
-			faults = append(faults, Step{Path: prefix + "Reserved." + name, File: text,
-				Error: message.BadReservation.With(prefix, fmt.Sprintf(format, args...))})
-		}
-		pageSize, isPages := strings.CutPrefix(name, hugepagesPrefix)
-		isPages = isPages && reservesHugepages.Has(s.release)
-		if !isPages && !slices.Contains(reservable, name) {
-			add("cannot reserve %q resource", name)
+		amount, err := parseReservedAmount(s.release, name, text)
+		if err == nil {
+			valid[name] = amount
 			continue
 		}
-		q, err := quantity.Parse(text)
-		switch {
-		case err != nil:
-			add("failed to parse quantity %q for %q resource: %v", text, name, err)
-		case q.Sign() < 0:
-			add("resource quantity for %q cannot be negative: %v", name, text)
-		case isPages:
-			size, err := quantity.Parse(pageSize)
-			page, pageFits := size.Scaled(0)
-			bytes, bytesFit := q.Scaled(0)
-			switch {
-			case err != nil:
-				add("invalid hugepage resource name %q: %v", name, err)
-			case !pageFits || !bytesFit:
-				s.stopUndecided(StageReservation, fmt.Sprintf("%s of %s is too large for the kubelet to represent", text, name))
-				bad[name] = true
-			case page <= 0 || bytes%page != 0:
-				add("resource quantity for %q must be a positive integer multiple of page size %s", name, size)
-			}
-		case name == resourceCPU && roundsCPU.Has(s.release):
-			const microPerMilli = 1000
-			micro, ok := q.Scaled(resource.Micro)
-			if !ok || micro > math.MaxInt64-microPerMilli/2 {
-				s.stopUndecided(StageReservation, fmt.Sprintf("a reservation of %s CPUs is too large for the kubelet to represent", text))
-				bad[name] = true
-				continue
-			}
-			q = quantity.New((micro+microPerMilli/2)/microPerMilli, true, q.Format) // to the nearest milli-CPU
-		}
-		if !bad[name] {
-			valid[name] = q
+		bad[name] = true
+		if _, overflows := err.(overflowError); overflows {
+			s.stopUndecided(StageReservation, err.Error())
+		} else {
+			faults = append(faults, Step{Path: prefix + "Reserved." + name, File: text, Error: message.BadReservation.With(prefix, err.Error())})
 		}
 	}
 	s.fail(StageReservation, faults...)
 	return valid, bad
+}
+
+// overflowError names an amount that overflows the kubelet's arithmetic, so that ckpt cannot predict what happens.
+type overflowError string
+
+func (amount overflowError) Error() string {
+	return string(amount) + " is too large for the kubelet to represent"
+}
+
+// parseReservedAmount parses one entry of kubeReserved or systemReserved as the kubelet of a release does. name is the
+// resource, and text its amount. The error is the kubelet's own, or an overflowError.
+func parseReservedAmount(release, name, text string) (quantity.Quantity, error) {
+	var none quantity.Quantity
+	isHugepages := strings.HasPrefix(name, hugepagesPrefix) && reservesHugepages.Has(release)
+	if !isHugepages && !slices.Contains(reservable, name) {
+		return none, fmt.Errorf("cannot reserve %q resource", name)
+	}
+	amount, err := quantity.Parse(text)
+	switch {
+	case err != nil:
+		return none, fmt.Errorf("failed to parse quantity %q for %q resource: %w", text, name, err)
+	case amount.Sign() < 0:
+		return none, fmt.Errorf("resource quantity for %q cannot be negative: %v", name, text)
+	case isHugepages:
+		return amount, checkWholePages(name, text, amount)
+	case name == resourceCPU && roundsCPU.Has(release):
+		return roundToMillicores(text, amount)
+	}
+	return amount, nil
+}
+
+// checkWholePages returns the kubelet's error if amount is not a whole number of pages of the resource called name, such
+// as hugepages-2Mi. It returns an overflowError if a number is too large. text is the amount as it was configured.
+func checkWholePages(name, text string, amount quantity.Quantity) error {
+	pageSize, err := quantity.Parse(strings.TrimPrefix(name, hugepagesPrefix))
+	if err != nil {
+		return fmt.Errorf("invalid hugepage resource name %q: %w", name, err)
+	}
+	const inBytes resource.Scale = 0
+	pageBytes, pageFits := pageSize.Scaled(inBytes)
+	bytes, bytesFit := amount.Scaled(inBytes)
+	if !pageFits || !bytesFit {
+		return overflowError(text + " of " + name)
+	}
+	if pageBytes <= 0 || bytes%pageBytes != 0 {
+		return fmt.Errorf("resource quantity for %q must be a positive integer multiple of page size %s", name, pageSize)
+	}
+	return nil
+}
+
+// roundToMillicores rounds a CPU reservation to the nearest millicore. It returns an overflowError if the amount is too
+// large for that. text is the amount as it was configured.
+func roundToMillicores(text string, amount quantity.Quantity) (quantity.Quantity, error) {
+	const microPerMilli = 1000
+	const half = microPerMilli / 2
+	micro, ok := amount.Scaled(resource.Micro)
+	if !ok || micro > math.MaxInt64-half {
+		return quantity.Quantity{}, overflowError("a reservation of " + text + " CPUs")
+	}
+	return cpuQuantity((micro+half)/microPerMilli, amount.Format), nil
 }
 
 // checkOptionGates refuses policy options whose feature gate is off.
@@ -185,17 +232,17 @@ func (s *start) checkNodeAllocatable() {
 	var faults []Step
 	for name, amount := range sorted.All(s.reservation) {
 		available := s.capacity[name]
-		unknown := (name == resourceCPU && !s.cpuKnown) || (name == resourceMemory && !s.memoryKnown)
+		unknown := (name == resourceCPU && !s.cpuReservationKnown) || (name == resourceMemory && !s.memoryReservationKnown)
 		if unknown || amount.Cmp(available) <= 0 {
 			continue
 		}
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
 			name, s.formatAsStruct(amount), s.formatAsStruct(available))
 		texts = append(texts, text)
-		// The kubelet prints the amounts as Go structs. If neither could be printed so, Own marks the text as ckpt's own wording.
-		printedAsStruct := strings.Contains(text, "of {{")
+		// The kubelet prints the amounts as Go structs. If ckpt could reproduce neither, the text is only its own wording.
+		isOwnWording := !strings.Contains(text, "of {{")
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
-			Own: !printedAsStruct})
+			Own: isOwnWording})
 	}
 	if len(faults) > 0 {
 		var lines []string
@@ -204,7 +251,7 @@ func (s *start) checkNodeAllocatable() {
 		}
 		s.failTogether(StageNodeAllocatable, faults, lines)
 	}
-	if !s.cpuKnown || !s.memoryKnown {
+	if !s.cpuReservationKnown || !s.memoryReservationKnown {
 		s.markNotReached(StageNodeAllocatable)
 	}
 }
@@ -215,11 +262,13 @@ const notAllocatable = "invalid Node Allocatable configuration. "
 // struct. If the struct would show a pointer, it prints the plain quantity.
 func (s *start) formatAsStruct(q quantity.Quantity) string {
 	text := quantity.Fields(q)
-	switch {
-	case strings.Contains(text, "0x"):
+	if showsPointer := strings.Contains(text, "0x"); showsPointer { // an address, which ckpt cannot predict
 		return q.String()
-	case keepsFormat.Has(s.release):
-		return strings.Replace(text, "}  ", "} { 0} ", 1) // in these releases, the quantity's cached text is a struct too
+	}
+	if keepsFormat.Has(s.release) {
+		// The struct has a field for cached text, which is empty. From 1.38 on, that field is a struct instead of a string.
+		const emptyString, emptyStruct = "}  ", "} { 0} "
+		return strings.Replace(text, emptyString, emptyStruct, 1)
 	}
 	return text
 }

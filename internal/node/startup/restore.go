@@ -12,29 +12,35 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
+// anyPolicy, in place of a manager's configured policy, accepts a state file with any policy.
+const anyPolicy = ""
+
+// noDefaultState is the state for a missing file, for callers of restoreFile that do not use its result.
+var noDefaultState any
+
 // judgeForReleases returns what each selected release does with a state file that exists, given the manager's policy and
 // this start's feature gates. The result is cached for all releases with the same gates, as most of the work is the same.
 //
 // If a directory is in the place of the file, the verdict is about that directory.
 func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
-	o := s.input.optionsFor(name, s.input.Releases)
-	o.RootDir = s.input.RootDir
-	o.Policy = policy
-	o.Gates = map[string]bool{}
-	key := name
+	options := s.input.optionsFor(name, s.input.Releases)
+	options.RootDir = s.input.RootDir
+	options.Policy = policy
+	options.Gates = map[string]bool{}
+	cacheKey := name
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
 		release := s.release
 		if !config.KnowsGate(release, gate) {
 			release = config.NewestRelease() // so that this release shares a result with those that have the gate
 		}
-		o.Gates[gate] = s.config.GateOnIn(release, gate)
-		key += " " + strconv.FormatBool(o.Gates[gate])
+		options.Gates[gate] = s.config.GateOnIn(release, gate)
+		cacheKey += " " + strconv.FormatBool(options.Gates[gate])
 	}
-	return s.judgedFiles.get(key, func() kubelet.Verdict {
+	return s.judgedFiles.get(cacheKey, func() kubelet.Verdict {
 		if _, found := s.input.Files[name]; !found {
-			return kubelet.JudgeDirectory(o)
+			return kubelet.JudgeDirectory(options)
 		}
-		return s.input.openFile(name).judge(o)
+		return s.input.openFile(name).judge(options)
 	})
 }
 
@@ -44,22 +50,23 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 // If the answer is not known, a is nil. If that is because the file is too damaged to be checked, damage describes the
 // damage.
 func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string) {
-	v := s.judgeForReleases(name, policy)
-	for i := range v.Kubelets {
-		if v.Kubelets[i].Release == s.release {
-			return &v.Kubelets[i], ""
+	verdict := s.judgeForReleases(name, policy)
+	for i := range verdict.Kubelets {
+		if verdict.Kubelets[i].Release == s.release {
+			return &verdict.Kubelets[i], ""
 		}
 	}
-	if v.Damage != nil && len(v.Kubelets) == 0 {
-		damage = name + ": " + v.Damage.Error
+	if verdict.Damage != nil && len(verdict.Kubelets) == 0 {
+		damage = name + ": " + verdict.Damage.Error
 	}
 	return nil, damage
 }
 
-// restoreFile simulates the kubelet reading a state file, and returns the state that it restores, or ifMissing if there
-// is no file. policy is that of the file's manager, or "" to accept any. If the kubelet ignores a part of the file, it
-// records a warning. It returns nil if the kubelet refuses the file, which fails the start, or if the answer is
-// unknown, which leaves the start undecided.
+// restoreFile simulates how the kubelet reads the state file called name, and returns the state that it restores. policy
+// is the configured policy of the file's manager, or "" to accept any. If there is no file, it returns ifMissing.
+//
+// It returns nil if the kubelet refuses the file, which fails the start. It also returns nil if the answer is unknown,
+// which leaves the start undecided. If the kubelet ignores a part of the file, it records a warning.
 func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 	unreadable := s.stopIfUnreadable(stage, name)
 	if !s.input.exists(name) {
@@ -68,29 +75,34 @@ func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 		}
 		return ifMissing
 	}
-	a, damage := s.answerOn(name, policy)
+	answer, damage := s.answerOn(name, policy)
 	switch {
-	case a == nil:
+	case answer == nil:
 		s.stopUndecided(stage, cmp.Or(damage, fmt.Sprintf("ckpt does not know how this kubelet reads %s", name)))
 		return nil
-	case a.Verdict == kubelet.Refused:
-		cause := finding.FileRefused
-		if a.OtherPolicy() {
-			cause = finding.PolicyChanged
-		}
-		var faults []Step
-		for _, text := range append([]string{a.Error}, a.Others()...) {
-			if a.Panics && !strings.HasPrefix(text, "panic: ") {
-				text = "panic: " + text
-			}
-			faults = append(faults, Step{cause: cause, Error: text, Path: name})
-		}
-		s.fail(stage, faults...)
+	case answer.Verdict == kubelet.Refused:
+		s.fail(stage, refusalFaults(name, answer)...)
 		return nil
-	case a.Verdict == kubelet.Lossy:
-		s.addStep(stage, ignoredPathsStep(finding.StateIgnored, name, a.Lost))
+	case answer.Verdict == kubelet.Lossy:
+		s.addStep(stage, ignoredPathsStep(finding.StateIgnored, name, answer.Lost))
 	}
-	return a.State()
+	return answer.State()
+}
+
+// refusalFaults returns a fault for each error that the kubelet may print when it refuses the state file called name.
+func refusalFaults(name string, refusal *kubelet.Answer) (faults []Step) {
+	cause := finding.FileRefused
+	if refusal.OtherPolicy() {
+		cause = finding.PolicyChanged
+	}
+	possibleErrors := append([]string{refusal.Error}, refusal.Others()...)
+	for _, text := range possibleErrors {
+		if refusal.Panics && !strings.HasPrefix(text, "panic: ") {
+			text = "panic: " + text
+		}
+		faults = append(faults, Step{cause: cause, Error: text, Path: name})
+	}
+	return faults
 }
 
 // ignoredPathsStep returns the warning for a file of which the kubelet ignores some paths.
@@ -108,7 +120,7 @@ func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 func (s *start) checkFiles(stage string) {
 	for _, f := range StateFiles {
 		if f.Stage == stage && usesFile(s.release, f.Name) {
-			s.restoreFile(stage, f.Name, "", nil)
+			s.restoreFile(stage, f.Name, anyPolicy, noDefaultState)
 			s.markPassed(stage)
 		}
 	}
@@ -124,16 +136,17 @@ func (s *start) checkDevices() {
 	warn := func(text string) {
 		s.addStep(StageDevices, Step{OK: true, cause: finding.DevicesIgnored, Path: DeviceCheckpoint, Warning: text})
 	}
-	switch a, damage := s.answerOn(DeviceCheckpoint, ""); {
-	case a == nil:
+	answer, damage := s.answerOn(DeviceCheckpoint, anyPolicy)
+	switch {
+	case answer == nil:
 		warn(cmp.Or(damage, "ckpt does not know how this kubelet reads the file"))
-	case a.Verdict == kubelet.Accepted:
-	case a.Verdict == kubelet.Lossy:
-		s.addStep(StageDevices, ignoredPathsStep(finding.DevicesIgnored, DeviceCheckpoint, a.Lost))
-	case s.input.Directories[DeviceCheckpoint]:
-		warn("the kubelet starts, but rejects each pod that asks for devices: " + a.Error)
+	case answer.Verdict == kubelet.Accepted: // nothing to warn of
+	case answer.Verdict == kubelet.Lossy:
+		s.addStep(StageDevices, ignoredPathsStep(finding.DevicesIgnored, DeviceCheckpoint, answer.Lost))
+	case s.input.Directories[DeviceCheckpoint]: // a directory is in the place of the file
+		warn("the kubelet starts, but rejects each pod that asks for devices: " + answer.Error)
 	default:
-		warn("the kubelet cannot use " + DeviceCheckpoint + ", so it starts without knowing which devices are in use: " + a.Error)
+		warn("the kubelet cannot use " + DeviceCheckpoint + ", so it starts without knowing which devices are in use: " + answer.Error)
 	}
 }
 

@@ -53,17 +53,22 @@ func (in *Input) validate() error {
 	if in.Only != "" && in.Only != kubelet.CPU && in.Only != kubelet.Memory {
 		return fmt.Errorf("manager %q cannot be simulated alone; use \"cpu\" or \"memory\"", in.Only)
 	}
-	if n := len(in.Machine.Nodes); n > machine.MaxNodes {
+	return checkMachineSize(&in.Machine)
+}
+
+// checkMachineSize returns an error for a machine with more NUMA nodes, CPUs or hugepage sizes than Linux supports.
+func checkMachineSize(m *machine.Machine) error {
+	if n := len(m.Nodes); n > machine.MaxNodes {
 		return fmt.Errorf("the machine has %d NUMA nodes, but Linux supports at most %d", n, machine.MaxNodes)
 	}
 	cpus, pages := 0, 0
-	for _, n := range in.Machine.Nodes {
+	for _, n := range m.Nodes {
 		pages += len(n.Hugepages)
 		for _, c := range n.Cores {
 			cpus += max(1, len(c.Threads))
 		}
 	}
-	cpus = max(cpus, in.Machine.CPUs, in.Machine.Sockets)
+	cpus = max(cpus, m.CPUs, m.Sockets) // every core and every socket implies at least one CPU
 	if cpus > machine.MaxCPUs {
 		return fmt.Errorf("the machine has %d CPUs, but Linux supports at most %d", cpus, machine.MaxCPUs)
 	}
@@ -99,18 +104,18 @@ type start struct {
 	config  config.Effective
 	result  Result
 
-	// ends are the errors with which the kubelet may have exited so far, in order. ended is set once it has certainly
+	// possibleEnds are the errors with which the kubelet may have exited so far, in order. ended is set once it has certainly
 	// exited, and no more errors are added after that.
-	ends  []Step
-	ended bool
+	possibleEnds []Step
+	ended        bool
 
-	reservation    amounts // what is reserved for the system, as far as it is known; zero amounts are left out
-	cpuKnown       bool
-	memoryKnown    bool
-	reservedKnown  bool
-	reserved       cpulist.List
-	options        cpuOptions
-	systemReserved map[int]map[string]uint64 // nil if not known
+	reservation            amounts // what is reserved for the system, as far as it is known; zero amounts are left out
+	cpuReservationKnown    bool
+	memoryReservationKnown bool
+	reservedCPUsKnown      bool
+	reservedCPUs           cpulist.List
+	options                cpuOptions
+	reservedByNode         map[int]map[string]uint64 // reservedMemory in bytes, by NUMA node and type; nil if not known
 }
 
 // newStart prepares the simulated start of one release. sh is the input, with the data that all releases have in
@@ -126,7 +131,7 @@ func (s *start) run() Result {
 		return s.runFilesOnly(why)
 	}
 	withCPU := s.input.Only != kubelet.Memory
-	withMemory := s.input.Only != kubelet.CPU
+	withMemory := s.input.Only != kubelet.CPU && s.gateOn(GateMemoryManager)
 	wholeKubelet := s.input.Only == ""
 	s.checkConfig()
 	// check simulates a stage, or only checks its files if the simulation would rest on made-up values: the
@@ -140,6 +145,7 @@ func (s *start) run() Result {
 			s.markPassed(stage)
 		}
 	}
+
 	check(StageValidation, s.checkValidation)
 	check(StageReservation, s.checkReservation)
 	check(StageTopology, s.checkTopologyManager)
@@ -149,8 +155,7 @@ func (s *start) run() Result {
 	if withCPU {
 		check(StageCPUNew, s.newCPUManager)
 	}
-	memoryGatedOff := withMemory && !s.gateOn(GateMemoryManager)
-	if withMemory && !memoryGatedOff {
+	if withMemory {
 		check(StageMemoryNew, s.newMemoryManager)
 	}
 	if wholeKubelet && s.gateOn(GateInPlaceResize) {
@@ -159,7 +164,7 @@ func (s *start) run() Result {
 	if withCPU {
 		check(StageCPUStart, s.startCPUManager)
 	}
-	if withMemory && !memoryGatedOff {
+	if withMemory {
 		check(StageMemoryStart, s.startMemoryManager)
 	}
 	if wholeKubelet {
@@ -167,7 +172,7 @@ func (s *start) run() Result {
 		check(StageDevices, s.checkDevices)
 	}
 	successStage := StageStarted
-	if memoryGatedOff && !wholeKubelet {
+	if s.input.Only == kubelet.Memory && !withMemory { // a feature gate turns off the only manager that was asked about
 		successStage = StageDisabled
 	}
 	return s.buildResult(successStage)
@@ -213,9 +218,10 @@ func (s *start) fail(stage string, faults ...Step) {
 // MaxFaults bounds the faults of the configuration that one check records. The advice for each takes another simulated start.
 const MaxFaults = 20
 
-// mayFail records faults without ending the start. The kubelet may report any one of them, or none. A fault without a
-// cause is blamed on the configuration: as unfit for this machine if the fault names a value of the machine, and as
-// refused otherwise. Such faults are dropped after the first MaxFaults faults.
+// mayFail records faults without ending the start. The kubelet may report any one of them, or none.
+//
+// A fault without a cause is blamed on the configuration. Such a fault is recorded only if it is among the first
+// MaxFaults, because the advice for each is expensive.
 func (s *start) mayFail(stage string, faults []Step) {
 	for i, st := range faults {
 		st.OK, st.Stage = false, stage
@@ -224,7 +230,7 @@ func (s *start) mayFail(stage string, faults []Step) {
 				continue
 			}
 			st.cause = finding.ConfigRefused
-			if st.Machine != "" {
+			if st.Machine != "" { // the value conflicts with this machine, and may be fine on another
 				st.cause = finding.ConfigUnfit
 			}
 		}
@@ -247,8 +253,8 @@ func (s *start) failTogether(stage string, faults []Step, lines []string) {
 // addPossibleEnd adds an error to those with which the kubelet may exit. It does nothing if the error is already
 // listed, or if an earlier fault has certainly ended the start.
 func (s *start) addPossibleEnd(end Step) {
-	if !s.ended && !slices.ContainsFunc(s.ends, func(e Step) bool { return e.Error == end.Error }) {
-		s.ends = append(s.ends, end)
+	if !s.ended && !slices.ContainsFunc(s.possibleEnds, func(e Step) bool { return e.Error == end.Error }) {
+		s.possibleEnds = append(s.possibleEnds, end)
 	}
 }
 
@@ -263,40 +269,40 @@ func (s *start) stopUndecided(stage, text string) {
 }
 
 // buildResult derives from the recorded steps whether the kubelet starts, fails, is undecided or depends on chance.
-// s.ends are the errors with which it may have exited.
-//
-// If there is such an error, the result reports it even if a later step is undecided. If there is none but information
-// was missing (r.Gap), the result is undecided. successStage is the stage to report if the kubelet starts.
+// successStage is the stage to report if the kubelet starts.
 func (s *start) buildResult(successStage string) Result {
 	r := &s.result
 	r.Gates = s.nonDefaultGates()
-	r.Gap = cmp.Or(r.Gap, s.machineGap())
-	if r.Undecided != "" && len(s.ends) > 0 {
-		r.Undecided, r.Stage = "", "" // an earlier end is known to be possible
-	} else if r.Undecided != "" {
-		return *r
-	}
-	r.Starts = len(s.ends) == 0
-	r.Stage = successStage
-	if r.Starts && r.Gap != nil {
-		r.Starts = false
+	r.Gap = cmp.Or(r.Gap, s.machineGap()) // the first piece of missing information, if any
+	switch {
+	case len(s.possibleEnds) > 0:
+		r.Undecided = "" // a known error is reported even if a later step is undecided
+		r.setFailure(s.possibleEnds, s.ended)
+	case r.Undecided != "": // the step that was undecided has set the stage
+	case r.Gap != nil: // no check has failed, but that proves nothing while information is missing
+		r.Stage = successStage
 		r.Undecided = r.Gap.Err.Error()
-		return *r
-	}
-	if !r.Starts {
-		first := s.ends[0]
-		r.Error, r.Prefix, r.Stage = first.Error, first.Prefix, first.Stage
-		r.Panics = strings.HasPrefix(r.Prefix+r.Error, "panic: ")
-	}
-	// The kubelet may fail, but no failure is certain, so it may also start.
-	if !s.ended && len(s.ends) > 0 {
-		s.ends = append(s.ends, Step{}) // the empty step stands for a successful start
-	}
-	r.Random = len(s.ends) > 1
-	if r.Random {
-		for _, end := range s.ends {
-			r.Possible = append(r.Possible, end.Error)
-		}
+	default:
+		r.Stage = successStage
+		r.Starts = true
 	}
 	return *r
+}
+
+// setFailure describes a start that fails or may fail. ends are the errors with which the kubelet may exit, and the first
+// is the one to report. If certain is false, the kubelet may also start successfully.
+func (r *Result) setFailure(ends []Step, certain bool) {
+	first := ends[0]
+	r.Error, r.Prefix, r.Stage = first.Error, first.Prefix, first.Stage
+	r.Panics = strings.HasPrefix(r.Prefix+r.Error, "panic: ")
+	r.Random = len(ends) > 1 || !certain
+	if !r.Random {
+		return
+	}
+	for _, end := range ends {
+		r.Possible = append(r.Possible, end.Error)
+	}
+	if !certain {
+		r.Possible = append(r.Possible, "") // the empty text stands for a successful start
+	}
 }

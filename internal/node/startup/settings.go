@@ -44,7 +44,9 @@ func (s *start) nonDefaultGates() map[string]bool {
 	out := map[string]bool{}
 	for _, gate := range []string{gateCPUOptions, gateCPUAlpha, gateCPUBeta, GateMemoryManager, gateTopologyOptions, gateTopologyAlpha,
 		gateTopologyBeta, gatePodManagers, gateCPUResize, GateInPlaceResize, GateDRA} {
-		if on := s.gateOn(gate); on != config.GateOn(s.release, gate, nil) {
+		var nothingConfigured map[string]bool
+		onByDefault := config.GateOn(s.release, gate, nothingConfigured)
+		if on := s.gateOn(gate); on != onByDefault {
 			out[gate] = on
 		}
 	}

@@ -24,68 +24,84 @@ const DefaultMaxNUMANodes = 8
 // checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options or
 // too many NUMA nodes, and warns if prefer-closest-numa-nodes lacks a node's distances. The policy none always passes.
 func (s *start) checkTopologyManager() {
-	c := &s.config
-	policy := c.TopologyManagerPolicy
+	policy := s.config.TopologyManagerPolicy
 	if policy == topologyNone {
 		return
 	}
-	limit, faults := s.readTopologyOptions()
-	s.fail(StageTopology, faults...)
-	closest, _ := strconv.ParseBool(c.TopologyManagerPolicyOptions[optClosest])
-	if faults == nil && closest {
-		for _, n := range s.input.Machine.Nodes {
-			if n.Distances == nil {
+	maxNodes, faults := s.readTopologyOptions()
+	if len(faults) > 0 {
+		s.fail(StageTopology, faults...)
+		return
+	}
+	nodes := s.input.Machine.Nodes
+	if needsDistances, _ := strconv.ParseBool(s.config.TopologyManagerPolicyOptions[optClosest]); needsDistances {
+		for _, node := range nodes {
+			if node.Distances == nil {
 				s.addStep(StageTopology, Step{OK: true, Warning: fmt.Sprintf("ckpt found no distances for NUMA node %d; "+
 					`if the kubelet finds none either, it fails with "cannot discover NUMA topology: `+
-					`error getting NUMA distances from cadvisor"`, n.ID)})
+					`error getting NUMA distances from cadvisor"`, node.ID)})
 				break
 			}
 		}
 	}
-	if n := len(s.input.Machine.Nodes); faults == nil && n > limit {
-		s.fail(StageTopology, Step{Path: "topologyManagerPolicy", File: policy, Machine: strconv.Itoa(n) + " NUMA nodes",
-			capacity: words.Count(n, "NUMA node", "NUMA nodes"),
-			Error:    message.TooManyNUMANodes.With(limit)})
+	if len(nodes) > maxNodes {
+		s.fail(StageTopology, Step{Path: "topologyManagerPolicy", File: policy, Machine: strconv.Itoa(len(nodes)) + " NUMA nodes",
+			capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
+			Error:    message.TooManyNUMANodes.With(maxNodes)})
 	}
 }
 
-// readTopologyOptions returns how many NUMA nodes the options allow, and what is wrong with them.
+// readTopologyOptions validates topologyManagerPolicyOptions. It returns how many NUMA nodes the options allow, and a
+// fault for each option that the kubelet refuses.
 func (s *start) readTopologyOptions() (maxNodes int, faults []Step) {
 	maxNodes = DefaultMaxNUMANodes
-	for name, given := range sorted.All(s.config.TopologyManagerPolicyOptions) {
-		add := func(text message.Text, values ...any) {
-			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: given, Error: text.With(values...)})
-		}
+	for name, value := range sorted.All(s.config.TopologyManagerPolicyOptions) {
+		var refusal string
 		level, known := findMaturity(topologyLevels, name, s.release)
 		switch {
 		case !known:
-			add(message.UnknownTopologyOption, name)
-		case s.isGatedOff(level) && !lowerCaseOptionErrors.Has(s.release): // those releases have no alpha option
-			add(message.TopologyOptionGatedOld, "Beta", name)
+			refusal = message.UnknownTopologyOption.With(name)
+		case s.isGatedOff(level) && !lowerCaseOptionErrors.Has(s.release): // an older wording; those releases have no alpha option
+			refusal = message.TopologyOptionGatedOld.With("Beta", name)
 		case s.isGatedOff(level):
-			add(message.TopologyOptionGated, level.name, name)
-		case name == optClosest:
-			if _, err := strconv.ParseBool(given); err != nil {
-				add(message.BadOptionValue, name, err)
-			}
-		case name == optStrategy:
-			if all := []string{"least-allocated", "most-allocated", "none"}; !slices.Contains(all, given) {
-				add(message.BadOptionValue, name, fmt.Sprintf("%q must be one of %q", given, all))
-			}
-		case name == optWeights:
-			if err := checkScoreWeights(given); err != nil {
-				add(message.BadOptionValue, name, err)
-			}
-		case name == optMaxNodes:
-			n, err := strconv.Atoi(given)
-			if err != nil {
-				add(message.OptionNotANumber, name, err)
-			} else if n < DefaultMaxNUMANodes {
-				add(message.OptionTooSmall, name, DefaultMaxNUMANodes)
-			} else {
-				maxNodes = n
-			}
+			refusal = message.TopologyOptionGated.With(level.name, name)
+		default:
+			refusal = refuseTopologyValue(name, value)
+		}
+		if refusal != "" {
+			faults = append(faults, Step{Path: "topologyManagerPolicyOptions." + name, File: value, Error: refusal})
+		} else if name == optMaxNodes {
+			maxNodes, _ = strconv.Atoi(value) // it has just been validated
 		}
 	}
 	return maxNodes, faults
+}
+
+// refuseTopologyValue returns the kubelet's error text if value is not valid for the topology manager option called
+// name. It returns "" for a valid value.
+func refuseTopologyValue(name, value string) string {
+	switch name {
+	case optClosest:
+		if _, err := strconv.ParseBool(value); err != nil {
+			return message.BadOptionValue.With(name, err)
+		}
+	case optStrategy:
+		strategies := []string{"least-allocated", "most-allocated", "none"}
+		if !slices.Contains(strategies, value) {
+			return message.BadOptionValue.With(name, fmt.Sprintf("%q must be one of %q", value, strategies))
+		}
+	case optWeights:
+		if err := checkScoreWeights(value); err != nil {
+			return message.BadOptionValue.With(name, err)
+		}
+	case optMaxNodes:
+		maxNodes, err := strconv.Atoi(value)
+		if err != nil {
+			return message.OptionNotANumber.With(name, err)
+		}
+		if maxNodes < DefaultMaxNUMANodes {
+			return message.OptionTooSmall.With(name, DefaultMaxNUMANodes)
+		}
+	}
+	return ""
 }

@@ -20,8 +20,8 @@ type UnlistedPods struct {
 	Unread bool
 	// PodLevelOnly are the pods that lack only pod-level CPUs on which no container runs.
 	PodLevelOnly []string
-	// containers are the CPU counts of the unlisted containers, or countUnknown.
-	containers []int
+	// containerCPUs are the CPU counts of the unlisted containers, or countUnknown.
+	containerCPUs []int
 }
 
 // These values replace a number of CPUs in UnlistedPods if no file records it.
@@ -30,14 +30,14 @@ const (
 	mayHaveNone  = -1 // the pod only has devices or claims
 )
 
-// IsHalfWritten reports whether a kubelet that was killed while it started or removed one container can explain why
-// cpu_manager_state does not account for some CPUs. unassignedCPUs is their number.
+// IsHalfWritten reports whether an interrupted update can explain why cpu_manager_state does not account for some CPUs.
+// unassignedCPUs is their number. u has the pods that this file lacks.
 //
-// That requires that u has exactly one pod, and that all other state files could be read. The pod must have a container
-// with that number of CPUs, or a single container of unknown size.
+// A kubelet that is killed during an update leaves out only one container. So u must have exactly one pod, and that pod
+// must have a container with this number of CPUs, or a single container of unknown size.
 func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
-	onlyOnePod := len(u.Pods) == 1 && !u.Unread
-	sizeFits := slices.Contains(u.containers, unassignedCPUs) || slices.Equal(u.containers, []int{countUnknown})
+	onlyOnePod := len(u.Pods) == 1 && !u.Unread // a state file that could not be read may name more pods
+	sizeFits := slices.Contains(u.containerCPUs, unassignedCPUs) || slices.Equal(u.containerCPUs, []int{countUnknown})
 	return onlyOnePod && sizeFits
 }
 
@@ -52,12 +52,7 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	if allocated == nil {
 		return nil
 	}
-	var surplus int64
-	for id := range st.MachineState {
-		if table := tableOf(st.MachineState, id, resourceMemory); table != nil {
-			surplus += int64(table.Reserved)
-		}
-	}
+	surplus := memoryInUse(st.MachineState)
 	listed := map[string]bool{}
 	for _, h := range holdersOf(st) {
 		listed[h.Pod] = true
@@ -80,46 +75,67 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	return pods
 }
 
+// memoryInUse returns the bytes of ordinary memory that the tables of the NUMA nodes count as assigned to pods. The file
+// calls that amount "reserved".
+func memoryInUse(nodes kubelet.NUMANodes) (bytes int64) {
+	for id := range nodes {
+		if table := tableOf(nodes, id, resourceMemory); table != nil {
+			bytes += int64(table.Reserved)
+		}
+	}
+	return bytes
+}
+
 // UnlistedPods returns the pods that may have exclusive CPUs according to the node's other state files, but have
-// fewer or none in st.
+// fewer or none in the CPU state st.
 //
-// The files of admitted requests give the number of CPUs. For a pod that only the memory, device or DRA file lists, the
-// number is countUnknown or mayHaveNone.
+// It first looks at the files that record the pods' requests, which give the number of CPUs. It then adds the pods that
+// only the memory, device or DRA file lists. Their number of CPUs is not known.
 func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 	u := UnlistedPods{Pods: map[string]int{}}
-	admitted := map[string]bool{}
+	hasRecordedRequests := map[string]bool{}
 	for _, file := range []string{PodStatusManager, AllocatedPods, ActuatedPods} {
 		allocated, ok := u.readFile(in, file).(*kubelet.AllocatedState)
 		if !ok {
 			continue
 		}
 		if file == AllocatedPods && in.RecordsAllocations() {
-			u.All = true
+			u.All = true // this file names every admitted pod
 		}
 		hasLimits := allocated.Lists == nil // up to 1.31, only requests are listed
-		for pod, r := range allocated.ByPod() {
-			admitted[pod] = true
-			if hasLimits && !holdings.IsGuaranteed(r) {
+		for pod, resources := range allocated.ByPod() {
+			hasRecordedRequests[pod] = true
+			if hasLimits && !holdings.IsGuaranteed(resources) {
 				continue
 			}
-			cpus := u.addContainers(st, pod, r, hasLimits)
-			if n := in.unlistedPodLevelCPUs(st, pod, r, hasLimits); n > 0 {
-				listed := len(st.Entries[pod])
-				// If every container has its entry, only the pod-level entry is missing or too small.
-				containersComplete := cpus == 0 && listed > 0 && listed == len(r.ContainerResources)
-				if containersComplete && file == AllocatedPods {
-					u.PodLevelOnly = append(u.PodLevelOnly, pod)
-				}
-				cpus = n
-				u.containers = append(u.containers, n)
-			}
-			if cpus > 0 {
-				u.Pods[pod] = cpus
+			lacksOnlyPodLevel := u.addPod(in, st, pod, resources, hasLimits)
+			if lacksOnlyPodLevel && file == AllocatedPods {
+				u.PodLevelOnly = append(u.PodLevelOnly, pod)
 			}
 		}
 	}
-	u.addOtherHolders(in, st, admitted)
+	u.addOtherHolders(in, st, hasRecordedRequests)
 	return u
+}
+
+// addPod adds a pod to u if it requests more exclusive CPUs than the CPU state st lists for it. allocated are the pod's
+// recorded resources, and hasLimits says whether they include limits as well as requests.
+//
+// It returns true if every container has its entry in st, and only the pod-level entry is missing or too small.
+func (u *UnlistedPods) addPod(in *Input, st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) bool {
+	containerCPUs := u.addContainers(st, pod, allocated, hasLimits)
+	podLevelCPUs := in.unlistedPodLevelCPUs(st, pod, allocated, hasLimits)
+	if podLevelCPUs == 0 {
+		if containerCPUs > 0 {
+			u.Pods[pod] = containerCPUs
+		}
+		return false
+	}
+	u.Pods[pod] = podLevelCPUs // they include the CPUs of the containers
+	u.containerCPUs = append(u.containerCPUs, podLevelCPUs)
+	entries := len(st.Entries[pod])
+	allContainersListed := entries > 0 && entries == len(allocated.ContainerResources)
+	return allContainersListed && containerCPUs == 0
 }
 
 // unlistedPodLevelCPUs returns the number of whole CPUs that a pod requests at pod level, if the kubelet assigns such
@@ -129,8 +145,9 @@ func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, allocate
 	if allocated.PodLevelResources == nil || !in.Settings().AssignsToPods() {
 		return 0
 	}
-	if n := holdings.WholeCPUs(*allocated.PodLevelResources, hasLimits); n > holdings.PodCPUs(st, pod).Size() {
-		return n
+	requested := holdings.WholeCPUs(*allocated.PodLevelResources, hasLimits)
+	if requested > holdings.PodCPUs(st, pod).Size() {
+		return requested
 	}
 	return 0
 }
@@ -139,10 +156,15 @@ func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, allocate
 // sum of their requests. It records none for a pod with a pod-level entry in st. hasLimits says whether allocated comes
 // from a file that records limits as well as requests.
 func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) (cpus int) {
-	for name, c := range allocated.ContainerResources {
-		if n := holdings.WholeCPUs(c, hasLimits); n > len(cpulist.Of(st.Entries[pod][name])) && st.PodEntries[pod] == "" {
-			cpus += n
-			u.containers = append(u.containers, n)
+	if st.PodEntries[pod] != "" {
+		return 0
+	}
+	for name, resources := range allocated.ContainerResources {
+		requested := holdings.WholeCPUs(resources, hasLimits)
+		listed := len(cpulist.Of(st.Entries[pod][name]))
+		if requested > listed {
+			cpus += requested
+			u.containerCPUs = append(u.containerCPUs, requested)
 		}
 	}
 	return cpus
@@ -159,21 +181,24 @@ func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)
 		for e := range holdings.Entries(in.Content(file)) {
 			pod := holderID(e)
-			if _, known := u.Pods[pod]; known || admitted[pod] || holdings.PodCPUs(st, pod).Size() > 0 {
+			_, alreadyAdded := u.Pods[pod]
+			if alreadyAdded || admitted[pod] || !holdings.PodCPUs(st, pod).IsEmpty() {
 				continue
 			}
-			u.Pods[pod] = mayHaveNone
-			if memory != nil {
-				u.Pods[pod] = countUnknown
-				for range memory.Entries[pod] {
-					u.containers = append(u.containers, countUnknown)
-				}
+			if memory == nil { // this is another file, or a damaged memory file
+				u.Pods[pod] = mayHaveNone
+				continue
+			}
+			u.Pods[pod] = countUnknown
+			for range memory.Entries[pod] { // one for each container
+				u.containerCPUs = append(u.containerCPUs, countUnknown)
 			}
 		}
 	}
 }
 
-// readFile returns the content of an intact file, or nil. It sets Unread for a damaged or unreadable one.
+// readFile returns the decoded content of a state file, or nil unless the file is intact. If the file is damaged or could
+// not be read, it sets u.Unread, which says that u may be incomplete.
 func (u *UnlistedPods) readFile(in *Input, file string) any {
 	_, found := in.Files[file]
 	content := in.IntactContent(file)

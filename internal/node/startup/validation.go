@@ -16,26 +16,29 @@ const (
 	hugepagesPrefix = "hugepages-"
 )
 
-// checkValidation fails the start for values of the configuration that break the kubelet's rules. It follows the
-// kubelet's order: the flags, where the first fault ends the start; the validation itself, which reports all faults
-// together; and the setup, where again the first fault ends it. The rules of the setup are checked here, although a bad
-// reservation would stop a real kubelet before it reaches them.
+// checkValidation fails the start for values of the configuration that break the kubelet's rules. The kubelet checks
+// them in three phases, which are simulated in the same order.
 func (s *start) checkValidation() {
+	// While the kubelet parses its flags, the first fault ends the start.
 	s.failAtFirst(s.violations(config.AtFlags))
+
+	// The validation itself reports all faults together. Those of reservedMemory are followed by a few last checks.
 	groups := validateReservedMemory(s.config.ReservedMemory)
 	if last := s.violations(config.AtValidationEnd); last != nil {
-		groups = append(groups, faultGroup{last}) // a group of one list keeps its order, and follows reservedMemory
+		groups = append(groups, faultGroup{last}) // a group with a single list keeps its order
 	}
 	s.recordValidation(s.violations(config.AtValidation), groups)
+
+	// During the setup, the first fault ends the start again. A real kubelet would notice a bad reservation before these.
 	s.failAtFirst(s.violations(config.AtSetup))
 }
 
 // fieldsOfManagers are the fields that are validated when only one manager is simulated.
 var fieldsOfManagers = []string{"topologyManagerPolicy", "topologyManagerScope", "reservedSystemCPUs", "failCgroupV1"}
 
-// violations returns a step for each rule that the configuration breaks, of the rules that the kubelet checks at the
-// moment at, such as when it parses its flags. The caller records the steps. If only one manager is simulated, it keeps
-// only the rules about fieldsOfManagers.
+// violations returns a step for each rule that the configuration breaks. at selects the rules by the moment at which the
+// kubelet checks them, such as when it parses its flags. The caller records the steps. If only one manager is simulated,
+// only the rules about the fields in fieldsOfManagers apply.
 func (s *start) violations(at config.Moment) (steps []Step) {
 	for _, fault := range s.config.Violations(at, s.input.Machine.CgroupV1) {
 		// Step.File is the offending value, here from the configuration.
@@ -124,25 +127,26 @@ func validateReservedMemory(list []MemoryReservation) (groups []faultGroup) {
 		resource string
 	}
 	seen := map[place]bool{}
-	for i, r := range list {
+	for i, entry := range list {
 		var ofEntry faultGroup
-		for name, limit := range sorted.All(r.Limits) {
+		for name, limit := range sorted.All(entry.Limits) {
 			var ofType []Step
-			add := func(format string, args ...any) {
+			addFault := func(format string, args ...any) {
 				text := fmt.Sprintf(format, args...)
 				ofType = append(ofType, Step{Path: fmt.Sprintf("reservedMemory[%d].limits.%s", i, name), File: limit,
 					Error: "invalid configuration: " + text, reason: text})
 			}
 			if name != resourceMemory && !strings.HasPrefix(name, hugepagesPrefix) {
-				add("the limit type %q for NUMA node %d is not supported, only [memory hugepages-<HugePageSize>] is accepted", name, r.NUMANode)
+				addFault("the limit type %q for NUMA node %d is not supported, only [memory hugepages-<HugePageSize>] is accepted",
+					name, entry.NUMANode)
 			}
 			if q, err := quantity.Parse(limit); err == nil && q.Sign() == 0 {
-				add("reserved memory may not be zero for NUMA node %d and resource %q", r.NUMANode, name)
+				addFault("reserved memory may not be zero for NUMA node %d and resource %q", entry.NUMANode, name)
 			}
-			if seen[place{r.NUMANode, name}] {
-				add("the reserved memory has a duplicate value for NUMA node %d and resource %q", r.NUMANode, name)
+			if seen[place{entry.NUMANode, name}] {
+				addFault("the reserved memory has a duplicate value for NUMA node %d and resource %q", entry.NUMANode, name)
 			}
-			seen[place{r.NUMANode, name}] = true
+			seen[place{entry.NUMANode, name}] = true
 			if ofType != nil {
 				ofEntry = append(ofEntry, ofType)
 			}

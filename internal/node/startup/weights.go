@@ -8,8 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// checkScoreWeights returns the kubelet's error for a value of numa-score-weights, which
-// is a list such as cpu=2,example.com/gpu=10.
+// checkScoreWeights returns the kubelet's error for an invalid value of the option numa-score-weights, and nil for a
+// valid one. The value is a list such as cpu=2,example.com/gpu=10.
 func checkScoreWeights(list string) error {
 	const badName = "invalid resource name %q in weight entry %q: %s"
 	seen := map[string]bool{}

@@ -1,0 +1,137 @@
+package admission
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/sorted"
+)
+
+// Up to allOrders competing pods are tried in every order. With more pods, sampledOrders random orders are tried.
+const allOrders, sampledOrders = 5, 32
+
+// readmitAll simulates a restart with these pods, and returns a result for each, in the same order.
+//
+// Pods that need a new assignment compete for what is free. Their outcome can depend on the order of admission, which is
+// partly random, so several orders may be simulated. Every admission adds its outcome to the pod's result.
+func (k *Kubelet) readmitAll(pods []*resident) []*podResult {
+	// Admit each pod alone, to find out which pods compete.
+	var results []*podResult
+	search := orderSearch{kubelet: k}
+	for _, r := range pods {
+		p := &podResult{resident: r}
+		k.readmitPod(p, k.freeAtStart, firstRestart)
+		if p.needsNewAssignments {
+			search.competing = append(search.competing, p)
+		} else {
+			search.others = append(search.others, p)
+		}
+		results = append(results, p)
+	}
+	if len(search.competing) == 0 {
+		return results
+	}
+
+	// Usually there is so much to spare that one order is enough.
+	leftOver := search.restartInOrder(search.competing)
+	tight := search.findTightPods(leftOver)
+	if len(tight) == 0 && !slices.ContainsFunc(search.competing, (*podResult).isRejectedOrMoved) {
+		return results
+	}
+	if len(search.competing) > allOrders {
+		search.sampleOrders(tight)
+	} else {
+		search.tryAllOrders()
+	}
+	return results
+}
+
+// firstRestart is the number of the first simulated restart.
+const firstRestart = 0
+
+// orderSearch simulates restarts that differ in the order in which the kubelet admits its pods.
+type orderSearch struct {
+	kubelet   *Kubelet
+	competing []*podResult // the pods that need new assignments
+	others    []*podResult
+	restarts  int // how many restarts it has simulated
+}
+
+// restartInOrder simulates one restart in which the pods that need new assignments are admitted in this order, but static
+// pods first. It adds the outcome to the result of each pod, and returns the CPUs, memory and devices that stay free.
+func (s *orderSearch) restartInOrder(order []*podResult) pool {
+	k := s.kubelet
+	free := k.freeAtStart
+	for _, p := range order {
+		if p.IsStatic() { // manifests are read before the API server answers
+			free = k.readmitPod(p, free, s.restarts)
+		}
+	}
+	for _, p := range order {
+		if !p.IsStatic() {
+			free = k.readmitPod(p, free, s.restarts)
+		}
+	}
+	// The other pods take nothing new. They can still fail if fewer CPUs are free, because older releases check
+	// full-pcpus-only even for a container that has its CPUs.
+	fewerCPUsFree := free.cpus.set.Size() != k.freeAtStart.cpus.set.Size()
+	for _, p := range s.others {
+		if p.isRejectedOrMoved() || fewerCPUsFree {
+			k.readmitPod(p, free, s.restarts)
+		}
+	}
+	s.restarts++
+	return free
+}
+
+// findTightPods returns the competing pods that may only just fit. leftOver is what is free after all pods have been
+// admitted. A pod that would fit into that a second time has enough to spare, and is not returned.
+func (s *orderSearch) findTightPods(leftOver pool) (tight []*podResult) {
+	for _, p := range s.competing {
+		probe := podResult{resident: p.resident} // a separate result, so that the pod's own stays as it is
+		s.kubelet.readmitPod(&probe, leftOver, firstRestart)
+		if probe.isRejectedOrMoved() {
+			tight = append(tight, p)
+		}
+	}
+	return tight
+}
+
+// tryAllOrders simulates restarts with the competing pods in every possible order.
+//
+// A pod may have several cases, such as candidate specs, and each may leave different resources free. One restart
+// continues from only one case of each pod, so every order is repeated until all cases have been used.
+func (s *orderSearch) tryAllOrders() {
+	mostCases := 1
+	for _, p := range s.competing {
+		mostCases = max(mostCases, s.kubelet.countCases(p))
+	}
+	const noLimit = math.MaxInt
+	for _, order := range sorted.Permutations(s.competing, noLimit) {
+		for range mostCases {
+			s.restartInOrder(order)
+		}
+	}
+}
+
+// sampleOrders simulates restarts with the competing pods in some random orders, when there are too many orders to try
+// all. It reorders s.competing in place.
+//
+// tight are the pods that only just fit. Each of them is also tried in the last place, where the least is free, unless
+// it has been rejected or moved already.
+func (s *orderSearch) sampleOrders(tight []*podResult) {
+	pods := s.competing
+	random := rand.New(rand.NewPCG(1, 1)) // a fixed seed, so that the answer is always the same
+	for range sampledOrders {
+		random.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
+		s.restartInOrder(pods)
+	}
+	for _, p := range tight {
+		if !p.isRejectedOrMoved() {
+			i, last := slices.Index(pods, p), len(pods)-1
+			pods[i], pods[last] = pods[last], pods[i]
+			s.restartInOrder(pods)
+		}
+	}
+}
