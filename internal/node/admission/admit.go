@@ -152,32 +152,45 @@ func (a *attempt) podHints() []hints {
 // It returns a rejection if the policy accepts no set of nodes. Otherwise it returns a function that yields the chosen
 // nodes. Most pods need no new assignment after a restart, and never call that function.
 func (a *attempt) alignTopology(gatherHints func(*attempt) []hints) (alignment, *Rejection) {
-	if a.policy == noPolicy {
+	switch a.policy {
+	case noPolicy:
 		return func() affinity { return affinity{} }, nil
+	case bestEffort:
+		return a.alignLater(gatherHints), nil
 	}
+	all := gatherHints(a)
+	chosen, admitted := a.mergeHints(all)
+	if !admitted {
+		return nil, a.rejectMisaligned(all)
+	}
+	return func() affinity {
+		giveUpIfStrategyChooses(a.Kubelet)
+		return chosen
+	}, nil
+}
+
+// alignLater returns a function that chooses NUMA nodes for the best-effort policy when it is first called. That policy
+// admits a pod whatever its topology hints are, so the expensive choice can wait until a new assignment needs it.
+func (a *attempt) alignLater(gatherHints func(*attempt) []hints) alignment {
+	snapshot := *a // the choice must not see the assignments that are made in the meantime
 	var chosen affinity
 	isChosen := false
-	// best-effort admits whatever the hints are, so its choice can wait until an affinity is needed.
-	if a.policy != bestEffort {
-		all := gatherHints(a)
-		var admitted bool
-		chosen, admitted = a.mergeHints(all)
-		if !admitted {
-			return nil, a.rejectMisaligned(all)
-		}
-		isChosen = true
-	}
-	snapshot := *a // a delayed choice must not see the assignments that are made in the meantime
 	return func() affinity {
-		if a.hasAllocationStrategy {
-			a.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
-		}
+		giveUpIfStrategyChooses(a.Kubelet)
 		if !isChosen {
 			chosen, _ = a.mergeHints(gatherHints(&snapshot))
 			isChosen = true
 		}
 		return chosen
-	}, nil
+	}
+}
+
+// giveUpIfStrategyChooses makes the answer unknown if the topology manager option numa-allocation-strategy is in use. The
+// option affects which NUMA nodes are chosen, so call this whenever an assignment depends on that choice.
+func giveUpIfStrategyChooses(k *Kubelet) {
+	if k.hasAllocationStrategy {
+		k.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
+	}
 }
 
 // managesPodLevel reports whether the CPU and memory managers take the pod's pod-level resources (spec.resources) into

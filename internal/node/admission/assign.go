@@ -103,34 +103,38 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 // findCramped returns the UIDs of the pods that the kubelet may reject because of an init container that no file lists.
 // They are grouped by the kind of state file, CPU or memory, and only the kinds whose file is lost are checked.
 //
-// The kubelet would give such a container a new assignment out of free, without reusing anything. The container's size
-// is not recorded, so it is assumed to be as large as its pod. A pod is returned if that does not fit. Each such
-// container uses up its share of free before the next is tried.
+// The kubelet would give such a container a new assignment out of free. Its size is not recorded, so it is assumed to be
+// as large as its pod.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
 		if !w.mayHaveUnlistedInit {
 			continue
 		}
-		tryInit := func(kind kubelet.Kind, requests amounts) {
-			unlisted := container{role: inventory.Init, requests: requests, guaranteed: true}
-			a := attempt{Kubelet: k, pod: &Pod{guaranteed: true, containers: []container{unlisted}}, free: free}
-			if a.admit() != nil || k.err != nil {
-				cramped[kind] = append(cramped[kind], w.UID)
-			}
-			free = a.free
-		}
 		peak := w.peakRequests()
 		if w.cpuFileLost {
 			// The weight of the pod's cgroup may show a larger request than the known containers do.
 			wholeCPUsByWeight := w.minMilliCPU / 1000
-			tryInit(kubelet.CPU, amounts{cpu: max(peak[cpu], wholeCPUsByWeight*1000)})
+			requests := amounts{cpu: max(peak[cpu], wholeCPUsByWeight*1000)}
+			if !admitLoneInitContainer(k, requests, &free) {
+				cramped[kubelet.CPU] = append(cramped[kubelet.CPU], w.UID)
+			}
 		}
-		if w.memoryFileLost {
-			tryInit(kubelet.Memory, peak.memoryOnly())
+		if w.memoryFileLost && !admitLoneInitContainer(k, peak.memoryOnly(), &free) {
+			cramped[kubelet.Memory] = append(cramped[kubelet.Memory], w.UID)
 		}
 	}
 	return cramped
+}
+
+// admitLoneInitContainer simulates the admission of a Guaranteed pod that has only an init container with these requests,
+// and takes its assignments out of free. It returns false if the pod is rejected, or if the simulation gives up.
+func admitLoneInitContainer(k *Kubelet, requests amounts, free *pool) bool {
+	only := container{role: inventory.Init, requests: requests, guaranteed: true}
+	a := attempt{Kubelet: k, pod: &Pod{guaranteed: true, containers: []container{only}}, free: *free}
+	rejection := a.admit()
+	*free = a.free
+	return rejection == nil && k.err == nil
 }
 
 // toPod converts the waiting pod to a Guaranteed Pod for admission. Each container requests its exclusive CPUs, its

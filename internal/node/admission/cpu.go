@@ -263,6 +263,7 @@ func (a *attempt) assignCPUs(c container, aligned alignment) *Rejection {
 			return r
 		}
 	}
+	// The CPUs of an init container become reusable. Those of any other container stop being reusable.
 	if c.role == inventory.Init {
 		a.reusableCPUs = a.reusableCPUs.Union(own)
 	} else if !a.reusableCPUs.IsEmpty() {

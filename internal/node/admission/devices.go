@@ -86,7 +86,7 @@ func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all
 
 // hintsForDeviceResource returns the topology hints for a request of need devices of one resource.
 //
-// If devices are assigned already, a set of NUMA nodes must contain them, and no set fits unless they are exactly need.
+// If devices are assigned already, a set of NUMA nodes must contain them. No set fits if their number differs from need.
 // Otherwise a set must contain the devices that are reusable from init containers, and enough free devices for the rest.
 func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, assigned []device) hints {
 	free, required := a.free.devices[name], a.reusableDevices[name]
@@ -100,7 +100,7 @@ func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, 
 	if a.narrowsDeviceHints { // from 1.36 on, hints name only the NUMA nodes that have such devices
 		searched = nodesOf(a.devices[name])
 	}
-	countingEffort := len(a.devices[name]) / cheapChecksPerStep
+	countingEffort := len(a.devices[name]) / cheapChecksPerStep // each count is charged to the simulation's limit of work
 	fitsIfAllFree := func(nodes mask) bool {
 		return a.spendEffort(countingEffort) && countDevicesOn(a.devices[name], nodes) >= need
 	}

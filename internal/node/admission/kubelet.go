@@ -50,7 +50,7 @@ type Kubelet struct {
 	releaseChanged       bool        // the start is an upgrade or a rollback
 	binaryReplaced       bool        // the binary has been replaced, so the release may have changed
 	containerHashChanged bool        // this release considers all containers of the previous release changed
-	statusesEmpty        bool        // the previous kubelet has written no requests into the statuses of pods
+	statusesLackRequests bool        // the previous kubelet has written no requests into the statuses of pods
 	usesAllocations      bool        // pods are admitted according to allocated_pods_state, and resized according to actuated_pods_state
 	hasEmptyManager      bool        // the CPU or memory manager has a static policy, and no entries
 
@@ -117,12 +117,14 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 		subsets:     map[mask][]mask{},
 		layout:      newLayout(&in.Machine, reserved),
 	}
-	k.selector = sync.OnceValue(func() cpualloc.Selector { return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions) })
+	k.selector = sync.OnceValue(func() cpualloc.Selector { // built on demand, because most simulations choose no CPUs
+		return cpualloc.NewTopology(k.machine).Selector(start.Release, k.cpuOptions)
+	})
 	if in.Previous != "" && in.Previous != start.Release { // an upgrade or a rollback
 		k.releaseChanged = true
 		k.containerHashChanged = hashesImageOnly.Has(in.Previous) != hashesImageOnly.Has(start.Release)
 		previousWroteRequests := in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) || writesStatus.Has(in.Previous)
-		k.statusesEmpty = !previousWroteRequests
+		k.statusesLackRequests = !previousWroteRequests
 	}
 	k.binaryReplaced = in.Since.Binary
 	k.usesAllocations = in.UsesAllocatedPods()
@@ -204,9 +206,9 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	free := &k.freeAtStart.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}
-	for i, n := range k.machine.Nodes {
-		state := st.MachineState[n.ID]
-		if state == nil || i >= maskBits {
+	for i, node := range k.machine.Nodes {
+		state := st.MachineState[node.ID]
+		if state == nil || i >= maskBits { // a mask of NUMA nodes has only maskBits bits
 			continue
 		}
 		free.groups[i] = k.maskOf(state.Cells...) // the NUMA nodes with which this node shares its assignments

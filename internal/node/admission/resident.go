@@ -88,23 +88,30 @@ func (k *Kubelet) inferSpecs(r *resident) {
 			pod.containers = append(pod.containers, k.containerOf(r, &r.Containers[i]))
 		}
 		pod.overhead = amountsOf(r.Spec.Overhead)
-		if pod.podLevel == nil {
+		if pod.podLevel == nil { // otherwise the pod-level resources have decided the QoS class
 			pod.guaranteed = pod.hasOnlyGuaranteedContainers()
 		}
 	default:
 		k.addKnownContainers(r, pod)
-		if k.needsUnrecordedHugePages(r, pod) {
-			r.specUnknown = "the node does not record how many hugepages each container has"
-		}
-		if !r.IsAllocated() && k.needsPodLevelRequests(r, pod) {
-			r.specUnknown = "its pod-level requests are not known, because " + startup.AllocatedPods + " does not list the pod"
-		}
+		r.specUnknown = describeMissingRequests(k, r, pod)
 		if r.knowsCreationTimes(pod) {
 			r.orderByCreation(pod)
 		} else {
 			r.guessOrders(pod)
 		}
 	}
+}
+
+// describeMissingRequests says which requests of pod r are needed to simulate its admission, but are recorded nowhere. It
+// returns "" if there are none. pod is a candidate spec of r.
+func describeMissingRequests(k *Kubelet, r *resident, pod *Pod) string {
+	if !r.IsAllocated() && k.needsPodLevelRequests(r, pod) {
+		return "its pod-level requests are not known, because " + startup.AllocatedPods + " does not list the pod"
+	}
+	if k.needsUnrecordedHugePages(r, pod) {
+		return "the node does not record how many hugepages each container has"
+	}
+	return ""
 }
 
 // specWithoutContainers returns a spec for pod r that says only whether it is Guaranteed, and what it requests at pod

@@ -60,7 +60,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	}
 	k.resetSimulation()
 	results := k.readmitAll(pods)
-	if k.err == nil {
+	if k.err == nil { // repeat the restart under other assumptions, which can refine the results
 		out.Placeholders = k.findMemoryPlaceholders(pods, results)
 		k.simulateUnknownMemory(pods, results)
 		k.simulateEmptyStatuses(pods, results)
@@ -143,7 +143,7 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // results come from an ordinary restart of the same pods, and are updated in place. Setting their field kept makes a
 // loss count as uncertain.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
-	if !k.statusesEmpty || !k.readsStatus {
+	if !k.statusesLackRequests || !k.readsStatus {
 		return
 	}
 	var withEmptyStatus []*resident

@@ -171,16 +171,29 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int {
 		return cmp.Or(sorted.TrueFirst(a.started, b.started), sorted.TrueFirst(a.init, b.init))
 	})
-	switch {
-	case f.memoryEntries[p.UID] != nil: // the memory entries name every container that has yet to start
-	case !w.cpuFileLost && !w.memoryFileLost: // no entry is lost, so unlisted containers do not matter
-	case p.IsAllocated(): // allocated_pods_state lists the pod, but older releases leave out its init containers
-		w.mayHaveUnlistedInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
-	default:
-		needsLostList := f.readsUnstartedAsZero && f.containerListLost
-		w.mayHaveUnlisted = needsLostList || p.AwaitsStart || f.showsUnlistedContainers(p)
+	if w.cpuFileLost || w.memoryFileLost { // unknown containers matter only if their entries may have been lost
+		w.mayHaveUnlisted, w.mayHaveUnlistedInit = f.guessUnlistedContainers(p)
 	}
 	return w
+}
+
+// guessUnlistedContainers reports whether a pod without a known spec may have containers that no state file lists. anyRole
+// is true if containers of any role may be missing, and onlyInit if only init containers may be.
+func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, onlyInit bool) {
+	if f.memoryEntries[p.UID] != nil { // the memory entries name every container that has yet to start
+		return false, false
+	}
+	if p.IsAllocated() { // allocated_pods_state lists the pod, but older releases leave out its init containers
+		onlyInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
+		return false, onlyInit
+	}
+	// If the pod was lost from allocated_pods_state, an unstarted container may leave no trace. Assume the worst in a
+	// release that cannot create the entries of such a container by itself.
+	if f.containerListLost && f.readsUnstartedAsZero {
+		return true, false
+	}
+	anyRole = p.AwaitsStart || f.showsUnlistedContainers(p)
+	return anyRole, false
 }
 
 // isDebugContainer reports whether a container seems to be an ephemeral one, as kubectl debug adds them. The signs are

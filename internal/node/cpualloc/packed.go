@@ -196,38 +196,43 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes the CPUs that are still needed from the lowest-numbered free cores that share one uncore
-// (last-level) cache. It takes nothing unless the free CPUs of those cores are exactly as many as needed.
-//
-// Newer releases (a.roundsUp) round the number of cores up, and leave out the last thread to meet an odd need. Where
-// the kubelet would divide by zero, it records a crash.
+// takePartOfUncore takes all CPUs that are still needed from the cores that share one uncore (last-level) cache. It takes
+// nothing unless the lowest-numbered free cores have exactly that many free CPUs. Where the kubelet would divide by zero,
+// it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
-	perCore := a.cpusPerCore()
-	if perCore == 0 {
+	threadsPerCore := a.cpusPerCore()
+	if threadsPerCore == 0 {
 		a.crash = ErrDivideByZero
 		a.need = 0 // so that the remaining steps take nothing
 		return
 	}
-	coresNeeded := a.need / perCore
-	if a.roundsUp {
-		coresNeeded = (a.need + perCore - 1) / perCore
+	coresNeeded := a.need / threadsPerCore
+	if a.roundsUp { // from 1.34 on, a part of a core can be taken
+		coresNeeded = (a.need + threadsPerCore - 1) / threadsPerCore
 	}
-	freeByCore := groupCPUs(a.freeIn(byUncore, uncore), byCore)
-	freeCores := cpulist.List(sorted.Keys(freeByCore))
-	chosen := freeCores[:min(coresNeeded, len(freeCores))]
-	var cpus []int
-	for _, p := range a.free {
-		if chosen.Has(p.group[byCore]) {
-			cpus = append(cpus, p.cpu)
-		}
-	}
-	hasSpareThread := a.need%2 != 0 && perCore > 1 && len(cpus) > a.need
-	if a.roundsUp && hasSpareThread {
-		cpus = cpus[:len(cpus)-1]
+	cpus := a.freeCPUsOfLowestCores(uncore, coresNeeded)
+	needIsOdd := a.need%2 != 0
+	hasSpareThread := threadsPerCore > 1 && len(cpus) > a.need
+	if a.roundsUp && needIsOdd && hasSpareThread {
+		cpus = cpus[:len(cpus)-1] // leave the last thread free
 	}
 	if len(cpus) == a.need {
 		a.takeCPUs(cpus)
 	}
+}
+
+// freeCPUsOfLowestCores returns the free CPUs of up to coreCount cores that share one uncore (last-level) cache. Of the
+// cores that have any free CPU, it picks those with the lowest IDs.
+func (a *accumulator) freeCPUsOfLowestCores(uncore, coreCount int) (cpus []int) {
+	freeByCore := groupCPUs(a.freeIn(byUncore, uncore), byCore)
+	coreIDs := cpulist.List(sorted.Keys(freeByCore))
+	chosen := coreIDs[:min(coreCount, len(coreIDs))]
+	for _, place := range a.free {
+		if chosen.Has(place.group[byCore]) {
+			cpus = append(cpus, place.cpu)
+		}
+	}
+	return cpus
 }
 
 // takeSingleCPUs takes the CPUs that are still needed one by one, as far as any are free. It goes core by core or, with

@@ -267,7 +267,7 @@ func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (
 	if m.Sockets == 0 {
 		m.Sockets = len(sockets)
 	}
-	if d.NumCores != nil {
+	if d.NumCores != nil { // despite its name, this field counts CPUs
 		m.CPUs = *d.NumCores
 	}
 	if m.Sockets < 0 || m.Sockets > MaxCPUs {

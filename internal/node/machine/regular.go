@@ -102,14 +102,15 @@ func (r regular) contradiction(nodes []describedNode) string {
 
 // validate returns an error for a count that is zero or negative, more CPUs than Linux supports, or an unknown numbering.
 func (r regular) validate() error {
-	cpus := 1
-	for _, f := range []struct {
+	counts := []struct {
 		name  string
 		value *int
 	}{
 		{"sockets", r.Sockets}, {"numaPerSocket", r.NUMAPerSocket},
 		{"coresPerNuma", r.CoresPerNUMA}, {"threadsPerCore", r.ThreadsPerCore},
-	} {
+	}
+	cpus := 1 // the product of all counts
+	for _, f := range counts {
 		n := countOrOne(f.value)
 		if n < 0 {
 			return fmt.Errorf("%s is negative: %d", f.name, n)

@@ -114,14 +114,14 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 	case err != nil:
 		s.stopUndecided(StageCPUNew, err.Error())
 		return
-	case len(reserved) != number:
+	case len(reserved) != number: // the machine has too few CPUs
 		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: amount.String(),
 			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)), capacity: words.Count(len(s.topology.CPUs), "CPU", "CPUs"),
 			Error: staticPolicyPrefix + message.TooManyCPUsReserved.With(reserved, number)})
 		return
 	}
 	s.reservedCPUs, s.reservedCPUsKnown = reserved, true
-	if !s.ended { // the kubelet gets this far
+	if !s.ended { // report the CPUs only if no earlier fault has stopped the kubelet
 		s.result.ReservedCPUs = reserved.String()
 	}
 }
@@ -203,13 +203,16 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		return &filled
 	}
 	reservedInDefault := s.reservedCPUs.Intersect(defaults)
+	refusal := ""
 	switch {
-	case s.options[cpualloc.OptionStrictReservation] && len(reservedInDefault) > 0:
-		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reservedCPUs.String(),
-			Error: message.ReservedStillShared.With(reservedInDefault, defaults)})
-	case s.config.SharesReserved() && len(reservedInDefault) < len(s.reservedCPUs):
-		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet, Machine: s.reservedCPUs.String(),
-			Error: message.ReservedNotShared.With(s.reservedCPUs, defaults)})
+	case s.options[cpualloc.OptionStrictReservation] && len(reservedInDefault) > 0: // no reserved CPU may be shared
+		refusal = message.ReservedStillShared.With(reservedInDefault, defaults)
+	case s.config.SharesReserved() && len(reservedInDefault) < len(s.reservedCPUs): // all reserved CPUs must be shared
+		refusal = message.ReservedNotShared.With(s.reservedCPUs, defaults)
+	}
+	if refusal != "" {
+		s.fail(StageCPUStart, Step{cause: finding.ReservedCPUs, Path: "defaultCpuSet", File: st.DefaultCPUSet,
+			Machine: s.reservedCPUs.String(), Error: refusal})
 	}
 	s.fail(StageCPUStart, overlapFaults(st)...)
 	s.checkCPUTotal(st, expected)

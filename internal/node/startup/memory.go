@@ -33,9 +33,11 @@ func (s *start) newMemoryManager() {
 	}
 }
 
-// checkReservedMemory fails the start if reservedMemory names an absent NUMA node, or does not add up to the node's
-// total reservation. It stores the amounts in s.reservedByNode even if the sums differ, so that the state file can
-// still be checked against them.
+// checkReservedMemory fails the start if reservedMemory names a NUMA node that the machine lacks. It also fails the start
+// if the amounts do not add up to what kubeReserved, systemReserved and evictionHard reserve together.
+//
+// It stores the amounts in s.reservedByNode even if the sums differ, so that the state file can still be checked against
+// them.
 func (s *start) checkReservedMemory() {
 	totals := amounts{}
 	for i, reservation := range s.config.ReservedMemory {

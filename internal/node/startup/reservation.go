@@ -94,9 +94,10 @@ func sumReservations(capacity amounts, parts ...amounts) amounts {
 // maxListed is the largest range of reserved CPUs that a kubelet can surely expand without running out of memory.
 const maxListed = 1 << 24
 
-// reservedSystemCPUs parses the configured set, and reports whether it is usable. It fails the start if there is no
-// topology or a CPU is not online, and leaves it undecided for a huge range. A malformed set is left to
-// checkValidation.
+// reservedSystemCPUs parses the configuration field of that name. The bool is false if the CPUs cannot be used.
+//
+// It fails the start if the machine has no topology, or if a CPU is not online. It leaves the start undecided for a huge
+// range.
 func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	text := s.config.ReservedSystemCPUs
 	if s.topology.Err != "" {
@@ -105,7 +106,7 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	}
 	ranges, err := cpulist.ParseRanges(text)
 	if err != nil {
-		return nil, false // refused by the validation
+		return nil, false // checkValidation has already failed the start for a malformed list
 	}
 	for _, r := range ranges {
 		// The kubelet expands the range before it compares it with the online CPUs.

@@ -134,11 +134,10 @@ func (s *start) run() Result {
 	withMemory := s.input.Only != kubelet.CPU && s.gateOn(GateMemoryManager)
 	wholeKubelet := s.input.Only == ""
 	s.checkConfig()
-	// check simulates a stage, or only checks its files if the simulation would rest on made-up values: the
-	// defaults in place of an unreadable configuration, or the capacity of an assumed machine.
+	// check simulates a stage. If the stage needs information that is missing, it checks only the stage's state files.
 	check := func(stage string, simulate func()) {
-		needsCapacity := stage == StageNodeAllocatable
-		if s.config.Unreadable || (needsCapacity && s.input.Gaps.Has(gap.Machine)) {
+		lacksCapacity := stage == StageNodeAllocatable && s.input.Gaps.Has(gap.Machine)
+		if s.config.Unreadable || lacksCapacity {
 			s.checkStageWithoutConfig(stage)
 		} else {
 			simulate()

@@ -44,9 +44,6 @@ func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 // PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. The sign of a loss
 // is a surplus: st counts more memory as used than its entries add up to. The result is then the Guaranteed pods that
 // allocated_pods_state lists and st does not.
-//
-// It returns nil if the surplus equals the request of one container of those pods, because an interrupted update
-// explains that.
 func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	allocated := in.IntactAllocatedState()
 	if allocated == nil {
@@ -67,7 +64,7 @@ func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 		}
 		for _, c := range resources.ContainerResources {
 			if size, _ := c.Requests[resourceMemory].Int64(); size == surplus {
-				return nil
+				return nil // nothing is lost: the kubelet was interrupted while it updated the file for this container
 			}
 		}
 		pods = append(pods, Holder{Pod: pod})

@@ -62,9 +62,11 @@ func (s *start) failAtFirst(faults []Step) {
 	}
 }
 
-// recordValidation fails the validation stage if there are any faults. The kubelet prints them all in one log line. The
-// faults in fixed come first, always in that order. Each of groups follows, in a random order within the group, because
-// the kubelet finds those faults in a map. The possible variants of the line are recorded, up to a limit.
+// recordValidation fails the validation stage if there are any faults. The kubelet prints all faults in one log line, and
+// their order can vary. So the possible variants of that line are recorded too, up to a limit.
+//
+// fixed are the faults that always come first and in the same order. groups follow them. The kubelet finds the faults of
+// a group by iterating over a map, so the order within a group is random.
 func (s *start) recordValidation(fixed []Step, groups []faultGroup) {
 	all := slices.Clone(fixed)
 	for _, group := range groups {
