@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"path"
 	"slices"
 	"time"
@@ -127,22 +126,26 @@ const (
 	Maybe When = "maybe"
 )
 
-// FlagFile returns the file in which to edit a flag such as "--reserved-cpus", or "" if no file is known. It prefers
-// the last file that sets the flag, then the file of an argument with exactly this text (a refused word need not be a
-// flag), and then the last file that sets any flag.
+// FlagFile returns the file in which to edit a flag such as "--reserved-cpus", or "" if no file is known. In order of
+// preference, that is:
+//  1. the last file that sets the flag;
+//  2. the file of an argument with exactly this text, since a word that the kubelet refuses need not be a flag;
+//  3. the last file that sets any flag.
 func (l *Layout) FlagFile(flag string) string {
-	fallback := ""
-	if i := slices.IndexFunc(l.Args, func(a Arg) bool { return a.Text == flag }); i >= 0 {
-		fallback = l.Args[i].File
-	}
+	lastFileWithFlags := ""
 	for _, f := range slices.Backward(config.SplitFlags(l.Args.Strings())) {
 		file := l.Args[f.End-1].File // the file that has the flag's value
 		if f.IsNamed(flag) && file != "" {
 			return file
 		}
-		fallback = cmp.Or(fallback, file)
+		if lastFileWithFlags == "" {
+			lastFileWithFlags = file
+		}
 	}
-	return fallback
+	if i := slices.IndexFunc(l.Args, func(a Arg) bool { return a.Text == flag }); i >= 0 && l.Args[i].File != "" {
+		return l.Args[i].File
+	}
+	return lastFileWithFlags
 }
 
 // UsesKubeadm reports whether the kubelet gets arguments from one of kubeadm's files.

@@ -125,8 +125,10 @@ func (s *Snapshot) ClaimState() *kubelet.DRAState {
 func (s *Snapshot) Claims() []dradriver.Status {
 	const file = startup.DRAManagerState
 	state := s.ClaimState()
-	if _, found := s.Files[file]; !found && !s.Directories[file] && s.Gaps.File(file) == nil {
-		state = new(kubelet.DRAState) // as the kubelet starts without the file
+	_, wasRead := s.Files[file]
+	isUnreadable := s.Directories[file] || s.Gaps.File(file) != nil
+	if !wasRead && !isUnreadable {
+		state = new(kubelet.DRAState) // the file does not exist, so the kubelet starts with no claims
 	}
 	return dradriver.Join(state, s.Drivers, s.ClaimEvidence)
 }
@@ -137,5 +139,6 @@ func (s *Snapshot) NoKubelet() bool {
 	return s.NoDir && s.Source.Main == nil && s.Kubelet.Version == "" && !s.Gaps.Has(gap.Config)
 }
 
-// IsBelowRoot reports whether the node's files were read below another directory, as with --root /host.
-func (n *Snapshot) IsBelowRoot() bool { return n.HostDir != n.Dir }
+// IsBelowRoot reports whether this process reaches the node's files at other paths than the node itself does, as with
+// --root /host.
+func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }

@@ -75,7 +75,7 @@ func FlagValue(flag, value string) string {
 		}
 		return strings.Join(all, ",")
 	}
-	fields, _ := Fields([]byte("value: " + value))
+	fields, _ := Fields([]byte("value: " + value)) // parse the value as YAML, as the only field of a document
 	var mapping map[string]json.RawMessage
 	var list []string
 	var reservations []struct {
@@ -125,7 +125,9 @@ func (l Line) BoolFlagsBefore(word string) (flags []string) {
 		return nil
 	}
 	for _, f := range l.Flags() {
-		if f.tableRow().kind == "bool" && f.Value == "" && f.End < len(l.words) && l.words[f.End] == word {
+		isBareBool := f.tableRow().kind == "bool" && f.Value == ""
+		isFollowedByWord := f.End < len(l.words) && l.words[f.End] == word
+		if isBareBool && isFollowedByWord {
 			flags = append(flags, l.words[f.Start])
 		}
 	}
@@ -144,29 +146,29 @@ type Position struct {
 	After int
 }
 
-// Positions returns each position at which the line has a word.
+// Positions returns each position at which the line has a word. A position is given relative to the last flag up to
+// there, so that a message can point to the word without quoting it.
 func (l Line) Positions(word string) (all []Position) {
-	flags := l.Flags()
-	total, seen := map[string]int{}, map[string]int{}
-	for _, f := range flags {
+	remaining := l.Flags()
+	total, seen := map[string]int{}, map[string]int{} // how often each flag occurs: in the whole line, and so far
+	for _, f := range remaining {
 		total[f.Name]++
 	}
-	var at Position
-	end := 0 // the index of the first word after the latest flag and its value
-	for i, w := range l.words {
-		if len(flags) > 0 && flags[0].Start == i {
-			name := flags[0].Name
-			at = Position{Flag: "--" + name}
-			end = flags[0].End
-			flags = flags[1:]
-			seen[name]++
-			if total[name] > 1 {
-				at.Occurrence = seen[name]
+	var position Position // of the latest flag
+	flagEnd := 0          // the index of the first word after that flag and its value
+	for i, current := range l.words {
+		if startsFlag := len(remaining) > 0 && remaining[0].Start == i; startsFlag {
+			flag := remaining[0]
+			remaining = remaining[1:]
+			seen[flag.Name]++
+			position, flagEnd = Position{Flag: "--" + flag.Name}, flag.End
+			if total[flag.Name] > 1 {
+				position.Occurrence = seen[flag.Name]
 			}
 		}
-		if w == word {
-			at.After = max(0, i+1-end)
-			all = append(all, at)
+		if current == word {
+			position.After = max(0, i+1-flagEnd) // 0 within the flag, 1 for the first word after it
+			all = append(all, position)
 		}
 	}
 	return all
@@ -178,13 +180,14 @@ func (s *Source) RuntimeEndpoint() string {
 	return endpoint
 }
 
-// StaticPodPath returns the file or directory with the manifests of static pods, or "" if it is not configured.
+// StaticPodPath returns the file or directory with the manifests of static pods, or "" if it is not configured. A
+// relative path in a configuration file starts from the directory of the main file.
 func (s *Source) StaticPodPath() string {
-	at, fromFile := s.textSetting("pod-manifest-path", "staticPodPath")
-	if fromFile && !path.IsAbs(at) && s.Main != nil {
-		return path.Join(path.Dir(s.Main.Name), at)
+	podPath, fromFile := s.textSetting("pod-manifest-path", "staticPodPath")
+	if fromFile && !path.IsAbs(podPath) && s.Main != nil {
+		return path.Join(path.Dir(s.Main.Name), podPath)
 	}
-	return at
+	return podPath
 }
 
 // HasStaticPodURL reports whether the kubelet also gets static pods over HTTP.
@@ -193,14 +196,15 @@ func (s *Source) HasStaticPodURL() bool {
 	return url != ""
 }
 
-// textSetting returns the value of a string setting: that of its flag, named without dashes, or else that of its field
-// in the last file that has one. The value is "" if neither is set.
+// textSetting returns the value of a string setting, which has both a flag (named without dashes) and a field. The flag
+// wins, and otherwise the last file that sets the field. fromFile says that the value came from a file. The value is ""
+// if nothing sets it.
 func (s *Source) textSetting(flag, field string) (value string, fromFile bool) {
 	if value, given := LastValue(s.Line.words, flag); given {
 		return value, false
 	}
 	for _, f := range slices.Backward(s.Files()) {
-		if !strings.Contains(string(f.Bytes), field) {
+		if !strings.Contains(string(f.Bytes), field) { // to save decoding the file
 			continue
 		}
 		fields, _ := Fields(f.Bytes) // none, if the file is malformed

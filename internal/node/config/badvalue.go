@@ -19,70 +19,89 @@ type valueError struct {
 
 func (e valueError) Unwrap() error { return e.error }
 
-// withBadValue wraps err, the kubelet's error for a JSON document, in a valueError if a single value causes it. The
-// decoders' errors never name the key of a map, and for a duration they do not even name the field. So it finds the
-// value by decoding each one separately.
+// withBadValue wraps err, the kubelet's error for a JSON document, in a valueError that names the single value which
+// causes it. If there is no such value, it returns err unchanged. unmarshal is the decoder that has failed.
+//
+// The decoders' errors never name the key of a map, and for a duration they do not even name the field.
 func (l *loader) withBadValue(err error, doc []byte, unmarshal func([]byte, any) error) error {
-	// errorOf returns the error for a document that has nothing but value at path, or "" if that decodes.
-	errorOf := func(path []string, value any) string {
-		if len(path) > 0 {
-			value = change{path, value}.asPatch()
-		}
-		blob, err := json.Marshal(value)
-		if err == nil {
-			err = unmarshal(blob, reflect.New(configType(l.release)).Interface())
-		}
-		if err == nil {
-			return ""
-		}
-		return err.Error()
-	}
-	var path []string
-	value := json.RawMessage(doc)
-	docError := errorOf(nil, value)
-	// Descend into the member that causes the same error by itself, for as long as there is one.
-	for docError != "" {
-		var members map[string]json.RawMessage
-		takesObject := errorOf(path, struct{}{}) == ""
-		if !takesObject || json.Unmarshal(value, &members) != nil {
-			break
-		}
-		keys := sorted.Keys(members)
-		i := slices.IndexFunc(keys, func(key string) bool { return errorOf(append(slices.Clip(path), key), members[key]) == docError })
-		if i < 0 {
-			break
-		}
-		path = append(path, keys[i])
-		value = members[keys[i]]
-	}
+	decoder := trialDecoder{configType: configType(l.release), unmarshal: unmarshal}
+	path, value := decoder.findBadValue(doc)
 	if path == nil {
 		return err
 	}
 	bad := valueError{path: path, error: err}
-	if retyped := l.retyped(path, value); retyped != nil && errorOf(path, retyped) == "" {
-		bad.better = string(retyped)
+	// If only the value's quotes are wrong, suggest the correction.
+	if corrected := l.retyped(path, value); corrected != nil && decoder.errorOf(path, corrected) == "" {
+		bad.better = string(corrected)
 	}
 	return bad
+}
+
+// A trialDecoder decodes parts of a configuration on their own, to find the part that a kubelet refuses.
+type trialDecoder struct {
+	configType reflect.Type
+	unmarshal  func([]byte, any) error
+}
+
+// findBadValue returns the innermost value in doc that causes the same decoding error as the whole document, and the
+// keys that lead to it. path is nil if no single member does.
+func (d trialDecoder) findBadValue(doc []byte) (path []string, value json.RawMessage) {
+	value = doc
+	docError := d.errorOf(path, value)
+	if docError == "" {
+		return nil, value
+	}
+	for {
+		var members map[string]json.RawMessage
+		takesObject := d.errorOf(path, struct{}{}) == ""
+		if !takesObject || json.Unmarshal(value, &members) != nil {
+			return path, value
+		}
+		causesError := func(key string) bool { return d.errorOf(append(slices.Clip(path), key), members[key]) == docError }
+		keys := sorted.Keys(members)
+		i := slices.IndexFunc(keys, causesError)
+		if i < 0 {
+			return path, value
+		}
+		path, value = append(path, keys[i]), members[keys[i]]
+	}
+}
+
+// errorOf returns the text of the error for a document that has nothing but value at path, or "" if that document
+// decodes. With an empty path, value is the whole document.
+func (d trialDecoder) errorOf(path []string, value any) string {
+	if len(path) > 0 {
+		value = change{path: path, value: value}.asPatch()
+	}
+	blob, err := json.Marshal(value)
+	if err == nil {
+		err = d.unmarshal(blob, reflect.New(d.configType).Interface())
+	}
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }
 
 // numberOrBool matches a JSON number or boolean, with or without quotes.
 var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 
-// retyped returns value with its quoting corrected, if it is a number or a boolean: with quotes if the field at path takes a
-// string, and otherwise without. It returns nil for any other value. It also returns nil for a field of free text, because ckpt
-// sees only a masked form of such a value.
+// retyped returns a number or a boolean with its quoting corrected for the field at path: with quotes if the field
+// takes a string, and otherwise without. It returns nil for any other value.
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
-	m := numberOrBool.FindSubmatch(value)
+	groups := numberOrBool.FindSubmatch(value)
+	// Other values, such as free text, may be secret. ckpt sees only a masked form of them, which it must not suggest.
 	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || FieldContent(path[0]) == Settings
-	if m == nil || !isUnmasked {
+	if groups == nil || !isUnmasked {
 		return nil
 	}
-	c, err := parseChange(field, string(m[1]), knownSettings([]string{l.release}))
+	unquoted := string(groups[1])
+	parsed, err := parseChange(field, unquoted, knownSettings([]string{l.release})) // it gives the value the field's type
 	if err != nil {
 		return nil
 	}
-	retyped, _ := json.Marshal(c.value) // nil if it fails
+	retyped, _ := json.Marshal(parsed.value) // nil if it fails
 	return retyped
 }
 

@@ -34,7 +34,7 @@ func invalidAmountIn(doc []byte) error {
 	var fields struct {
 		ReservedMemory []struct{ Limits map[string]string }
 	}
-	json.Unmarshal(doc, &fields) // it leaves numbers empty, and goes on
+	json.Unmarshal(doc, &fields) // the error does not matter: a limit that is a number stays "", and the rest is decoded
 	for i, reservation := range fields.ReservedMemory {
 		for name, text := range sorted.All(reservation.Limits) {
 			if _, err := quantity.ParseTyped(text); err != nil && text != "" {

@@ -31,7 +31,7 @@ func (e Effective) ReservedCgroups() (all []ReservedCgroup) {
 
 // Enforcements returns the items of enforceNodeAllocatable.
 func (e Effective) Enforcements() (items []string) {
-	for _, item := range (setting{Effective: &e}).of(enforce).items() {
+	for _, item := range e.setting(enforce).items() {
 		if text, isText := item.(string); isText {
 			items = append(items, text)
 		}
@@ -39,9 +39,11 @@ func (e Effective) Enforcements() (items []string) {
 	return items
 }
 
-// CgroupDriver returns the configured driver. isFinal is false if the container runtime can choose another one.
+// CgroupDriver returns the configured cgroup driver. isFinal is false if the kubelet asks the container runtime for the
+// driver, and so may use another one.
 func (e Effective) CgroupDriver() (driver string, isFinal bool) {
 	const gate = "KubeletCgroupDriverFromCRI"
 	asksRuntime := e.GateOn(gate) || !KnowsGate(e.Release, gate) // a gate is removed once it is always on
-	return cmp.Or(setting{Effective: &e}.of("cgroupDriver").text(), "cgroupfs"), !asksRuntime
+	driver = cmp.Or(e.setting("cgroupDriver").text(), "cgroupfs")
+	return driver, !asksRuntime
 }

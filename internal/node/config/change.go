@@ -48,7 +48,7 @@ func (s *Source) Change(setting string, releases []string) error {
 func parseChange(name, text string, goTypeOf map[string]string) (change, error) {
 	path := strings.Split(name, ".")
 	goType := goTypeOf[name]
-	if goType == "" {
+	if goType == "" { // it is no field, but it may be a key of a field that is a map
 		elemType, isMap := strings.CutPrefix(goTypeOf[path[0]], "map[string]")
 		if !isMap {
 			return change{}, unknownNameError(name, goTypeOf)
@@ -57,10 +57,11 @@ func parseChange(name, text string, goTypeOf map[string]string) (change, error) 
 		goType = elemType
 	}
 	value, err := parseValue(text, goType)
-	return change{path, value}, err
+	return change{path: path, value: value}, err
 }
 
-// asPatch returns the change as a JSON merge patch.
+// asPatch returns the change as a JSON merge patch: its value, nested in one object for each key of its path. The path
+// must not be empty.
 func (c change) asPatch() map[string]any {
 	patch := c.value
 	for _, key := range slices.Backward(c.path) {
@@ -86,12 +87,14 @@ func knownSettings(releases []string) map[string]string {
 	return known
 }
 
-// parseValue reads the value of a change to a field of type goType; nil for null.
+// parseValue converts text, as an operator types it, to a JSON value for a field of the type goType. "null" gives nil,
+// which removes the field. Text that fits no other rule stays a string.
 func parseValue(text, goType string) (any, error) {
+	isListObjectOrQuoted := text != "" && strings.Contains(`[{"`, text[:1])
 	switch {
 	case text == "null":
 		return nil, nil
-	case text != "" && strings.Contains(`[{"`, text[:1]):
+	case isListObjectOrQuoted:
 		var value any
 		if doc, err := toJSON([]byte(text)); err != nil || json.Unmarshal(doc, &value) != nil {
 			return nil, fmt.Errorf("%.64q is not JSON", text)
@@ -111,21 +114,24 @@ func parseValue(text, goType string) (any, error) {
 
 func isNumberType(goType string) bool { return strings.Contains(goType, "int") || goType == "float64" }
 
-// Literal returns value as it must be written in YAML for the named field: in quotes if the field is a string and
-// YAML would read a number or the like.
+// Literal returns value as it must be written in YAML for the named field. It adds quotes if the field takes a string,
+// and YAML would read the bare value as a number, a boolean or null.
 func (*Source) Literal(name, value string) string {
-	isText := strings.HasSuffix(fieldOf(name).kind, "string")
-	const delimiters = `"[{` // these start all JSON values but numbers, booleans and null
-	if doc, err := toJSON([]byte(value)); isText && err == nil && !strings.Contains(delimiters, string(doc[:1])) {
-		return strconv.Quote(value)
+	takesString := strings.HasSuffix(fieldOf(name).kind, "string")
+	doc, err := toJSON([]byte(value))
+	if !takesString || err != nil {
+		return value
 	}
-	return value
+	if isStringListOrObject := strings.Contains(`"[{`, string(doc[:1])); isStringListOrObject {
+		return value
+	}
+	return strconv.Quote(value)
 }
 
 // unknownNameError returns the error for an unknown field or flag, with the nearest name if one is near.
 func unknownNameError(name string, known map[string]string) error {
 	if field, _, _ := strings.Cut(name, "."); known[field] == "" {
-		name = field
+		name = field // the part before the dot is wrong already, so report only that
 	}
 	if near := NearestName(name, sorted.Keys(known)); near != "" {
 		return fmt.Errorf("the kubelet has no field or flag %.64q; the closest name is %s", name, near)
@@ -133,23 +139,24 @@ func unknownNameError(name string, known map[string]string) error {
 	return fmt.Errorf("the kubelet has no field or flag %.64q", name)
 }
 
-// NearestName returns the known name with the smallest edit distance to name, ignoring case; "" if that exceeds a
-// third of its length.
-func NearestName(name string, known []string) (near string) {
-	least := len(name)/3 + 1
-	for _, k := range known {
-		// The distance is at least the difference in length, so k cannot be nearer.
-		if len(name)-len(k) >= least {
+// NearestName returns the known name with the smallest edit distance to name, ignoring case. It returns "" if even that
+// distance is more than a third of the length of name.
+func NearestName(name string, known []string) (nearest string) {
+	distanceToBeat := len(name)/3 + 1
+	for _, candidate := range known {
+		// The distance is at least the difference in length, so a much shorter candidate cannot be nearer.
+		if len(name)-len(candidate) >= distanceToBeat {
 			continue
 		}
-		if d := words.Distance(strings.ToLower(name), strings.ToLower(k)); d < least {
-			near, least = k, d
+		if distance := words.Distance(strings.ToLower(name), strings.ToLower(candidate)); distance < distanceToBeat {
+			nearest, distanceToBeat = candidate, distance
 		}
 	}
-	return near
+	return nearest
 }
 
-// applyFlags overrides the fields of the files with the values of flags.
+// applyFlags overrides the fields that the files have set with the values of flags, which are by name. Flags whose
+// field does not matter to ckpt are skipped.
 func (l *loader) applyFlags(flags map[string]any) error {
 	tree, err := l.config.jsonTree()
 	if err != nil {
@@ -157,13 +164,14 @@ func (l *loader) applyFlags(flags map[string]any) error {
 	}
 	for _, row := range flagTable() {
 		value, given := flags[row.name]
-		switch {
-		case !given || row.field == "":
-		case row.name == "feature-gates":
-			tree[row.field] = mergeMaps(l.config.FeatureGates, l.gates)
-		default:
-			change{strings.Split(row.field, "."), value}.applyTo(tree)
+		if !given || row.field == "" {
+			continue
 		}
+		if row.name == "feature-gates" { // this flag adds to the gates of the files instead of replacing them
+			tree[row.field] = mergeMaps(l.config.FeatureGates, l.flagGates)
+			continue
+		}
+		change{path: strings.Split(row.field, "."), value: value}.applyTo(tree)
 	}
 	return l.decodeLayers(tree)
 }
@@ -177,11 +185,13 @@ func (c change) applyTo(tree map[string]any) {
 	mergePatch(tree, c.asPatch())
 }
 
-// splitChanges separates the changes that an operator would make in the main file from the changes to fields that a
-// drop-in or a flag sets. The first group is applied before the defaults are filled in, as if it were in the file.
+// splitChanges divides the source's changes by where an operator would make them. ofMain are those that belong in the
+// main file, and are applied before its defaults are filled in. others are the rest, such as changes of fields that a
+// drop-in or a flag sets.
 func (s *Source) splitChanges() (ofMain, others []change) {
 	for _, c := range s.changes {
 		mainDecidesField := s.Main != nil && s.Place(c.path[0]) == (Place{File: s.Main.Name})
+		// A flag may set just one key or subfield of that field.
 		if mainDecidesField && s.Place(strings.Join(c.path, ".")).Flag == "" {
 			ofMain = append(ofMain, c)
 		} else {

@@ -52,9 +52,9 @@ type Unchecked struct {
 	Class Class
 }
 
-// UncheckedChanges returns the settings that may do harm in a way that ckpt does not simulate. Each of settings is FIELD=VALUE,
-// and before and after are the configurations without and with them. The two are compared, so that each switched feature gate,
-// each raised eviction threshold and each raised storage reservation is listed separately.
+// UncheckedChanges returns the changed settings that may do harm in a way that ckpt does not simulate. Each of settings
+// is FIELD=VALUE, and before and after are the configurations without and with them. For fields that are maps, it
+// compares the two, and lists only the gates that are switched and the thresholds or storage reservations that rise.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
@@ -85,7 +85,9 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 // leaves out gates that the release lacks or has locked.
 func UncheckedGates(release string, gates map[string]bool) (all []Unchecked) {
 	for _, gate := range sorted.Keys(gates) {
-		if state, has := gateOf(release, gate); has && !state.locked && state.class.Risk() != "" {
+		state, exists := gateOf(release, gate)
+		canBeSwitched := exists && !state.locked
+		if canBeSwitched && state.class.Risk() != "" {
 			all = append(all, Unchecked{"featureGates." + gate, state.class})
 		}
 	}
@@ -119,14 +121,15 @@ func switchedGates(before, after Effective) []Unchecked {
 	return UncheckedGates(after.Release, gates)
 }
 
-// risingThresholds returns the hard eviction thresholds that are new in after, or may be higher. How much the node has
-// free is not known, so they may evict pods. Memory is left out, because its use is known.
+// risingThresholds returns the hard eviction thresholds that are new in after, or may be higher than before. They may
+// make the kubelet evict pods, and ckpt cannot check that, because it does not know how much is free. The threshold for
+// memory is left out, because ckpt does check it.
 func risingThresholds(before, after Effective) (all []Unchecked) {
 	if before.IgnoreEvictionThreshold && !after.IgnoreEvictionThreshold {
 		before.EvictionHard = nil // they were ignored, so every threshold counts as new
 	}
-	for signal, is := range sorted.All(after.EvictionHard) {
-		if signal != memorySignal && !IsThresholdOff(is) && !isAtMost(is, before.EvictionHard[signal]) {
+	for signal, threshold := range sorted.All(after.EvictionHard) {
+		if signal != memorySignal && !IsThresholdOff(threshold) && !isAtMost(threshold, before.EvictionHard[signal]) {
 			all = append(all, Unchecked{"evictionHard." + signal, RiskEviction})
 		}
 	}
@@ -160,6 +163,7 @@ func isAtMost(threshold, limit string) bool {
 
 const storage = "ephemeral-storage"
 
+// reservedStorage returns the ephemeral storage of kubeReserved and systemReserved together.
 func reservedStorage(e Effective) quantity.Quantity {
 	kube, _ := quantity.Parse(e.KubeReserved[storage]) // zero if it is not set
 	system, _ := quantity.Parse(e.SystemReserved[storage])

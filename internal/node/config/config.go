@@ -56,8 +56,8 @@ type Config struct {
 	// fields has every field that files and flags set, as decoded from JSON. labels is the value of --node-labels.
 	fields map[string]any
 	labels string
-	// read returns the configuration for one release. If it is nil, all releases use these fields.
-	read func(release string) Config
+	// loadFor returns the configuration for one release. If it is nil, all releases use these fields.
+	loadFor func(release string) Config
 }
 
 // MemoryReservation keeps memory of one NUMA node for the system.
@@ -100,25 +100,27 @@ type Fault struct {
 // In returns the configuration as the kubelet of a release loads it. Defaults, known fields and refusals differ between
 // releases.
 func (c Config) In(release string) Config {
-	if c.read != nil {
-		return c.read(release)
+	if c.loadFor != nil {
+		return c.loadFor(release)
 	}
+	// The configuration was built in code, and has no files or flags to load again.
 	l := loader{release: release, config: c}
 	l.completeFields()
 	return l.config
 }
 
-// PodLimit returns maxPods. It is 0 only if a flag says so: in a file, 0 stands for the default.
+// PodLimit returns maxPods, or its default if it is not set. The result is 0 only if a flag says so, because a 0 in a
+// file stands for the default.
 func (c *Config) PodLimit() int32 {
 	const byDefault = 110
-	if c.fields["maxPods"] != nil {
+	if isSet := c.fields["maxPods"] != nil; isSet { // a 0 from a file was removed from fields during loading
 		return c.MaxPods
 	}
 	return cmp.Or(c.MaxPods, byDefault)
 }
 
-// dropZeros removes each of the fields whose value is zero, if the kubelet replaces a zero in that field with the
-// default.
+// dropZeros unsets each of the named fields that has a zero value, so that its default applies. It does so only for the
+// fields in which a kubelet treats zero as unset, which zeroIsDefault lists.
 func (c *Config) dropZeros(fields ...string) {
 	for _, field := range fields {
 		group, name := groupOf(c.fields, field)

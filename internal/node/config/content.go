@@ -47,18 +47,21 @@ var (
 	scalarTypes = []string{"bool", "int32", "int64", "uint32", "float64", "resource.QuantityValue", "v1.Duration"}
 )
 
-// Content returns what sort of value the flag takes, such as a path or free text.
+// Content returns what sort of value the flag takes, such as a path or free text. That decides whether the value may be
+// a secret.
 func (f Flag) Content() Content {
-	switch row := f.tableRow(); {
-	case row.name == "":
+	row := f.tableRow()
+	fieldContent := FieldContent(row.field) // of the field that the flag sets; it can be more exact than the flag's kind
+	switch {
+	case row.name == "": // no known release has the flag
 		return Foreign
 	case slices.Contains(pathFlags, row.name):
 		return Path
 	case row.name == "hostname-override":
 		return HostName
-	case slices.Contains(scalarKinds, row.kind), FieldContent(row.field) == Scalar:
+	case slices.Contains(scalarKinds, row.kind), fieldContent == Scalar:
 		return Scalar
-	case slices.Contains(textKinds, row.kind) && fieldContents()[strings.ToLower(row.field)] != Settings:
+	case slices.Contains(textKinds, row.kind) && fieldContent != Settings:
 		return FreeText
 	}
 	return Settings
@@ -74,7 +77,8 @@ func (f Flag) IsTyped() bool {
 
 // Parses reports whether the flag's value has the syntax that the kubelet demands.
 func (f Flag) Parses() bool {
-	return (&flagValue{row: f.tableRow(), values: map[string]any{}}).Set(f.Value) == nil
+	parser := flagValue{row: f.tableRow(), values: map[string]any{}}
+	return parser.Set(f.Value) == nil
 }
 
 // IsInvalidName reports whether path is the key or the value of a taint in registerWithTaints, and text is not a valid name for

@@ -19,7 +19,7 @@ func CheckSize(files ...File) error {
 	total := 0
 	for _, f := range files {
 		size := len(f.Bytes)
-		if size <= MaxSize {
+		if size <= MaxSize { // a larger file is refused without being parsed
 			var err error
 			size, err = yamldoc.ExpandedSize(f.Bytes)
 			if err != nil {
@@ -54,7 +54,8 @@ var conversions struct {
 
 // convert converts a YAML document to JSON, or returns the cached result. A JSON document is returned as it is.
 func convert(doc []byte) conversion {
-	const cacheSize, entryCost = 6 * MaxSize, 128 // one node's files and their JSON fit
+	const cacheSize = 6 * MaxSize // in bytes; one node's files and their JSON fit
+	const entryCost = 128         // the bytes that an entry takes besides its texts
 	if yamldoc.IsJSON(doc) {
 		return conversion{json: doc}
 	}
@@ -65,10 +66,10 @@ func convert(doc []byte) conversion {
 		return c
 	}
 	c.json, c.err = yamldoc.ToJSON(doc)
-	if c.err == nil {
+	if c.err == nil { // only the strict conversion reports duplicate keys
 		_, c.duplicates = yaml.YAMLToJSONStrict(doc)
 	}
-	if conversions.byDocument == nil || conversions.bytes > cacheSize {
+	if conversions.byDocument == nil || conversions.bytes > cacheSize { // a full cache starts again empty
 		conversions.byDocument, conversions.bytes = map[string]conversion{}, 0
 	}
 	conversions.byDocument[string(doc)] = c

@@ -49,52 +49,71 @@ func (l *loader) decodeLayers(layers ...any) error {
 	return l.storeFields(into)
 }
 
-// storeFields replaces the loader's configuration with the fields of decoded, a whole KubeletConfiguration, and keeps
-// its refusals, strict errors, kind and version.
+// storeFields replaces the fields of the loader's configuration with those of decoded, a whole KubeletConfiguration.
+// The refusals, strict errors, kind and version that were recorded so far are kept.
 func (l *loader) storeFields(decoded any) error {
 	blob, err := json.Marshal(decoded)
 	if err != nil {
 		return err
 	}
 	next := Config{Refusals: l.config.Refusals, Strict: l.config.Strict, Kind: l.config.Kind, APIVersion: l.config.APIVersion}
+	// Config has typed fields for what ckpt simulates, and a generic map with every field.
 	typedErr := oldjson.Unmarshal(blob, &next)
-	fieldsErr := addMembers(&next.fields, blob)
+	genericErr := addMembers(&next.fields, blob)
 	l.config = next
-	return errors.Join(typedErr, fieldsErr)
+	return errors.Join(typedErr, genericErr)
 }
 
-// withKubeletTypeNames rewrites a decoding error to name the Go types as a kubelet does.
+// withKubeletTypeNames rewrites a JSON type error so that it names the Go types as a kubelet does. The decoder knows
+// only the anonymous types that ckpt builds at run time. Other errors are returned unchanged.
 func withKubeletTypeNames(err error) error {
-	te, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return err
 	}
-	if te.Field == "" {
-		return fmt.Errorf("json: cannot unmarshal %s into Go value of type v1beta1.KubeletConfiguration", te.Value)
+	if typeErr.Field == "" { // the document itself is not an object
+		return fmt.Errorf("json: cannot unmarshal %s into Go value of type v1beta1.KubeletConfiguration", typeErr.Value)
 	}
-	// The decoder knows only the types that structOf has built. fields.txt has the kubelet's names for the field's type and its
-	// struct.
-	goType := te.Type.String()
+	return fmt.Errorf("json: cannot unmarshal %s into Go struct field %s.%s of type %s",
+		typeErr.Value, kubeletStructName(typeErr.Field), typeErr.Field, kubeletTypeName(typeErr.Field, typeErr.Type))
+}
+
+// kubeletStructName returns the name, without its package, of the kubelet's Go struct that has a field such as
+// "logging.format".
+func kubeletStructName(field string) string {
 	parent := ""
-	if dot := strings.LastIndexByte(te.Field, '.'); dot >= 0 {
-		parent = te.Field[:dot]
+	if dot := strings.LastIndexByte(field, '.'); dot >= 0 {
+		parent = field[:dot]
 	}
-	structType := "KubeletConfiguration"
+	structName := "KubeletConfiguration"
 	for _, f := range fieldTable() {
-		basic, name, isNamed := strings.Cut(f.kind, ":")
-		switch {
-		case f.name == parent:
-			structType = basic[strings.LastIndexByte(basic, '.')+1:]
-		case f.name != te.Field: // a row of another field
-		case isNamed:
-			goType = name
-		case te.Type.Kind() == reflect.Struct: // also an element of a list
-			goType = strings.TrimPrefix(basic, "[]")
-		case strings.ContainsAny(goType, ".{"): // a type of this program
-			goType = basic
+		if f.name == parent {
+			qualified, _, _ := strings.Cut(f.kind, ":") // such as v1beta1.KubeletAuthentication
+			structName = qualified[strings.LastIndexByte(qualified, '.')+1:]
 		}
 	}
-	return fmt.Errorf("json: cannot unmarshal %s into Go struct field %s.%s of type %s", te.Value, structType, te.Field, goType)
+	return structName
+}
+
+// kubeletTypeName returns the kubelet's name for ownType, the Go type into which ckpt failed to decode a value of a field.
+func kubeletTypeName(field string, ownType reflect.Type) string {
+	name := ownType.String()
+	for _, f := range fieldTable() {
+		if f.name != field {
+			continue
+		}
+		// The table has either TYPE, or TYPE:NAME if the kubelet gives a basic type a name of its own.
+		tableType, ownName, hasOwnName := strings.Cut(f.kind, ":")
+		switch {
+		case hasOwnName:
+			name = ownName
+		case ownType.Kind() == reflect.Struct: // the field may be a list of such structs
+			name = strings.TrimPrefix(tableType, "[]")
+		case strings.ContainsAny(name, ".{"): // not a built-in type, so the name is ckpt's and not the kubelet's
+			name = tableType
+		}
+	}
+	return name
 }
 
 // typeMeta is the kind and version that a document declares. The struct is spelled as in
@@ -121,31 +140,35 @@ const apiVersion, kind = "kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"
 // checkKind returns the kubelet's error unless the JSON document doc declares itself a KubeletConfiguration. original
 // is the file before its conversion to JSON, which some errors quote.
 func (l *loader) checkKind(doc, original []byte) error {
-	switch is, err := readKind(doc); {
+	declared, err := readKind(doc)
+	switch {
 	case err != nil:
 		return err
-	case is.Kind == "":
+	case declared.Kind == "":
 		return missingKindError("Kind", original)
-	case is.APIVersion == "":
+	case declared.APIVersion == "":
 		return missingKindError("apiVersion", original)
-	case is.Kind != kind || is.APIVersion != apiVersion:
-		for _, at := range kindLines {
-			if at.Has(l.release) {
-				return fmt.Errorf("no kind %q is registered for version %q in scheme \"pkg/runtime/scheme.go:%d\"", is.Kind, is.APIVersion, at.line)
-			}
+	case declared.Kind == kind && declared.APIVersion == apiVersion:
+		return nil
+	}
+	// The kubelet's error includes a line number of its own source, which depends on the release.
+	for _, source := range kindLines {
+		if source.Has(l.release) {
+			return fmt.Errorf("no kind %q is registered for version %q in scheme \"pkg/runtime/scheme.go:%d\"",
+				declared.Kind, declared.APIVersion, source.line)
 		}
 	}
 	return nil
 }
 
-// missingKindError returns the kubelet's error for a document that lacks "Kind" or "apiVersion", whichever missing
-// names. The error quotes the document, but only the start of a long one.
+// missingKindError returns the kubelet's error for a document that lacks a field. missing is "Kind" or "apiVersion".
+// The kubelet quotes the whole document, but this quotes only the start of a long one.
 func missingKindError(missing string, doc []byte) error {
-	const most = 16 << 10
-	text := fmt.Sprintf("Object '%s' is missing in '%s", missing, doc[:min(len(doc), most)])
+	const maxQuoted = 16 << 10
+	text := fmt.Sprintf("Object '%s' is missing in '%s", missing, doc[:min(len(doc), maxQuoted)])
 	err := errors.New(text + "'")
-	if len(doc) > most {
-		err = rewordedError{errors.New(text + "…'")}
+	if len(doc) > maxQuoted {
+		err = rewordedError{errors.New(text + "…'")} // no longer the kubelet's exact text
 	}
 	return valueError{path: []string{"kind"}, error: err}
 }

@@ -15,51 +15,73 @@ import (
 )
 
 // mergeDropIns merges the drop-in files of the directory dir into the loader's configuration, in order, as
-// mergeKubeletConfigurations in cmd/kubelet/app/server.go does.
+// mergeKubeletConfigurations in cmd/kubelet/app/server.go does. How the kubelet merges them depends on its release.
 func (l *loader) mergeDropIns(dir *File, dropIns []File) error {
-	walkError := func(err error) error {
-		return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)
-	}
 	if dir.Err != "" {
-		return walkError(fileError{*dir, errors.New(dir.Err)})
+		return walkError(dir, fileError{*dir, errors.New(dir.Err)})
 	}
-	// With asMergePatch, the drop-ins patch the configuration itself. Otherwise they are merged with each other, and the result is
-	// decoded on top of the configuration.
-	asMergePatch := mergesByName.Has(l.release)
 	fields, err := l.config.jsonTree()
 	if err != nil {
 		return err
 	}
+	if usesMergePatches.Has(l.release) {
+		return l.patchWithDropIns(fields, dir, dropIns)
+	}
+	return l.overlayWithDropIns(fields, dir, dropIns)
+}
+
+// patchWithDropIns applies each drop-in of the directory dir as a JSON merge patch to fields, the configuration so far,
+// as newer kubelets do. The result, with its defaults filled in again, becomes the loader's configuration.
+func (l *loader) patchWithDropIns(fields map[string]any, dir *File, dropIns []File) error {
+	maps.DeleteFunc(fields, func(_ string, value any) bool { return isEmpty(value) }) // the kubelet's conversion drops empty fields
+	const mustSayKind = true
+	if err := mergeFiles(fields, dropIns, mustSayKind); err != nil {
+		return walkError(dir, err)
+	}
+	if err := l.decodeLayers(fields); err != nil {
+		return fmt.Errorf(badMergedConfig+"%w", l.withBadDropIn(err, fields, dropIns))
+	}
+	l.config.dropZeros(zeroIsDefault...)
+	l.setDefaults()
+	return nil
+}
+
+// overlayWithDropIns merges the drop-ins of the directory dir with each other, and decodes the result on top of fields,
+// the configuration so far, as older kubelets do. That becomes the loader's configuration.
+func (l *loader) overlayWithDropIns(fields map[string]any, dir *File, dropIns []File) error {
 	merged := map[string]any{}
-	if asMergePatch {
-		merged = fields
-		maps.DeleteFunc(merged, func(_ string, value any) bool { return isEmpty(value) }) // the kubelet's conversion drops empty fields
+	const mustSayKind = false
+	if err := mergeFiles(merged, dropIns, mustSayKind); err != nil {
+		return walkError(dir, err)
 	}
-	for _, f := range dropIns {
-		patch, err := f.readDropIn(asMergePatch)
-		if err != nil {
-			return walkError(fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f, err}))
-		}
-		mergePatch(merged, patch)
-	}
-	if asMergePatch {
-		err = l.decodeLayers(merged)
-	} else {
-		err = l.decodeLayers(fields, merged)
-		l.config.Kind, _ = merged["kind"].(string)
-		l.config.APIVersion, _ = merged["apiVersion"].(string)
-	}
+	err := l.decodeLayers(fields, merged)
+	l.config.Kind, _ = merged["kind"].(string)
+	l.config.APIVersion, _ = merged["apiVersion"].(string)
 	if err != nil {
-		if !asMergePatch { // the kubelet's error uses the Go names of the fields
-			err = rewordedError{err}
-		}
-		return fmt.Errorf("failed to unmarshal merged JSON into kubelet configuration: %w", l.withBadDropIn(err, merged, dropIns))
-	}
-	if asMergePatch {
-		l.config.dropZeros(zeroIsDefault...)
-		l.setDefaults()
+		reworded := rewordedError{err} // the kubelet's own error uses the Go names of the fields
+		return fmt.Errorf(badMergedConfig+"%w", l.withBadDropIn(reworded, merged, dropIns))
 	}
 	return nil
+}
+
+const badMergedConfig = "failed to unmarshal merged JSON into kubelet configuration: "
+
+// mergeFiles applies each drop-in to tree as a JSON merge patch, in order. It returns the kubelet's error for the first
+// file that cannot be loaded. With mustSayKind, each file has to declare itself a KubeletConfiguration.
+func mergeFiles(tree map[string]any, dropIns []File, mustSayKind bool) error {
+	for _, f := range dropIns {
+		patch, err := f.readDropIn(mustSayKind)
+		if err != nil {
+			return fmt.Errorf("failed to load kubelet dropin file, path: %s, %w", f.Name, fileError{f, err})
+		}
+		mergePatch(tree, patch)
+	}
+	return nil
+}
+
+// walkError wraps err as the kubelet does for any failure in reading dir, its directory of drop-ins.
+func walkError(dir *File, err error) error {
+	return fmt.Errorf("failed to walk through kubelet dropin directory %q: %w", dir.Name, err)
 }
 
 // isEmpty reports whether a JSON value is null, or an empty text, list or object.
@@ -77,15 +99,17 @@ func isEmpty(value any) bool {
 	return false
 }
 
-// withBadDropIn adds to err, the error of decoding the merged configuration, the value that causes it and the last
-// drop-in that sets that value.
+// withBadDropIn wraps err, the error of decoding the merged configuration, so that it names the value that causes it
+// and the last drop-in that sets that value. It returns err unchanged if either is not found.
 func (l *loader) withBadDropIn(err error, merged map[string]any, dropIns []File) error {
 	doc, _ := json.Marshal(merged) // it was decoded from JSON
-	if bad, found := errors.AsType[valueError](l.withBadValue(err, doc, oldjson.Unmarshal)); found {
-		for _, f := range slices.Backward(dropIns) {
-			if f.hasValueAt(bad.path) {
-				return fileError{f, bad}
-			}
+	bad, found := errors.AsType[valueError](l.withBadValue(err, doc, oldjson.Unmarshal))
+	if !found {
+		return err
+	}
+	for _, f := range slices.Backward(dropIns) {
+		if f.hasValueAt(bad.path) {
+			return fileError{f, bad}
 		}
 	}
 	return err
@@ -99,7 +123,7 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	}
 	doc, err := toJSON(f.Bytes)
 	if err == nil {
-		_, err = readKind(doc)
+		_, err = readKind(doc) // only for its errors, which the kubelet reports first
 	}
 	var duplicates []error
 	if err == nil {
@@ -117,7 +141,7 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	case len(duplicates) > 0:
 		return nil, fmt.Errorf("error: %w", StrictError(duplicates))
 	case mustSayKind && (fileKind != kind || version != apiVersion):
-		if !strings.Contains(version, "/") {
+		if !strings.Contains(version, "/") { // the kubelet prints GROUP/VERSION even if the group is empty
 			version = "/" + version
 		}
 		return nil, fmt.Errorf("unknown apiVersion/kind: %s, Kind=%s", version, fileKind)

@@ -22,10 +22,8 @@ type Edit struct {
 func SourceOf(c Config) Source { return Source{fields: &c} }
 
 // Edited returns a copy of the source in which each edit is made at its place, a file or a flag. Other places still
-// count: if a flag is removed, the file's value applies.
-//
-// An edit without a place overrides everything, as with [Source.Change], and so does one of a field that Change has
-// set. Edits that none of the releases would accept are skipped.
+// count: if a flag is removed, the file's value applies. An edit without a place overrides all files and flags. Edits
+// that none of the releases would accept are skipped.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -40,7 +38,9 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 		case e.Place.File != "":
 			byFile[e.Place.File] = append(byFile[e.Place.File], c)
 		}
-		if e.Place == (Place{}) || slices.ContainsFunc(s.changes, c.overlaps) {
+		// s.changes override all files and flags. If one of them would hide this edit, the edit has to join them.
+		hasNoPlace := e.Place == (Place{})
+		if hasNoPlace || slices.ContainsFunc(s.changes, c.overlaps) {
 			s.changes = append(slices.Clip(s.changes), c)
 		}
 	}
@@ -122,12 +122,13 @@ func (l Line) edited(e Edit) Line {
 // pairsWithout returns the key=value pairs that the line gives to a flag such as "--system-reserved", except those for
 // key.
 func (l Line) pairsWithout(flag, key string) (pairs []string) {
+	keyAndSeparator := FlagPair(flag, key, "") // such as "cpu="
 	for _, f := range l.Flags() {
 		if "--"+f.Name != flag {
 			continue
 		}
 		for pair := range strings.SplitSeq(f.Value, ",") {
-			if pair != "" && !strings.HasPrefix(strings.TrimSpace(pair), FlagPair(flag, key, "")) {
+			if pair != "" && !strings.HasPrefix(strings.TrimSpace(pair), keyAndSeparator) {
 				pairs = append(pairs, pair)
 			}
 		}
@@ -160,20 +161,24 @@ func (l Line) Unquoted(flag string) (_ Line, hadQuotes bool) {
 	l.words = slices.Clone(l.words)
 	for _, f := range l.Flags() {
 		bare := strings.Trim(f.Value, `"'`)
-		if f.IsNamed(flag) && (f.Value == `"`+bare+`"` || f.Value == `'`+bare+`'`) {
-			l.words[f.End-1] = strings.TrimSuffix(l.words[f.End-1], f.Value) + bare
+		isQuoted := f.Value == `"`+bare+`"` || f.Value == `'`+bare+`'`
+		if f.IsNamed(flag) && isQuoted {
+			lastWord := &l.words[f.End-1] // either VALUE or --flag=VALUE
+			*lastWord = strings.TrimSuffix(*lastWord, f.Value) + bare
 			hadQuotes = true
 		}
 	}
 	return l, hadQuotes
 }
 
-// Renamed returns a copy of the line in which each occurrence of flag has the name to. Both names include their dashes.
-func (l Line) Renamed(flag, to string) Line {
+// Renamed returns a copy of the line in which each occurrence of flag is called newName instead. Both names include
+// their dashes.
+func (l Line) Renamed(flag, newName string) Line {
 	l.words = slices.Clone(l.words)
 	for _, f := range l.Flags() {
 		if f.IsNamed(flag) {
-			l.words[f.Start] = to + l.words[f.Start][len(flag):]
+			afterName := l.words[f.Start][len(flag):] // "=VALUE", or nothing
+			l.words[f.Start] = newName + afterName
 		}
 	}
 	return l
@@ -183,24 +188,25 @@ func (l Line) Renamed(flag, to string) Line {
 func (f Flag) IsNamed(flag string) bool { return "--"+f.Name == strings.ReplaceAll(flag, "_", "-") }
 
 // Has reports whether a setting of the form NAME=VALUE is already in effect for the kubelet of a release, so that
-// [Source.Change] would change nothing. For a field that is not set, or an unreadable configuration, it looks only
-// at the files.
+// [Source.Change] would change nothing.
 func (s Source) Has(setting, release string) bool {
 	name, text, _ := strings.Cut(setting, "=")
 	c, err := parseChange(name, text, knownSettings([]string{release}))
-	if err != nil { // it is a flag
+	if err != nil { // it is not a field, so look for a flag
 		value, given := LastValue(s.Line.words, name)
 		return given && value == text
 	}
 	before := s.Config().In(release)
-	tree, err := before.jsonTree()
-	if _, isKnown := tree[c.path[0]]; err != nil || before.Unreadable || !isKnown {
+	fieldsBefore, err := before.jsonTree()
+	_, isLoaded := fieldsBefore[c.path[0]]
+	if err != nil || before.Unreadable || !isLoaded { // the loaded configuration cannot tell, so look only at the files
 		return s.filesHave(c)
 	}
+	// Load the configuration again with the change, and compare.
 	s.changes = append(slices.Clip(s.changes), c)
 	after := s.Config().In(release)
-	changed, err := after.jsonTree()
-	return err == nil && !after.Unreadable && reflect.DeepEqual(tree, changed)
+	fieldsAfter, err := after.jsonTree()
+	return err == nil && !after.Unreadable && reflect.DeepEqual(fieldsBefore, fieldsAfter)
 }
 
 // filesHave reports whether the merged files already say what c sets, so that applying it changes nothing.
@@ -209,6 +215,7 @@ func (s Source) filesHave(c change) bool {
 	for _, f := range s.Files() {
 		mergePatch(merged, f.tree())
 	}
+	// Keep only the top-level field that c is about, and compare it before and after the change.
 	maps.DeleteFunc(merged, func(name string, _ any) bool { return name != c.path[0] })
 	before, _ := json.Marshal(merged)
 	c.applyTo(merged)

@@ -23,13 +23,13 @@ type Effective struct {
 	gates   map[string]bool // those that are set
 }
 
-// Resolve returns what the kubelet of a release runs with, given its configuration. gates override the feature gates of
-// that configuration.
-func Resolve(c Config, release string, gates map[string]bool) Effective {
+// Resolve returns what the kubelet of a release runs with, given its configuration. overrides are feature gates that
+// win over those of the configuration, and may be nil.
+func Resolve(c Config, release string, overrides map[string]bool) Effective {
 	e := Effective{Config: c.In(release), Release: release}
 	e.gates = e.FeatureGates
-	if len(gates) > 0 {
-		e.gates = mergeMaps(e.FeatureGates, gates)
+	if len(overrides) > 0 {
+		e.gates = mergeMaps(e.FeatureGates, overrides)
 	}
 	return e
 }

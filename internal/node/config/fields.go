@@ -54,7 +54,8 @@ var goTypes = map[string]reflect.Type{
 // amount is a quantity that keeps its spelling. The memory manager treats 1.0Gi and 1Gi differently.
 type amount string
 
-// UnmarshalJSON validates a quantity and keeps its spelling. null becomes "0".
+// UnmarshalJSON validates a quantity and keeps its spelling, because the memory manager treats 1.0Gi and 1Gi
+// differently. null becomes "0".
 func (a *amount) UnmarshalJSON(b []byte) error {
 	var q quantity.Quantity
 	if err := oldjson.Unmarshal(b, &q); err != nil {
@@ -93,27 +94,36 @@ func configType(release string) reflect.Type {
 var configTypes sync.Map
 
 // structOf builds a Go struct type with the configuration fields that a release has directly below prefix, such as
-// "logging.". An empty prefix gives the whole KubeletConfiguration.
+// "logging.". An empty prefix gives the whole KubeletConfiguration. Decoding into this type fails as it does in that
+// kubelet.
 func structOf(release, prefix string) reflect.Type {
 	var fields []reflect.StructField
 	for _, f := range fieldTable() {
-		name, below := strings.CutPrefix(f.name, prefix)
-		if !below || strings.Contains(name, ".") || !f.span.Has(release) {
+		name, isBelow := strings.CutPrefix(f.name, prefix)
+		isDirectChild := isBelow && !strings.Contains(name, ".")
+		if !isDirectChild || !f.span.Has(release) {
 			continue
 		}
-		basic, _, _ := strings.Cut(f.kind, ":")
-		t, known := goTypes[basic]
-		if !known {
-			t = structOf(release, f.name+".")
-			if strings.HasPrefix(f.kind, "[]") {
-				t = reflect.SliceOf(t)
-			}
-		}
-		goName := strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", "")
-		tag := reflect.StructTag(`json:"` + name + `,omitzero"`) // storeFields need not copy hundreds of nulls
-		fields = append(fields, reflect.StructField{Name: goName, Type: t, Tag: tag})
+		goName := strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", "") // an exported identifier
+		// With omitzero, encoding the struct again does not write hundreds of nulls.
+		tag := reflect.StructTag(`json:"` + name + `,omitzero"`)
+		fields = append(fields, reflect.StructField{Name: goName, Type: typeOfField(release, f), Tag: tag})
 	}
 	return reflect.StructOf(fields)
+}
+
+// typeOfField returns the Go type for the configuration field that a row of the table describes. For a struct, or a
+// list of structs, it builds the type from the subfields that the release has.
+func typeOfField(release string, field row) reflect.Type {
+	typeName, _, _ := strings.Cut(field.kind, ":") // after a colon comes the kubelet's own name for the type
+	if t, known := goTypes[typeName]; known {
+		return t
+	}
+	t := structOf(release, field.name+".")
+	if strings.HasPrefix(field.kind, "[]") {
+		return reflect.SliceOf(t)
+	}
+	return t
 }
 
 // FieldNames returns the top-level fields of the configuration file, in any known release.

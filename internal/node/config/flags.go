@@ -23,10 +23,14 @@ var flagTable = tableOf(flagText)
 // valueIsOptional reports whether the flag stands alone, so that the next argument is never its value.
 func (r row) valueIsOptional() bool { return r.kind == "bool" || r.kind == "version" }
 
-// sets reports whether the flag sets a field, or the map or list that it is part of.
+// sets reports whether the flag of this row sets a field. The field may also be a key or an item within what the flag
+// sets, such as "systemReserved.cpu" or "reservedMemory[0]".
 func (r row) sets(field string) bool {
-	rest, found := strings.CutPrefix(field, r.field)
-	return r.field != "" && found && (rest == "" || rest[0] == '.' || rest[0] == '[')
+	rest, hasPrefix := strings.CutPrefix(field, r.field)
+	if r.field == "" || !hasPrefix {
+		return false
+	}
+	return rest == "" || rest[0] == '.' || rest[0] == '['
 }
 
 // Line is a kubelet's command line.
@@ -58,8 +62,8 @@ func ParseLine(line string) (l Line, err error) {
 	return l.withPaths(), nil
 }
 
-// withPaths returns the line with its paths and Hostname filled in from its flags, even if no
-// known release accepts it.
+// withPaths returns the line with its fields, such as Config and RootDir, filled in from its flags. It does not
+// validate the flags, so it also works for a line that the kubelet refuses.
 func (l Line) withPaths() Line {
 	for _, f := range l.Flags() {
 		switch f.Name {
@@ -90,18 +94,7 @@ func (l Line) With(word string) Line {
 // against which --version=vX is checked, or "" if that is not known.
 func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, err error) {
 	values = map[string]any{}
-	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
-	set.SetOutput(io.Discard)
-	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
-	})
-	for _, row := range flagTable().in(release) {
-		short := map[string]string{"v": "v", "help": "h"}[row.name]
-		f := set.VarPF(&flagValue{row: row, release: release, binaryVersion: binaryVersion, values: values}, row.name, short, "")
-		if row.valueIsOptional() {
-			f.NoOptDefVal = "true"
-		}
-	}
+	set := newFlagSet(release, binaryVersion, values)
 	if err := set.Parse(l.words); err != nil {
 		return values, argError{l.refusedArg(err), fmt.Errorf("failed to parse kubelet flag: %w", err)}
 	}
@@ -109,11 +102,33 @@ func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, 
 		return values, argError{set.Arg(0), fmt.Errorf("unknown command %s", set.Arg(0))}
 	}
 	for _, f := range slices.Backward(l.Flags()) {
-		if (f.Name == "help" || f.Name == "version") && values[f.Name] == true {
-			return values, rewordedError{argError{l.words[f.Start], fmt.Errorf("with --%s, the kubelet only prints its %s and exits", f.Name, f.Name)}}
+		makesKubeletExit := (f.Name == "help" || f.Name == "version") && values[f.Name] == true
+		if makesKubeletExit {
+			err := fmt.Errorf("with --%s, the kubelet only prints its %s and exits", f.Name, f.Name)
+			return values, rewordedError{argError{l.words[f.Start], err}}
 		}
 	}
 	return values, nil
+}
+
+// newFlagSet returns a parser with the flags of a kubelet release. It stores what it parses in values, by the name of
+// the flag. binaryVersion is the kubelet's full version, or "" if that is not known.
+func newFlagSet(release, binaryVersion string, values map[string]any) *pflag.FlagSet {
+	set := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
+	set.SetOutput(io.Discard)
+	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName { // the kubelet accepts _ for -
+		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
+	})
+	shorthands := map[string]string{"v": "v", "help": "h"}
+	const noUsage = ""
+	for _, row := range flagTable().in(release) {
+		value := &flagValue{row: row, release: release, binaryVersion: binaryVersion, values: values}
+		flag := set.VarPF(value, row.name, shorthands[row.name], noUsage)
+		if row.valueIsOptional() {
+			flag.NoOptDefVal = "true"
+		}
+	}
+	return set
 }
 
 // argError is an error of the kubelet, with the word of the command line that causes it.
@@ -124,8 +139,8 @@ type argError struct {
 
 func (e argError) Unwrap() error { return e.error }
 
-// refusedArg returns the word of the line that an error of pflag is about, for [Fault.Arg]; "" for an unknown long
-// flag, or if it is not found.
+// refusedArg returns the word of the line that err, an error of pflag, is about. It returns "" if that word is not
+// found, and for an unknown long flag, which the error itself names.
 func (l Line) refusedArg(err error) string {
 	switch e := err.(type) {
 	case *pflag.NotExistError:
@@ -153,7 +168,7 @@ func SuggestFlag(release, name string) string {
 	if (Flag{Name: name}).Upstream() { // another release has it
 		return ""
 	}
-	if near := NearestName(name, flagTable().in(release).names()); near != "" && words.Distance(name, near) <= 2 {
+	if near := NearestName(name, flagTable().in(release).names()); near != "" && words.Distance(name, near) <= maxTypos {
 		return "--" + near
 	}
 	return ""

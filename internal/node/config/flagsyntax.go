@@ -39,7 +39,8 @@ func parseVersionFlag(text, binaryVersion string) (exits bool, err error) {
 
 var leadingZeros = regexp.MustCompile(`\b0+(\d)`)
 
-// isIP reports whether the kubelet accepts text as an IP address. It allows leading zeros, but no zone.
+// isIP reports whether the kubelet accepts text as an IP address. Unlike package netip, the kubelet allows leading
+// zeros, and refuses an IPv6 zone.
 func isIP(text string) bool {
 	address, err := netip.ParseAddr(leadingZeros.ReplaceAllString(text, "$1"))
 	return err == nil && address.Zone() == ""
@@ -94,8 +95,8 @@ var (
 	dnsSubdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
 )
 
-// IsQualifiedName reports whether text is [PREFIX/]NAME, as the key of a label or the name of a resource is.
-// Apimachinery's validation would bring klog into every program that imports ckpt.
+// IsQualifiedName reports whether text is [PREFIX/]NAME, as the key of a label or the name of a resource is. It does
+// not call apimachinery's validation, because that would bring klog into every program that imports ckpt.
 func IsQualifiedName(text string) bool {
 	const maxPrefix = 253
 	prefix, name, hasPrefix := strings.Cut(text, "/")
@@ -105,12 +106,13 @@ func IsQualifiedName(text string) bool {
 	return len(prefix) <= maxPrefix && dnsSubdomain.MatchString(prefix) && labelWord.MatchString(name)
 }
 
-// isLabel reports whether key is a qualified name, and value is empty or like a name without a prefix.
+// isLabel reports whether key and value are valid for a Kubernetes label or taint. The value may be empty.
 func isLabel(key, value string) bool {
 	return IsQualifiedName(key) && (value == "" || labelWord.MatchString(value))
 }
 
-// checkTaints checks a list of KEY=VALUE:EFFECT. The value is optional, and so is the effect before a final dash.
+// checkTaints returns the kubelet's error for an invalid value of --register-with-taints, which is a list of
+// KEY[=VALUE]:EFFECT. An item with a final dash removes a taint, and needs no effect.
 func checkTaints(text string) error {
 	if text == "" {
 		return nil

@@ -22,75 +22,84 @@ type flagValue struct {
 func (v *flagValue) String() string { return "" }
 func (v *flagValue) Type() string   { return v.kind }
 
-// Set parses one value of the flag as the kubelet does, and stores it. A repeated flag adds to its map or list;
-// otherwise the last one wins.
-func (v *flagValue) Set(text string) (err error) {
-	var value any
+// Set parses one value of the flag as the kubelet does, and stores it in v.values. A repeated flag adds to its map or
+// list; otherwise the last one wins.
+func (v *flagValue) Set(text string) error {
 	switch v.kind {
-	case "bool":
-		value, err = strconv.ParseBool(text)
-	case "int32":
-		value, err = strconv.ParseInt(text, 0, 32)
-	case "int64":
-		value, err = strconv.ParseInt(text, 0, 64)
-	case "uint":
-		value, err = strconv.ParseUint(text, 10, 31)
-	case "quantity":
-		value, err = quantity.Parse(text)
-	case "duration":
-		value = text // as a configuration file has it
-		_, err = time.ParseDuration(text)
-	case "ip":
-		if !isIP(text) && text != "" {
-			return fmt.Errorf("%q is not a valid IP address", text)
-		}
-	case "version":
-		value, err = parseVersionFlag(text, v.binaryVersion)
-	case "int", "go-duration":
-		return checkCAdvisorValue(v.kind, text)
-	case "list":
-		var items []string
-		items, err = splitList(text)
-		earlier, _ := v.values[v.name].([]string)
-		value = append(append([]string{}, earlier...), items...)
-	case "labels":
-		earlier, _ := v.values[v.name].(string)
-		value = strings.TrimPrefix(earlier+","+text, ",")
-	case "taints":
-		value = []any{} // the flag replaces the taints of the files, and valid taints need no further check
-		err = checkTaints(text)
-	case "vmodule":
-		value = strings.Fields(text) // the rules only ask whether the value is empty
-		err = checkVModule(text)
 	case "gates":
-		return addPairs(v, strings.Split(text, ","), "=", "bool", func(name, on string) (bool, error) {
-			b, err := strconv.ParseBool(on)
-			if err != nil {
-				err = fmt.Errorf("invalid value of %s: %s, err: %w", name, on, err)
-			}
-			return b, err
-		})
-	case "pairs", "pair", "thresholds", "headers":
-		list := strings.Split(text, ",")
-		separator := "="
-		switch v.kind {
-		case "pair":
-			list = []string{text}
-		case "thresholds":
-			separator = "<"
-		case "headers":
-			separator = ":"
-		}
-		return addPairs(v, list, separator, "string", func(_, value string) (string, error) { return value, nil })
+		return addPairs(v, strings.Split(text, ","), "=", "bool", parseGateValue)
+	case "pair": // a single pair, whose value may contain commas
+		return v.addTextPairs([]string{text}, "=")
+	case "pairs":
+		return v.addTextPairs(strings.Split(text, ","), "=")
+	case "thresholds":
+		return v.addTextPairs(strings.Split(text, ","), "<")
+	case "headers":
+		return v.addTextPairs(strings.Split(text, ","), ":")
 	case "reserved-memory":
 		return v.reserveMemory(text)
-	default:
-		value = text
+	case "int", "go-duration": // ckpt only validates these, and needs no value
+		return checkCAdvisorValue(v.kind, text)
 	}
+	value, err := v.parse(text)
 	if err == nil {
 		v.values[v.name] = value
 	}
 	return err
+}
+
+// parse returns the value that a flag has after one more occurrence with this text. It handles the flags that take a
+// single value or a list.
+func (v *flagValue) parse(text string) (any, error) {
+	switch v.kind {
+	case "bool":
+		return strconv.ParseBool(text)
+	case "int32":
+		return strconv.ParseInt(text, 0, 32)
+	case "int64":
+		return strconv.ParseInt(text, 0, 64)
+	case "uint":
+		return strconv.ParseUint(text, 10, 31)
+	case "quantity":
+		return quantity.Parse(text)
+	case "duration":
+		_, err := time.ParseDuration(text)
+		return text, err
+	case "ip":
+		if !isIP(text) && text != "" {
+			return nil, fmt.Errorf("%q is not a valid IP address", text)
+		}
+		return nil, nil // ckpt does not need the address
+	case "version":
+		return parseVersionFlag(text, v.binaryVersion)
+	case "list":
+		items, err := splitList(text)
+		earlier, _ := v.values[v.name].([]string)
+		return append(append([]string{}, earlier...), items...), err
+	case "labels":
+		earlier, _ := v.values[v.name].(string)
+		return strings.TrimPrefix(earlier+","+text, ","), nil
+	case "taints": // the flag replaces the taints of the files, and valid taints need no further check
+		return []any{}, checkTaints(text)
+	case "vmodule": // validation only asks whether the value is empty
+		return strings.Fields(text), checkVModule(text)
+	}
+	return text, nil
+}
+
+// parseGateValue parses the value of one feature gate in --feature-gates, and fails with the kubelet's error.
+func parseGateValue(gate, text string) (on bool, err error) {
+	on, err = strconv.ParseBool(text)
+	if err != nil {
+		return false, fmt.Errorf("invalid value of %s: %s, err: %w", gate, text, err)
+	}
+	return on, nil
+}
+
+// addTextPairs splits each item of list into a key and a value at separator, and adds both to the flag's map of strings.
+func (v *flagValue) addTextPairs(list []string, separator string) error {
+	keepText := func(_, value string) (string, error) { return value, nil }
+	return addPairs(v, list, separator, "string", keepText)
 }
 
 // addPairs splits each item of list into a key and a value at separator, converts the value with parse, and adds both
@@ -102,7 +111,7 @@ func addPairs[T any](v *flagValue, list []string, separator, typeName string, pa
 		v.values[v.name] = all
 	}
 	for _, pair := range list {
-		if pair == "" && v.kind != "pair" {
+		if pair == "" && v.kind != "pair" { // a list may have empty items, but a flag for a single pair must have one
 			continue
 		}
 		key, text, ok := strings.Cut(pair, separator)
@@ -127,7 +136,7 @@ func (v *flagValue) reserveMemory(text string) error {
 	}
 	// The errors must match the kubelet's, including the typing errors of older releases.
 	expected, quantityWord, badQuantity := "expected", "quantity", "failed to parse the quantity: "
-	if misspells.Has(v.release) {
+	if hasTypingErrors.Has(v.release) {
 		expected, quantityWord, badQuantity = "exptected", "quantatity", "failed to parse the quantatity, expected quantatity, got "
 	}
 	all, _ := v.values[v.name].([]MemoryReservation)

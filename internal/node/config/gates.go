@@ -12,13 +12,13 @@ import (
 // GateOn reports whether a feature gate is on in the kubelet of a release, given the gates that are configured. A gate
 // that the release lacks or has locked keeps its default.
 func GateOn(release, gate string, configured map[string]bool) bool {
-	state, has := gateOf(release, gate)
-	if value, asked := configured[gate]; asked && has && !state.locked {
+	state, exists := gateOf(release, gate)
+	if value, isSet := configured[gate]; isSet && exists && !state.locked {
 		return value
 	}
 	// AllAlpha and AllBeta apply to every gate of their stage that is not set explicitly.
-	all := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
-	if value, asked := configured[all]; asked && has {
+	stageSwitch := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
+	if value, isSet := configured[stageSwitch]; isSet && exists {
 		return value
 	}
 	return state.on
@@ -27,48 +27,54 @@ func GateOn(release, gate string, configured map[string]bool) bool {
 // gateFault is the kubelet's error for one feature gate.
 type gateFault struct {
 	Fault
-	last bool // the kubelet checks no further gate after this fault
+	endsCheck bool // the kubelet checks no further gate after this fault
 }
 
-// validateGates checks the configured feature gates as k8s.io/component-base/featuregate does: for unknown ones, locked ones and
-// missing dependencies. ok is true if there is no fault. Otherwise the refusal has a line, beginning with prefix, for each order
-// in which the kubelet may meet the faults. If there are too many orders, it has only one line, and Own is set to say that the
-// kubelet may log a different text.
+// validateGates checks the configured feature gates as k8s.io/component-base/featuregate does. ok is true if there is
+// no fault. Otherwise it returns the kubelet's refusal, in which each error begins with prefix.
 func validateGates(release, prefix string, configured map[string]bool) (refusal Refusal, ok bool) {
 	if len(configured) == 0 {
 		return refusal, true // the defaults are consistent
 	}
-	var faults []gateFault
-	for name, on := range sorted.All(configured) {
-		state, has := gateOf(release, name)
-		value := strconv.FormatBool(on)
-		f := gateFault{Fault: Fault{Path: "featureGates." + name, Value: value}, last: !has || !collectsGateFaults.Has(release)}
-		switch {
-		case !has:
-			f.Text = "unrecognized feature gate: " + name
-		case state.locked && on != state.on:
-			f.Text = fmt.Sprintf("cannot set feature gate %s to %s, feature is locked to %t", name, value, state.on)
-		default:
-			continue
-		}
-		faults = append(faults, f)
-	}
-	if faults == nil {
+	faults := unknownOrLockedFaults(release, configured)
+	if faults == nil { // only then does the kubelet go on to the dependencies
 		faults = dependencyFaults(release, configured)
 	}
-	refusal.Lines = appendGateLines(nil, prefix, nil, faults)
-	if refusal.Lines == nil {
+	if faults == nil {
 		return refusal, true
 	}
-	if len(refusal.Lines) == MaxLines { // too many orders to list
+	// The kubelet visits the gates in random order, so it may print any one of several lines.
+	var foundSoFar []string
+	refusal.Lines = appendGateLines(refusal.Lines, prefix, foundSoFar, faults)
+	if len(refusal.Lines) == MaxLines { // too many orders to list, so give one as an example
 		refusal.Lines = refusal.Lines[:1]
-		refusal.Own = true
+		refusal.Own = true // the kubelet may log a different text
 	}
 	for _, f := range faults {
 		f.Text = prefix + f.Text
 		refusal.Faults = append(refusal.Faults, f.Fault)
 	}
 	return refusal, false
+}
+
+// unknownOrLockedFaults returns a fault for each configured gate that the release lacks, or has locked to the other value.
+func unknownOrLockedFaults(release string, configured map[string]bool) (faults []gateFault) {
+	for name, on := range sorted.All(configured) {
+		state, exists := gateOf(release, name)
+		fault := gateFault{Fault: Fault{Path: "featureGates." + name, Value: strconv.FormatBool(on)}}
+		switch {
+		case !exists:
+			fault.Text = "unrecognized feature gate: " + name
+			fault.endsCheck = true
+		case state.locked && on != state.on:
+			fault.Text = fmt.Sprintf("cannot set feature gate %s to %t, feature is locked to %t", name, on, state.on)
+			fault.endsCheck = !collectsGateFaults.Has(release) // older kubelets stop at any fault
+		default:
+			continue
+		}
+		faults = append(faults, fault)
+	}
+	return faults
 }
 
 // dependencyFaults returns a fault for each gate that is on while one that it needs is off.
@@ -85,19 +91,22 @@ func dependencyFaults(release string, configured map[string]bool) (faults []gate
 	return faults
 }
 
-// appendGateLines appends the kubelet's error line for each order in which it may meet the remaining faults, up to
-// MaxLines. Each line has prefix, then the texts already met, and ends at the first fault after which the kubelet stops
-// checking. The function is recursive; callers pass nil for lines and met.
-func appendGateLines(lines []string, prefix string, met []string, remaining []gateFault) []string {
-	for i, f := range remaining {
+// appendGateLines appends the error line that a kubelet prints for each order in which it may find the faults of its
+// feature gates, up to MaxLines in all. Each line begins with prefix.
+//
+// It calls itself to build the orders: found are the texts of the faults that come first, and remaining are the other
+// faults.
+func appendGateLines(lines []string, prefix string, found []string, remaining []gateFault) []string {
+	for i, next := range remaining {
 		if len(lines) == MaxLines {
 			break
 		}
-		all := append(slices.Clone(met), f.Text)
-		if rest := slices.Concat(remaining[:i], remaining[i+1:]); f.last || len(rest) == 0 {
-			lines = append(lines, prefix+AggregateErrors(all))
+		texts := append(slices.Clone(found), next.Text)
+		others := slices.Concat(remaining[:i], remaining[i+1:])
+		if next.endsCheck || len(others) == 0 { // the kubelet looks no further, so the line is complete
+			lines = append(lines, prefix+AggregateErrors(texts))
 		} else {
-			lines = appendGateLines(lines, prefix, all, rest)
+			lines = appendGateLines(lines, prefix, texts, others)
 		}
 	}
 	return lines

@@ -72,34 +72,37 @@ func parseGateState(word string, class Class) gateState {
 	return s
 }
 
-// gateOf returns the state of a feature gate in a release, and whether the release has the gate. A removed gate
-// keeps its last default. The release may be a full version; without a patch number it stands for its newest
-// patch.
-func gateOf(release, gate string) (state gateState, has bool) {
-	for _, s := range gateTable()[gate] {
-		if (kubelet.Span{From: s.from}).Has(release) {
-			if s.gone && state.on {
-				s.on = true
-			}
-			state, has = s, !s.gone
+// gateOf returns the state of a feature gate in a release, and whether the release has the gate. The release may be a
+// full version; without a patch number it stands for its newest patch.
+func gateOf(release, gate string) (state gateState, exists bool) {
+	// The table has the gate's history, oldest first. Take the last state that the release has reached.
+	for _, next := range gateTable()[gate] {
+		if !(kubelet.Span{From: next.from}).Has(release) {
+			continue
 		}
+		if next.gone && state.on { // a removed gate keeps its last default
+			next.on = true
+		}
+		state, exists = next, !next.gone
 	}
-	// The gate was added in a later patch of this release.
-	if isEarlierPatch(release, state.from) {
+	if isEarlierPatch(release, state.from) { // only a later patch of this release adds the gate
 		return gateState{from: state.from}, false
 	}
-	return state, has
+	return state, exists
 }
 
 // isEarlierPatch reports whether two versions are patches of one release, and a is the older.
 func isEarlierPatch(a, b string) bool {
-	x, okA := release.PatchOf(a)
-	y, okB := release.PatchOf(b)
-	return okA && okB && x < y && sameRelease(a, b)
+	patchA, okA := release.PatchOf(a)
+	patchB, okB := release.PatchOf(b)
+	return okA && okB && patchA < patchB && sameRelease(a, b)
 }
 
 // sameRelease reports whether two versions have the same major and minor number.
-func sameRelease(a, b string) bool { return kubelet.Span{From: b, To: b}.Has(a) }
+func sameRelease(a, b string) bool {
+	onlyReleaseOfB := kubelet.Span{From: b, To: b} // a Span ignores patch numbers
+	return onlyReleaseOfB.Has(a)
+}
 
 // KnowsGate reports whether the kubelet of a release has a feature gate.
 func KnowsGate(release, gate string) bool {

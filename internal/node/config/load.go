@@ -82,23 +82,23 @@ func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 // for any other release, once, and caches that. An error of load becomes a refusal.
 func loadPerRelease(load func(*loader) error) Config {
 	var mu sync.Mutex
-	known := map[string]Config{}
-	read := func(release string) Config {
+	byRelease := map[string]Config{}
+	loadFor := func(release string) Config {
 		mu.Lock()
 		defer mu.Unlock()
-		if _, loaded := known[release]; !loaded {
+		if _, cached := byRelease[release]; !cached {
 			l := loader{release: release}
 			if err := load(&l); err != nil {
 				l.config.Refusals = append(l.config.Refusals, refusalOf(err))
 				l.config.Unreadable = true
 			}
 			l.config.Version = l.version
-			known[release] = l.config
+			byRelease[release] = l.config
 		}
-		return known[release]
+		return byRelease[release]
 	}
-	c := read(NewestRelease())
-	c.read = read
+	c := loadFor(NewestRelease())
+	c.loadFor = loadFor
 	return c
 }
 
@@ -147,25 +147,21 @@ func (e rewordedError) Unwrap() error { return e.error }
 
 // loader is the kubelet of one release while it loads its configuration.
 type loader struct {
-	release string
-	version string          // as Config.Version
-	gates   map[string]bool // of the command line
-	vendor  Vendor
-	config  Config
+	release   string
+	version   string          // as Config.Version
+	flagGates map[string]bool // the feature gates of the command line
+	vendor    Vendor
+	config    Config
 }
 
 // load builds the loader's configuration from a source in the order of cmd/kubelet/app/server.go: flags, the file,
-// drop-ins, and the flags again.
+// drop-ins, and the flags again. It returns the error with which the kubelet fails to load them. Invalid feature gates
+// are no error here, but are recorded in the configuration's Refusals.
 func (l *loader) load(s Source) error {
-	// Go backward, so that the first full version of this release wins.
-	for _, v := range slices.Backward(s.Versions) {
-		if _, full := release.PatchOf(v); full && sameRelease(v, l.release) {
-			l.version = v
-		}
-	}
+	l.version = fullVersionOf(l.release, s.Versions)
 	l.vendor = s.Vendor
-	defer s.Vendor.applyPatches(&l.config, l.release)
-	binaryVersion := "" // stays empty for another release: an upgrade would also update --version
+	defer s.Vendor.applyPatches(&l.config, l.release) // last, because each decoding replaces l.config
+	binaryVersion := ""                               // stays empty for another release: an upgrade would also update --version
 	if l.version == s.Installed {
 		binaryVersion = s.Installed
 	}
@@ -173,19 +169,53 @@ func (l *loader) load(s Source) error {
 	if err != nil {
 		return err
 	}
-	l.gates, _ = flags["feature-gates"].(map[string]bool)
-	l.checkGates(badGates, l.gates)
-	l.config.setDefaults(l.release, nil) // the gates of the flags come later
-	if s.fields != nil {
+	l.flagGates, _ = flags["feature-gates"].(map[string]bool)
+	l.checkGates(badGates, l.flagGates)
+	mainChanges, otherChanges := s.splitChanges()
+	if err := l.loadFiles(&s, mainChanges); err != nil {
+		return err
+	}
+	if err := l.applyFlags(flags); err != nil {
+		return err
+	}
+	if err := l.applyOverrides(otherChanges, &s); err != nil {
+		return err
+	}
+	// The labels are stored only to be validated. OpenShift's kubelet, which accepts any gate, also allows more labels.
+	if !s.Vendor.AnyGate {
+		l.config.labels, _ = flags["node-labels"].(string)
+	}
+	if l.config.EvictionHard == nil {
+		l.config.EvictionHard = map[string]string{} // no thresholds, since the default ones come only with a main file
+	}
+	l.checkGates(badGates, l.config.FeatureGates)
+	return nil
+}
+
+// fullVersionOf returns the first of versions that belongs to a release such as "1.32" and has a patch number, or "".
+func fullVersionOf(minor string, versions []string) string {
+	for _, version := range versions {
+		if _, hasPatch := release.PatchOf(version); hasPatch && sameRelease(version, minor) {
+			return version
+		}
+	}
+	return ""
+}
+
+// loadFiles sets the loader's configuration to the defaults, overridden by the main file and then by the drop-ins of s.
+// mainChanges are applied as if they were written in the main file.
+func (l *loader) loadFiles(s *Source, mainChanges []change) error {
+	l.config.setDefaults(l.release, nil) // without feature gates, since those of the flags apply later
+	if s.fields != nil {                 // a ready configuration stands in for the files
 		l.config = s.fields.In(l.release)
 	}
-	ofMain, otherChanges := s.splitChanges()
 	if s.Main != nil {
-		if err := l.loadMain(s.Main, s.Part); err != nil {
+		kindIsOptional := s.Part
+		if err := l.loadMain(s.Main, kindIsOptional); err != nil {
 			return fmt.Errorf("failed to load kubelet config file, path: %s, error: failed to load Kubelet config file %s, error %w",
 				s.Main.Name, s.Main.Name, fileError{*s.Main, err})
 		}
-		if err := l.applyChanges(ofMain); err != nil {
+		if err := l.applyChanges(mainChanges); err != nil {
 			return err
 		}
 		l.completeMain(s.Main.Name)
@@ -195,28 +225,15 @@ func (l *loader) load(s Source) error {
 			return fmt.Errorf("failed to merge kubelet configs: %w", err)
 		}
 	}
-	if err := l.applyFlags(flags); err != nil {
-		return err
-	}
-	if err := l.applyOverrides(otherChanges, &s); err != nil {
-		return err
-	}
-	if !s.Vendor.AnyGate { // OpenShift's kubelet also allows more labels
-		l.config.labels, _ = flags["node-labels"].(string)
-	}
-	if l.config.EvictionHard == nil {
-		l.config.EvictionHard = map[string]string{} // the default thresholds apply only to the main file
-	}
-	l.checkGates(badGates, l.config.FeatureGates)
 	return nil
 }
 
-// applyOverrides applies changes on top of all files and flags of s. A removed field gets its default again. So does a
-// field that is set to zero, unless a flag sets that field.
+// applyOverrides applies changes on top of all files and flags of s. A removed field gets its default again.
 func (l *loader) applyOverrides(changes []change, s *Source) error {
 	if err := l.applyChanges(changes); err != nil {
 		return err
 	}
+	// In a file, a zero can stand for the default. In a flag it stays zero.
 	for _, c := range changes {
 		if field := strings.Join(c.path, "."); s.Place(field).Flag == "" {
 			l.config.dropZeros(field)
@@ -224,12 +241,12 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 	}
 	removesField := slices.ContainsFunc(changes, func(c change) bool { return c.value == nil })
 	changesGates := slices.ContainsFunc(changes, func(c change) bool { return c.path[0] == "featureGates" })
-	if removesField || changesGates {
+	if removesField || changesGates { // some defaults depend on feature gates
 		l.setDefaults()
 	}
 	if changesGates {
 		l.config.Refusals = nil // the change may have corrected the file's gates
-		l.checkGates(badGates, l.gates)
+		l.checkGates(badGates, l.flagGates)
 	}
 	return nil
 }
@@ -247,25 +264,27 @@ const (
 	badGatesInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "
 )
 
-// checkGates adds a refusal that starts with prefix if the kubelet rejects these feature gates. It adds none after an earlier
-// refusal, which it would only repeat. For the prefix badGatesInFile, the refusal is marked as a panic, because the kubelet
-// crashes at that check.
+// checkGates adds a refusal to the loader's configuration if the kubelet rejects these feature gates. The kubelet
+// checks its gates at several points, and prefix is the start of its error at this one.
 func (l *loader) checkGates(prefix string, configured map[string]bool) {
-	if len(l.config.Refusals) > 0 {
+	if len(l.config.Refusals) > 0 { // the kubelet has stopped at an earlier check
 		return
 	}
-	if r, ok := validateGates(cmp.Or(l.version, l.release), prefix, l.vendor.upstreamGates(l.release, configured)); !ok {
-		r.Panics = prefix == badGatesInFile
-		l.config.Refusals = append(l.config.Refusals, r)
+	version := cmp.Or(l.version, l.release) // some gates exist only from a certain patch on
+	refusal, ok := validateGates(version, prefix, l.vendor.upstreamGates(l.release, configured))
+	if ok {
+		return
 	}
+	refusal.Panics = prefix == badGatesInFile // at that point the kubelet crashes instead of returning the error
+	l.config.Refusals = append(l.config.Refusals, refusal)
 }
 
 // setDefaults fills in the defaults after a file was decoded, under the feature gates of both files and flags. In
 // releases that check the gates at this point, it also records a refusal for invalid ones.
 func (l *loader) setDefaults() {
-	gates := mergeMaps(l.gates, l.config.FeatureGates)
-	for _, all := range []string{"AllAlpha", "AllBeta"} { // for these two alone, the flag wins over the files
-		if on, given := l.gates[all]; given {
+	gates := mergeMaps(l.flagGates, l.config.FeatureGates) // at this point the files win over the flag
+	for _, all := range []string{"AllAlpha", "AllBeta"} {  // for these two alone, the flag wins over the files
+		if on, given := l.flagGates[all]; given {
 			gates[all] = on
 		}
 	}
@@ -303,7 +322,9 @@ func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 func (l *loader) completeMain(file string) {
 	c := &l.config
 	c.dropZeros(zeroIsDefault...)
-	if c.fields["serializeImagePulls"] == nil && (setting{value: c.fields["maxParallelImagePulls"]}).number() > 1 {
+	// serializeImagePulls is true by default, unless the file asks for parallel pulls.
+	parallelPulls := setting{value: c.fields["maxParallelImagePulls"]}.number()
+	if c.fields["serializeImagePulls"] == nil && parallelPulls > 1 {
 		c.fields["serializeImagePulls"] = false
 	}
 	if dir, _ := c.fields["podLogsDir"].(string); dir != "" && !path.IsAbs(dir) {

@@ -23,7 +23,7 @@ func (e Effective) ReservedMemoryBytes() uint64 {
 // threshold, bytes is 0.
 func (e Effective) MemoryThreshold(capacity uint64) (field string, bytes uint64) {
 	hard := thresholdBytes(e.EvictionHard[memorySignal], capacity)
-	soft := thresholdBytes(setting{Effective: &e}.of("evictionSoft").member(memorySignal), capacity)
+	soft := thresholdBytes(e.setting("evictionSoft").member(memorySignal), capacity)
 	if soft > hard {
 		return "evictionSoft." + memorySignal, soft
 	}
@@ -47,7 +47,7 @@ func thresholdBytes(threshold string, capacity uint64) uint64 {
 // parseBytes converts an amount such as "1Gi" to bytes. It returns 0 for one that is empty, invalid, negative or too large.
 func parseBytes(amount string) uint64 {
 	q, err := quantity.Parse(amount)
-	bytes, fits := q.Scaled(0)
+	bytes, fits := q.Scaled(0) // in units of 10^0
 	if err != nil || !fits || bytes < 0 {
 		return 0
 	}

@@ -24,25 +24,35 @@ func IntendedField(name string) string {
 	return near
 }
 
-// IntendedModelledField returns the field that name is probably a misspelling of, if that is a top-level field whose effect ckpt
-// simulates. Otherwise it returns "".
+// IntendedModelledField returns the field that name is probably a misspelling of, if that is a top-level field whose
+// effect ckpt simulates. Otherwise it returns "".
 func IntendedModelledField(name string) string {
-	mayBeMeant := func(f row) bool { // a cheap test, since a file can have thousands of unknown fields
-		isClose := max(len(f.name)-len(name), len(name)-len(f.name)) <= maxTypos
-		return f.class == Modelled && isClose && f.name != name && !strings.Contains(f.name, ".") &&
-			words.Distance(strings.ToLower(name), strings.ToLower(f.name)) <= maxTypos
-	}
-	if i := slices.IndexFunc(fieldTable(), mayBeMeant); i >= 0 && IntendedField(name) == fieldTable()[i].name {
-		return fieldTable()[i].name
+	// A file can have thousands of unknown fields, so test the few simulated fields before IntendedField tests all.
+	for _, field := range fieldTable() {
+		isTopLevel := !strings.Contains(field.name, ".")
+		if field.class != Modelled || !isTopLevel || !mayBeMisspellingOf(name, field.name) {
+			continue
+		}
+		if IntendedField(name) != field.name { // name is valid, or another field is nearer
+			return ""
+		}
+		return field.name
 	}
 	return ""
+}
+
+// mayBeMisspellingOf reports whether name differs from field, but apart from case by at most maxTypos edits.
+func mayBeMisspellingOf(name, field string) bool {
+	lengthDifference := max(len(field)-len(name), len(name)-len(field)) // cheap, and never more than the distance
+	return name != field && lengthDifference <= maxTypos && words.Distance(strings.ToLower(name), strings.ToLower(field)) <= maxTypos
 }
 
 // Misspelling is an unknown field, Name, that is probably a misspelling of the simulated field Meant. File does not set
 // Meant.
 type Misspelling struct{ File, Name, Meant string }
 
-// Misspellings returns the misspelt fields in all files of the source.
+// Misspellings returns the unknown fields in the source's files that are probably misspellings of a field that ckpt
+// simulates. It leaves out those whose file also has the right field.
 func (s *Source) Misspellings() (all []Misspelling) {
 	for _, f := range s.Files() {
 		fields, _ := Fields(f.Bytes) // none, if it is malformed

@@ -20,7 +20,7 @@ type Place struct {
 // featureGates.NodeSwap.
 func (s *Source) Place(field string) Place {
 	name, key, _ := strings.Cut(field, ".")
-	name, _, _ = strings.Cut(name, "[")
+	name, _, _ = strings.Cut(name, "[") // without the index of an item, as in reservedMemory[0]
 	for _, row := range flagTable() {
 		if row.sets(field) && s.Line.setsFlag(row.name, key) {
 			return Place{Flag: "--" + row.name}
@@ -37,19 +37,23 @@ func (s *Source) Place(field string) Place {
 	return Place{}
 }
 
-// setsFlag reports whether the line has a flag, named without dashes. key matters only for feature-gates, which counts
-// only if it names that gate.
-func (l Line) setsFlag(flag, key string) bool {
-	setsKey := func(pair string) bool {
-		gate, _, _ := strings.Cut(pair, "=")
-		return key == "" || strings.TrimSpace(gate) == key
-	}
-	return slices.ContainsFunc(l.Flags(), func(f Flag) bool {
+// setsFlag reports whether the line has a flag, named without dashes. If the flag is feature-gates and gate is not
+// empty, the flag counts only if it names that gate, because it leaves all other gates as they are.
+func (l Line) setsFlag(flag, gate string) bool {
+	for _, f := range l.Flags() {
 		if f.Name != flag {
-			return false
+			continue
 		}
-		return flag != "feature-gates" || slices.ContainsFunc(strings.Split(f.Value, ","), setsKey)
-	})
+		if flag != "feature-gates" || gate == "" {
+			return true
+		}
+		for pair := range strings.SplitSeq(f.Value, ",") {
+			if name, _, _ := strings.Cut(pair, "="); strings.TrimSpace(name) == gate {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // setsField reports whether a file has a top-level field and, if key is given and the field is a map, that key in it.
@@ -98,6 +102,7 @@ func StatusOfGate(release, gate string) (status GateStatus) {
 		status.Always = state.on
 		return status
 	}
+	// state.from is set if a later patch of this release adds the gate. Otherwise a later release does.
 	status.From = cmp.Or(state.from, states[0].from)
 	return status
 }

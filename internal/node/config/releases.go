@@ -14,13 +14,13 @@ var mergesEviction = kubelet.Span{From: "1.33"}
 // on an invalid gate.
 var checksGatesInDefaults = kubelet.Span{From: "1.32"}
 
-// mergesByName are the releases that apply drop-in files as JSON merge patches. Older releases decode each file on top
+// usesMergePatches are the releases that apply drop-in files as JSON merge patches. Older releases decode each file on top
 // of the configuration. There, maps and lists are decoded into the existing ones, null changes nothing, and a file's
 // kind need not be KubeletConfiguration.
-var mergesByName = kubelet.Span{From: "1.32"}
+var usesMergePatches = kubelet.Span{From: "1.32"}
 
-// misspells are the releases whose errors for --reserved-memory have typing errors.
-var misspells = kubelet.Span{To: "1.34"}
+// hasTypingErrors are the releases whose errors for --reserved-memory have typing errors.
+var hasTypingErrors = kubelet.Span{To: "1.34"}
 
 // collectsGateFaults are the releases that print all faults of the feature gates, up to the first unknown gate. Older
 // releases print only one.

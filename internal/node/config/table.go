@@ -21,26 +21,31 @@ type row struct {
 
 type table []row
 
-// tableOf returns a function that parses a table when it is first needed. Each line of text has a name and a class. Then may
-// follow the kind of value, the field that a flag sets, and a range of releases such as 1.33-.
+// tableOf returns a function that parses text as a table at its first call, and then returns the same result.
 func tableOf(text string) func() table {
 	return sync.OnceValue(func() (t table) {
 		for words := range tableRows(text) {
-			r := row{name: words[0], class: Class(words[1])}
-			for _, word := range words[2:] {
-				switch span, isSpan := parseSpan(word); {
-				case isSpan:
-					r.span = span
-				case r.kind == "":
-					r.kind = word
-				default:
-					r.field = word
-				}
-			}
-			t = append(t, r)
+			t = append(t, parseRow(words))
 		}
 		return t
 	})
+}
+
+// parseRow parses the words of one line of a table. The first two are a name and a class. Then may follow the kind of
+// value, the field that a flag sets, and a range of releases such as 1.33-.
+func parseRow(words []string) row {
+	r := row{name: words[0], class: Class(words[1])}
+	for _, word := range words[2:] {
+		switch span, isSpan := parseSpan(word); {
+		case isSpan:
+			r.span = span
+		case r.kind == "":
+			r.kind = word
+		default:
+			r.field = word
+		}
+	}
+	return r
 }
 
 // find returns the first row with a name; zero if there is none.
@@ -83,6 +88,7 @@ func tableRows(text string) iter.Seq[[]string] {
 
 // parseSpan parses a range of releases: 1.33-, -1.36 or 1.33-1.36. isSpan is false for any other word.
 func parseSpan(word string) (s kubelet.Span, isSpan bool) {
-	from, to, isSpan := strings.Cut(word, "-")
-	return kubelet.Span{From: from, To: to}, isSpan && strings.TrimLeft(from, ".0123456789") == ""
+	from, to, hasDash := strings.Cut(word, "-")
+	fromIsVersionOrEmpty := strings.TrimLeft(from, ".0123456789") == "" // unlike in a word such as go-duration
+	return kubelet.Span{From: from, To: to}, hasDash && fromIsVersionOrEmpty
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
@@ -32,9 +30,9 @@ type rule struct {
 	ofItems []rule
 }
 
-// refuse returns the rule that the kubelet fails with the error text if the field meets the condition.
-func refuse(field string, c condition, text string) rule {
-	return rule{field: field, refuses: c, text: text}
+// refuse returns the rule that the kubelet fails with errorText if the value of a field meets the condition isInvalid.
+func refuse(field string, isInvalid condition, errorText string) rule {
+	return rule{field: field, refuses: isInvalid, text: errorText}
 }
 
 // notNegative returns the rule that a number is at least 0.
@@ -47,16 +45,18 @@ func between(field string, least, most int) rule {
 	return refuse(field, outside(least, most), fmt.Sprintf("%s{name} {} must be between %d and %d, inclusive", invalid, least, most))
 }
 
-// oneOf returns the rule that a field has one of the values in list; otherwise the kubelet fails with the error text. The values
-// are separated by spaces, and a leading space allows "". Old archives of ckpt masked even valid values, so a masked value passes
-// if it has the length of a valid one.
-func oneOf(field, text, list string) rule {
+// oneOf returns the rule that a field has one of the values in list; otherwise the kubelet fails with errorText. The
+// values are separated by spaces, and a leading space allows the empty value.
+func oneOf(field, errorText, list string) rule {
 	valid := strings.Split(list, " ")
-	refuses := func(s setting) bool {
-		mayBe := func(value string) bool { return value == s.text() || (len(value) == len(s.text()) && s.isMasked()) }
-		return !slices.ContainsFunc(valid, mayBe)
-	}
-	return rule{field: field, refuses: refuses, text: text, valid: valid}
+	refuses := func(s setting) bool { return !slices.ContainsFunc(valid, s.mayEqual) }
+	return rule{field: field, refuses: refuses, text: errorText, valid: valid}
+}
+
+// mayEqual reports whether the setting has this value, or may have had it before it was masked. Old archives of ckpt
+// masked even valid values, and kept only their length.
+func (s setting) mayEqual(value string) bool {
+	return value == s.text() || (len(value) == len(s.text()) && s.isMasked())
 }
 
 // forEach returns a rule that applies other rules to each item of a list.
@@ -74,44 +74,57 @@ func (r rule) or(other string) rule { r.other = other; return r }
 // when returns the rule restricted so that it refuses a value only if c is met too.
 func (r rule) when(c condition) rule { r.refuses = all(c, r.refuses); return r }
 
-// Violations returns the faults for which the kubelet refuses its configuration, in the kubelet's order. The kubelet validates at
-// several stages of its start, and moment selects the rules of one stage. cgroupV1 says whether the machine has cgroup v1.
-//
-// A fault is reported against the field of its rule or, if that is not set, against the rule's other field. A rule is skipped if
-// neither is set.
+// Violations returns the faults for which the kubelet refuses its configuration, in the kubelet's order. The kubelet
+// validates at several stages of its start, and moment selects the rules of one stage. cgroupV1 says whether the
+// machine has cgroup v1.
 func (e *Effective) Violations(moment Moment, cgroupV1 bool) (faults []Fault) {
 	for i := range rules[moment] {
 		r := &rules[moment][i]
-		blamed := r.field
-		if e.lookUp(blamed) == nil {
-			blamed = r.other
-		}
-		if blamed == "" || e.lookUp(blamed) == nil {
+		blamed := e.fieldToBlame(r)
+		if blamed == "" { // the rule concerns only defaults
 			continue
 		}
-		s := setting{Effective: e, cgroupV1: cgroupV1}.of(r.field)
-		// try adds a fault if check, which is r or one of its rules for items, refuses the value in this release.
-		try := func(check *rule, value setting) {
-			if check.span.Has(e.Release) && check.refuses(value) {
-				shown := value
-				if blamed != r.field {
-					shown = s.of(blamed)
-				}
-				text := value.expand(check.text, r.other)
-				faults = append(faults, Fault{Path: blamed, Value: shown.text(), Text: text, Reason: textPrefixes.Replace(text)})
-			}
+		value := setting{Effective: e, cgroupV1: cgroupV1}.sibling(r.field)
+		if r.ofItems == nil && r.isBrokenBy(value) {
+			faults = append(faults, r.faultOf(value, r.text, blamed))
 		}
-		if r.ofItems == nil {
-			try(r, s)
-		}
-		items := s.items()
+		items := value.items()
 		for index, item := range items[:min(len(items), maxItems)] {
+			itemValue := setting{Effective: e, cgroupV1: cgroupV1, field: r.field, value: item, index: index}
 			for j := range r.ofItems {
-				try(&r.ofItems[j], setting{Effective: e, cgroupV1: cgroupV1, field: r.field, value: item, index: index})
+				if itemRule := &r.ofItems[j]; itemRule.isBrokenBy(itemValue) {
+					faults = append(faults, r.faultOf(itemValue, itemRule.text, blamed))
+				}
 			}
 		}
 	}
 	return faults
+}
+
+// fieldToBlame returns the field against which a violation of the rule is reported: the rule's own field if the
+// configuration sets it, or else the rule's second field. It returns "" if neither is set.
+func (e *Effective) fieldToBlame(r *rule) string {
+	if e.lookUp(r.field) != nil {
+		return r.field
+	}
+	if r.other != "" && e.lookUp(r.other) != nil {
+		return r.other
+	}
+	return ""
+}
+
+// isBrokenBy reports whether the kubelet of the setting's release has this rule, and refuses the value for it.
+func (r *rule) isBrokenBy(value setting) bool { return r.span.Has(value.Release) && r.refuses(value) }
+
+// faultOf returns the fault for a value that breaks the rule. errorText is the kubelet's error with its placeholders,
+// and blamed is the field against which the fault is reported.
+func (r *rule) faultOf(value setting, errorText, blamed string) Fault {
+	shown := value
+	if blamed != r.field {
+		shown = value.sibling(blamed)
+	}
+	text := value.expand(errorText, r.other)
+	return Fault{Path: blamed, Value: shown.text(), Text: text, Reason: textPrefixes.Replace(text)}
 }
 
 // textPrefixes removes the prefixes of an error, which only say at which point the kubelet found it.
@@ -129,8 +142,9 @@ type setting struct {
 	index    int // for an item of a list, its index
 }
 
-// of returns the setting for the named field of the same configuration. If that field is not set, the value is its default.
-func (s setting) of(field string) setting {
+// sibling returns the setting for the named field of the same configuration. If that field is not set, the value is its
+// default.
+func (s setting) sibling(field string) setting {
 	s.field = field
 	s.value = s.lookUp(field)
 	if s.value == nil {
@@ -138,6 +152,9 @@ func (s setting) of(field string) setting {
 	}
 	return s
 }
+
+// setting returns the value of a field such as "logging.format" in the configuration, or its default if it is not set.
+func (e *Effective) setting(field string) setting { return setting{Effective: e}.sibling(field) }
 
 // lookUp returns the value of a field such as "logging.format"; nil if it is not set.
 func (c *Config) lookUp(field string) any {
@@ -187,7 +204,7 @@ func (s setting) text() string {
 	return ""
 }
 
-// number returns a number, or the nanoseconds of a duration.
+// number returns the setting's value as a number, and a duration in nanoseconds. It returns 0 for any other value.
 func (s setting) number() float64 {
 	if d, isDuration := s.duration(); isDuration {
 		return float64(d)
@@ -208,7 +225,7 @@ func (s setting) items() []any {
 	return items
 }
 
-// member returns a text field of an object.
+// member returns the text under a key, if the setting's value is an object. It returns "" if there is no such text.
 func (s setting) member(name string) string {
 	object, _ := s.value.(map[string]any)
 	text, _ := object[name].(string)
@@ -237,7 +254,7 @@ func (s setting) expand(text, other string) string {
 		`"{}"`, strconv.Quote(s.text()),
 		"{}", s.printed(),
 		"{name}", name,
-		"{other}", s.of(other).printed(),
+		"{other}", s.sibling(other).printed(),
 		"{seconds}", fmt.Sprint(time.Duration(s.number()).Seconds()),
 		"{nanoseconds}", fmt.Sprint(int64(s.number())),
 		"{previous}", previousRelease(s),
@@ -248,113 +265,6 @@ func (s setting) expand(text, other string) string {
 		"{taint}", fmt.Sprintf("{%s %s %s <nil>}", s.member("key"), s.member("value"), s.member("effect")),
 	)
 	return placeholders.Replace(text)
-}
-
-// A condition is a statement about a setting.
-type condition func(setting) bool
-
-// all returns the condition that every one of the conditions is met.
-func all(conditions ...condition) condition {
-	return func(s setting) bool {
-		for _, isMet := range conditions {
-			if !isMet(s) {
-				return false
-			}
-		}
-		return true
-	}
-}
-
-func not(c condition) condition { return func(s setting) bool { return !c(s) } }
-
-// of returns a condition that tests c on the named field, instead of on the field of the rule.
-func of(field string, c condition) condition { return func(s setting) bool { return c(s.of(field)) } }
-
-// is returns the condition that the setting equals one of the values.
-func is(values ...string) condition {
-	return func(s setting) bool { return slices.Contains(values, s.text()) }
-}
-
-// has returns the condition that the setting is a list that contains item.
-func has(item string) condition {
-	return func(s setting) bool { return slices.Contains(s.items(), any(item)) }
-}
-
-func gateOn(gate string) condition  { return func(s setting) bool { return s.GateOn(gate) } }
-func gateOff(gate string) condition { return not(gateOn(gate)) }
-
-type bound interface{ ~int | ~int64 | ~float64 }
-
-func below[T bound](least T) condition {
-	return func(s setting) bool { return s.number() < float64(least) }
-}
-
-func above[T bound](most T) condition {
-	return func(s setting) bool { return s.number() > float64(most) }
-}
-
-// outside returns the condition that a number is less than least or greater than most.
-func outside[T bound](least, most T) condition {
-	return func(s setting) bool { return s.number() < float64(least) || s.number() > float64(most) }
-}
-
-func lessThan(field string) condition {
-	return func(s setting) bool { return s.number() < s.of(field).number() }
-}
-
-func greaterThan(field string) condition {
-	return func(s setting) bool { return s.number() > s.of(field).number() }
-}
-
-// isSet reports whether the value is other than zero, false or empty.
-func isSet(s setting) bool {
-	switch v := s.value.(type) {
-	case bool:
-		return v
-	case []any:
-		return len(v) > 0
-	case map[string]any:
-		return len(v) > 0
-	case string:
-		_, isDuration := s.duration()
-		return v != "" && (!isDuration || s.number() != 0)
-	}
-	return s.number() != 0
-}
-
-func onCgroupV1(s setting) bool { return s.cgroupV1 }
-
-// withoutQOS reports whether cgroupsPerQOS is off in the configuration that s belongs to.
-func withoutQOS(s setting) bool { return !isSet(s.of("cgroupsPerQOS")) }
-
-// hasGracePeriod reports whether the configuration gives ordinary or critical pods any time to end at a shutdown of the node.
-func hasGracePeriod(s setting) bool {
-	return s.of(grace).number() > 0 || s.of(criticalGrace).number() > 0
-}
-
-// isWholeBlocks reports whether a number of user IDs is a multiple of 65536, as the kubelet demands.
-func isWholeBlocks(s setting) bool     { return int64(s.number())%idBlock == 0 }
-func isPreviousRelease(s setting) bool { return s.text() == previousRelease(s) }
-func hasReservedLabels(s setting) bool { return reservedLabels(s) != nil }
-
-// isFraction reports whether the value is greater than 0 and at most 1.
-func isFraction(s setting) bool { return s.number() > 0 && s.number() <= 1 }
-
-// isRepeated reports whether s, an item of a list, equals an earlier item of that list.
-func isRepeated(s setting) bool {
-	list := s.of(s.field).items()
-	earlier := list[:s.index]
-	return slices.Contains(earlier, s.value)
-}
-
-func isBeyondASCII(s setting) bool {
-	return strings.ContainsFunc(s.text(), func(r rune) bool { return r > unicode.MaxASCII })
-}
-
-// isBadTaint reports whether an item of registerWithTaints has an invalid key, value or effect. The effect is optional.
-func isBadTaint(s setting) bool {
-	effect := cmp.Or(s.member("effect"), taintEffects[0])
-	return !isLabel(s.member("key"), s.member("value")) || !slices.Contains(taintEffects, effect)
 }
 
 // previousRelease returns the minor release before the kubelet's own, such as "1.36" for 1.37.
@@ -379,7 +289,8 @@ func (f Flag) ReservedLabels() (keys []string) {
 		namespace, _, hasNamespace := strings.Cut(key, "/")
 		isWithin := func(domain string) bool { return strings.HasSuffix("."+namespace, "."+domain) }
 		isAllowed := slices.Contains(kubeletLabels, key) || slices.ContainsFunc(kubeletNamespaces, isWithin)
-		if hasNamespace && (isWithin("kubernetes.io") || isWithin("k8s.io")) && !isAllowed {
+		belongsToKubernetes := hasNamespace && (isWithin("kubernetes.io") || isWithin("k8s.io"))
+		if belongsToKubernetes && !isAllowed {
 			keys = append(keys, key)
 		}
 	}
@@ -398,6 +309,7 @@ func signalWithoutGrace(s setting) string {
 	return ""
 }
 
+// cpuListError returns the error for a value that is not a list of CPUs such as "0-3,8", or nil.
 func cpuListError(s setting) error {
 	_, err := cpulist.ParseRanges(s.text())
 	return err
@@ -412,7 +324,7 @@ func logSizeError(s setting) error {
 	return err
 }
 
-// validValues returns the values that the rules list, by field.
+// validValues returns the valid values of each field for which a rule lists them, by the name of the field.
 func validValues() map[string][]string {
 	values := map[string][]string{}
 	for _, r := range slices.Concat(rules[:]...) {

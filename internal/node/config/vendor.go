@@ -25,11 +25,12 @@ var (
 	ungatesUncore  = kubelet.Span{From: "1.31", To: "1.33"}
 )
 
-// applyPatches sets the fields of c that are built into the vendor's kubelet of a release.
+// applyPatches records in c how the vendor's kubelet differs from upstream: in its treatment of reserved CPUs, and in
+// whether the uncore cache option needs a feature gate. Some of these patches exist only in certain releases.
 func (v Vendor) applyPatches(c *Config, release string) {
 	c.Reserved = v.Reserved
 	if v.Reserved == ReservedCounted && !countsReserved.Has(release) {
-		c.Reserved = ReservedShared
+		c.Reserved = ReservedShared // this release lacks the patch, and behaves as upstream does
 	}
 	c.UngatedUncore = v.UngatedUncore && ungatesUncore.Has(release)
 }
@@ -51,10 +52,12 @@ const (
 	ReservedCounted ReservedCPUs = "counted"
 )
 
-// SharesReserved reports whether the static policy puts reserved CPUs in the shared pool.
+// SharesReserved reports whether the static policy puts reserved CPUs in the shared pool. It does unless the option
+// strict-cpu-reservation is on, or the vendor's kubelet always keeps them out.
 func (c Config) SharesReserved() bool {
 	strict, _ := strconv.ParseBool(c.CPUManagerPolicyOptions["strict-cpu-reservation"])
-	return !strict && (c.Reserved == ReservedShared || c.Reserved == ReservedCounted)
+	vendorSharesThem := c.Reserved == ReservedShared || c.Reserved == ReservedCounted
+	return !strict && vendorSharesThem
 }
 
 // RefusesOwnFile reports whether the kubelet refuses the cpu_manager_state that it has written itself. That happens on some

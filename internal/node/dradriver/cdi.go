@@ -63,8 +63,9 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 type CDIDirectory map[string][]string
 
 // FindCDIDevice looks up a CDI device ID in the container runtime's directories, and returns whether and in which files
-// it is defined. If two files of one directory define it, it is conflicting, whatever the other directories have. If no
-// file defines it, it is undefined if allFilesRead is set, and otherwise its definition is unknown.
+// it is defined. Two definitions in one directory are a conflict, whatever the other directories have.
+//
+// allFilesRead says whether dirs cover every CDI file. Only then is a device that was not found known to be undefined.
 func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice {
 	device := CDIDevice{ID: id}
 	if allFilesRead {

@@ -88,22 +88,24 @@ func Read(blob []byte) *Checkpoint {
 	if file == nil {
 		return nil
 	}
-	// Foreign means that checkpoint.State did not write the file, so that its checksums do not apply.
+	// A driver may write either layout through this module's checkpoint.State, which adds checksums of its own.
 	state := statefile.Parse(blob)
+	writtenByState := state.Format != statefile.Foreign
 	if c := readAPIObject(file); c != nil {
-		c.Corrupt = state.Format != statefile.Foreign && state.Check() != nil
+		c.Corrupt = writtenByState && state.Check() != nil
 		return c
 	}
 	version, content := file.newestVersion()
-	isOtherObject := file["kind"] != nil && state.Format == statefile.Foreign
-	if content == nil || isOtherObject {
+	isOtherAPIObject := file["kind"] != nil && !writtenByState
+	if content == nil || isOtherAPIObject {
 		return nil
 	}
-	claims, found := preparedClaims(content)
+	claims, hasClaims := preparedClaims(content)
 	c := newCheckpoint(version, claims, isCorrupt(state, file))
-	// Drivers leave out an empty list. Little else then shows whose file it is.
-	isEmpty := file["checksum"] != nil && !c.Corrupt && content.hasOnly("checksum", "nodeBootID")
-	if !found && !isEmpty {
+	// Drivers leave out an empty list of claims. Such a file counts only if its checksum is right and it has no unknown
+	// member.
+	isEmptyCheckpoint := file["checksum"] != nil && !c.Corrupt && content.hasOnly("checksum", "nodeBootID")
+	if !hasClaims && !isEmptyCheckpoint {
 		return nil
 	}
 	return c
@@ -133,10 +135,12 @@ func preparedClaims(content object) (claims object, found bool) {
 // returns nil for any other layout.
 func readAPIObject(file object) *Checkpoint {
 	var kind, apiVersion string
-	if json.Unmarshal(file["kind"], &kind) != nil || json.Unmarshal(file["apiVersion"], &apiVersion) != nil || kind != "Checkpoint" {
+	isAPIObject := json.Unmarshal(file["kind"], &kind) == nil && json.Unmarshal(file["apiVersion"], &apiVersion) == nil
+	if !isAPIObject || kind != "Checkpoint" {
 		return nil
 	}
 	var list []json.RawMessage
+	// The driver leaves out an empty list of claims. Only the API group then shows that the file is a driver's.
 	isEmpty := file.hasOnly("kind", "apiVersion") && strings.HasPrefix(apiVersion, "checkpoint.")
 	if !isEmpty && json.Unmarshal(file["preparedClaims"], &list) != nil {
 		return nil
@@ -155,9 +159,10 @@ func readAPIObject(file object) *Checkpoint {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// ReadInDriverDir decodes a file from a DRA driver's own directory, and returns nil if it is no checkpoint. It accepts
-// more than [Read]: also a checkpoint.State with claims by UID, as examples/dra-driver writes it. A file that is blank,
-// or begins like JSON and is invalid, gives a corrupt checkpoint.
+// ReadInDriverDir decodes a file from a DRA driver's own directory, and returns nil if it is no checkpoint. The place
+// shows whose file it is, so it accepts more than [Read] does:
+//   - a checkpoint.State with claims by UID, as examples/dra-driver writes it;
+//   - a blank file or broken JSON, which gives a corrupt checkpoint.
 func ReadInDriverDir(blob []byte) *Checkpoint {
 	if !json.Valid(blob) {
 		// Some drivers may write other formats, such as YAML.
@@ -184,7 +189,8 @@ func ReadInDriverDir(blob []byte) *Checkpoint {
 	return newCheckpoint(version, claims, isCorrupt(state, file))
 }
 
-// newCheckpoint decodes claims, which are by UID, and sorts them by name.
+// newCheckpoint returns a checkpoint with the claims decoded, and sorted by name. claims has the JSON of each claim by
+// its UID. corrupt says whether a checksum of the file is wrong.
 func newCheckpoint(version string, claims object, corrupt bool) *Checkpoint {
 	c := &Checkpoint{Version: version, Corrupt: corrupt, Claims: []Claim{}}
 	for uid, raw := range sorted.All(claims) {
@@ -195,51 +201,59 @@ func newCheckpoint(version string, claims object, corrupt bool) *Checkpoint {
 }
 
 // isCorrupt reports whether a checksum of a driver's checkpoint is wrong. state and file are the same bytes, parsed as
-// a checkpoint.State and as plain JSON. The rules of State apply if State wrote the file, and otherwise those of
-// checksumsMatch.
+// a file of this module's checkpoint.State and as plain JSON.
 func isCorrupt(state statefile.File, file object) bool {
-	if state.Format != statefile.Foreign {
+	if writtenByState := state.Format != statefile.Foreign; writtenByState {
 		return state.Check() != nil
 	}
-	return !checksumsMatch(file)
+	return !checksumsMatch(file) // the driver has computed its own checksums
 }
 
 // checksumsMatch reports whether all checksums in a driver's checkpoint are right. The one at the top level covers v1,
-// and each later version has its own. A driver computes each over its JSON with 0 in the checksum's place. The top one
-// is not checked if the file has members other than versions.
+// and each later version has its own. A driver computes each over its JSON with 0 in the checksum's place.
 func checksumsMatch(file object) bool {
-	matches := func(stored json.RawMessage, text string) bool {
-		var compact bytes.Buffer
-		if json.Compact(&compact, []byte(text)) != nil {
-			return false
-		}
-		return string(stored) == strconv.FormatUint(uint64(checksum.New(compact.Bytes())), 10)
-	}
-	// How a driver sums other members is not known.
-	coversV1 := file["checksum"] != nil && file["v1"] != nil
-	for name := range file {
-		coversV1 = coversV1 && (name == "checksum" || strings.HasPrefix(name, "v"))
-	}
-	if coversV1 && !matches(file["checksum"], `{"checksum":0,"v1":`+string(file["v1"])+`}`) {
+	if file.topChecksumCoversV1() && !isChecksumOf(file["checksum"], `{"checksum":0,"v1":`+string(file["v1"])+`}`) {
 		return false
 	}
 	for _, raw := range file {
-		var own struct{ Checksum json.RawMessage }
-		if json.Unmarshal(raw, &own) != nil || own.Checksum == nil {
+		var version struct{ Checksum json.RawMessage }
+		if json.Unmarshal(raw, &version) != nil || version.Checksum == nil {
 			continue
 		}
 		// The checksum is the first member, so replacing the first match of its digits puts 0 in its place.
-		if !matches(own.Checksum, strings.Replace(string(raw), string(own.Checksum), "0", 1)) {
+		withZero := strings.Replace(string(raw), string(version.Checksum), "0", 1)
+		if !isChecksumOf(version.Checksum, withZero) {
 			return false
 		}
 	}
 	return true
 }
 
+// topChecksumCoversV1 reports whether a driver's checkpoint has a top-level checksum that is known to cover just its
+// member v1. If the file has members other than versions, it is not known what the driver has summed.
+func (o object) topChecksumCoversV1() bool {
+	for name := range o {
+		if name != "checksum" && !strings.HasPrefix(name, "v") {
+			return false
+		}
+	}
+	return o["checksum"] != nil && o["v1"] != nil
+}
+
+// isChecksumOf reports whether stored, a JSON number, is the checksum of a JSON text without its white space.
+func isChecksumOf(stored json.RawMessage, text string) bool {
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(text)) != nil {
+		return false
+	}
+	return string(stored) == strconv.FormatUint(uint64(checksum.New(compact.Bytes())), 10)
+}
+
 // readClaim decodes a claim's name, state and devices; the simplest drivers store only a list of devices. It also sets
 // the checkpoint's driver if a device reveals it.
 func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	claim := Claim{UID: uid, State: Prepared, Devices: []string{}}
+	// Drivers use different layouts, so try each and keep whatever decodes.
 	var named struct{ CheckpointState, Name, Namespace string }
 	if json.Unmarshal(raw, &named) == nil {
 		claim.State = cmp.Or(named.CheckpointState, Prepared)
@@ -259,44 +273,48 @@ func (c *Checkpoint) readClaim(uid string, raw json.RawMessage) Claim {
 	return claim
 }
 
-// collectDevices walks the decoded JSON of a claim, and appends each device that it finds at any depth to the claim. It
-// also sets the claim's name if a member has it, and the checkpoint's driver, if still unknown, from the vendor in a
-// CDI device ID.
+// collectDevices walks the decoded JSON of a claim, and reads each object in it with readDevice. Drivers nest their
+// devices at different depths.
 func (c *Checkpoint) collectDevices(tree any, claim *Claim) {
-	switch t := tree.(type) {
+	switch node := tree.(type) {
 	case []any:
-		for _, value := range t {
+		for _, value := range node {
 			c.collectDevices(value, claim)
 		}
 	case map[string]any:
-		var pool, name string
-		for key, value := range sorted.All(t) {
-			text, _ := value.(string)
-			switch strings.ToLower(strings.ReplaceAll(key, "_", "")) { // DeviceName, or protobuf's device_name
-			case "claimnamespacedname":
-				names, _ := value.(map[string]any)
-				namespace, _ := names["Namespace"].(string)
-				if own, _ := names["Name"].(string); own != "" {
-					claim.Name = namespace + "/" + own
-				}
-			case "devicename":
-				name = text
-			case "poolname":
-				pool = text + "/"
-			case "cdideviceids":
-				// "k8s.gpu.nvidia.com/claim=…", or "/device=…"
-				if ids, _ := value.([]any); len(ids) > 0 {
-					id, _ := ids[0].(string)
-					vendor, _, _ := strings.Cut(id, "/")
-					c.Driver = cmp.Or(c.Driver, strings.TrimPrefix(vendor, "k8s."))
-				}
-			}
-		}
-		if name != "" {
-			claim.Devices = append(claim.Devices, pool+name)
-		}
-		for _, value := range sorted.All(t) {
+		c.readDevice(node, claim)
+		for _, value := range sorted.All(node) {
 			c.collectDevices(value, claim)
 		}
+	}
+}
+
+// readDevice appends a device to the claim if the members of a JSON object name one. Some drivers store the claim's
+// name or their own name only with a device, so it also sets claim.Name and c.Driver where it finds them.
+func (c *Checkpoint) readDevice(members map[string]any, claim *Claim) {
+	var poolPrefix, device string
+	for key, value := range sorted.All(members) {
+		text, _ := value.(string)
+		switch strings.ToLower(strings.ReplaceAll(key, "_", "")) { // DeviceName, or protobuf's device_name
+		case "devicename":
+			device = text
+		case "poolname":
+			poolPrefix = text + "/"
+		case "claimnamespacedname":
+			names, _ := value.(map[string]any)
+			namespace, _ := names["Namespace"].(string)
+			if name, _ := names["Name"].(string); name != "" {
+				claim.Name = namespace + "/" + name
+			}
+		case "cdideviceids":
+			if ids, _ := value.([]any); len(ids) > 0 && c.Driver == "" {
+				id, _ := ids[0].(string) // "k8s.gpu.nvidia.com/claim=…" for the driver gpu.nvidia.com
+				vendor, _, _ := strings.Cut(id, "/")
+				c.Driver = strings.TrimPrefix(vendor, "k8s.")
+			}
+		}
+	}
+	if device != "" {
+		claim.Devices = append(claim.Devices, poolPrefix+device)
 	}
 }

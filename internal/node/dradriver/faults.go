@@ -27,37 +27,46 @@ type Fault struct {
 func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faults []Fault) {
 	// The kubelet prepares a claim before a pod's first process, and releases it after the last.
 	inUse := func(s Status) bool { return slices.ContainsFunc(s.Pods, hasProcess) }
+	// A claim has one status for each of its drivers. These maps, by UID, combine them.
 	waitsForDriver := map[string]bool{}
 	inKubelet := map[string]bool{}
 	for _, s := range claims {
 		inKubelet[s.UID] = inKubelet[s.UID] || s.Kubelet != RecordMissing
-		isGone := s.Socket == SocketMissing || s.Socket == SocketStale
-		if isGone && s.needsDriver && (s.Kubelet == RecordPrepared || inUse(s)) {
+		driverIsGone := s.Socket == SocketMissing || s.Socket == SocketStale
+		if driverIsGone && s.needsDriver && (s.Kubelet == RecordPrepared || inUse(s)) {
 			faults = append(faults, Fault{DriverGone, s})
 			waitsForDriver[s.UID] = true
 		}
 	}
 	for _, s := range claims {
-		// The kubelet records a claim before its driver does, and removes it after. A driver without a socket may have
-		// been uninstalled, and have left its file behind.
-		if !inKubelet[s.UID] && s.Checkpoint == RecordPrepared && s.Socket != SocketMissing {
+		// The kubelet records a claim before its driver does, and removes it after, so the driver should never have it
+		// alone.
+		onlyInDriver := !inKubelet[s.UID] && s.Checkpoint == RecordPrepared
+		mayBeUninstalled := s.Socket == SocketMissing // and has left its file behind
+		if onlyInDriver && !mayBeUninstalled {
 			faults = append(faults, Fault{Dropped, s})
 		}
-		// While one driver is awaited, another may have released its part already. Some drivers start empty after a
-		// boot, and get a claim again when its pod starts.
+		// While the kubelet waits for one driver, another may have released its part of the claim already. Some drivers
+		// start empty after a boot, and get a claim again when its pod starts.
 		mayBeChanging := e.Settling || waitsForDriver[s.UID] || s.Checkpoint == RecordPreparing || s.Checkpoint == RecordMissing
-		if !s.hasDevices || (mayBeChanging && !inUse(s)) {
-			continue
+		if s.hasDevices && (!mayBeChanging || inUse(s)) {
+			faults = append(faults, faultsOfPrepared(s)...)
 		}
-		if len(s.Unresolvable()) > 0 {
-			faults = append(faults, Fault{CDIUnresolvable, s})
-		}
-		switch s.Checkpoint {
-		case RecordMissing:
-			faults = append(faults, Fault{Forgotten, s})
-		case RecordCorrupt:
-			faults = append(faults, Fault{CheckpointCorrupt, s})
-		}
+	}
+	return faults
+}
+
+// faultsOfPrepared returns what is wrong with the CDI devices and the driver's checkpoint of a claim that should be
+// fully prepared.
+func faultsOfPrepared(s Status) (faults []Fault) {
+	if len(s.Unresolvable()) > 0 {
+		faults = append(faults, Fault{CDIUnresolvable, s})
+	}
+	switch s.Checkpoint {
+	case RecordMissing:
+		faults = append(faults, Fault{Forgotten, s})
+	case RecordCorrupt:
+		faults = append(faults, Fault{CheckpointCorrupt, s})
 	}
 	return faults
 }

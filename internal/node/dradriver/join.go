@@ -74,38 +74,19 @@ type Status struct {
 }
 
 // Join returns a status for each pair of claim and driver that the kubelet or a driver's checkpoint has, sorted by the
-// claim's name. The kubelet's state is nil if it is not known, and checkpoints are by their path.
+// claim's name. state is the content of dra_manager_state, or nil if that is not known. checkpoints are those of the
+// drivers, by their path.
 func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence) (all []Status) {
-	type key struct{ driver, uid string }
-	inDriver, fileOf := map[key]Claim{}, map[string]string{}
-	for file, c := range sorted.All(checkpoints) {
-		fileOf[c.Driver] = file
-		for _, claim := range c.Claims {
-			inDriver[key{c.Driver, claim.UID}] = claim
-		}
-	}
-	// add completes s with what its driver shows. It takes the claim out of inDriver, so that after the kubelet's
-	// claims only those remain that the kubelet lacks.
+	drivers := indexCheckpoints(checkpoints)
 	add := func(s Status) {
-		s.Socket, s.CheckpointFile = e.Sockets[s.Driver], fileOf[s.Driver]
-		claim, listed := inDriver[key{s.Driver, s.UID}]
-		switch {
-		case s.CheckpointFile == "": // the record stays unknown
-		case checkpoints[s.CheckpointFile].Corrupt:
-			s.Checkpoint = RecordCorrupt
-		case !listed:
-			s.Checkpoint = RecordMissing
-		case claim.State == Prepared:
-			s.Checkpoint = RecordPrepared
-		default:
-			s.Checkpoint = RecordPreparing
-		}
+		s.Socket = e.Sockets[s.Driver]
+		s.CheckpointFile = drivers.fileOf[s.Driver]
+		s.Checkpoint = drivers.take(claimKey{s.Driver, s.UID})
 		all = append(all, s)
-		delete(inDriver, key{s.Driver, s.UID})
 	}
-	absent := RecordUnknown // the kubelet's record of a claim that only a driver has
+	notInKubelet := RecordUnknown
 	if state != nil {
-		absent = RecordMissing
+		notInKubelet = RecordMissing
 		claims := state.List()
 		all = slices.Grow(all, len(claims))
 		for _, claim := range claims {
@@ -114,8 +95,9 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 			}
 		}
 	}
-	for k, claim := range inDriver {
-		add(Status{UID: k.uid, Name: claim.Name, Driver: k.driver, Pods: []string{}, Kubelet: absent, CDI: []CDIDevice{}, Devices: claim.Devices})
+	for key, claim := range drivers.claims { // those that remain are the ones that the kubelet lacks
+		add(Status{UID: key.uid, Name: claim.Name, Driver: key.driver, Kubelet: notInKubelet, Devices: claim.Devices,
+			Pods: []string{}, CDI: []CDIDevice{}})
 	}
 	sort.Slice(all, func(i, j int) bool { // unlike slices.SortFunc, this does not copy what it compares
 		a, b := &all[i], &all[j]
@@ -127,21 +109,70 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 	return all
 }
 
-// statusInKubelet returns what the kubelet has of a claim and one driver, with the definitions of its CDI devices.
+// claimKey identifies one driver's part of a claim.
+type claimKey struct{ driver, uid string }
+
+// driverIndex has the checkpoints of all drivers, arranged for look-ups by driver and claim.
+type driverIndex struct {
+	checkpoints map[string]Checkpoint // by path
+	fileOf      map[string]string     // the path of each driver's checkpoint
+	claims      map[claimKey]Claim    // those that have not been taken yet
+}
+
+// indexCheckpoints indexes the checkpoints of drivers, which are given by their path.
+func indexCheckpoints(checkpoints map[string]Checkpoint) driverIndex {
+	index := driverIndex{checkpoints: checkpoints, fileOf: map[string]string{}, claims: map[claimKey]Claim{}}
+	for file, c := range sorted.All(checkpoints) {
+		index.fileOf[c.Driver] = file
+		for _, claim := range c.Claims {
+			index.claims[claimKey{c.Driver, claim.UID}] = claim
+		}
+	}
+	return index
+}
+
+// take returns what a driver's checkpoint records of a claim. It removes the claim from the index, so that the caller
+// can find the claims that it has not asked about.
+func (index driverIndex) take(key claimKey) Record {
+	claim, listed := index.claims[key]
+	delete(index.claims, key)
+	file := index.fileOf[key.driver]
+	switch {
+	case file == "":
+		return RecordUnknown
+	case index.checkpoints[file].Corrupt:
+		return RecordCorrupt
+	case !listed:
+		return RecordMissing
+	case claim.State == Prepared:
+		return RecordPrepared
+	}
+	return RecordPreparing
+}
+
+// statusInKubelet returns what the kubelet has recorded of one driver's part of a claim, with the definitions of its
+// CDI devices.
 func statusInKubelet(claim kubelet.Claim, driver string, e Evidence) Status {
 	state := claim.DriverState[driver]
-	skips := func(call string) bool {
+	kubeletSkips := func(call string) bool { // a driver can ask not to be called
 		return slices.Contains(state.SkipNodeOperations, "*") || slices.Contains(state.SkipNodeOperations, call)
 	}
-	s := Status{UID: claim.ClaimUID, Name: claim.Namespace + "/" + claim.ClaimName, Driver: driver, Kubelet: RecordPreparing,
-		Pods: append([]string{}, sorted.Keys(claim.PodUIDs)...), CDI: []CDIDevice{}, needsDriver: !skips("NodeUnprepareResources")}
-	s.hasDevices = len(state.Devices) > 0
-	if s.hasDevices || skips("NodePrepareResources") {
+	s := Status{
+		UID:         claim.ClaimUID,
+		Name:        claim.Namespace + "/" + claim.ClaimName,
+		Driver:      driver,
+		Pods:        append([]string{}, sorted.Keys(claim.PodUIDs)...), // never nil, so that JSON has a list
+		Kubelet:     RecordPreparing,
+		CDI:         []CDIDevice{},
+		hasDevices:  len(state.Devices) > 0,
+		needsDriver: !kubeletSkips("NodeUnprepareResources"),
+	}
+	if s.hasDevices || kubeletSkips("NodePrepareResources") {
 		s.Kubelet = RecordPrepared
 	}
 	for _, id := range CDIDeviceIDs(state) {
 		device := e.CDI[id]
-		device.ID = id
+		device.ID = id // the evidence may lack the device
 		s.CDI = append(s.CDI, device)
 	}
 	return s

@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
-// Masked returns a copy of the checkpoint in which each text that is not of the kind for its place is masked. Valid
-// names stay, and so still match those in the kubelet's file.
+// Masked returns a copy of the checkpoint that is safe to share. Each text that does not look like what belongs in its
+// field, and so may be a secret, is masked. Valid names stay, so that they still match those in the kubelet's file.
 func (c Checkpoint) Masked() Checkpoint {
 	mask := secret.NewFieldMask()
 	c.Driver = mask.ObjectName(c.Driver)

@@ -51,8 +51,9 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		c.findOwners()
 	}
 	for i, pod := range slices.Concat(o.Pods, o.Shared) {
-		guaranteed := i < len(o.Pods)
-		needsEntries := guaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
+		isGuaranteed := i < len(o.Pods)
+		// A missing entry is a fault only if the pod's containers are known to need entries of their own.
+		needsEntries := isGuaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs || o.isJustStarting(ctr.Created) {
 				continue
@@ -98,21 +99,21 @@ func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	return set
 }
 
-// findOwners records the exclusive CPUs of running containers, on which no other container should run.
-//
-// After a recent change of the state files, the kubelet may not have moved other containers off these CPUs yet. In that
-// case it records only the CPUs that a container has had since its creation, if that was long enough ago.
+// findOwners fills c.owners with the exclusive CPUs of running containers, on which no other container should run. It
+// leaves out CPUs that may have been assigned so recently that the kubelet has not yet moved other containers off them.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs {
 				continue
 			}
-			own := c.exclusiveCPUs(pod.UID, ctr.Name).Difference(c.PlatformCPUs)
-			if c.isSettled() || (own.Equals(ctr.InitialCPUs) && c.hadTimeToReconcile(ctr.Created)) {
-				for _, cpu := range own.List() {
-					c.owners = append(c.owners, owner{cpu, pod.UID, ctr.Name})
-				}
+			exclusive := c.exclusiveCPUs(pod.UID, ctr.Name).Difference(c.PlatformCPUs)
+			hasHadThemForLong := exclusive.Equals(ctr.InitialCPUs) && c.hadTimeToReconcile(ctr.Created)
+			if !c.isSettled() && !hasHadThemForLong {
+				continue
+			}
+			for _, cpu := range exclusive.List() {
+				c.owners = append(c.owners, owner{cpu, pod.UID, ctr.Name})
 			}
 		}
 	}
@@ -130,6 +131,7 @@ func (c *comparison) actualCPUs(ctr running.Container) cpuset.CPUSet {
 	return c.online
 }
 
+// addMismatch records m as a mismatch of this kind.
 func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 	m.Kind = kind
 	c.found = append(c.found, m)
@@ -138,56 +140,66 @@ func (c *comparison) addMismatch(kind Kind, m Mismatch) {
 // unchangedSinceCreation reports whether a container's assigned CPUs are the same as at its creation. If so, a recent
 // change of cpu_manager_state was about other pods. requested is the container's request in whole CPUs, and
 // needsEntries says whether the static policy assigns CPUs to its pod.
-//
-// The result is true if the container was created with exactly the assigned CPUs. For a container without assigned
-// CPUs, it is true if the container is old enough, and was not created with exclusive CPUs.
 func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpuset.CPUSet, requested int, needsEntries bool) bool {
 	if assigned.Equals(ctr.InitialCPUs) {
 		return true
 	}
+	if !assigned.IsEmpty() {
+		return false
+	}
+	// The container has no entry. It never had one if it was created in the shared pool, and is old enough for its
+	// entry to have been written.
 	createdExclusive := needsEntries && requested != 0 && ctr.InitialCPUs.Size() == requested
-	return assigned.IsEmpty() && !createdExclusive && c.hadTimeToReconcile(ctr.Created)
+	return !createdExclusive && c.hadTimeToReconcile(ctr.Created)
 }
 
-// compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state, unless
-// the kubelet may still be reconciling. A missing entry, or one of the wrong size, counts only if needsEntries says
-// that the static policy assigns to the pod's containers.
+// compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state. A
+// missing entry, or one of the wrong size, counts only if needsEntries says that the static policy assigns CPUs to the
+// pod's containers.
 func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries bool) {
 	assigned := c.exclusiveCPUs(pod, ctr.Name)
-	asked := ctr.Asked
-	if r, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed { // the runtime's record is not updated by a resize
-		const needsLimit = false // a request without a recorded limit counts too
-		asked = WholeCPUs(r, needsLimit)
-	}
-	m := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
-		Requested: uint64(asked), Assigned: uint64(assigned.Size())}
-	if !c.unchangedSinceCreation(ctr, assigned, asked, needsEntries) && !c.isSettled() {
+	requested := c.requestedCPUs(pod, ctr)
+	mayBeReconciling := !c.isSettled() && !c.unchangedSinceCreation(ctr, assigned, requested, needsEntries)
+	if mayBeReconciling {
 		return
 	}
-	if assigned.IsEmpty() {
-		m.Recorded, m.Victims = c.findIntrusion(m)
-		if m.Victims != nil {
-			c.addMismatch(Intruder, m)
+	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
+		Requested: uint64(requested), Assigned: uint64(assigned.Size())}
+	if assigned.IsEmpty() { // the container belongs in the shared pool
+		mismatch.Recorded, mismatch.Victims = c.findIntrusion(mismatch)
+		if mismatch.Victims != nil {
+			c.addMismatch(Intruder, mismatch)
 		}
-		if needsEntries && asked > 0 {
-			c.addMismatch(NoCPUEntry, m)
+		if needsEntries && requested > 0 {
+			c.addMismatch(NoCPUEntry, mismatch)
 		}
 		return
 	}
 	// If the configured cpuset is wrong, report that one rather than the effective one.
 	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(assigned) {
-		m.Observed = ctr.CPUs
+		mismatch.Observed = ctr.CPUs
 	}
-	runsElsewhere := !m.Observed.IsEmpty() && !m.Observed.Equals(assigned)
+	runsElsewhere := !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(assigned)
 	// An offline CPU keeps the kubelet from starting, and is reported as that.
 	hasOfflineCPU := !c.online.IsEmpty() && !assigned.IsSubsetOf(c.online)
 	if runsElsewhere && !hasOfflineCPU {
-		_, m.Victims = c.findIntrusion(m)
-		c.addMismatch(OtherCPUs, m)
+		_, mismatch.Victims = c.findIntrusion(mismatch)
+		c.addMismatch(OtherCPUs, mismatch)
 	}
-	if needsEntries && asked != assigned.Size() && !assigned.IsSubsetOf(c.PlatformCPUs) {
-		c.addMismatch(OtherCPUCount, m)
+	isPlatformPod := assigned.IsSubsetOf(c.PlatformCPUs) // StarlingX gives it the platform's CPUs, whatever it requests
+	if needsEntries && requested != assigned.Size() && !isPlatformPod {
+		c.addMismatch(OtherCPUCount, mismatch)
 	}
+}
+
+// requestedCPUs returns how many whole CPUs a container requests, or 0 if its request is not a whole number. It prefers
+// allocated_pods_state to the runtime's record, which a resize does not update.
+func (c *comparison) requestedCPUs(pod string, ctr running.Container) int {
+	if resources, listed := c.Allocated[pod].ContainerResources[ctr.Name]; listed {
+		const needsLimit = false // a request without a recorded limit counts too
+		return WholeCPUs(resources, needsLimit)
+	}
+	return ctr.Asked
 }
 
 // findIntrusion checks whether the container that m describes runs on exclusive CPUs of other containers. It returns
@@ -195,51 +207,51 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 // containers do not count.
 func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []string) {
 	var cpus []int
-	for _, o := range c.owners {
-		if !m.Observed.Contains(o.cpu) {
-			continue
-		}
-		// Containers of one pod may share the pod-level CPUs.
-		if o.pod != m.Pod || (o.container != m.Container && c.CPU.PodEntries[m.Pod] == "") {
-			cpus = append(cpus, o.cpu)
-			pods = append(pods, o.pod)
+	hasPodLevelCPUs := c.CPU.PodEntries[m.Pod] != ""
+	for _, owner := range c.owners {
+		mayUseCPU := owner.pod == m.Pod && (owner.container == m.Container || hasPodLevelCPUs)
+		if m.Observed.Contains(owner.cpu) && !mayUseCPU {
+			cpus = append(cpus, owner.cpu)
+			pods = append(pods, owner.pod)
 		}
 	}
 	return cpuset.New(cpus...), slices.Compact(pods)
 }
 
-// compareMemory records a mismatch if a running container has other NUMA nodes than its entry in memory_manager_state.
-// A missing entry, or one of the wrong size, counts only if needsEntries says that the Static policy assigns to the
-// pod's containers.
-//
-// A missing entry is not reported while the kubelet may still be writing it. A size is accepted if it matches
-// allocated_pods_state, and a smaller one also while an init container may be running.
+// compareMemory records a mismatch for each way in which a running container's memory differs from
+// memory_manager_state. Other NUMA nodes always count. A missing entry, or one of the wrong size, counts only if
+// needsEntries says that the Static policy assigns memory to the pod's containers.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needsEntries bool) {
 	entries := c.Memory.Entries[pod.UID]
-	m := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
+	mismatch := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
+	needsEntry := needsEntries && mismatch.Requested > 0 // an ephemeral container requests nothing
 	if entries[ctr.Name] == nil {
-		entryIsDue := c.isSettled() || (len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created))
-		if needsEntries && m.Requested > 0 && entryIsDue { // an ephemeral container requests nothing
-			c.addMismatch(NoMemoryEntry, m)
+		// After a recent change of the file, the kubelet may still be writing it. That cannot concern an old container
+		// that was never bound to NUMA nodes.
+		isOldAndUnbound := len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created)
+		if needsEntry && (c.isSettled() || isOldAndUnbound) {
+			c.addMismatch(NoMemoryEntry, mismatch)
 		}
 		return
 	}
-	for _, b := range entries[ctr.Name] {
-		m.Recorded = m.Recorded.Union(cpuset.New(b.NUMAAffinity...))
-		if b.Type == "memory" {
-			m.Assigned += b.Size
+	for _, block := range entries[ctr.Name] {
+		mismatch.Recorded = mismatch.Recorded.Union(cpuset.New(block.NUMAAffinity...))
+		if block.Type == "memory" {
+			mismatch.Assigned += block.Size
 		}
 	}
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
-	if !m.Observed.IsEmpty() && !m.Observed.Equals(m.Recorded) {
-		c.addMismatch(OtherNUMANodes, m)
+	if !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(mismatch.Recorded) {
+		c.addMismatch(OtherNUMANodes, mismatch)
 	}
-	if r, listed := c.Allocated[pod.UID].ContainerResources[ctr.Name]; listed && MemoryOf(r)["memory"] == m.Assigned {
-		return // both state files reflect a resize
+	allocated, isAllocated := c.Allocated[pod.UID].ContainerResources[ctr.Name]
+	if isAllocated && MemoryOf(allocated)["memory"] == mismatch.Assigned {
+		return // the two state files agree, so any difference in the runtime's record comes from a resize
 	}
-	tooLittle := m.Assigned < m.Requested && !mayBeInitializing(pod, entries)
-	if needsEntries && m.Requested > 0 && (m.Assigned > m.Requested || tooLittle) {
-		c.addMismatch(OtherMemorySize, m)
+	tooMuch := mismatch.Assigned > mismatch.Requested
+	tooLittle := mismatch.Assigned < mismatch.Requested && !mayBeInitializing(pod, entries)
+	if needsEntry && (tooMuch || tooLittle) {
+		c.addMismatch(OtherMemorySize, mismatch)
 	}
 }
 

@@ -39,7 +39,7 @@ func (e Entry) Devices() (ids []string) {
 // fixed order. A container can have several entries for devices.
 func Entries(content any) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		wanted := true
+		wanted := true // visitEntries cannot be stopped, so skip the remaining entries once the caller breaks its loop
 		visitEntries(content, func(e Entry) {
 			if wanted {
 				wanted = yield(e)

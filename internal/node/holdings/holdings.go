@@ -32,26 +32,27 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
-// Covers reports whether the state files account for a Guaranteed pod: they have its entries, or show that it needs
-// none. Under the Static memory policy it needs a memory entry, unless it has pod-level resources. Otherwise it needs a
-// CPU entry, unless it was admitted without a request for whole CPUs.
+// Covers reports whether the state files account for a Guaranteed pod: they have the entries that it needs, or show
+// that it needs none.
 func (rec Recorded) Covers(uid string) bool {
-	requests, admitted := rec.Allocated[uid]
-	switch {
-	case admitted && rec.seemsPodLevel(uid):
-		return true
-	case rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic:
-		return rec.Memory.Entries[uid] != nil
-	case rec.CPU != nil && rec.CPU.Entries[uid] != nil:
+	resources, isAdmitted := rec.Allocated[uid]
+	if isAdmitted && rec.seemsPodLevel(uid) { // its containers need no entries of their own
 		return true
 	}
-	for _, r := range requests.ContainerResources {
+	if rec.Memory != nil && rec.Memory.PolicyName == config.MemoryPolicyStatic { // every Guaranteed pod needs a memory entry
+		return rec.Memory.Entries[uid] != nil
+	}
+	if rec.CPU != nil && rec.CPU.Entries[uid] != nil {
+		return true
+	}
+	// The pod has no CPU entry, which is right only if it is known to request no whole CPUs.
+	for _, container := range resources.ContainerResources {
 		const needsLimit = true // a request counts only if it has an equal limit
-		if WholeCPUs(r, needsLimit) > 0 {
+		if WholeCPUs(container, needsLimit) > 0 {
 			return false
 		}
 	}
-	return admitted
+	return isAdmitted
 }
 
 // PodCPUs returns all CPUs that the CPU state st assigns to a pod, either as a whole or to any of its containers.
@@ -87,16 +88,21 @@ type Observed struct {
 	inferred map[Setup]*Inferred
 }
 
-// Idle reports whether it is known that no pod runs.
+// Idle reports whether it is known that no pod runs. It is false for a nil o, which means that nothing was observed.
 func (o *Observed) Idle() bool { return o != nil && !o.Alive }
 
-// HasRunningPods reports whether pods run, and it is known which.
+// HasRunningPods reports whether any pod is known to run. It is false for a nil o, which means that nothing was observed.
 func (o *Observed) HasRunningPods() bool { return o != nil && o.Alive }
 
-// ListsAllPods reports whether o lists every pod of the node, so that one which is missing has left. That is not so if
-// it shows no sign of any pod or kubelet, as in a copy without the pods' directories.
+// ListsAllPods reports whether o lists every pod of the node, so that a pod that is missing from it has left. That
+// needs some sign of a pod or a kubelet. Without any, o may be from a copy of the node that lacks the pods'
+// directories.
 func (o *Observed) ListsAllPods() bool {
-	return o != nil && (o.Alive || o.KubeletRuns || len(o.Finished)+len(o.Waiting) > 0)
+	if o == nil {
+		return false
+	}
+	hasPodDirectories := len(o.Finished)+len(o.Waiting) > 0
+	return o.Alive || o.KubeletRuns || hasPodDirectories
 }
 
 // OverridesFiles reports whether the running containers are better evidence than the state files. That is so if pods
@@ -109,12 +115,14 @@ const (
 	cgroupSetupTime = 10 * time.Second
 )
 
-// hadTimeToReconcile reports whether the kubelet has had time to update all cpusets since an event. It allows three
-// reconcile periods, of at least the default length, because the event can just miss a pass and a pass takes time too.
-// A zero time counts as long ago.
+// hadTimeToReconcile reports whether the kubelet has had time to update all cpusets between an event and the
+// observation of the node. It allows three reconcile periods, because the event can just miss a pass, and a pass takes
+// time too. A zero time counts as long ago.
 func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 	const passes = 3
-	return event.IsZero() || o.At.Sub(event)/passes > max(o.ReconcilePeriod, defaultPeriod)
+	period := max(o.ReconcilePeriod, defaultPeriod)
+	elapsed := o.At.Sub(event)
+	return event.IsZero() || elapsed/passes > period // to multiply a huge period could overflow
 }
 
 // isSettled reports whether the CPU and memory state files were last written long enough ago that all containers should

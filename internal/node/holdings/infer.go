@@ -1,8 +1,6 @@
 package holdings
 
 import (
-	"slices"
-
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -21,8 +19,8 @@ type Inferred struct {
 	// CPUs is the shared pool of a node without pods. Reserved are the CPUs that cannot be assigned exclusively.
 	CPUs, Reserved cpuset.CPUSet
 
-	shared []cpuset.CPUSet // see findSharedSets
-	pool   cpuset.CPUSet   // the CPUs that no container has exclusively
+	sharedSets []cpuset.CPUSet // the distinct cpusets of the containers that run in the shared pool
+	unassigned cpuset.CPUSet   // the CPUs that no container has exclusively
 }
 
 // Assignment is the exclusive CPUs and the memory blocks of one container.
@@ -41,13 +39,13 @@ type Assignment struct {
 // Ambiguity says why the assignment of a container is unknown. Without a Container it is about the whole pod.
 type Ambiguity struct {
 	Pod, Container, Why string
-	only                kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
+	onlyFile            kubelet.Kind // the kind of file that is affected; "" for both the CPU and the memory file
 }
 
 // Concerns reports whether the ambiguity affects the state file with this name. An ambiguity that is not limited to one
 // kind of file affects any.
-func (d Ambiguity) Concerns(file string) bool {
-	return d.only == "" || d.only == kubelet.KindOfName(file)
+func (a Ambiguity) Concerns(file string) bool {
+	return a.onlyFile == "" || a.onlyFile == kubelet.KindOfName(file)
 }
 
 // Setup is what inference needs to know of the kubelet and its machine.
@@ -59,63 +57,63 @@ type Setup struct {
 	Allocated      *kubelet.AllocatedState
 }
 
-// Infer derives the CPU and memory assignments from what the containers have, without the managers' files. It
-// caches the result in o.
-func Infer(o *Observed, s Setup) *Inferred {
+// Infer derives the CPU and memory assignments from what the containers have, without the managers' state files. The
+// result is cached in o for each setup.
+func Infer(o *Observed, setup Setup) *Inferred {
 	if o.inferred == nil {
 		o.inferred = map[Setup]*Inferred{}
 	}
-	if o.inferred[s] == nil {
-		o.inferred[s] = s.infer(o)
+	if o.inferred[setup] == nil {
+		o.inferred[setup] = setup.infer(o)
 	}
-	return o.inferred[s]
+	return o.inferred[setup]
 }
 
 // infer derives the CPU and memory assignments of the Guaranteed pods from what o shows of their containers. It handles
 // running containers first, then ended ones, and then hugepages. Where an assignment cannot be derived, it records the
 // reason as an ambiguity.
-//
-// If the kubelet assigns to whole pods, a pod with pod-level resources gets only an ambiguity. A pod that
-// allocated_pods_state does not list may have such resources, so it gets that ambiguity as well as its assignments.
 func (s Setup) infer(o *Observed) *Inferred {
-	c := &Inferred{}
-	pods := o.Pods
-	c.CPUs = cpulist.Set(s.CPUs)
-	c.Reserved = cpulist.Set(s.Reserved)
-	c.pool = c.CPUs
+	inf := &Inferred{CPUs: cpulist.Set(s.CPUs), Reserved: cpulist.Set(s.Reserved)}
+	inf.unassigned = inf.CPUs
 	admitted := map[string]kubelet.PodResources{}
 	if s.Allocated != nil {
 		admitted = s.Allocated.ByPod()
 	}
-	for _, pod := range pods {
+	var pods []running.Pod // those whose containers get assignments
+	for _, pod := range o.Pods {
 		if pod.Unknown != "" {
-			c.addAmbiguity(pod.UID, "", pod.Unknown)
+			inf.addAmbiguity(pod.UID, WholePod, pod.Unknown)
 		}
-		if asked, listed := admitted[pod.UID]; s.WholePods && (asked.PodLevelResources != nil || !listed) {
-			c.addAmbiguity(pod.UID, "", "cgroups do not show pod-level assignments")
+		resources, isListed := admitted[pod.UID]
+		hasPodLevelAssignment := s.WholePods && resources.PodLevelResources != nil
+		mayHaveOne := s.WholePods && !isListed
+		if hasPodLevelAssignment || mayHaveOne {
+			inf.addAmbiguity(pod.UID, WholePod, "cgroups do not show pod-level assignments")
+		}
+		// If such a pod had entries only for its containers, the kubelet would never free them.
+		if !hasPodLevelAssignment {
+			pods = append(pods, pod)
 		}
 	}
-	// Leave out pods with pod-level resources. If the file had entries only for their containers, the kubelet would
-	// never free them.
-	pods = slices.DeleteFunc(slices.Clone(pods), func(p running.Pod) bool { return s.WholePods && admitted[p.UID].PodLevelResources != nil })
-	c.findSharedSets(pods, o.Shared)
-	c.addRunning(pods, func(pod string, ctr running.Container) bool {
+	isStartingOrLeaving := func(pod string, ctr running.Container) bool {
 		// A pod that is deleted by force loses its entries before its containers end.
-		_, kept := admitted[pod]
-		deleted := s.Allocated != nil && !kept
-		return o.MayBeChanging() && (o.isJustStarting(ctr.Created) || deleted)
-	})
-	c.addEnded(pods, admitted)
-	if s.HugePages {
-		c.addHugePages(pods, admitted)
+		_, isListed := admitted[pod]
+		isDeleted := s.Allocated != nil && !isListed
+		return o.MayBeChanging() && (o.isJustStarting(ctr.Created) || isDeleted)
 	}
-	return c
+	inf.findSharedSets(pods, o.Shared)
+	inf.addRunning(pods, isStartingOrLeaving)
+	inf.addEnded(pods, admitted)
+	if s.HugePages {
+		inf.addHugePages(pods, admitted)
+	}
+	return inf
 }
 
 // addAmbiguity records why both the CPUs and the memory of a container are unknown, unless that is recorded already. An
 // empty container stands for the whole pod.
-func (c *Inferred) addAmbiguity(pod, container, why string) {
-	c.Ambiguities = collections.AppendUnique(c.Ambiguities, Ambiguity{Pod: pod, Container: container, Why: why})
+func (inf *Inferred) addAmbiguity(pod, container, why string) {
+	inf.Ambiguities = collections.AppendUnique(inf.Ambiguities, Ambiguity{Pod: pod, Container: container, Why: why})
 }
 
 // InCPUState reports whether the CPU state st has an entry for the container of an inferred assignment. If the

@@ -13,26 +13,27 @@ import (
 
 // findSharedSets records the distinct cpusets of the running containers that cannot have exclusive CPUs, because their
 // pod is not Guaranteed or they request no whole CPUs. These cpusets show where the shared pool is.
-func (c *Inferred) findSharedSets(guaranteed, others []running.Pod) {
+func (inf *Inferred) findSharedSets(guaranteed, others []running.Pod) {
 	for i, pod := range slices.Concat(guaranteed, others) {
+		isGuaranteed := i < len(guaranteed)
 		for _, ctr := range pod.Containers {
-			mayBeExclusive := i < len(guaranteed) && ctr.Asked != 0
-			if ctr.Runs && !mayBeExclusive && !c.isKnownSharedSet(ctr.CPUs) {
-				c.shared = append(c.shared, ctr.CPUs)
+			mayBeExclusive := isGuaranteed && ctr.Asked != 0
+			if ctr.Runs && !mayBeExclusive && !inf.isKnownSharedSet(ctr.CPUs) {
+				inf.sharedSets = append(inf.sharedSets, ctr.CPUs)
 			}
 		}
 	}
 }
 
 // isKnownSharedSet reports whether cpus equals the cpuset of a container that is known to run in the shared pool.
-func (c *Inferred) isKnownSharedSet(cpus cpuset.CPUSet) bool {
-	return slices.ContainsFunc(c.shared, cpus.Equals)
+func (inf *Inferred) isKnownSharedSet(cpus cpuset.CPUSet) bool {
+	return slices.ContainsFunc(inf.sharedSets, cpus.Equals)
 }
 
 // isAssignable reports whether a kubelet could assign cpus exclusively to a container that requests asked CPUs. The
 // number must match, and all of them must be online and not reserved.
-func (c *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
-	return cpus.Size() == asked && cpus.IsSubsetOf(c.CPUs) && cpus.Intersection(c.Reserved).IsEmpty()
+func (inf *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
+	return cpus.Size() == asked && cpus.IsSubsetOf(inf.CPUs) && cpus.Intersection(inf.Reserved).IsEmpty()
 }
 
 // addRunning adds an assignment for each running container of the Guaranteed pods, with the exclusive CPUs that its
@@ -40,200 +41,269 @@ func (c *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 //
 // It records an ambiguity if a cpuset may be either exclusive or the shared pool. Containers that claim the same CPU
 // get an ambiguity and no assignment.
-func (c *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
-	unclear := map[int]running.Container{} // by index in c.Assignments; decided once all clear assignments are known
-	owner := map[int]Assignment{}
-	// With strict-cpu-reservation the shared pool lacks the reserved CPUs, so it can look like an assignment.
-	strict := !c.Reserved.IsSubsetOf(c.CPUs)
+func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
+	unclear := map[int]running.Container{} // by index in inf.Assignments; decided once all clear assignments are known
+	owners := map[int]Assignment{}         // by CPU
 	for _, pod := range pods {
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs {
 				continue
 			}
-			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Memory: Blocks(ctr), InFlux: inFlux(pod.UID, ctr), Source: "cgroup"}
+			a := Assignment{Pod: pod.UID, Container: ctr.Name, Runs: true, Source: "cgroup"}
+			a.Memory = Blocks(ctr)
+			a.InFlux = inFlux(pod.UID, ctr)
 			switch {
-			case ctr.Asked == 0: // it runs in the shared pool
-			case !c.isAssignable(ctr.CPUs, ctr.Asked):
-				unclear[len(c.Assignments)] = ctr
-			case strict && !ctr.NoQuota && c.isKnownSharedSet(ctr.CPUs): // NoQuota would show that the CPUs are exclusive
-				c.addCPUAmbiguity(a, mayBePoolFormat, ctr.CPUs)
+			case ctr.Asked == 0: // it requests no whole CPUs, so it runs in the shared pool
+			case !inf.isAssignable(ctr.CPUs, ctr.Asked):
+				unclear[len(inf.Assignments)] = ctr
+			case inf.mayBeStrictSharedPool(ctr):
+				inf.addCPUAmbiguity(a, mayBePoolFormat, ctr.CPUs)
 			default:
 				a.CPUs = ctr.CPUs
 			}
-			for _, cpu := range a.CPUs.List() {
-				if other, taken := owner[cpu]; taken {
-					why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
-					c.addAmbiguity(pod.UID, ctr.Name, why)
-					c.addAmbiguity(other.Pod, other.Container, why)
-				}
-				owner[cpu] = a
-			}
-			c.Assignments = append(c.Assignments, a)
+			inf.claimCPUs(a, owners)
+			inf.Assignments = append(inf.Assignments, a)
 		}
 	}
-	c.pool = c.pool.Difference(cpuset.New(sorted.Keys(owner)...))
+	inf.unassigned = inf.unassigned.Difference(cpuset.New(sorted.Keys(owners)...))
 	for i, ctr := range sorted.All(unclear) {
-		c.resolveUnassignable(&c.Assignments[i], ctr)
+		inf.resolveUnassignable(&inf.Assignments[i], ctr)
 	}
-	// Drop the containers that have an ambiguity about both their CPUs and their memory.
-	c.Assignments = slices.DeleteFunc(c.Assignments, func(a Assignment) bool {
-		return slices.ContainsFunc(c.Ambiguities, func(d Ambiguity) bool { return d.only == "" && d.Pod == a.Pod && d.Container == a.Container })
+	inf.Assignments = slices.DeleteFunc(inf.Assignments, inf.isWhollyAmbiguous)
+}
+
+// mayBeStrictSharedPool reports whether a cpuset that looks like an exclusive assignment may be the shared pool
+// instead. That can happen only with strict-cpu-reservation, because the shared pool otherwise includes the reserved
+// CPUs.
+func (inf *Inferred) mayBeStrictSharedPool(ctr running.Container) bool {
+	isStrict := !inf.Reserved.IsSubsetOf(inf.CPUs)
+	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
+	return isStrict && !isProvenExclusive && inf.isKnownSharedSet(ctr.CPUs)
+}
+
+// claimCPUs records a as the owner of each of its CPUs. If a CPU has an owner already, both containers get an ambiguity.
+func (inf *Inferred) claimCPUs(a Assignment, owners map[int]Assignment) {
+	for _, cpu := range a.CPUs.List() {
+		if other, taken := owners[cpu]; taken {
+			why := fmt.Sprintf("CPU %d belongs to two containers", cpu)
+			inf.addAmbiguity(a.Pod, a.Container, why)
+			inf.addAmbiguity(other.Pod, other.Container, why)
+		}
+		owners[cpu] = a
+	}
+}
+
+// isWhollyAmbiguous reports whether the container of an assignment has an ambiguity about both its CPUs and its memory.
+func (inf *Inferred) isWhollyAmbiguous(a Assignment) bool {
+	return slices.ContainsFunc(inf.Ambiguities, func(doubt Ambiguity) bool {
+		concernsBothFiles := doubt.onlyFile == ""
+		return concernsBothFiles && doubt.Pod == a.Pod && doubt.Container == a.Container
 	})
 }
 
 const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the shared pool"
 
 // resolveUnassignable handles a running container that requests whole CPUs, but has a cpuset that no kubelet would
-// assign to it now. If the CPUs are still exclusively the container's, it puts them in the assignment. If they are the
-// shared pool, it does nothing. If that is unclear, it records an ambiguity.
-func (c *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
+// assign to it now. There are three outcomes:
+//   - The CPUs are still exclusively the container's: they are stored in a.
+//   - They are the shared pool, perhaps an outdated one: nothing is recorded.
+//   - It is unclear: an ambiguity is recorded.
+func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
-	hasAllReserved := !c.Reserved.IsEmpty() && c.Reserved.IsSubsetOf(ctr.CPUs) // as the shared pool does
+	if policyIsNone := inf.CPUs.IsEmpty(); policyIsNone && !hasRequestedSize {
+		return
+	}
+	// No cpuset means the shared pool only if a shared container has none either, and this one was created without one.
+	emptyMeansShared := inf.isKnownSharedSet(ctr.CPUs) && ctr.InitialCPUs.IsEmpty()
+	if ctr.CPUs.IsEmpty() && !emptyMeansShared {
+		inf.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
+		return
+	}
+	if createdExclusive := inf.isAssignable(ctr.InitialCPUs, ctr.Asked); createdExclusive && !hasRequestedSize {
+		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
+		return
+	}
+	if runsInSharedPool := ctr.CPUs.Equals(inf.unassigned) || inf.isKnownSharedSet(ctr.CPUs); runsInSharedPool {
+		return
+	}
 	switch {
-	case c.CPUs.IsEmpty() && !hasRequestedSize: // policy none
-	case ctr.CPUs.IsEmpty() && (!c.isKnownSharedSet(ctr.CPUs) || !ctr.InitialCPUs.IsEmpty()):
-		// No cpuset means the shared pool only if a shared container has none either, and this one was created without one.
-		c.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
-	case !hasRequestedSize && c.isAssignable(ctr.InitialCPUs, ctr.Asked): // it was created with exclusive CPUs
-		c.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
-	case ctr.CPUs.Equals(c.pool), c.isKnownSharedSet(ctr.CPUs): // it runs in the shared pool
-	case hasRequestedSize && hasAllReserved && len(c.shared) == 0 && !ctr.NoQuota: // no other container shows the pool
-		c.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
-	case hasRequestedSize: // some of its CPUs have been reserved, or have gone offline, since
+	case hasRequestedSize && inf.mayBeUnseenSharedPool(ctr):
+		inf.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
+	case hasRequestedSize: // some of its CPUs have been reserved, or have gone offline, since it got them
 		a.CPUs = ctr.CPUs
-	case ctr.CPUs.Intersection(c.Reserved).IsEmpty(), ctr.InitialCPUs.IsEmpty() && !ctr.CPUs.IsSubsetOf(c.pool):
-		// This does not look like a shared pool: it has no reserved CPU, or it reaches outside the pool and the container's
-		// first cpuset is not known. Any cpuset that matches no case counts as an outdated shared pool.
-		c.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
+	case !inf.looksLikeOutdatedSharedPool(ctr):
+		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 	}
 }
 
-// addCPUAmbiguity records why a container's CPUs are unknown. Its memory is not affected.
-func (c *Inferred) addCPUAmbiguity(of Assignment, format string, args ...any) {
-	why := "container " + of.Container + " " + fmt.Sprintf(format, args...)
-	c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: of.Pod, Container: of.Container, Why: why, only: kubelet.CPU})
+// mayBeUnseenSharedPool reports whether a container's cpuset may be the shared pool, when no other container shows
+// where that pool is. The sign is that it includes all reserved CPUs.
+func (inf *Inferred) mayBeUnseenSharedPool(ctr running.Container) bool {
+	hasAllReserved := !inf.Reserved.IsEmpty() && inf.Reserved.IsSubsetOf(ctr.CPUs)
+	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
+	return hasAllReserved && len(inf.sharedSets) == 0 && !isProvenExclusive
 }
 
-// certainlyShared returns the CPUs that are certainly in the shared pool: those that the cpusets of all containers
-// without exclusive CPUs have in common. It ignores a cpuset that is empty, or that overlaps exclusive CPUs and so is
-// out of date. If no cpuset remains, the result is empty.
-func (c *Inferred) certainlyShared() (cpus cpuset.CPUSet) {
-	for _, set := range c.shared {
-		switch {
-		case set.IsEmpty(), !set.IsSubsetOf(c.pool):
-		case cpus.IsEmpty():
-			cpus = set
-		default:
-			cpus = cpus.Intersection(set)
+// looksLikeOutdatedSharedPool reports whether a container's cpuset seems to be the shared pool as it was earlier. Such
+// a set includes a reserved CPU. If the cpuset that the container was created with is unknown, the set must also have
+// only unassigned CPUs.
+func (inf *Inferred) looksLikeOutdatedSharedPool(ctr running.Container) bool {
+	hasReservedCPU := !ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
+	initialSetIsKnown := !ctr.InitialCPUs.IsEmpty()
+	return hasReservedCPU && (initialSetIsKnown || ctr.CPUs.IsSubsetOf(inf.unassigned))
+}
+
+// addCPUAmbiguity records why the CPUs of the container of an assignment are unknown. The formatted text continues the
+// sentence "container NAME …". The container's memory is not affected.
+func (inf *Inferred) addCPUAmbiguity(a Assignment, format string, args ...any) {
+	why := "container " + a.Container + " " + fmt.Sprintf(format, args...)
+	inf.Ambiguities = append(inf.Ambiguities, Ambiguity{Pod: a.Pod, Container: a.Container, Why: why, onlyFile: kubelet.CPU})
+}
+
+// certainlyShared returns the CPUs that are certainly in the shared pool: those that all containers without exclusive
+// CPUs have in common. The result is empty if no such container has a usable cpuset.
+func (inf *Inferred) certainlyShared() (common cpuset.CPUSet) {
+	for _, set := range inf.sharedSets {
+		isOutdated := !set.IsSubsetOf(inf.unassigned) // it overlaps the exclusive CPUs of a container
+		if set.IsEmpty() || isOutdated {
+			continue
+		}
+		if common.IsEmpty() {
+			common = set
+		} else {
+			common = common.Intersection(set)
 		}
 	}
-	return cpus
+	return common
 }
 
 // Stranded returns the unreserved CPUs that are neither in the shared pool nor assigned to a known container. It
 // returns an empty set if no container shows where the shared pool is.
-func (c *Inferred) Stranded() cpuset.CPUSet {
-	shared := c.certainlyShared()
+func (inf *Inferred) Stranded() cpuset.CPUSet {
+	shared := inf.certainlyShared()
 	if shared.IsEmpty() {
 		return shared
 	}
-	return c.pool.Difference(shared).Difference(c.Reserved)
+	return inf.unassigned.Difference(shared).Difference(inf.Reserved)
 }
 
 // addEnded adds assignments for the ended containers of Guaranteed pods: the CPUs that they had and, if they will run
 // again, their memory. Without an entry, a kubelet would allocate anew for such a container, and reject its pod if
 // nothing is free. CPUs that can no longer be used become an ambiguity. admitted is the content of
 // allocated_pods_state.
-func (c *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
-	shared := c.certainlyShared()
-	ofPod := map[string]cpuset.CPUSet{}
-	for _, a := range c.Assignments {
-		ofPod[a.Pod] = ofPod[a.Pod].Union(a.CPUs)
+func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+	shared := inf.certainlyShared()
+	cpusByPod := map[string]cpuset.CPUSet{}
+	for _, a := range inf.Assignments {
+		cpusByPod[a.Pod] = cpusByPod[a.Pod].Union(a.CPUs)
 	}
 	for _, pod := range pods {
-		podCPUs := ofPod[pod.UID]
+		podCPUs := cpusByPod[pod.UID]
 		for _, ctr := range pod.Containers {
 			if ctr.Runs {
 				continue
 			}
-			a, ok := c.inferEnded(pod, ctr, admitted[pod.UID], podCPUs)
+			a, ok := inf.inferEnded(pod, ctr, admitted[pod.UID], podCPUs)
 			if !ok {
 				continue
 			}
-			if why := c.placeEndedCPUs(&a, podCPUs, shared); why != "" {
-				c.addCPUAmbiguity(a, "has ended, and %s", why)
+			if whyNot := inf.keepOrMoveEndedCPUs(&a, podCPUs, shared); whyNot != "" {
+				inf.addCPUAmbiguity(a, "has ended, and %s", whyNot)
 				a.CPUs = cpuset.New()
 			}
-			if !a.CPUs.IsSubsetOf(podCPUs) {
-				c.pool = c.pool.Difference(a.CPUs)
+			if !a.CPUs.IsSubsetOf(podCPUs) { // the pod gains CPUs, which no later pod can have
+				inf.unassigned = inf.unassigned.Difference(a.CPUs)
 				podCPUs = podCPUs.Union(a.CPUs)
 			}
 			if !a.CPUs.IsEmpty() || a.Memory != nil {
-				c.Assignments = append(c.Assignments, a)
+				inf.Assignments = append(inf.Assignments, a)
 			}
 		}
 	}
 }
 
-// inferEnded returns the assignment that an ended container had, from the runtime's record. Without a record, a
-// container that must have shared its CPUs with a later one, such as an init container, gets podCPUs. Those are the
-// CPUs of the pod's other containers.
+// inferEnded returns the assignment that an ended container had, normally from the runtime's record of it. admitted is
+// the pod's entry in allocated_pods_state, and podCPUs are the exclusive CPUs of the pod's other containers.
 //
-// The result is false if the container had no assignment, or if its assignment is unknown. In the second case, it
-// records an ambiguity.
-func (c *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (Assignment, bool) {
-	const needsLimit = true // a request counts only if it has an equal limit
-	asked, listed := admitted.ContainerResources[ctr.Name]
+// ok is false if the container had no assignment. It is also false if the assignment is unknown, and then an ambiguity
+// is recorded.
+func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (
+	a Assignment, ok bool,
+) {
+	resources, listed := admitted.ContainerResources[ctr.Name]
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
-	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(c running.Container) bool { return c.Runs })
-	a := Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
-	switch {
-	case ctr.Memory != nil: // the runtime still has a record of the container
-		if ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(c.Reserved).IsEmpty() {
+	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
+	a = Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
+	if runtimeHasRecord := ctr.Memory != nil; runtimeHasRecord {
+		wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
+		if wasExclusive {
 			a.CPUs = ctr.CPUs
 		}
 		if a.Restarts {
 			a.Memory = Blocks(ctr)
 		}
-	case a.Restarts:
-		c.addAmbiguity(pod.UID, ctr.Name, "container "+ctr.Name+" is waiting to restart, and the runtime has no record of its CPUs and memory")
-		return a, false
-	case listed && WholeCPUs(asked, needsLimit) == 0: // it ran in the shared pool
-		return a, false
-	case isInit, !podCPUs.IsEmpty() && WholeCPUs(asked, needsLimit) > c.pool.Difference(c.Reserved).Size():
-		// A container that requests more CPUs than are unassigned must be an init container too: the CPUs of any other
-		// container would not have been reused, and would still be unassigned.
-		a.CPUs = podCPUs // any CPUs will do
-		a.Source = "container of the same pod"
-	default:
-		c.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
+		return a, true
+	}
+	if a.Restarts {
+		why := "container " + ctr.Name + " is waiting to restart, and the runtime has no record of its CPUs and memory"
+		inf.addAmbiguity(pod.UID, ctr.Name, why)
 		return a, false
 	}
+	const needsLimit = true // a request counts only if it has an equal limit
+	requested := WholeCPUs(resources, needsLimit)
+	if listed && requested == 0 { // it ran in the shared pool
+		return a, false
+	}
+	// Later containers of a pod reuse the CPUs of its init containers. The CPUs of any other ended container would
+	// still be unassigned, so one that requests more than that must be an init container too.
+	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
+	cpusWereReused := isInit || (!podCPUs.IsEmpty() && requested > unassigned)
+	if !cpusWereReused {
+		inf.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
+		return a, false
+	}
+	a.CPUs = podCPUs // it will not run again, so any CPUs of its pod will do
+	a.Source = "container of the same pod"
 	return a, true
 }
 
-// placeEndedCPUs checks whether an ended container can keep the CPUs in its assignment, which may have been given away
-// since. It returns the reason if not, and "" otherwise. podCPUs are the exclusive CPUs of its pod, and shared are CPUs
-// that are known to be in the shared pool.
+// keepOrMoveEndedCPUs makes sure that a, the assignment of an ended container, has CPUs that a state file can still
+// give to it. It leaves a.CPUs alone if they are free, and replaces them if they have gone back to the shared pool. It
+// returns "" on success, and otherwise the reason why neither is possible.
 //
-// If the container's CPUs are shared now and it will not run again, it gets the same number of podCPUs instead.
-func (c *Inferred) placeEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (why string) {
-	outsidePod := a.CPUs.Difference(podCPUs)
-	switch {
-	case !outsidePod.IsSubsetOf(c.CPUs) && c.CPUs.IsEmpty():
-		return "the current CPU manager policy assigns no exclusive CPUs"
-	case !outsidePod.IsSubsetOf(c.CPUs):
-		return fmt.Sprintf("its CPU %d is offline", outsidePod.Difference(c.CPUs).List()[0])
-	case !outsidePod.IsSubsetOf(c.pool):
-		return "another pod has its CPUs now"
-	case outsidePod.Intersection(shared).IsEmpty():
+// podCPUs are the exclusive CPUs of the pod's other containers, and shared are CPUs that are known to be in the shared
+// pool.
+func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (whyNot string) {
+	outsidePod := a.CPUs.Difference(podCPUs) // containers of one pod may have the same CPUs
+	if why := inf.whyUnavailable(outsidePod); why != "" {
+		return why
+	}
+	if outsidePod.Intersection(shared).IsEmpty() {
 		return ""
-	case a.Restarts || podCPUs.Size() < a.CPUs.Size():
+	}
+	// A container that will not run again needs no particular CPUs. The topology manager only wants an entry of the
+	// requested size, so take that many from the pod's own.
+	count := a.CPUs.Size()
+	if a.Restarts || podCPUs.Size() < count {
 		return "its CPUs are in the shared pool now"
 	}
-	// The topology manager wants an entry of the requested size.
-	a.CPUs = cpuset.New(podCPUs.List()[:a.CPUs.Size()]...)
+	a.CPUs = cpuset.New(podCPUs.List()[:count]...)
 	a.Source = "container of the same pod"
+	return ""
+}
+
+// whyUnavailable returns the reason why an ended container cannot get its former CPUs back. It returns "" if all of
+// them are online, and no container has them exclusively.
+func (inf *Inferred) whyUnavailable(cpus cpuset.CPUSet) string {
+	missing := cpus.Difference(inf.CPUs)
+	switch {
+	case !missing.IsEmpty() && inf.CPUs.IsEmpty():
+		return "the current CPU manager policy assigns no exclusive CPUs"
+	case !missing.IsEmpty():
+		return fmt.Sprintf("its CPU %d is offline", missing.List()[0])
+	case !cpus.IsSubsetOf(inf.unassigned):
+		return "another pod has its CPUs now"
+	}
 	return ""
 }

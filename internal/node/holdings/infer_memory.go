@@ -11,37 +11,43 @@ import (
 
 // addHugePages adds hugepages to the assignments that have memory, since containerd by default keeps no record of them.
 // The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. It
-// records an ambiguity if those are unknown, or cannot be split among the pod's containers.
-func (c *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
-	for i := range c.Assignments {
-		a := &c.Assignments[i]
+// records an ambiguity if those limits are unknown, or cannot be split among the pod's containers.
+func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
+	for i := range inf.Assignments {
+		a := &inf.Assignments[i]
 		if a.Memory == nil {
 			continue
 		}
-		var pages map[string]uint64
-		if asked, listed := admitted[a.Pod].ContainerResources[a.Container]; listed {
-			pages = MemoryOf(asked)
-		} else {
-			pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
-			pages = pod.HugePages
-			if pages == nil || (len(pod.Containers) > 1 && !c.hugePagesAddUp(pod)) {
-				// If the pod's hugepages cannot be split, an entry would be incomplete. Without one, the kubelet makes its own.
-				if pages != nil {
-					a.Memory = nil
-				}
-				const why = "the node does not record how many hugepages each container has"
-				c.Ambiguities = append(c.Ambiguities, Ambiguity{Pod: a.Pod, Why: why, only: kubelet.Memory})
-				continue
-			}
+		if resources, listed := admitted[a.Pod].ContainerResources[a.Container]; listed {
+			a.addMissingBlocks(MemoryOf(resources))
+			continue
 		}
-		for name, size := range pages {
-			if size > 0 && a.Amount(name) == 0 {
-				block := kubelet.Block{NUMAAffinity: a.Memory[0].NUMAAffinity, Type: kubelet.ResourceName(name), Size: size}
-				a.Memory = append(a.Memory, block)
-			}
+		pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
+		limitsAreKnown := pod.HugePages != nil
+		if limitsAreKnown && (len(pod.Containers) <= 1 || inf.hugePagesAddUp(pod)) {
+			a.addMissingBlocks(pod.HugePages)
+			continue
 		}
-		slices.SortFunc(a.Memory, func(a, b kubelet.Block) int { return cmp.Compare(a.Type, b.Type) })
+		if limitsAreKnown {
+			// The pod has hugepages that cannot be split, so an entry would be incomplete. Without an entry, the
+			// kubelet makes its own.
+			a.Memory = nil
+		}
+		const why = "the node does not record how many hugepages each container has"
+		inf.Ambiguities = append(inf.Ambiguities, Ambiguity{Pod: a.Pod, Why: why, onlyFile: kubelet.Memory})
 	}
+}
+
+// addMissingBlocks adds a memory block for each type in sizes that the assignment lacks, and sorts the blocks by type.
+// The assignment must have a block already, and the new ones get the NUMA nodes of that block.
+func (a *Assignment) addMissingBlocks(sizes map[string]uint64) {
+	numaNodes := a.Memory[0].NUMAAffinity
+	for name, size := range sizes {
+		if size > 0 && a.Amount(name) == 0 {
+			a.Memory = append(a.Memory, kubelet.Block{NUMAAffinity: numaNodes, Type: kubelet.ResourceName(name), Size: size})
+		}
+	}
+	slices.SortFunc(a.Memory, func(x, y kubelet.Block) int { return cmp.Compare(x.Type, y.Type) })
 }
 
 // Blocks returns a memory block for each type of memory that a container has a limit for; none if it is not bound
@@ -57,14 +63,15 @@ func Blocks(c running.Container) (all []kubelet.Block) {
 
 // hugePagesAddUp reports whether the assignments of a pod's containers account for exactly the hugepages in the pod's
 // cgroup.
-func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
-	for name, rest := range pod.HugePages {
-		for _, a := range c.Assignments {
+func (inf *Inferred) hugePagesAddUp(pod running.Pod) bool {
+	for name, limit := range pod.HugePages {
+		var assigned uint64
+		for _, a := range inf.Assignments {
 			if a.Pod == pod.UID {
-				rest -= a.Amount(name)
+				assigned += a.Amount(name)
 			}
 		}
-		if rest != 0 {
+		if assigned != limit {
 			return false
 		}
 	}
@@ -72,11 +79,11 @@ func (c *Inferred) hugePagesAddUp(pod running.Pod) bool {
 }
 
 // Amount returns how many bytes of one type of memory, such as "hugepages-2Mi", the assignment has.
-func (c *Assignment) Amount(kind string) (n uint64) {
-	for _, b := range c.Memory {
-		if string(b.Type) == kind {
-			n += b.Size
+func (a *Assignment) Amount(kind string) (bytes uint64) {
+	for _, block := range a.Memory {
+		if string(block.Type) == kind {
+			bytes += block.Size
 		}
 	}
-	return n
+	return bytes
 }

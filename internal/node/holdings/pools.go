@@ -16,28 +16,29 @@ type MemoryPool struct {
 	InUse bool
 }
 
-// MemoryPools divides the NUMA nodes as the memory manager does: a node serves containers either
-// alone or as part of one group, never both.
+// MemoryPools divides the NUMA nodes as the memory manager does: a node serves containers either alone or as part of
+// one group, never both.
 //
 // All nodes without assignments form one pool. Nodes without a table for ordinary memory are left out.
 func MemoryPools(st *kubelet.MemoryState) (pools []MemoryPool) {
-	const unused = -1
-	index := map[int]int{} // of the pool, by its lowest node
-	for id, n := range sorted.All(st.MachineState) {
-		key := unused
-		if n == nil || n.MemoryMap["memory"] == nil {
+	// A pool is identified by its lowest node. The pool of the nodes without assignments has this ID instead.
+	const unusedPool = -1
+	indexOfPool := map[int]int{}
+	for nodeID, node := range sorted.All(st.MachineState) {
+		if node == nil || node.MemoryMap["memory"] == nil {
 			continue
 		}
-		if n.NumberOfAssignments > 0 {
-			key = slices.Min(append([]int{id}, n.Cells...))
+		poolID := unusedPool
+		if node.NumberOfAssignments > 0 {
+			poolID = slices.Min(append([]int{nodeID}, node.Cells...)) // Cells are the nodes of its group
 		}
-		if _, known := index[key]; !known {
-			index[key] = len(pools)
-			pools = append(pools, MemoryPool{InUse: key != unused})
+		if _, known := indexOfPool[poolID]; !known {
+			indexOfPool[poolID] = len(pools)
+			pools = append(pools, MemoryPool{InUse: poolID != unusedPool})
 		}
-		pool := &pools[index[key]]
-		pool.Nodes = append(pool.Nodes, id)
-		pool.Free += n.MemoryMap["memory"].Free
+		pool := &pools[indexOfPool[poolID]]
+		pool.Nodes = append(pool.Nodes, nodeID)
+		pool.Free += node.MemoryMap["memory"].Free
 	}
 	return pools
 }

@@ -35,23 +35,22 @@ func FirstNonGuaranteedResource(r kubelet.Requirements) kubelet.ResourceName {
 }
 
 // WholeCPUs returns the number of CPUs that r requests, if the static policy could assign them exclusively, and 0
-// otherwise. The request must be a whole number and equal to the CPU limit. If r has no CPU limit, the result is 0 if
-// needsLimit is set, and the request otherwise.
+// otherwise. The request must be a whole number and equal to the CPU limit. needsLimit says whether a request without
+// any limit is refused too.
 func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
-	request, asked := r.Requests["cpu"]
-	limit, limited := r.Limits["cpu"]
-	limitAgrees := !needsLimit
-	if limited {
-		limitAgrees = request.Equal(limit)
-	}
-	if !asked || !limitAgrees {
+	request, hasRequest := r.Requests["cpu"]
+	limit, hasLimit := r.Limits["cpu"]
+	if !hasRequest || (needsLimit && !hasLimit) {
 		return 0
 	}
-	n, ok := request.Int64() // 2000m counts as whole here, although a kubelet may count it either way
-	if !ok || n < 1 || n > maxCPUs {
+	if hasLimit && !request.Equal(limit) {
 		return 0
 	}
-	return int(n)
+	count, isWhole := request.Int64() // 2000m counts as whole here, although a kubelet may count it either way
+	if !isWhole || count < 1 || count > maxCPUs {
+		return 0
+	}
+	return int(count)
 }
 
 // MemoryOf returns the requested bytes of memory and of each size of hugepages, by resource name.

@@ -16,7 +16,8 @@ func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
 	after.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), isStopped)
 	after.Alive = len(after.Pods)+len(after.Shared) > 0
 	after.KubeletRuns = true
-	after.NoNetwork = false // or the entries of the pods that have left would look like those of waiting ones
-	after.inferred = nil
+	// With NoNetwork, a pod that has entries but no cgroup may be waiting to start. The stopped pods are not waiting.
+	after.NoNetwork = false
+	after.inferred = nil // the cache is for the old set of pods
 	return &after
 }

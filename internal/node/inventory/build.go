@@ -25,88 +25,113 @@ type Sources struct {
 
 // Build merges the sources into one list of pods, sorted by UID, each with its presence and its containers.
 func Build(src Sources) *Inventory {
+	inv := &Inventory{Complete: src.Observed.ListsAllPods(), InitUnlisted: src.InitUnlisted}
 	pods := map[string]*Pod{}
-	// pod returns the pod with a UID, and adds it if it is new.
-	pod := func(uid string) *Pod {
-		if pods[uid] == nil {
-			pods[uid] = &Pod{UID: uid, Allocated: src.Allocated[uid], Actuated: src.Actuated[uid], Spec: src.Specs.ByUID[uid]}
-			if pods[uid].Spec == nil {
-				pods[uid].Spec = RecordedSpec(uid, src.Allocated[uid])
-			}
-		}
-		return pods[uid]
-	}
 	for uid := range src.Allocated {
-		pod(uid)
+		src.addPod(pods, uid)
 	}
 	for uid := range src.Assigned {
-		pod(uid)
+		src.addPod(pods, uid)
 	}
 	for uid := range src.Specs.ByUID {
-		pod(uid)
+		src.addPod(pods, uid)
 	}
-	inv := &Inventory{Complete: src.Observed.ListsAllPods(), InitUnlisted: src.InitUnlisted}
-	byDirectory := map[string]Presence{} // for the pods that have a directory but no cgroup
+	var byDirectory map[string]Presence
 	if inv.Complete {
-		for _, uid := range src.Observed.Finished {
-			byDirectory[pod(uid).UID] = Finished
-		}
-		for _, uid := range src.Observed.Waiting {
-			byDirectory[pod(uid).UID] = PresenceUnknown
-		}
-		for i, observed := range src.Observed.Pods {
-			p := pod(observed.UID)
-			p.Observed = &src.Observed.Pods[i]
-			p.InGuaranteedCgroup = true
-		}
-		for i, observed := range src.Observed.Shared {
-			pod(observed.UID).Observed = &src.Observed.Shared[i]
-		}
+		byDirectory = src.addObservedPods(pods)
 	}
-	for _, uid := range sorted.Keys(pods) {
-		p := pods[uid]
+	for _, p := range sorted.All(pods) {
 		p.Presence = src.presenceOf(p, byDirectory)
-		p.AwaitsStart = p.MayExist() && p.Observed == nil && src.Observed != nil
-		p.LacksManifest = p.Observed != nil && p.IsStatic() && p.ManifestState() == "" && src.Specs.ManifestDir != DirUnknown
-		p.PodLevel = podLevelOf(p)
-		for _, name := range src.containerNames(p) {
-			p.Containers = append(p.Containers, containerOf(p, name, src.Assigned[uid][name]))
-		}
-		if p.Spec == nil && len(p.Containers) <= MaxContainers {
-			src.markInitContainers(p)
-		}
+		src.completePod(p)
 		inv.Pods = append(inv.Pods, p)
 	}
 	return inv
 }
 
-// presenceOf decides whether the next kubelet will see a pod. A pod exists if it has a cgroup or a manifest, or is in a complete
-// list from the API server, unless its status says that it has finished.
-//
-// For the other pods, the directory in the kubelet's root decides. byDirectory has the likely presence of each pod that has a
-// directory but no cgroup. Such a pod has certainly finished if its source (the manifests or the list) is complete and lacks it.
+// addPod returns the pod with a UID from pods. If it is new, it first adds it with its spec and its entries in the
+// state files.
+func (src *Sources) addPod(pods map[string]*Pod, uid string) *Pod {
+	if pods[uid] == nil {
+		spec := src.Specs.ByUID[uid]
+		if spec == nil {
+			spec = RecordedSpec(uid, src.Allocated[uid])
+		}
+		pods[uid] = &Pod{UID: uid, Allocated: src.Allocated[uid], Actuated: src.Actuated[uid], Spec: spec}
+	}
+	return pods[uid]
+}
+
+// addObservedPods adds every pod that has a cgroup or a directory on the node to pods, and links each to its cgroup. It
+// returns the likely presence of the pods that have only a directory, by UID.
+func (src *Sources) addObservedPods(pods map[string]*Pod) (byDirectory map[string]Presence) {
+	byDirectory = map[string]Presence{}
+	for _, uid := range src.Observed.Finished {
+		src.addPod(pods, uid)
+		byDirectory[uid] = Finished
+	}
+	for _, uid := range src.Observed.Waiting {
+		src.addPod(pods, uid)
+		byDirectory[uid] = PresenceUnknown
+	}
+	for i, guaranteed := range src.Observed.Pods {
+		p := src.addPod(pods, guaranteed.UID)
+		p.Observed = &src.Observed.Pods[i]
+		p.InGuaranteedCgroup = true
+	}
+	for i, other := range src.Observed.Shared {
+		p := src.addPod(pods, other.UID)
+		p.Observed = &src.Observed.Shared[i]
+	}
+	return byDirectory
+}
+
+// completePod derives the remaining fields of a pod, including its containers, once its presence and cgroup are set.
+func (src *Sources) completePod(p *Pod) {
+	hasCgroup := p.Observed != nil
+	cgroupsAreKnown := src.Observed != nil
+	p.AwaitsStart = p.MayExist() && cgroupsAreKnown && !hasCgroup
+	manifestsAreKnown := src.Specs.ManifestDir != DirUnknown
+	p.LacksManifest = hasCgroup && p.IsStatic() && manifestsAreKnown && p.ManifestState() == ""
+	p.PodLevel = podLevelOf(p)
+	for _, name := range src.containerNames(p) {
+		p.Containers = append(p.Containers, containerOf(p, name, src.Assigned[p.UID][name]))
+	}
+	// Without a spec, the roles have to be guessed. That takes quadratic time, so it is skipped for huge pods.
+	if p.Spec == nil && len(p.Containers) <= MaxContainers {
+		src.markInitContainers(p)
+	}
+}
+
+// presenceOf decides whether the next kubelet will see a pod. byDirectory has the likely presence of each pod that has
+// a directory in the kubelet's root but no cgroup.
 func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence {
-	isListed := src.Specs.Listed && src.Specs.ByUID[p.UID] != nil && !p.IsStatic()
-	sourceIsComplete := src.Specs.Listed
-	if p.IsStatic() {
-		sourceIsComplete = src.Specs.ManifestDir != DirUnknown
-	}
-	presence, hasDirectory := byDirectory[p.UID]
-	switch {
-	case p.Spec != nil && p.Spec.Finished:
+	if p.Spec != nil && p.Spec.Finished {
 		return Finished
-	case p.Observed != nil, isListed, p.ManifestState() != "":
+	}
+	hasCgroup := p.Observed != nil
+	hasManifest := p.ManifestState() != ""
+	isInAPIServer := src.Specs.Listed && src.Specs.ByUID[p.UID] != nil && !p.IsStatic()
+	if hasCgroup || hasManifest || isInAPIServer {
 		return Exists
-	case !src.Observed.ListsAllPods():
-		return PresenceUnknown
-	case !hasDirectory && !sourceIsComplete && src.Observed.NoNetwork: // the kubelet creates the directory only once the network is ready
-		return PresenceUnknown
-	case !hasDirectory:
-		return Gone
-	case sourceIsComplete:
-		return Finished
 	}
-	return presence
+	if !src.Observed.ListsAllPods() {
+		return PresenceUnknown
+	}
+	// Whether the place that the pod came from, the API server or the manifests, is known not to have it any more.
+	isWithdrawn := src.Specs.Listed
+	if p.IsStatic() {
+		isWithdrawn = src.Specs.ManifestDir != DirUnknown
+	}
+	likely, hasDirectory := byDirectory[p.UID]
+	switch {
+	case hasDirectory && isWithdrawn:
+		return Finished
+	case hasDirectory:
+		return likely
+	case !isWithdrawn && src.Observed.NoNetwork: // the kubelet creates the directory only once the network is ready
+		return PresenceUnknown
+	}
+	return Gone
 }
 
 // podLevelOf returns a pod's pod-level resources, or nil if it has none. It takes them from allocated_pods_state, or else from the
@@ -141,9 +166,10 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 	allListed := src.listsAllContainers(p)
 	for name, assigned := range src.Assigned[p.UID] {
 		hasOnlyDevices := assigned.Devices != nil && assigned.Memory == nil && assigned.CPUs.IsEmpty()
-		if !allListed || !hasOnlyDevices {
-			names = append(names, name)
+		if allListed && hasOnlyDevices {
+			continue
 		}
+		names = append(names, name)
 	}
 	names = slices.AppendSeq(names, maps.Keys(p.Actuated.ContainerResources))
 	if p.Observed != nil {
@@ -152,14 +178,15 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 		}
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == holdings.WholePod })
+	isPodLevelEntry := func(name string) bool { return name == holdings.WholePod }
+	return slices.DeleteFunc(slices.Compact(names), isPodLevelEntry)
 }
 
 // listsAllContainers reports whether allocated_pods_state or memory_manager_state is sure to name all containers of a
 // pod, even those that have not started.
 func (src *Sources) listsAllContainers(p *Pod) bool {
-	byAllocation := p.IsAllocated() && !src.InitUnlisted
-	return byAllocation || src.hasMemoryByContainer(p)
+	allocatedListsAll := p.IsAllocated() && !src.InitUnlisted // older releases leave out init containers
+	return allocatedListsAll || src.hasMemoryByContainer(p)
 }
 
 // hasMemoryByContainer reports whether memory_manager_state assigns memory to the pod container by container, and the
@@ -207,34 +234,37 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	return c
 }
 
-// stateOf returns the state of a container of p. observed is what the node shows of the container, and is zero if it shows
-// nothing. spec has its status from the API server, and may be nil. The cgroups decide whether the container runs, because a
-// status may be out of date. If it does not run, the status says why.
+// stateOf returns the state of a container of p. observed is what the node shows of the container, and is zero if it
+// shows nothing. spec has its status from the API server, and may be nil. The cgroups decide whether the container
+// runs, because a status may be out of date. If it does not run, the status says why.
 func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
+	if observed.Runs {
+		return Running
+	}
 	byStatus := StateUnknown
 	if spec != nil {
 		byStatus = spec.State
 	}
-	cgroupsUnknown := p.Observed == nil || p.Observed.Unknown != ""
-	hasStarted := observed.Name != ""
-	switch {
-	case observed.Runs:
-		return Running
-	case p.AwaitsStart && (byStatus == NotStarted || p.wasNeverActuated()):
-		return NotStarted
-	case p.AwaitsStart:
+	if p.AwaitsStart { // the pod has no cgroup, so none of its containers runs
+		if byStatus == NotStarted || p.wasNeverActuated() {
+			return NotStarted
+		}
 		return NotRunning
-	case cgroupsUnknown:
+	}
+	if cgroupsUnknown := p.Observed == nil || p.Observed.Unknown != ""; cgroupsUnknown {
 		return byStatus
-	case hasStarted && (byStatus == Completed || byStatus == BetweenRestarts):
+	}
+	hasEnded := observed.Name != "" // the runtime knows the container, but it does not run
+	switch {
+	case hasEnded && (byStatus == Completed || byStatus == BetweenRestarts):
 		return byStatus
 	case observed.Crashes:
 		return BetweenRestarts
-	case hasStarted:
+	case hasEnded:
 		return Completed
 	case byStatus.IsStopped():
 		return byStatus
-	case p.InGuaranteedCgroup || p.Observed.EndedListed: // it would have been observed had it ended
+	case p.InGuaranteedCgroup || p.Observed.EndedListed: // all ended containers of such a pod are observed, and this is not one
 		return NotStarted
 	}
 	return NotRunning

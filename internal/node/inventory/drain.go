@@ -34,9 +34,8 @@ func (p *Pod) Controller() string {
 	return p.Spec.Controller
 }
 
-// DrainEffect returns what kubectl drain does to the pod. If the pod's controller is not known, it guesses from name, the name of
-// the pod. The result is then MayLeave (the drain may leave the pod on the node) if name is empty, or looks like that of a
-// DaemonSet's pod.
+// DrainEffect returns what kubectl drain does to the pod. If the pod's controller is not known, it guesses from name,
+// the name of the pod, whether it may belong to a DaemonSet, whose pods a drain leaves on the node.
 func (p *Pod) DrainEffect(name string) DrainEffect {
 	controller := p.Controller()
 	switch {
@@ -46,13 +45,17 @@ func (p *Pod) DrainEffect(name string) DrainEffect {
 		return LeavesDaemonSet
 	case controller != "":
 		return Evicts
-	case name == "", generatedName.MatchString(name) && !nameFromTemplate.MatchString(name):
+	}
+	// A DaemonSet's pod has a generated name, but without the hash of a Deployment or the time of a CronJob.
+	looksLikeDaemonSetPod := generatedName.MatchString(name) && !nameFromTemplate.MatchString(name)
+	if name == "" || looksLikeDaemonSetPod {
 		return MayLeave
 	}
 	return Evicts
 }
 
-// MayRun reports whether a pod may still be on the node.
+// MayRun reports whether the pod with this UID may still be on the node. For a pod that the inventory lacks, that is so
+// only if the inventory is incomplete.
 func (inv *Inventory) MayRun(uid string) bool {
 	p := inv.Pod(uid)
 	if p == nil {

@@ -93,8 +93,8 @@ func (p *Pod) ManifestState() ManifestState {
 	return p.Spec.Manifest
 }
 
-// IsGuaranteed reports whether the pod is known to be in the QoS class Guaranteed. Normally the place of its cgroup shows that. A
-// pod that has yet to start has no cgroup, so the resources of its containers decide.
+// IsGuaranteed reports whether the pod is known to be in the QoS class Guaranteed. Normally the place of its cgroup
+// shows that. A pod that has yet to start has no cgroup, so the resources of its containers decide.
 func (p *Pod) IsGuaranteed() bool {
 	if !p.AwaitsStart {
 		return p.InGuaranteedCgroup

@@ -18,27 +18,29 @@ type Evidence struct {
 }
 
 // AddListed adds the specs from a list of the API server's pods. It adds only pods that the node has, or is about to
-// start. It sets Listed if the list agrees with the node, and ListFault otherwise.
+// start. It sets s.Listed if the list agrees with the node, and s.ListFault otherwise.
 //
-// Add the specs from static pod manifests first. A mirror pod contributes only its status, because admission plugins
-// may have changed the rest.
+// The caller must add the specs from static pod manifests first. A mirror pod contributes only its status, because
+// admission plugins may have changed the rest.
 func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
 	}
 	s.ListFault, s.Disputed = node.whyIncomplete(listed)
 	s.Listed = s.ListFault == ""
+	cgroupsKnown := node.Cgroups != nil
 	for _, spec := range listed {
-		observed := node.Cgroups[spec.UID]
-		isNew := s.Listed && !spec.Static && !spec.Finished && !spec.Terminating && !spec.hasStarted()
-		isHere := observed != nil || (node.Known[spec.UID] && !node.hasEndedSince(spec))
-		if !isHere && !isNew {
+		cgroup := node.Cgroups[spec.UID]
+		isOnNode := cgroup != nil || (node.Known[spec.UID] && !node.hasEndedSince(spec))
+		isPending := !spec.Static && !spec.Finished && !spec.Terminating && !spec.hasStarted()
+		isAboutToStart := isPending && s.Listed // only a list that agrees with the node is trusted for this
+		if !isOnNode && !isAboutToStart {
 			continue
 		}
 		if manifest := s.ByUID[spec.UID]; manifest != nil && spec.Static {
 			spec = withStatusOf(manifest, spec)
 		}
-		s.ByUID[spec.UID] = withoutStaleStatus(spec, observed, node.Cgroups != nil)
+		s.ByUID[spec.UID] = withoutStaleStatus(spec, cgroup, cgroupsKnown)
 	}
 }
 
@@ -72,11 +74,11 @@ func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []strin
 	return "", nil
 }
 
-// hasEndedSince reports whether a pod has ended since the API server listed it as spec. That is so if it had started and not
-// finished then, but now has no cgroup on the node and is not waiting to start again.
+// hasEndedSince reports whether a pod has ended since the API server listed it. spec is the pod as it was listed.
 func (node Evidence) hasEndedSince(spec *Spec) bool {
+	wasRunning := spec.hasStarted() && !spec.Finished
 	hasNoCgroup := node.Cgroups != nil && node.Cgroups[spec.UID] == nil
-	return hasNoCgroup && !spec.Finished && spec.hasStarted() && !slices.Contains(node.Waiting, spec.UID)
+	return wasRunning && hasNoCgroup && !slices.Contains(node.Waiting, spec.UID) // a waiting pod may start again
 }
 
 // hasStarted reports whether the pod's status shows that any container has ever started.
@@ -84,6 +86,7 @@ func (s *Spec) hasStarted() bool {
 	return slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool { return c.State != StateUnknown && c.State != NotStarted })
 }
 
+// clone returns a copy of the spec whose containers can be changed. The lists of resources are still shared.
 func (s *Spec) clone() *Spec {
 	c := *s
 	c.Containers = slices.Clone(s.Containers)
@@ -102,32 +105,35 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus removes the status from a pod's spec if the status may be out of date. observed is the pod's cgroup.
+// withoutStaleStatus returns spec if the pod's status in it can be trusted. Otherwise it returns a copy in which the
+// state of every container is unknown.
 //
-// The status is kept if the cgroups confirm which containers are running, or if the pod has finished and the cgroups do not
-// contradict that. Otherwise the result is a copy in which all container states are unknown. That copy is not Finished if any
-// container is running.
-//
-// cgroupsKnown says whether the node's cgroups could be read. If so, a nil observed means that the pod has no cgroup.
+// observed is the pod's cgroup. cgroupsKnown says whether the node's cgroups could be read; if so, a nil observed means
+// that the pod has no cgroup.
 func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *Spec {
-	runs := map[string]bool{}
+	runs := map[string]bool{} // by name; false for a container that has ended
 	if observed != nil {
 		for _, c := range observed.Containers {
 			runs[c.Name] = c.Runs
 		}
 	}
-	disagrees := slices.ContainsFunc(spec.Containers, func(c ContainerSpec) bool {
-		isRunning, hasStarted := runs[c.Name] // runs also has the containers that have ended
-		return isRunning != (c.State == Running) || (hasStarted && c.State == NotStarted)
+	isContradicted := slices.ContainsFunc(spec.Containers, func(c ContainerSpec) bool {
+		isRunning, hasStarted := runs[c.Name]
+		listedAsRunning := c.State == Running
+		return isRunning != listedAsRunning || (hasStarted && c.State == NotStarted)
 	})
-	isConfirmed := (observed != nil && observed.Unknown == "") || (observed == nil && cgroupsKnown && !spec.hasStarted())
-	if !disagrees && (isConfirmed || spec.Finished) {
+	cgroupShowsContainers := observed != nil && observed.Unknown == ""
+	confirmedNotStarted := observed == nil && cgroupsKnown && !spec.hasStarted()
+	// The status of a finished pod does not change any more, so it needs no confirmation.
+	if !isContradicted && (cgroupShowsContainers || confirmedNotStarted || spec.Finished) {
 		return spec
 	}
 	spec = spec.clone()
 	for i, c := range spec.Containers {
 		spec.Containers[i].State = StateUnknown
-		spec.Finished = spec.Finished && !runs[c.Name]
+		if runs[c.Name] {
+			spec.Finished = false
+		}
 	}
 	return spec
 }

@@ -39,12 +39,12 @@ func ParseManifest(text []byte) (*Spec, error) {
 	var search podSearch
 	for i, d := range documents {
 		switch d.Value.(type) {
-		case map[string]any, []any:
+		case map[string]any, []any: // an object or a list may contain pods
 		default:
 			return nil, fmt.Errorf("not a manifest: document %d is plain text", i+1)
 		}
 		search.duplicates = d.Duplicates
-		if err := search.visit(d.Value, nil, nil); err != nil {
+		if err := search.visit(d.Value, nil, nil); err != nil { // a whole document has no path and no owner
 			return nil, err
 		}
 	}
@@ -119,33 +119,31 @@ type podSearch struct {
 	duplicates []string // in the current document
 }
 
-// visit searches a decoded value, found at a path in its document, for pod specs at any depth, and records them. Lists
-// and custom resources can have pods anywhere, so outside the built-in kinds any object with a list of containers
-// counts, except below "status". owner is the innermost enclosing object that has a kind, or nil for a whole document.
+// visit searches a decoded value for pod specs at any depth, and records them in s.found. at is the value's path in its
+// document. owner is the innermost enclosing Kubernetes object, or nil for a whole document.
 func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
-	list, _ := value.([]any)
-	for i, element := range list {
-		if err := s.visit(element, at.Index(i), owner); err != nil {
-			return err
+	if list, isList := value.([]any); isList {
+		for i, element := range list {
+			if err := s.visit(element, at.Index(i), owner); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
 	object, _ := value.(mapping)
-	kind, _ := object["kind"].(string)
-	isReference := object["metadata"] == nil && object["spec"] == nil // such as the target of an autoscaler
-	if owner == nil || (kind != "" && !isReference) {
+	if owner == nil || isKubernetesObject(object) {
 		owner = object
-		apiVersion, _ := object["apiVersion"].(string)
-		isCustom := strings.Contains(apiVersion, ".") // such as the Job of batch.volcano.sh
-		if path := podSpecPaths[kind]; path != "" && !isCustom {
-			return s.addBuiltIn(object, at, strings.Split(path, "."))
+		if path := builtInSpecPath(object); path != nil {
+			return s.addBuiltIn(object, at, path)
 		}
 	}
+	// A custom resource can have a pod anywhere, so any object with a list of containers counts as a pod's spec.
 	if containers, _ := object["containers"].([]any); slices.ContainsFunc(containers, isMapping) {
 		s.found = append(s.found, foundPod{owner: owner, spec: object, at: at, duplicates: s.duplicates})
 		return nil
 	}
 	for _, key := range sorted.Keys(object) {
-		if key == "status" {
+		if key == "status" { // it describes what exists, not what is requested
 			continue
 		}
 		if err := s.visit(object[key], at.Key(key), owner); err != nil {
@@ -155,9 +153,28 @@ func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
 	return nil
 }
 
+// isKubernetesObject reports whether a mapping is a whole object with a kind. A mere reference to one, such as the
+// target of an autoscaler, has a kind too, but neither metadata nor a spec.
+func isKubernetesObject(object mapping) bool {
+	kind, _ := object["kind"].(string)
+	return kind != "" && (object["metadata"] != nil || object["spec"] != nil)
+}
+
+// builtInSpecPath returns the keys that lead to the pod's spec in an object of a built-in kind, such as a Deployment.
+// It returns nil for any other object.
+func builtInSpecPath(object mapping) []string {
+	kind, _ := object["kind"].(string)
+	apiVersion, _ := object["apiVersion"].(string)
+	isCustom := strings.Contains(apiVersion, ".") // such as the Job of batch.volcano.sh
+	if podSpecPaths[kind] == "" || isCustom {
+		return nil
+	}
+	return strings.Split(podSpecPaths[kind], ".")
+}
+
 func isMapping(value any) bool {
-	_, is := value.(mapping)
-	return is
+	_, ok := value.(mapping)
+	return ok
 }
 
 // addBuiltIn records the pod spec of an object of a built-in kind, such as a Deployment. at is where the object is in
@@ -184,7 +201,8 @@ func (s *podSearch) addBuiltIn(owner mapping, at *yamldoc.Path, path []string) e
 	return nil
 }
 
-// onlyPod returns the one pod that was found, or an error that names the first few if there are more or none.
+// onlyPod returns the one pod that was found. If there is none or more than one, it returns an error, which names the
+// first few.
 func (s *podSearch) onlyPod() (foundPod, error) {
 	if len(s.found) == 1 {
 		return s.found[0], nil
@@ -209,16 +227,19 @@ func describe(object mapping) string {
 	kind, _ := object["kind"].(string)
 	metadata, _ := object["metadata"].(mapping)
 	name, _ := metadata["name"].(string)
+	// The widths cut off a kind or a name that is longer than a valid one.
 	return fmt.Sprintf("%.64s %.253q", cmp.Or(kind, "object"), name)
 }
 
-// decode checks the fields of the pod, and returns it with the metadata of its owner.
+// decode converts the pod's spec, together with the metadata of the object that contains it, to a podObject. It fails
+// if the spec has duplicate or unknown fields, or a value of the wrong type.
 func (p foundPod) decode() (*podObject, error) {
 	specPath := p.at.String()
-	for _, duplicate := range p.duplicates {
-		// A second "spec" or "kind" is what remains of another document without "---" before it.
+	for _, duplicate := range p.duplicates { // the paths of the keys that occur twice in the document
+		// A duplicate that encloses the spec, such as a second "spec", is what remains of another document without "---".
 		enclosesSpec := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
-		if enclosesSpec || strings.HasPrefix(duplicate, specPath) {
+		isWithinSpec := strings.HasPrefix(duplicate, specPath)
+		if enclosesSpec || isWithinSpec {
 			return nil, fmt.Errorf("duplicate field %s: is a \"-\" or \"---\" missing?", duplicate)
 		}
 	}
@@ -231,8 +252,8 @@ func (p foundPod) decode() (*podObject, error) {
 	}
 	object := new(podObject)
 	err = json.Unmarshal(text, object)
-	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is {
-		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", wrong.Field, wrong.Value)
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return nil, fmt.Errorf("%s cannot be a %s: put it in quotes", typeErr.Field, typeErr.Value)
 	}
 	return object, err
 }

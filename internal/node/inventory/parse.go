@@ -71,6 +71,7 @@ type containerObject struct {
 
 type resizeRule struct{ RestartPolicy string }
 
+// resizePolicy returns ResizeRestarts if a resize of any resource restarts the container, and otherwise ResizeInPlace.
 func (c *containerObject) resizePolicy() ResizePolicy {
 	if slices.Contains(c.ResizePolicy, resizeRule{"RestartContainer"}) {
 		return ResizeRestarts
@@ -80,7 +81,7 @@ func (c *containerObject) resizePolicy() ResizePolicy {
 
 // ParsePod reads one item of "kubectl get pods -o json", with its status.
 func ParsePod(text []byte) (*Spec, error) {
-	if bytes.Count(text, []byte(",")) > maxValues {
+	if bytes.Count(text, []byte(",")) > maxValues { // a cheap estimate, which bounds the memory for decoding
 		return nil, fmt.Errorf("the pod has more than %d values", maxValues)
 	}
 	var object podObject
@@ -95,7 +96,8 @@ func ParsePod(text []byte) (*Spec, error) {
 	spec.UID = meta.KubeletUID()
 	spec.Node = object.Spec.NodeName
 	spec.Static = meta.Annotations.Hash != ""
-	if !spec.Static { // a static pod outlives its mirror pod, and can run again with the same UID
+	// These facts of a mirror pod do not apply to its static pod, which outlives it and can run again with the same UID.
+	if !spec.Static {
 		spec.Controller = meta.controller()
 		spec.Created = meta.CreationTimestamp
 		spec.Terminating = !meta.DeletionTimestamp.IsZero()
@@ -131,22 +133,28 @@ func ParseRequests(text string) (*Spec, error) {
 	return spec, err
 }
 
-// toSpec converts the object to a Spec with the API server's default requests. Its errors are those of [Spec.Check].
+// toSpec converts the object to a Spec, and fills in missing requests as the API server does. It fails if the result
+// does not pass [Spec.Check].
 func (o *podObject) toSpec() (*Spec, error) {
-	all := slices.Concat(o.Spec.InitContainers, o.Spec.Containers)
-	spec := &Spec{Namespace: o.Metadata.Namespace, Name: o.Metadata.Name, Overhead: o.Spec.Overhead, Containers: make([]ContainerSpec, 0, len(all))}
-	for i, c := range all {
-		role := App
-		if i < len(o.Spec.InitContainers) {
-			role = initRole(c.RestartPolicy)
-		}
-		spec.Containers = append(spec.Containers, ContainerSpec{Name: c.Name, Role: role,
-			Resources: withDefaultRequests(c.Resources, nil), ResizePolicy: c.resizePolicy()})
+	spec := &Spec{Namespace: o.Metadata.Namespace, Name: o.Metadata.Name, Overhead: o.Spec.Overhead}
+	spec.Containers = make([]ContainerSpec, 0, len(o.Spec.InitContainers)+len(o.Spec.Containers))
+	for _, c := range o.Spec.InitContainers {
+		spec.Containers = append(spec.Containers, c.toSpec(initRole(c.RestartPolicy)))
 	}
-	if level := o.Spec.Resources; len(level.Requests)+len(level.Limits) > 0 {
-		spec.Resources = new(withDefaultRequests(level, spec.podLevelDefaults(level.Limits)))
+	for _, c := range o.Spec.Containers {
+		spec.Containers = append(spec.Containers, c.toSpec(App))
+	}
+	if podLevel := o.Spec.Resources; len(podLevel.Requests)+len(podLevel.Limits) > 0 {
+		defaults := spec.podLevelDefaults(podLevel.Limits)
+		spec.Resources = new(withDefaultRequests(podLevel, defaults))
 	}
 	return spec, spec.Check()
+}
+
+// toSpec converts the object to the spec of a container with this role. A missing request is taken from its limit.
+func (c *containerObject) toSpec(role Role) ContainerSpec {
+	var noDefaults kubelet.ResourceList
+	return ContainerSpec{Name: c.Name, Role: role, Resources: withDefaultRequests(c.Resources, noDefaults), ResizePolicy: c.resizePolicy()}
 }
 
 // Check returns an error unless the spec has an app container, a unique name for each container, and no
@@ -180,11 +188,13 @@ func initRole(restartPolicy string) Role {
 	return Init
 }
 
-// withDefaultRequests takes each missing request from defaults, or else from its limit.
+// withDefaultRequests returns r with each missing request filled in: from defaults if they have that resource, and
+// otherwise from its limit.
 func withDefaultRequests(r kubelet.Requirements, defaults kubelet.ResourceList) kubelet.Requirements {
+	// Each copy overrides the one before.
 	requests := kubelet.ResourceList{}
 	maps.Copy(requests, r.Limits)
-	delete(requests, "swap") // these two have only limits
+	delete(requests, "swap") // these two can have a limit, but no request
 	delete(requests, "pids")
 	maps.Copy(requests, defaults)
 	maps.Copy(requests, r.Requests)
@@ -212,39 +222,47 @@ func (s *Spec) WithPodLevelLimits() *Spec {
 	if s.Resources == nil {
 		return s
 	}
+	peakLimits := s.peak(func(r kubelet.Requirements) kubelet.ResourceList { return r.Limits })
 	limits := kubelet.ResourceList{}
-	for name, peak := range s.peak(func(r kubelet.Requirements) kubelet.ResourceList { return r.Limits }) {
-		request, requested := s.Resources.Requests[name]
-		isUnlimited := func(c ContainerSpec) bool {
-			_, limited := c.Resources.Limits[name]
-			return !limited
-		}
-		if requested && !slices.ContainsFunc(s.Containers, isUnlimited) {
+	for name, peak := range peakLimits {
+		if request, requested := s.Resources.Requests[name]; requested && s.limitsEveryContainer(name) {
 			limits[name] = slices.MaxFunc([]quantity.Quantity{request, peak}, quantity.Quantity.Cmp)
 		}
 	}
-	maps.Copy(limits, s.Resources.Limits)
+	maps.Copy(limits, s.Resources.Limits) // a limit that the pod has already stays
 	spec := *s
 	spec.Resources = &kubelet.Requirements{Requests: s.Resources.Requests, Limits: limits}
 	return &spec
 }
 
+// limitsEveryContainer reports whether every container of the pod has a limit for a resource.
+func (s *Spec) limitsEveryContainer(name kubelet.ResourceName) bool {
+	for _, c := range s.Containers {
+		if _, limited := c.Resources.Limits[name]; !limited {
+			return false
+		}
+	}
+	return true
+}
+
+// peakRequests returns, for each resource, the largest sum of the requests of containers that run at the same time.
 func (s *Spec) peakRequests() kubelet.ResourceList {
 	return s.peak(func(r kubelet.Requirements) kubelet.ResourceList { return r.Requests })
 }
 
-// peak returns the largest sum of requests or limits, as selected by amounts, over the containers that run at the same
-// time. An init container runs beside the sidecars that precede it.
+// peak returns, for each resource, the largest sum over the containers that run at the same time. amounts selects their
+// requests or their limits. Init containers run one at a time, each beside the sidecars that precede it.
 func (s *Spec) peak(amounts func(kubelet.Requirements) kubelet.ResourceList) kubelet.ResourceList {
-	lasting, peak := kubelet.ResourceList{}, kubelet.ResourceList{} // lasting sums the sidecars and app containers so far
+	peak := kubelet.ResourceList{}
+	stillRunning := kubelet.ResourceList{} // the sum of the sidecars and app containers so far
 	for _, c := range s.Containers {
 		for name, amount := range amounts(c.Resources) {
-			sum := amount.Add(lasting[name])
+			sum := amount.Add(stillRunning[name])
 			if sum.Cmp(peak[name]) >= 0 {
 				peak[name] = sum
 			}
 			if c.Role != Init {
-				lasting[name] = sum
+				stillRunning[name] = sum
 			}
 		}
 	}
@@ -274,7 +292,9 @@ func (o *podObject) toValidSpec() (*Spec, error) {
 		for _, name := range sorted.Keys(peak) {
 			request, requested := spec.Resources.Requests[name]
 			limit, limited := spec.Resources.Limits[name]
-			if (requested && peak[name].Cmp(request) > 0) || (limited && peak[name].Cmp(limit) > 0) {
+			exceedsRequest := requested && peak[name].Cmp(request) > 0
+			exceedsLimit := limited && peak[name].Cmp(limit) > 0
+			if exceedsRequest || exceedsLimit {
 				return nil, fmt.Errorf("the containers request more %s than the pod-level resources allow", name)
 			}
 		}

@@ -7,27 +7,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// RecordedSpec returns the spec of a pod in allocated_pods_state, which has whole pods from 1.38 on. It
-// returns nil if the entry has no spec, or one that fails [Spec.Check].
+// RecordedSpec returns the spec of a pod in allocated_pods_state, which has whole pods from 1.38 on. It returns nil if
+// the entry has no spec, or one that fails [Spec.Check].
 func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	recorded := allocation.Spec(pod)
 	if recorded == nil {
 		return nil
 	}
-	containers := func(list []*kubepod.Object) (all []containerObject) {
-		for _, c := range list {
-			name := c.Text("Name")
-			own := containerObject{Name: name, RestartPolicy: c.Text("RestartPolicy"), Resources: pod.ContainerResources[name]}
-			for _, policy := range c.List("ResizePolicy") {
-				own.ResizePolicy = append(own.ResizePolicy, resizeRule{policy.Text("RestartPolicy")})
-			}
-			all = append(all, own)
-		}
-		return all
-	}
 	object := podObject{Spec: podSpec{
-		InitContainers: containers(recorded.List("InitContainers")),
-		Containers:     containers(recorded.List("Containers")),
+		InitContainers: recordedContainers(recorded.List("InitContainers"), pod),
+		Containers:     recordedContainers(recorded.List("Containers"), pod),
 		Overhead:       recorded.Amounts("Overhead"),
 	}}
 	object.Metadata.Namespace, object.Metadata.Name = pod.Name()
@@ -42,4 +31,18 @@ func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	spec.Static = running.IsStaticUID(uid)
 	spec.Created = allocation.Created(pod)
 	return spec
+}
+
+// recordedContainers converts containers of a spec in allocated_pods_state to the form in which a manifest has them.
+// Their resources come from pod, the entry that has the spec.
+func recordedContainers(list []*kubepod.Object, pod kubelet.PodResources) (all []containerObject) {
+	for _, recorded := range list {
+		name := recorded.Text("Name")
+		c := containerObject{Name: name, RestartPolicy: recorded.Text("RestartPolicy"), Resources: pod.ContainerResources[name]}
+		for _, policy := range recorded.List("ResizePolicy") {
+			c.ResizePolicy = append(c.ResizePolicy, resizeRule{policy.Text("RestartPolicy")})
+		}
+		all = append(all, c)
+	}
+	return all
 }

@@ -22,7 +22,8 @@ func (src *Sources) markInitContainers(p *Pod) {
 	}
 	slices.SortStableFunc(order, func(a, b *Container) int {
 		startedFirst := sorted.TrueFirst(a.State != NotStarted, b.State != NotStarted)
-		return cmp.Or(startedFirst, b.Assigned.CPUs.Size()-a.Assigned.CPUs.Size())
+		largerFirst := cmp.Compare(b.Assigned.CPUs.Size(), a.Assigned.CPUs.Size())
+		return cmp.Or(startedFirst, largerFirst)
 	})
 	for _, c := range order {
 		if src.looksLikeInit(p, c) {
@@ -31,36 +32,50 @@ func (src *Sources) markInitContainers(p *Pod) {
 	}
 }
 
-// looksLikeInit reports whether a container shows any sign of being an init container:
+// looksLikeInit reports whether a container of a pod without a spec shows any sign of being an init container:
 //   - A later container reuses its CPUs or devices.
 //   - The pod's entry in allocated_pods_state omits it.
 //   - It has ended, and will not restart.
 //   - Its memory was released.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
-	_, listed := p.Allocated.ContainerResources[c.Name]
-	leftOut := !listed && p.IsAllocated() && c.MemoryKnown()
-	_, hasPodCPUs := src.Assigned[p.UID][holdings.WholePod] // then containers share CPUs anyway
-	reusesItsAssignment := func(o Container) bool {
-		comesLater := c.State != Running || o.State == NotStarted
-		return !hasPodCPUs && comesLater && o.Role != Init && c.SharesAssignment(&o)
-	}
-	switch {
-	case slices.ContainsFunc(p.Containers, reusesItsAssignment):
+	if src.isReusedByLaterContainer(p, c) {
 		return true
+	}
+	_, isListed := p.Allocated.ContainerResources[c.Name]
+	isOmitted := !isListed && p.IsAllocated() && c.MemoryKnown() // an ephemeral container is omitted too, but has no memory
+	switch {
 	case c.State == Running: // while an init container runs, the app containers do not
-		return leftOut && p.hasContainer(func(o Container) bool { return o.State.IsStopped() })
-	case leftOut:
+		return isOmitted && p.hasContainer(func(other Container) bool { return other.State.IsStopped() })
+	case isOmitted:
 		return true
 	case c.State == NotStarted:
 		return false
-	case listed && src.InitUnlisted && c.State != StateUnknown: // this release lists no init containers
+	case isListed && src.InitUnlisted && c.State != StateUnknown: // this release lists no init containers
 		return false
 	}
-	othersHaveMemory := p.hasContainer(func(o Container) bool { return o.Assigned.Memory != nil })
-	// A kubelet releases the memory of init containers only.
-	memoryReleased := c.Assigned.Memory == nil && othersHaveMemory && c.MemoryKnown() && c.mayHaveGuaranteedMemory()
 	stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
-	return c.State == Completed || stoppedWhileOthersRun || memoryReleased
+	return c.State == Completed || stoppedWhileOthersRun || p.hasReleasedMemoryOf(c)
+}
+
+// isReusedByLaterContainer reports whether a container that may start after c has some of the same CPUs or devices. A
+// kubelet hands those on only from init containers.
+func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
+	if _, hasPodLevelEntry := src.Assigned[p.UID][holdings.WholePod]; hasPodLevelEntry {
+		return false // the containers of such a pod share CPUs anyway
+	}
+	return p.hasContainer(func(other Container) bool {
+		mayStartLater := c.State != Running || other.State == NotStarted
+		return mayStartLater && other.Role != Init && c.SharesAssignment(&other)
+	})
+}
+
+// hasReleasedMemoryOf reports whether the memory manager seems to have released the memory of the pod's container c, as
+// it does only for init containers. The sign is that c should have an entry and has none, while another container has
+// one.
+func (p *Pod) hasReleasedMemoryOf(c *Container) bool {
+	shouldHaveEntry := c.MemoryKnown() && c.mayHaveGuaranteedMemory()
+	othersHaveEntries := p.hasContainer(func(other Container) bool { return other.Assigned.Memory != nil })
+	return c.Assigned.Memory == nil && shouldHaveEntry && othersHaveEntries
 }
 
 func (p *Pod) hasContainer(match func(Container) bool) bool {
@@ -80,7 +95,8 @@ func (c *Container) SharesAssignment(other *Container) bool {
 	return !c.Assigned.CPUs.IsEmpty() && !c.Assigned.CPUs.Intersection(other.Assigned.CPUs).IsEmpty()
 }
 
-// MemoryKnown reports whether anything shows the container's memory request.
+// MemoryKnown reports whether the container's memory request is known, either from its recorded resources or as
+// inferred from its assignments and the runtime.
 func (c *Container) MemoryKnown() bool {
 	_, inferred := c.Inferred["memory"]
 	return c.Resources != nil || inferred
@@ -103,12 +119,13 @@ func inferRequests(p *Pod, c *Container) Amounts {
 	maps.Copy(requests, c.Assigned.Memory)
 	maps.Copy(requests, c.Assigned.Devices)
 	cpus := c.Assigned.CPUs.Size()
-	// After a resize in place, a container may request more or fewer CPUs than it is assigned.
-	if c.Observed.Asked > 0 && (c.Observed.Runs || cpus == 0) {
-		cpus = c.Observed.Asked
+	// After a resize in place, a running container may request more or fewer CPUs than it is assigned. So the request
+	// in the runtime's record wins for such a container, and for one without an assignment.
+	if byRuntime := c.Observed.Asked; byRuntime > 0 && (c.Observed.Runs || cpus == 0) {
+		cpus = byRuntime
 	}
 	if cpus > 0 {
-		requests["cpu"] = int64(cpus) * 1000
+		requests["cpu"] = int64(cpus) * 1000 // in millicores
 	}
 	return requests
 }

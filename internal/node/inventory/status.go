@@ -17,7 +17,8 @@ type containerStatus struct {
 	}
 }
 
-// addStatus sets the state and the restarts of each container that has a status.
+// addStatus copies the status of each container from the object to spec: its state, its restarts and its allocated
+// resources.
 func (o *podObject) addStatus(spec *Spec) {
 	for _, status := range slices.Concat(o.Status.InitContainerStatuses, o.Status.ContainerStatuses) {
 		c := spec.Container(status.Name)

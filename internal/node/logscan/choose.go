@@ -10,46 +10,64 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/message"
 )
 
-// choose selects which of the known messages that match a record are reported: the most informative one, and any further causes
-// that do not overlap it. who is the program that wrote the record, and isFatal is set if the record is the error with which that
-// program ended.
+// choose selects which of the known messages that match a record are reported: the most informative one, and any
+// further causes that do not overlap it. who is the program that wrote the record, and isFatal is set if that program
+// ended with it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, func(m match) bool { return !r.isSpeltRight(m) })
-	slices.SortStableFunc(all, func(a, b match) int {
-		return cmp.Or(cmp.Compare(a.entry.Rank, b.entry.Rank), cmp.Compare(b.length, a.length))
-	})
+	slices.SortStableFunc(all, mostInformativeFirst)
 	for _, m := range all {
-		isBesideOthers := m.entry.Rank != message.Wrapper && !slices.ContainsFunc(chosen, m.overlaps)
-		if (chosen == nil || isBesideOthers) && r.counts(m, all, who, isFatal) {
+		isFirst := chosen == nil
+		isFurtherCause := m.entry.Rank != message.Wrapper && !slices.ContainsFunc(chosen, m.overlaps)
+		if (isFirst || isFurtherCause) && r.isGenuine(m, all, who, isFatal) {
 			chosen = append(chosen, m)
 		}
 	}
 	return chosen
 }
 
-// counts reports whether a match really has the meaning that the catalogue gives it. That depends on which program wrote the record,
-// and on the record's other matches. isFatal is set if the record is the error with which that program ended.
-//
-// A message of rank Common has words that other programs print too. Unless it is the whole input, it needs more evidence: the kubelet
-// as the speaker if it is about the kubelet, and otherwise a match of another rank with the same effect.
-func (r *record) counts(m match, all []match, who speaker, isFatal bool) bool {
-	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
-	switch {
-	case isAboutKubelet && (who == kubectl || who == otherProgram), m.effect == message.Stops && r.level == 'W':
-		return false
-	case m.entry.Rank != message.Common, r.isOnly(m):
-		return true
-	case isAboutKubelet: // these messages are about the configuration, but a state file can cause the same errors
-		return who == kubelet && (isFatal || m.effect == message.Ignores) && !r.has("restorestatefromcheckpoint")
-	}
-	return slices.ContainsFunc(all, func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common })
+// mostInformativeFirst orders matches by the rank of their messages. Within a rank, the longer message comes first.
+func mostInformativeFirst(a, b match) int {
+	return cmp.Or(cmp.Compare(a.entry.Rank, b.entry.Rank), cmp.Compare(b.length, a.length))
 }
 
-// isOnly reports whether the whole input is a single line that begins with the matched message, as when someone pastes it to look
-// it up. If the message begins with a value, one word may come before its first literal phrase.
-func (r *record) isOnly(m match) bool {
-	from, _ := r.span(m, 0)
-	return r.isAlone && (m.starts[0] == 0 || (m.gaps[0].names != nil && len(bytes.Fields(r.text[:from])) == 1))
+// isGenuine reports whether the match m really has the meaning that the catalogue gives to its message. all are the
+// matches in the record. who is the program that wrote the record, and isFatal is set if that program ended with it.
+func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool {
+	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
+	isByOtherProgram := who == kubectl || who == otherProgram
+	if isAboutKubelet && isByOtherProgram {
+		return false
+	}
+	if m.effect == message.Stops && r.severity == 'W' { // a kubelet does not stop with a warning
+		return false
+	}
+	if m.entry.Rank != message.Common || r.isPastedAlone(m) {
+		return true
+	}
+	// Other programs print the words of a Common message too, so such a message needs more evidence.
+	if isAboutKubelet {
+		effectFits := isFatal || m.effect == message.Ignores
+		// These messages blame the configuration, but a state file can cause the same errors.
+		return who == kubelet && effectFits && !r.hasWords("restorestatefromcheckpoint")
+	}
+	confirmsEffect := func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common }
+	return slices.ContainsFunc(all, confirmsEffect)
+}
+
+// isPastedAlone reports whether the whole input is a single line that begins with the matched message, as when someone
+// pastes the message to look it up.
+func (r *record) isPastedAlone(m match) bool {
+	if !r.isAlone {
+		return false
+	}
+	if beginsWithPhrase := m.starts[0] == 0; beginsWithPhrase {
+		return true
+	}
+	// If the message begins with a value, one word may come before its first literal phrase.
+	beginsWithValue := m.gaps[0].names != nil
+	phraseStart, _ := r.span(m, 0)
+	return beginsWithValue && len(bytes.Fields(r.text[:phraseStart])) == 1
 }
 
 // beforeStatus matches what comes before the reason of a pod or an event, in a field or a table.
@@ -59,22 +77,33 @@ var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\
 // single word.
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
-// isSpeltRight rejects a match that has the right letters only by accident, such as one that starts within a word. A message of rank
-// Wrapper has few words, so its letter case must match too. A pod's status, such as OutOfmemory, must also be in a place where
-// kubectl prints a status.
+// isSpeltRight reports whether the record's original text really has the matched message. The search ignores case,
+// spaces and punctuation, so a match can have the right letters by accident.
 func (r *record) isSpeltRight(m match) bool {
-	from, to := r.span(m, 0)
-	isWithinWord := from > 0 && isAlphanumeric(r.text[from-1])
-	hasOtherCase := m.entry.Rank == message.Wrapper && !strings.HasPrefix(onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to])))
-	if isWithinWord || hasOtherCase {
+	from, to := r.span(m, 0) // of the message's first phrase
+	if startsWithinWord := from > 0 && isAlphanumeric(r.text[from-1]); startsWithinWord {
 		return false
 	}
-	if !isStatus(m.text) {
-		return true
+	if m.entry.Rank == message.Wrapper { // such a message has few words, so their case must match too
+		inCatalogue, inRecord := onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to]))
+		if !strings.HasPrefix(inCatalogue, inRecord) {
+			return false
+		}
 	}
-	// A status continues with lower-case letters exactly if its message has a value there, as OutOf has in OutOfmemory.
-	resourceFollows := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
-	return resourceFollows == (m.gaps[1].names != nil) && (r.isOnly(m) || beforeStatus.Match(r.text[:from]))
+	return !isStatus(m.text) || r.isUsedAsStatus(m)
+}
+
+// isUsedAsStatus reports whether a match of a pod's status, such as OutOfmemory, is a whole word in a place where
+// kubectl prints a status.
+func (r *record) isUsedAsStatus(m match) bool {
+	from, to := r.span(m, 0)
+	// The word must go on exactly if the message has a value there, as the resource in OutOfmemory.
+	wordGoesOn := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
+	valueFollows := m.gaps[1].names != nil
+	if wordGoesOn != valueFollows {
+		return false
+	}
+	return r.isPastedAlone(m) || beforeStatus.Match(r.text[:from])
 }
 
 var notLetters = regexp.MustCompile(`[^A-Za-z]+`)

@@ -9,62 +9,85 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// conclude fills in the report after the last record.
+// conclude fills in the report after the last record. It sorts the findings into harmless messages, known failures, and
+// the newest unknown failure. Findings that add nothing to the others are left out.
 func (s *scanner) conclude() {
-	all := s.sorted()
+	all := s.newestFirst()
 	for _, f := range all {
 		f.Pods = sorted.Keys(f.newestFor)
 		f.Resolved = s.isResolved(f)
 	}
 	for _, f := range all {
-		switch {
-		case f.Effect == message.Harmless:
+		if f.Effect == message.Harmless {
 			s.Harmless = append(s.Harmless, f)
-		case slices.ContainsFunc(all, f.isExplainedBy): // another finding says more
-		case f.Effect == message.MayReject && !f.keepUndecidedPods(all): // other lines say what happened to all its pods
-		case f.Entry.Rank < message.Unknown: // a message of the catalogue
+			continue
+		}
+		if slices.ContainsFunc(all, f.isExplainedBy) {
+			continue
+		}
+		if f.Effect == message.MayReject && !f.keepUndecidedPods(all) { // other lines say what happened to all its pods
+			continue
+		}
+		if isInCatalogue := f.Entry.Rank < message.Unknown; isInCatalogue {
 			s.Findings = append(s.Findings, f)
-		case !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy):
-			s.Unknown = cmp.Or(s.Unknown, f)
+			continue
+		}
+		isCurrent := !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy)
+		if isCurrent && s.Unknown == nil {
+			s.Unknown = f
 		}
 	}
 }
 
-// sorted returns the findings, the newest first. It sorts by line first, so that findings without comparable times still get a fixed
-// order.
-func (s *scanner) sorted() []*Finding {
-	all := slices.SortedFunc(maps.Values(s.findings), func(a, b *Finding) int {
-		return cmp.Or(b.Newest.Line-a.Newest.Line, cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Quote, b.Quote))
-	})
-	slices.SortStableFunc(all, func(a, b *Finding) int { return a.Newest.compare(b.Newest) })
+// newestFirst returns the findings, the newest first. It sorts by line before it sorts by time, so that findings
+// without comparable times still get a fixed order.
+func (s *scanner) newestFirst() []*Finding {
+	lastLineFirst := func(a, b *Finding) int {
+		return cmp.Or(cmp.Compare(b.Newest.Line, a.Newest.Line), cmp.Compare(a.Entry.ID, b.Entry.ID), cmp.Compare(a.Quote, b.Quote))
+	}
+	all := slices.SortedFunc(maps.Values(s.findings), lastLineFirst)
+	slices.SortStableFunc(all, func(a, b *Finding) int { return a.Newest.newerFirst(b.Newest) })
 	return all
 }
 
-// isResolved reports whether the kubelet that a finding stopped, or each pod that it blocked, has started since.
+// isResolved reports whether the log shows that the failure f is over: the kubelet that it stopped, or each pod that it
+// blocked, has started since.
 func (s *scanner) isResolved(f *Finding) bool {
-	switch {
-	case f.isUnordered:
+	if f.isUnordered { // without comparable times, no start is known to be later
 		return false
-	case f.Effect == message.Stops:
-		return s.starts.hasAfter("", f.Newest)
 	}
-	waits := func(pod string) bool { return !s.starts.hasAfter(pod, f.newestFor[pod]) }
-	startedLast := func(pod string) bool { return s.starts.hasAfter(pod, f.Newest) } // a line may lack its pod
-	return f.delaysStart() && !slices.ContainsFunc(f.Pods, waits) && slices.ContainsFunc(f.Pods, startedLast)
+	if f.Effect == message.Stops {
+		return s.starts.hasAfter(kubeletStart, f.Newest)
+	}
+	if !f.delaysStart() {
+		return false
+	}
+	for _, pod := range f.Pods {
+		if !s.starts.hasAfter(pod, f.newestFor[pod]) {
+			return false
+		}
+	}
+	// The newest occurrence may name no pod, so some pod must also have started after that occurrence.
+	return slices.ContainsFunc(f.Pods, func(pod string) bool { return s.starts.hasAfter(pod, f.Newest) })
 }
 
-// ResolveBy marks a finding as resolved if runs reports that all of its pods are running. It is for evidence from outside the log.
-func (r *Report) ResolveBy(runs func(pod string) bool) {
+// ResolveBy marks each finding that kept pods from starting as resolved, if all those pods are running now. The caller
+// supplies isRunning from evidence outside the log.
+func (r *Report) ResolveBy(isRunning func(pod string) bool) {
+	stillWaits := func(pod string) bool { return !isRunning(pod) }
 	for _, f := range r.Findings {
-		waits := func(pod string) bool { return !runs(pod) }
-		f.Resolved = f.Resolved || (f.delaysStart() && !slices.ContainsFunc(f.Pods, waits))
+		if !f.Resolved && f.delaysStart() {
+			f.Resolved = !slices.ContainsFunc(f.Pods, stillWaits)
+		}
 	}
 }
 
-// delaysStart reports whether the finding only keeps pods from starting, and lists all of those pods. Such a finding is resolved
-// once they have started.
+// delaysStart reports whether the finding only keeps pods from starting, and lists all of those pods. Such a finding is
+// resolved once they have started.
 func (f *Finding) delaysStart() bool {
-	return f.Effect == message.Blocks && len(f.Pods) > 0 && !f.MorePods && !f.Entry.DelaysEnd
+	blocksStart := f.Effect == message.Blocks && !f.Entry.DelaysEnd
+	listsAllPods := len(f.Pods) > 0 && !f.MorePods
+	return blocksStart && listsAllPods
 }
 
 // isSupersededBy reports whether other is a failure that stops the kubelet on the same host as f. The caller must make sure that
@@ -73,59 +96,78 @@ func (f *Finding) isSupersededBy(other *Finding) bool {
 	return other.Effect == message.Stops && other.Newest.Host == f.Newest.Host
 }
 
-// keepUndecidedPods narrows f, a message that may mean either a rejection or a waiting resize. It removes each pod for which one
-// of all, at the same or a later time, says which of the two it was. It returns false if that leaves no pod, so that f can be
-// dropped.
+// keepUndecidedPods narrows f, a message that may mean either that a pod was rejected or that its resize has to wait.
+// It removes each pod from f.Pods for which another finding in all settles that question. It returns false if it has
+// removed every pod, so that f can be dropped.
 func (f *Finding) keepUndecidedPods(all []*Finding) bool {
-	if len(f.Pods) == 0 || f.MorePods {
+	if len(f.Pods) == 0 || f.MorePods { // f does not list all the pods that it is about
 		return true
 	}
-	f.Pods = slices.DeleteFunc(f.Pods, func(pod string) bool {
-		return slices.ContainsFunc(all, func(other *Finding) bool {
-			place, hasPod := other.newestFor[pod]
-			isVerdict := other.Effect == message.Rejects || other.Entry.ID == message.ResizeWaits.ID
-			return hasPod && isVerdict && !f.newestFor[pod].isAfter(place)
-		})
-	})
+	f.Pods = slices.DeleteFunc(f.Pods, func(pod string) bool { return hasVerdictSince(all, pod, f.newestFor[pod]) })
 	return len(f.Pods) > 0
 }
 
-// isExplainedBy reports whether f can be left out, because other says more about the same failure.
-//
-// If f is only systemd's summary that the unit failed, any other unresolved stop of the kubelet that may be on its host explains
-// it. Otherwise f must be vague, and other must be more precise and have the same effect. The two are about the same failure if:
-//   - both name pods, and other has all those of f;
-//   - f names no pod and does not stop the kubelet, and both are on the same host;
-//   - in all other cases, they are close to each other in the log.
+// hasVerdictSince reports whether any of the findings says clearly that a pod was rejected, or that its resize has to
+// wait. It ignores a finding that is known to be older than since.
+func hasVerdictSince(findings []*Finding, pod string, since Place) bool {
+	for _, f := range findings {
+		place, namesPod := f.newestFor[pod]
+		isVerdict := f.Effect == message.Rejects || f.Entry.ID == message.ResizeWaits.ID
+		if namesPod && isVerdict && !since.isAfter(place) {
+			return true
+		}
+	}
+	return false
+}
+
+// isExplainedBy reports whether f can be left out of the report, because other says more about the same failure.
 func (f *Finding) isExplainedBy(other *Finding) bool {
-	switch {
-	case f.isSummary:
-		return other.Effect == message.Stops && !other.isSummary && !other.Resolved && f.Newest.mayShareHost(other.Newest)
-	case !f.isVague || f.Effect != other.Effect || other.precision() <= f.precision():
-		return false
-	case len(f.Pods) > 0 && len(other.Pods) > 0:
-		return !slices.ContainsFunc(f.Pods, func(pod string) bool { return !slices.Contains(other.Pods, pod) })
-	case len(f.Pods) == 0 && f.Effect != message.Stops:
+	if f.isSummary { // systemd says only that the unit has failed, so any actual error of the kubelet says more
+		isCurrentError := other.Effect == message.Stops && !other.isSummary && !other.Resolved
+		return isCurrentError && f.Newest.mayShareHost(other.Newest)
+	}
+	otherSaysMore := f.isVague && other.precision() > f.precision()
+	return otherSaysMore && f.Effect == other.Effect && f.isSameFailureAs(other)
+}
+
+// isSameFailureAs reports whether two findings with the same effect seem to be about one failure. If both name pods,
+// other must name all the pods of f.
+func (f *Finding) isSameFailureAs(other *Finding) bool {
+	if len(f.Pods) > 0 && len(other.Pods) > 0 {
+		otherLacks := func(pod string) bool { return !slices.Contains(other.Pods, pod) }
+		return !slices.ContainsFunc(f.Pods, otherLacks)
+	}
+	if len(f.Pods) == 0 && f.Effect != message.Stops { // f may be about any pod of its host
 		return f.Newest.Host == other.Newest.Host
 	}
 	return f.Newest.isNear(other.Newest)
 }
 
-// precision ranks a finding by how informative it is. A higher number is more informative. The best is a message with its cause
-// and all its values. A wrapper, which only says what step failed, ranks below any cause.
+// precision scores how informative a finding is, so that the better of two about the same failure can be kept. A higher
+// number is more informative.
 func (f *Finding) precision() int {
+	// A wrapper is a message that says which step failed, but not why.
+	const (
+		bareWrapper = iota
+		wrapperWithError
+		wrapperWithCodes // it narrows down what ckpt verify will find
+		causeWithMissingValues
+		completeCause
+	)
 	_, hasError := f.Values[message.FreeText]
 	switch {
 	case !f.isVague:
-		return 4
-	case f.Entry.Rank < message.Wrapper: // a cause without all its values
-		return 3
-	case f.Entry.Rank > message.Wrapper: // a failure that the catalogue lacks; one without a reason ranks lowest
-		return -int(f.Entry.Rank)
-	case f.Entry.Codes != nil && f.Effect == message.Stops: // it narrows down what ckpt verify will find
-		return 2
+		return completeCause
+	case f.Entry.Rank == message.Specific, f.Entry.Rank == message.Common:
+		return causeWithMissingValues
+	case f.Entry.Rank == message.Unknown:
+		return bareWrapper - 1
+	case f.Entry.Rank == message.Reasonless:
+		return bareWrapper - 2
+	case f.Entry.Codes != nil && f.Effect == message.Stops:
+		return wrapperWithCodes
 	case hasError:
-		return 1
+		return wrapperWithError
 	}
-	return 0
+	return bareWrapper
 }

@@ -32,11 +32,14 @@ var (
 	moreFields = regexp.MustCompile(`^\s|^\S*(?:[="]|$| [\w.]+=)`)
 )
 
-// readRecords calls visit for each record of a text, and returns the number of lines. Visit may not keep the record.
+// readRecords calls visit for each record of a text, and returns the number of lines. The record is reused, so visit
+// must not keep it.
 func readRecords(in io.Reader, visit func(*record)) (int, error) {
 	j := joiner{visit: visit}
 	lines, err := readLines(in, j.add)
-	j.record.isAlone = j.records == 1 && len(j.record.prefix) == 0 && !bytes.Contains(bytes.TrimSpace(j.raw), []byte("\n"))
+	// Only at the end is it known whether the last record is the whole input: one bare line.
+	isOneLine := j.records == 1 && !bytes.Contains(bytes.TrimSpace(j.raw), []byte("\n"))
+	j.record.isAlone = isOneLine && len(j.record.prefix) == 0
 	j.finish()
 	return lines, err
 }
@@ -50,35 +53,49 @@ type joiner struct {
 	records int
 	// afterEmptyLine is set if the previous line was empty.
 	afterEmptyLine bool
-	// length is that of the previous line, and width that of the last line that was continued.
-	length, width int
+	// lastLength is the length of the previous line, and wrapWidth that of the last line that was continued.
+	lastLength, wrapWidth int
 }
 
-// add takes the next line of the text, which has the given line number. If the line continues the current record, it is appended
-// to that. Otherwise the current record is passed to j.visit, and the line starts a new one.
+// add takes the next line of the text, which has the given line number. If the line continues the current record, it is
+// appended to that record. Otherwise the current record is passed to j.visit, and the line starts a new one.
 func (j *joiner) add(line []byte, number int) {
 	prefix, text := splitLine(line)
-	level := levelOf(text)
-	if level == 0 && j.isContinuedBy(prefix, text) {
-		// A terminal wraps at a fixed width, even within a word. So after two lines of the same length, join without a line
-		// break.
-		isWrapped := j.record.level != 0 && len(prefix) == 0 && j.length == j.width && !j.hasLongValue()
-		if !isWrapped {
-			j.raw = append(j.raw, '\n')
-		}
-		j.raw = append(j.raw, text...)
-		j.width = j.length
+	severity := severityOf(text)
+	if severity == noSeverity && j.isContinuedBy(prefix, text) {
+		j.continueRecord(prefix, text)
 	} else {
 		j.finish()
-		j.records++
-		j.raw = append(j.raw[:0], text...)
-		r := &j.record
-		r.line, r.level, r.afterEmptyLine = number, level, j.afterEmptyLine
-		r.prefix = append(r.prefix[:0], prefix...)
-		r.isPrompt = level == 0 && promptLine.Match(head(text))
+		j.startRecord(prefix, text, severity, number)
 	}
-	j.length = len(line)
+	j.lastLength = len(line)
 	j.afterEmptyLine = isBlank(text)
+}
+
+// continueRecord appends the text of a line to the record being read. It puts a line break between them, unless a
+// terminal seems to have wrapped one long entry of a log there.
+func (j *joiner) continueRecord(prefix, text []byte) {
+	// A terminal wraps at a fixed width, even within a word, so all the lines that it breaks have the same length.
+	brokeAtSameWidth := j.lastLength == j.wrapWidth
+	isLogEntry := j.record.severity != noSeverity
+	isWrapped := isLogEntry && len(prefix) == 0 && brokeAtSameWidth && !j.hasLongValue()
+	if !isWrapped {
+		j.raw = append(j.raw, '\n')
+	}
+	j.raw = append(j.raw, text...)
+	j.wrapWidth = j.lastLength
+}
+
+// startRecord makes a line the start of the record being read. It reuses the buffers of the previous record.
+func (j *joiner) startRecord(prefix, text []byte, severity byte, lineNumber int) {
+	j.records++
+	j.raw = append(j.raw[:0], text...)
+	r := &j.record
+	r.line = lineNumber
+	r.severity = severity
+	r.afterEmptyLine = j.afterEmptyLine
+	r.prefix = append(r.prefix[:0], prefix...)
+	r.isPrompt = severity == noSeverity && promptLine.Match(head(text))
 }
 
 // finish completes the record that is being read, if there is one, and passes it to j.visit.
@@ -89,26 +106,28 @@ func (j *joiner) finish() {
 	}
 }
 
-// isContinuedBy reports whether a line without a header belongs to the record being read. People paste the output of
-// several commands together, and a message must not join a record about another pod.
+// isContinuedBy reports whether a line without a log header belongs to the record being read. prefix is what the
+// journal put before the line's text. People paste the output of several commands together, so a line must not join a
+// record that may be about another pod.
 func (j *joiner) isContinuedBy(prefix, text []byte) bool {
-	r := &j.record
-	isSameWrite := len(prefix) == 0 || bytes.Equal(prefix, r.prefix)
+	current := &j.record
+	isLogEntry := current.severity != noSeverity
+	hasOtherPrefix := len(prefix) > 0 && !bytes.Equal(prefix, current.prefix) // it is of another time or process
 	switch {
-	case j.records == 0, !isSameWrite, len(j.raw) >= maxRecord:
+	case j.records == 0, hasOtherPrefix, len(j.raw) >= maxRecord:
 		return false
 	case isBlank(text):
 		return true
-	case r.isPrompt, promptLine.Match(head(text)):
+	case current.isPrompt, promptLine.Match(head(text)): // a typed command is a record by itself
 		return false
-	case j.afterEmptyLine && !isBlank(j.raw):
+	case j.afterEmptyLine && !isBlank(j.raw): // only a long value of klog or a stack trace goes on after an empty line
 		isInLongValue := indentOf(text) > 0 && j.hasLongValue()
 		return isInLongValue || bytes.HasPrefix(text, []byte("goroutine "))
-	case r.level != 0 && len(prefix) == 0 && endsInQuotes(j.raw):
+	case isLogEntry && len(prefix) == 0 && endsInQuotes(j.raw): // the entry was wrapped within a quoted value
 		return true
-	case logLine.Match(head(text)), kubectlLine.Match(head(text)):
+	case logLine.Match(head(text)), kubectlLine.Match(head(text)): // the line visibly starts something new
 		return false
-	case r.level == 0:
+	case !isLogEntry: // in kubectl's output, only a line with an error can go on
 		return !faultlessLine.Match(head(j.raw))
 	case bytes.Contains(j.raw, []byte(` pod="`)): // the entry names a pod, so only its own further fields may join it
 		return moreFields.Match(text)
@@ -118,7 +137,7 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 
 // hasLongValue reports whether the record being read is an entry of klog that has a value of several lines.
 func (j *joiner) hasLongValue() bool {
-	return j.record.level != 0 && bytes.Contains(j.raw, []byte(longValueStart))
+	return j.record.severity != noSeverity && bytes.Contains(j.raw, []byte(longValueStart))
 }
 
 func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -23,69 +22,85 @@ var nextElement = regexp.MustCompile(`\}, ?\{"`)
 // readLines calls visit with each line of a text and its number, and returns the last number. The objects of a JSON
 // array and the lines within a JSON string count as lines of their own, but share a number.
 func readLines(in io.Reader, visit func(line []byte, number int)) (number int, err error) {
-	// The scanner returns pieces: a line, one object of an array, or maxLine bytes of a longer line. atStart is set if the next
-	// piece begins a line, and inArray if the current line is a JSON array of objects.
-	atStart, inArray := true, false
-	lines := bufio.NewScanner(in)
-	lines.Buffer(make([]byte, 2*maxLine), 0)
-	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		line := data[:min(len(data), maxLine)]
-		if end := bytes.IndexByte(line, '\n'); end >= 0 {
-			line = line[:end+1]
-		} else if len(line) == 0 || (!atEOF && len(line) < maxLine) {
-			return 0, nil, nil
-		}
-		if atStart {
-			number++
-			inArray = bytes.HasPrefix(line, []byte(`[{"`))
-		}
-		if inArray {
-			if at := nextElement.FindIndex(line); at != nil {
-				line = line[:at[0]+len("},")]
-			}
-		}
-		atStart = line[len(line)-1] == '\n'
-		return len(line), line, nil
-	})
-	unpacker := unpacker{visit: func(line []byte) { visit(line, number) }}
-	for lines.Scan() {
-		piece := lines.Bytes()
-		unpacker.add(bytes.TrimRight(piece, "\r\n"), atStart || len(piece) < maxLine)
+	splitter := lineSplitter{atLineStart: true}
+	pieces := bufio.NewScanner(in)
+	pieces.Buffer(make([]byte, 2*maxLine), 0)
+	pieces.Split(splitter.nextPiece)
+	unpacker := unpacker{visit: func(line []byte) { visit(line, splitter.lineNumber) }}
+	for pieces.Scan() {
+		piece := pieces.Bytes()
+		isLast := splitter.atLineStart || len(piece) < maxLine // false only within a very long line
+		unpacker.add(bytes.TrimRight(piece, "\r\n"), isLast)
 	}
 	unpacker.flush()
-	return number, lines.Err()
+	return splitter.lineNumber, pieces.Err()
+}
+
+// A lineSplitter cuts its input into pieces of bounded length, and counts the lines.
+type lineSplitter struct {
+	lineNumber  int  // of the latest piece
+	atLineStart bool // the next piece begins a line
+	inArray     bool // the current line is a JSON array of objects
+}
+
+// nextPiece is a [bufio.SplitFunc]. A piece is a line with its line break, one object of a line that is a JSON array,
+// or maxLine bytes of a longer line.
+func (s *lineSplitter) nextPiece(data []byte, atEOF bool) (advance int, piece []byte, err error) {
+	piece = data[:min(len(data), maxLine)]
+	mayGrow := !atEOF && len(piece) < maxLine
+	if end := bytes.IndexByte(piece, '\n'); end >= 0 {
+		piece = piece[:end+1]
+	} else if len(piece) == 0 || mayGrow {
+		return 0, nil, nil // ask for more data
+	}
+	if s.atLineStart {
+		s.lineNumber++
+		s.inArray = bytes.HasPrefix(piece, []byte(`[{"`))
+	}
+	if s.inArray {
+		if separator := nextElement.FindIndex(piece); separator != nil {
+			piece = piece[:separator[0]+len("},")]
+		}
+	}
+	s.atLineStart = piece[len(piece)-1] == '\n'
+	return len(piece), piece, nil
 }
 
 var colourCode = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
 
-// splitLine separates what a program wrote from the prefix that the journal, an export or anything else has added.
+// splitLine separates the text that a program wrote from the prefix that the journal, an export or anything else has
+// added. It also removes terminal colours.
 func splitLine(line []byte) (prefix, text []byte) {
 	if bytes.IndexByte(line, '\x1b') >= 0 {
 		line = colourCode.ReplaceAll(line, nil)
 	}
-	outer, text := fromJSON(line)
-	if outer == nil {
-		outer, text = fromCSV(line)
+	exportPrefix, text := fromJSON(line)
+	if exportPrefix == nil {
+		exportPrefix, text = fromCSV(line)
 	}
-	end := findKlogHeader(text)
-	if end < 0 {
-		end = len(journalPrefix.Find(head(text)))
+	// The program's own text begins at klog's header, or else after the journal's prefix.
+	textStart := findKlogHeader(text)
+	if textStart < 0 {
+		textStart = len(journalPrefix.Find(head(text)))
 	}
-	return append(outer, text[:end]...), text[end:]
+	return append(exportPrefix, text[:textStart]...), text[textStart:]
 }
 
 var hostField = regexp.MustCompile(`"[\w.]*(?i:host|node|instance|computer)[\w.]*": ?(?:\{"name": ?)?"([\w.-]+)"`)
 
-// fromJSON unpacks a line that journalctl or a log collector has exported as JSON, and gives it the prefix that it has
-// in a journal. Other lines, such as events and the kubelet's own JSON, are returned as they are.
+// fromJSON unpacks a line that journalctl or a log collector has exported as JSON. It builds the prefix that the line
+// would have in a journal: "TIME HOST PROGRAM[0]: ". Other lines, such as events and the kubelet's own JSON, are
+// returned as they are, with a nil prefix.
 func fromJSON(line []byte) (prefix, text []byte) {
-	object := bytes.Trim(line, "[], \x1e")
-	if !bytes.HasPrefix(object, []byte(`{"`)) || bytes.Contains(object, []byte(`"msg":`)) {
+	object := bytes.Trim(line, "[], \x1e") // the punctuation of an array, and the separator of json-seq
+	isObject := bytes.HasPrefix(object, []byte(`{"`))
+	if !isObject || bytes.Contains(object, []byte(`"msg":`)) { // "msg" marks the kubelet's own JSON
 		return nil, line
 	}
 	var row struct {
-		Message, Line, Log, TextPayload, Reason string
+		Message, Line, Log, TextPayload string // each collector has its own name for the text
 
+		Reason  string // only a Kubernetes event has one
 		Program string `json:"SYSLOG_IDENTIFIER"`
 		Micros  int64  `json:"__REALTIME_TIMESTAMP,string"`
 	}
@@ -97,29 +112,32 @@ func fromJSON(line []byte) (prefix, text []byte) {
 	if row.Micros > 0 {
 		prefix = time.UnixMicro(row.Micros).UTC().AppendFormat(nil, time.RFC3339)
 	}
-	return fmt.Appendf(prefix, " %s %s[0]: ", cmp.Or(find(hostField, object), unnamed), cmp.Or(row.Program, unnamed)), text
+	host := cmp.Or(firstGroup(hostField, object), unnamed)
+	program := cmp.Or(row.Program, unnamed)
+	return fmt.Appendf(prefix, " %s %s[0]: ", host, program), text
 }
 
-// fromCSV unpacks a row of CSV with a quoted line of a log. That is the column with klog's header, or else the longest one. The
-// other columns become its prefix. Any other line is returned as it is, with a nil prefix.
+// fromCSV unpacks a row of CSV that has a line of a log in quotes. That line is the text, and the other columns become
+// its prefix. Any other line is returned as it is, with a nil prefix.
 func fromCSV(line []byte) (prefix, text []byte) {
-	quote := bytes.IndexByte(line, '"')
-	opensField := quote == 0 || (quote > 0 && strings.IndexByte(",;\t", line[quote-1]) >= 0)
-	if !opensField || (findKlogHeader(line) < 0 && !anyTime.Match(head(line))) {
+	const separators = ",;\t"
+	firstQuote := bytes.IndexByte(line, '"')
+	quoteOpensField := firstQuote == 0 || (firstQuote > 0 && strings.IndexByte(separators, line[firstQuote-1]) >= 0)
+	if !quoteOpensField {
+		return nil, line
+	}
+	if looksLikeLog := findKlogHeader(line) >= 0 || anyTime.Match(head(line)); !looksLikeLog {
 		return nil, line
 	}
 	row := string(line)
 	if strings.Count(row, `"`)%2 == 1 {
 		row += `…"` // the row is truncated: close its quote, and mark the cut
 	}
-	for _, separator := range ",;\t" {
+	for _, separator := range separators {
 		reader := csv.NewReader(strings.NewReader(row))
 		reader.Comma = separator
 		if columns, err := reader.Read(); err == nil {
-			i := slices.IndexFunc(columns, func(c string) bool { return findKlogHeader([]byte(c)) >= 0 })
-			if i < 0 {
-				i = slices.Index(columns, slices.MaxFunc(columns, func(a, b string) int { return len(a) - len(b) }))
-			}
+			i := logColumn(columns)
 			text = []byte(columns[i])
 			columns[i] = ""
 			return []byte(strings.Join(columns, " ") + " "), text
@@ -128,23 +146,43 @@ func fromCSV(line []byte) (prefix, text []byte) {
 	return nil, line
 }
 
+// logColumn returns the index of the column that has the line of the log: the first with klog's header, or else the
+// longest.
+func logColumn(columns []string) int {
+	longest := 0
+	for i, column := range columns {
+		if findKlogHeader([]byte(column)) >= 0 {
+			return i
+		}
+		if len(column) > len(columns[longest]) {
+			longest = i
+		}
+	}
+	return longest
+}
+
 var klogStamp = regexp.MustCompile(`^[IWEF]\d{4} \d\d:\d\d:\d\d`)
 
-// findKlogHeader returns where a line has klog's header, or -1. It tries the pattern only where the colons fit, for speed.
+// findKlogHeader returns the offset at which a line has klog's header, such as "I0303 09:00:00", or -1. For speed, it
+// tries the pattern only where the two colons of the time are in place.
 func findKlogHeader(line []byte) int {
-	for i := range len(line) - len("I0303 09:00:") {
-		if line[i+8] == ':' && line[i+11] == ':' && klogStamp.Match(line[i:]) {
+	const firstColon, secondColon = len("I0303 09"), len("I0303 09:00")
+	for i := range len(line) - (secondColon + 1) {
+		if line[i+firstColon] == ':' && line[i+secondColon] == ':' && klogStamp.Match(line[i:]) {
 			return i
 		}
 	}
 	return -1
 }
 
-// head returns the start of a text, where its headers are.
-func head(text []byte) []byte { return text[:min(len(text), 200)] }
+// head returns the start of a text, where its headers are. Matching only that part keeps patterns fast on long lines.
+func head(text []byte) []byte {
+	const headLength = 200
+	return text[:min(len(text), headLength)]
+}
 
-// find returns the first group of a pattern in a text, or "".
-func find(pattern *regexp.Regexp, text []byte) string {
+// firstGroup returns the first group of a pattern in a text, or "".
+func firstGroup(pattern *regexp.Regexp, text []byte) string {
 	if m := pattern.FindSubmatch(text); m != nil {
 		return string(m[1])
 	}

@@ -15,6 +15,7 @@ import (
 	"io"
 	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
@@ -72,7 +73,7 @@ const maxFindings, maxPods, maxTracked = 100, 10, 10_000
 // Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
 // fails, it returns the error together with what it has found so far.
 func Read(in io.Reader) (*Report, error) {
-	s := scanner{findings: map[string]*Finding{}, starts: newest{}, denials: newest{}}
+	s := scanner{findings: map[string]*Finding{}, starts: latestEvents{}, denials: latestEvents{}}
 	var err error
 	s.Lines, err = readRecords(in, s.add)
 	s.conclude()
@@ -85,27 +86,35 @@ type scanner struct {
 	subject subject
 	// findings maps a key that all repetitions of a message share to its finding.
 	findings map[string]*Finding
-	// starts records when each pod started, by name, and when the kubelet started, under "". denials records denied admissions, by
-	// the kubelet's process ID and the pod's UID.
-	starts, denials newest
+	// starts records when each pod started, by name, and when the kubelet started, under kubeletStart. denials records
+	// denied admissions, by the kubelet's process ID and the pod's UID.
+	starts, denials latestEvents
 }
 
-// newest records the latest place of some events, by origin and name. It is cleared if it grows too large.
-type newest map[string]Place
+// kubeletStart is the name of the kubelet's own start among the starts of pods.
+const kubeletStart = ""
 
-// add records an event at p, and returns the latest place of that event so far.
-func (n newest) add(name string, p Place) Place {
-	if len(n) >= maxTracked {
-		clear(n)
+// latestEvents records the latest place of some events, by origin and name. It is cleared if it grows too large.
+type latestEvents map[string]Place
+
+// add records that the event with this name happened at p. It returns the latest known place of that event, which is p
+// unless a newer one was recorded before.
+func (events latestEvents) add(name string, p Place) Place {
+	if len(events) >= maxTracked { // forget everything rather than grow without bound
+		clear(events)
 	}
-	if old, found := n[p.origin+name]; !found || p.compare(old) < 0 {
-		n[p.origin+name] = p
+	key := p.origin + name
+	if old, found := events[key]; !found || p.isNewerThan(old) {
+		events[key] = p
 	}
-	return n[p.origin+name]
+	return events[key]
 }
 
 // hasAfter reports whether the event with this name is known to have happened after p, on the same host or in the same log.
-func (n newest) hasAfter(name string, p Place) bool { return n[p.origin+name].isAfter(p) }
+func (events latestEvents) hasAfter(name string, p Place) bool {
+	latest := events[p.origin+name]
+	return latest.isAfter(p)
+}
 
 var (
 	logOrKubectl = regexp.MustCompile(`(?m)^\s*(` + timePattern + `|Events:|QoS Class:|(NAMESPACE +)?(LAST SEEN +TYPE|NAME +READY +STATUS))` +
@@ -116,19 +125,25 @@ var (
 
 // add notes what one record shows: a start, known messages, or else a failure that the catalogue lacks.
 func (s *scanner) add(r *record) {
-	if r.level == 0 { // no severity, so it may be kubectl's or journalctl's own output
+	if r.severity == noSeverity { // it may be kubectl's or journalctl's own output
 		s.subject.follow(r)
 		s.NoEntries = s.NoEntries || noEntries.Match(r.text)
 	}
-	s.IsLog = s.IsLog || s.NoEntries || r.level != 0 || len(r.prefix) > 0 || logOrKubectl.Match(r.text)
+	if !s.IsLog {
+		s.IsLog = s.NoEntries || r.looksLikeLog()
+	}
 	s.addStart(r)
 	matches := findMatches(r.letters)
 	if matches == nil && r.isRoutine() {
 		return
 	}
 	who, isFatal := r.speaker()
-	s.Cut = s.Cut || ((r.level == 'E' || isFatal) && r.isCut)
-	s.IsLog = s.IsLog || (isFatal && (who == kubelet || matches != nil))
+	if isError := r.severity == 'E' || isFatal; isError && r.isTruncated {
+		s.Cut = true
+	}
+	if isFatal && (who == kubelet || matches != nil) { // a pasted fatal error counts as a log, even without a header
+		s.IsLog = true
+	}
 	chosen := r.choose(matches, who, isFatal)
 	for _, m := range chosen {
 		s.addMessage(r, m, who)
@@ -138,7 +153,13 @@ func (s *scanner) add(r *record) {
 	}
 }
 
-// podOf returns the pod that a record is about, or "".
+// looksLikeLog reports whether the record has the form in which a log or kubectl prints its lines.
+func (r *record) looksLikeLog() bool {
+	return r.severity != noSeverity || len(r.prefix) > 0 || logOrKubectl.Match(r.text)
+}
+
+// podOf returns the pod that a record is about: the one that it names, or else the one that kubectl is describing at
+// this point. It returns "" if there is neither.
 func (s *scanner) podOf(r *record) string {
 	if pod := r.pod(); pod != "" {
 		return pod
@@ -146,26 +167,38 @@ func (s *scanner) podOf(r *record) string {
 	return s.subject.podOf(r)
 }
 
-// addStart notes the start of a kubelet or of a pod. The plugin manager is the first thing that a kubelet starts once
-// its managers have accepted their files; "Started kubelet" comes before they read them.
+// addStart records the time if r shows that the kubelet or a pod has started. A start resolves earlier failures.
 func (s *scanner) addStart(r *record) {
-	switch {
-	case r.has("startingkubeletpluginmanager"):
-		s.starts.add("", r.place())
-	case r.has("observedpodstartupduration"), r.has("typecontainerstarted"), r.level == 0 && startedEvent.Match(head(r.text)):
+	// A kubelet starts its plugin manager once its managers have accepted their files. "Started kubelet" proves less,
+	// because it is logged before they read them.
+	if r.hasWords("startingkubeletpluginmanager") {
+		s.starts.add(kubeletStart, r.place())
+		return
+	}
+	if r.showsPodStart() {
 		if pod := s.podOf(r); pod != "" {
 			s.starts.add(pod, r.place())
 		}
 	}
 }
 
-// addMessage records a match as a finding. It adds the pod of the record, unless the message is about the kubelet as a whole.
+// showsPodStart reports whether the record says that a pod has started, as an entry of the kubelet's log or as an event
+// that kubectl prints.
+func (r *record) showsPodStart() bool {
+	if r.hasWords("observedpodstartupduration") || r.hasWords("typecontainerstarted") {
+		return true
+	}
+	return r.severity == noSeverity && startedEvent.Match(head(r.text))
+}
+
+// addMessage records m, a known message in the record r, as a finding. who is the program that wrote the record.
 func (s *scanner) addMessage(r *record, m match, who speaker) {
 	f := r.read(m)
 	f.Newest = r.place()
-	f.Unattributed = m.entry.Rank == message.Common && who != kubelet && r.isOnly(m)
+	// Other programs print a Common message too, and a line that was pasted alone may not show who wrote it.
+	f.Unattributed = m.entry.Rank == message.Common && who != kubelet && r.isPastedAlone(m)
 	pod := ""
-	if m.effect != message.Stops && m.effect != message.Ignores {
+	if isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores; !isAboutKubelet {
 		pod = s.podOf(r)
 	}
 	if m.effect == message.Rejects {
@@ -182,17 +215,23 @@ var (
 	podUID      = regexp.MustCompile(`\bpodUID"?[=:]"([0-9a-f-]{32,36})"`)
 )
 
-// classifyDenial distinguishes a rejected pod from a resize that has to wait. A kubelet sends both through the same admission, and
-// its log says which it was only from 1.36 on. A rejection is final, while a resize is retried, so a repeated denial means a resize.
+// classifyDenial corrects f, a finding that says a pod was rejected, if the record r may only be about a resize that
+// has to wait. A kubelet sends new pods and resizes through the same admission, and logs which it was only from 1.36
+// on.
+//
+// For a certain resize, f is replaced by a harmless finding. For a possible resize, its effect becomes MayReject.
 func (s *scanner) classifyDenial(r *record, f *Finding) {
 	isResize := resizeSign.Match(r.text)
-	isAmbiguous := !r.has("operationadd") && (r.has("podadmissiondenied") || r.has("predicatefailedonpod"))
-	if uid := find(podUID, r.text); isAmbiguous && uid != "" {
-		name := find(klogProcess, head(r.text)) + uid
-		lastDenial := s.denials[f.Newest.origin+name]
-		// The same kubelet process has denied this pod at another time too.
-		isResize = isResize || f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest)
-		f.Newest = s.denials.add(name, f.Newest)
+	saysNewPod := r.hasWords("operationadd")
+	isAmbiguous := !saysNewPod && (r.hasWords("podadmissiondenied") || r.hasWords("predicatefailedonpod"))
+	if uid := firstGroup(podUID, r.text); isAmbiguous && uid != "" {
+		// A rejection is final, while a resize is retried. So it is a resize if one kubelet process denies a pod twice.
+		processAndPod := firstGroup(klogProcess, head(r.text)) + uid
+		lastDenial := s.denials[f.Newest.origin+processAndPod]
+		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
+			isResize = true
+		}
+		f.Newest = s.denials.add(processAndPod, f.Newest)
 	}
 	if isResize {
 		*f = Finding{Entry: &message.ResizeWaits, Effect: message.Harmless, Newest: f.Newest}
@@ -219,22 +258,23 @@ var fatalText = regexp.MustCompile(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, Unattributed: who != kubelet, isVague: true}
 	switch {
-	case who != kubectl && r.has("kubelet") && exitNotice.Match(r.text):
+	case who != kubectl && r.hasWords("kubelet") && exitNotice.Match(r.text): // a supervisor saw the kubelet exit
 		f.Quote = shorten(string(exitNotice.Find(r.text)), maxQuote)
 		f.Unattributed = false
-		if !r.has("failedatstep") { // with which systemd says why it could not run the kubelet
+		if !r.hasWords("failedatstep") { // only systemd's "Failed at step" gives a reason
 			f.Entry = &message.NoReason
 		}
-	case who != kubectl && r.has("kubeletservice") && r.unitFailure() != "":
+	case who != kubectl && r.hasWords("kubeletservice") && r.unitFailure() != "": // systemd says that the unit has failed
 		f.Entry = &message.NoReason
 		f.Quote = r.unitFailure()
 		f.Unattributed = false
 		f.isSummary = true
 		s.IsLog = true
 	case isFatal && who != otherProgram:
-		m := fatalText.FindStringSubmatch(string(r.text))
-		f.Quote = shorten(m[1]+m[2], maxQuote)
-		f.Cut = r.isCut && !r.has("goroutine") // a stack trace has "..." for arguments, which is not a cut
+		groups := fatalText.FindStringSubmatch(string(r.text))
+		afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
+		f.Quote = shorten(afterKlogHeader+withoutHeader, maxQuote)
+		f.Cut = r.isTruncated && !r.hasWords("goroutine") // a stack trace has "..." for arguments, which is not a cut
 	default:
 		return
 	}
@@ -242,9 +282,8 @@ func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	s.addFinding(f, "")
 }
 
-// addFinding records seen, one occurrence of a message, about a pod or about none if pod is "". Occurrences with the same meaning
-// on the same host are counted in one finding. The finding quotes the newest occurrence, but prefers any complete occurrence to a
-// vague one, which lacks the cause or some of its values.
+// addFinding records seen, one occurrence of a message. pod is the pod that it is about, or "". Occurrences with the
+// same meaning on the same host are counted in one finding.
 func (s *scanner) addFinding(seen Finding, pod string) {
 	key := fmt.Sprintln(seen.Entry.ID, seen.Effect, seen.Unattributed, seen.isSummary, seen.Newest.Host, seen.Entry.Say(seen.Values))
 	f := s.findings[key]
@@ -254,39 +293,59 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 		f.newestFor = map[string]Place{}
 		s.findings[key] = f
 	}
-	_, isOrdered := seen.Newest.since(f.Newest)
-	f.isUnordered = f.isUnordered || !isOrdered || seen.Newest.origin != f.Newest.origin
-	isNewer := seen.Newest.compare(f.Newest) < 0
+	f.addOccurrence(&seen)
+	if pod != "" {
+		f.addPod(pod, seen.Newest)
+	}
+}
+
+// addOccurrence counts seen as one more occurrence of the message of f. The finding quotes the newest occurrence, but
+// prefers any complete occurrence to a vague one, which lacks the cause or some values.
+func (f *Finding) addOccurrence(seen *Finding) {
+	_, timesAreComparable := seen.Newest.since(f.Newest)
+	if !timesAreComparable || seen.Newest.origin != f.Newest.origin {
+		f.isUnordered = true
+	}
+	isNewer := seen.Newest.isNewerThan(f.Newest)
 	isMoreComplete := f.isVague && !seen.isVague
-	if isMoreComplete || (isNewer && seen.isVague == f.isVague) {
+	isAsComplete := f.isVague == seen.isVague
+	if isMoreComplete || (isNewer && isAsComplete) {
 		f.Quote, f.Values, f.Cut, f.isVague = seen.Quote, seen.Values, seen.Cut, seen.isVague
 	}
 	if isNewer {
 		f.Newest = seen.Newest
 	}
 	f.Count++
-	switch old, isListed := f.newestFor[pod]; {
-	case pod == "", isListed && old.compare(seen.Newest) < 0: // no pod, or a newer place is known for it
-	case isListed || len(f.newestFor) < maxPods:
-		f.newestFor[pod] = seen.Newest
-	default:
-		f.MorePods = true
-	}
 }
 
-// makeRoom drops one finding if the limit is reached. It drops the oldest one that does not stop the kubelet, or the oldest of all
-// if they all do.
+// addPod records that the message of f was logged about a pod at place, and keeps the newest place for each pod. Once
+// maxPods pods are listed, a further pod only sets MorePods.
+func (f *Finding) addPod(pod string, place Place) {
+	old, isListed := f.newestFor[pod]
+	if isListed && old.isNewerThan(place) {
+		return
+	}
+	if !isListed && len(f.newestFor) >= maxPods {
+		f.MorePods = true
+		return
+	}
+	f.newestFor[pod] = place
+}
+
+// makeRoom drops one finding if there are maxFindings already. It drops the oldest one that does not stop the kubelet,
+// or the oldest of all if they all do.
 func (s *scanner) makeRoom() {
 	if len(s.findings) < maxFindings {
 		return
 	}
-	all := s.sorted()
-	oldest := all[len(all)-1]
-	for _, f := range all {
+	all := s.newestFirst()
+	victim := all[len(all)-1]
+	for _, f := range slices.Backward(all) {
 		if f.Effect != message.Stops {
-			oldest = f
+			victim = f
+			break
 		}
 	}
-	maps.DeleteFunc(s.findings, func(_ string, f *Finding) bool { return f == oldest })
+	maps.DeleteFunc(s.findings, func(_ string, f *Finding) bool { return f == victim })
 	s.Dropped = true
 }

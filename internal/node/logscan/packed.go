@@ -18,13 +18,14 @@ var packedEntry = regexp.MustCompile(`(?:[^\\]\\n|\[")(?:[IWEF]\d{4} \d\d:|` + t
 // another program's output in its error.
 func isPacked(line []byte) bool {
 	beforeString, _, hasString := bytes.Cut(line, []byte(`"`))
-	if !hasString || findKlogHeader(beforeString) >= 0 {
+	if !hasString || findKlogHeader(beforeString) >= 0 { // after klog's header, a string is a value of one entry
 		return false
 	}
-	if !bytes.Contains(line, []byte(`\n`)) && !bytes.Contains(line, []byte(`["`)) {
+	mayHaveSeveralLines := bytes.Contains(line, []byte(`\n`)) || bytes.Contains(line, []byte(`["`))
+	if !mayHaveSeveralLines {
 		return false
 	}
-	isLogrusEntry := bytes.HasSuffix(beforeString, []byte("="))
+	isLogrusEntry := bytes.HasSuffix(beforeString, []byte("=")) // as in time="…"
 	isJSONEntry := bytes.Contains(line, []byte(`"msg":`)) && bytes.Contains(line, []byte(`"ts":`))
 	return !isLogrusEntry && !isJSONEntry && packedEntry.Match(line)
 }
@@ -37,13 +38,15 @@ type unpacker struct {
 	pending      []byte
 }
 
-// add takes the next piece of a line. isLast is set if the line ends with it.
+// add takes the next piece of an input line; isLast is set if the line ends with it. A piece of an ordinary line goes
+// to u.visit unchanged. If the line has a whole log packed into JSON strings, each line of that log is visited instead.
 func (u *unpacker) add(piece []byte, isLast bool) {
 	if !u.inPackedLine && !isPacked(piece) {
 		u.visit(piece)
 		return
 	}
 	u.inPackedLine = !isLast
+	// The end of the piece may be an incomplete line of the packed log, which waits for the next piece.
 	u.pending = u.visitWholeLines(append(u.pending, piece...))
 	if isLast || len(u.pending) >= maxLine {
 		u.flush()
@@ -63,16 +66,16 @@ func (u *unpacker) visitWholeLines(text []byte) (rest []byte) {
 			start = i + 1
 		case bytes.HasPrefix(text[i:], []byte(`\n`)):
 			u.visit(unescapeJSON(text[start:i]))
-			i++
+			i++ // skip the n
 			start = i + 1
 		case text[i] == '\\':
-			i++
+			i++ // skip the escaped character, which may be a quote
 		}
 	}
 	return text[start:]
 }
 
-// flush visits the pending text as a line.
+// flush passes the incomplete line that is waiting for more input to u.visit, if there is one.
 func (u *unpacker) flush() {
 	if len(u.pending) > 0 {
 		u.visit(unescapeJSON(u.pending))
@@ -80,7 +83,8 @@ func (u *unpacker) flush() {
 	u.pending = nil
 }
 
-// unescapeJSON decodes a part of a JSON string. It returns a malformed part as it is.
+// unescapeJSON decodes a line that was cut out of a JSON string, and drops the carriage return of a Windows line
+// ending. It returns a malformed part as it is.
 func unescapeJSON(part []byte) []byte {
 	var text string
 	if err := json.Unmarshal([]byte(`"`+string(part)+`"`), &text); err != nil {

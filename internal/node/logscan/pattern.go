@@ -21,7 +21,8 @@ func (s *skeleton) reset(text []byte) {
 	s.letters, s.offsets = s.letters[:0], s.offsets[:0]
 	for i, c := range text {
 		if isAlphanumeric(c) {
-			s.letters, s.offsets = append(s.letters, c|lowerCaseBit), append(s.offsets, int32(i))
+			s.letters = append(s.letters, c|lowerCaseBit)
+			s.offsets = append(s.offsets, int32(i))
 		}
 	}
 }
@@ -29,8 +30,10 @@ func (s *skeleton) reset(text []byte) {
 // lowerCaseBit makes a letter of ASCII lower case, and is set in all digits.
 const lowerCaseBit = 0x20
 
+// isAlphanumeric reports whether c is an ASCII letter or digit.
 func isAlphanumeric(c byte) bool {
-	return ('a' <= c|lowerCaseBit && c|lowerCaseBit <= 'z') || ('0' <= c && c <= '9')
+	lower := c | lowerCaseBit
+	return ('a' <= lower && lower <= 'z') || ('0' <= c && c <= '9')
 }
 
 // pattern is a message of the catalogue, prepared for the search: its literal parts (phrases) as skeletons, and the
@@ -64,13 +67,15 @@ func compile(text message.Text) *pattern {
 	literals, names := text.Split()
 	var currentGap gap
 	for i, literal := range literals {
-		var s skeleton
-		s.reset([]byte(literal))
-		if n := len(s.letters); n > 0 {
-			currentGap.after = literal[:s.offsets[0]]
+		var phrase skeleton
+		phrase.reset([]byte(literal))
+		if len(phrase.letters) > 0 { // a literal of mere punctuation does not end the gap
+			// The punctuation at each end of the literal belongs to the gap on that side.
+			firstLetter, lastLetter := phrase.offsets[0], phrase.offsets[len(phrase.offsets)-1]
+			currentGap.after = literal[:firstLetter]
 			p.gaps = append(p.gaps, currentGap)
-			p.phrases = append(p.phrases, s.letters)
-			currentGap = gap{before: literal[s.offsets[n-1]+1:]}
+			p.phrases = append(p.phrases, phrase.letters)
+			currentGap = gap{before: literal[lastLetter+1:]}
 		}
 		if i < len(names) {
 			currentGap.names = append(currentGap.names, names[i])
@@ -86,9 +91,9 @@ func compile(text message.Text) *pattern {
 	return p
 }
 
-// key hashes the first four letters into the key under which the catalogue lists a message. letters must have at least keyLength
-// bytes, as the anchor phrase of every message has.
-func key(letters []byte) uint16 {
+// catalogueKey hashes the first four letters into the index under which the catalogue lists a message. letters must
+// have at least keyLength bytes, as the longest phrase of every message has.
+func catalogueKey(letters []byte) uint16 {
 	return uint16(letters[0])<<12 ^ uint16(letters[1])<<8 ^ uint16(letters[2])<<4 ^ uint16(letters[3])
 }
 
@@ -104,7 +109,7 @@ var catalogue = sync.OnceValue(func() [][]*pattern {
 				p.entry = &topic.Entries[i]
 				p.effect = topic.Effect
 				p.isShort = j >= len(entry.Texts)
-				k := key(p.phrases[p.anchor])
+				k := catalogueKey(p.phrases[p.anchor])
 				byKey[k] = append(byKey[k], p)
 			}
 		}
@@ -129,7 +134,7 @@ func findMatches(letters []byte) (found []match) {
 	byKey := catalogue()
 	tried := 0
 	for at := 0; at+keyLength <= len(letters) && tried < maxAnchors; at++ {
-		for _, p := range byKey[key(letters[at:])] {
+		for _, p := range byKey[catalogueKey(letters[at:])] {
 			if !bytes.HasPrefix(letters[at:], p.phrases[p.anchor]) {
 				continue
 			}
@@ -147,9 +152,11 @@ func findMatches(letters []byte) (found []match) {
 func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	starts := make([]int, len(p.phrases))
 	starts[p.anchor] = anchorAt
+	// Two phrases are separated by a value, which has at most maxValue letters. Search backward first, then forward.
 	for i := p.anchor - 1; i >= 0; i-- {
-		from := max(0, starts[i+1]-maxValue)
-		at := bytes.LastIndex(letters[from:starts[i+1]], p.phrases[i])
+		to := starts[i+1]
+		from := max(0, to-maxValue)
+		at := bytes.LastIndex(letters[from:to], p.phrases[i])
 		if at < 0 {
 			return nil
 		}
@@ -157,7 +164,8 @@ func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	}
 	for i := p.anchor + 1; i < len(p.phrases); i++ {
 		from := starts[i-1] + len(p.phrases[i-1])
-		at := bytes.Index(letters[from:min(len(letters), from+maxValue)], p.phrases[i])
+		to := min(len(letters), from+maxValue)
+		at := bytes.Index(letters[from:to], p.phrases[i])
 		if at < 0 {
 			return nil
 		}
@@ -168,11 +176,18 @@ func (p *pattern) locate(letters []byte, anchorAt int) []int {
 
 // span returns where phrase i of a match begins and ends in the original text, which still has its spaces and punctuation.
 func (s *skeleton) span(m match, i int) (from, to int) {
-	return int(s.offsets[m.starts[i]]), int(s.offsets[m.starts[i]+len(m.phrases[i])-1]) + 1
+	firstLetter := m.starts[i]
+	lastLetter := firstLetter + len(m.phrases[i]) - 1
+	return int(s.offsets[firstLetter]), int(s.offsets[lastLetter]) + 1
 }
 
 // overlaps reports whether two matches in one record cover some of the same text.
 func (m match) overlaps(other match) bool {
-	end := func(m match) int { return m.starts[len(m.starts)-1] + len(m.phrases[len(m.starts)-1]) }
-	return m.starts[0] < end(other) && other.starts[0] < end(m)
+	return m.starts[0] < other.end() && other.starts[0] < m.end()
+}
+
+// end returns the offset just after the match's last phrase, in the record's letters.
+func (m match) end() int {
+	last := len(m.starts) - 1
+	return m.starts[last] + len(m.phrases[last])
 }

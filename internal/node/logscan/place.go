@@ -32,50 +32,67 @@ var (
 	eventAge = regexp.MustCompile(`(?:^|\s)((?:\d+[dhms])+)(?: \(x\d+ over \w+\))? +(?:Warning|Normal) |(?:Warning|Normal) +\S+ +((?:\d+[dhms])+) `)
 
 	timeLayouts = []string{time.Stamp, time.RFC3339, "2006-01-02T15:04:05Z0700", time.DateTime, "2006/01/02 15:04:05"}
-	// listed stands for the moment at which kubectl listed events.
-	listed = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC)
+	// listingTime stands for the moment at which kubectl listed events.
+	listingTime = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// place returns where and when a record was logged. The time for comparisons comes from the program's own klog header or JSON if
-// there is one, because the prefix of an export may be less precise. An event of kubectl has only an age, from which a time is
-// computed. The origin, which says whose times can be compared, is the host or else the prefix without its times.
+// place returns where and when a record was logged.
 func (r *record) place() Place {
-	p := Place{Line: r.line, Time: string(anyTime.Find(r.prefix))}
-	own, klogErr := time.Parse("0102 15:04:05", find(klogTime, r.text))
-	hasKlogTime := klogErr == nil
-	if p.Time == "" && hasKlogTime {
-		p.Time = own.Format("Jan 02 15:04:05")
-	} else if p.Time == "" {
-		p.Time = string(anyTime.Find(head(r.text)))
-	}
-	for _, layout := range timeLayouts {
-		if t, err := time.Parse(layout, p.Time); err == nil {
-			p.at = t
-			break
-		}
-	}
-	if hasKlogTime {
-		if p.at.IsZero() {
-			p.at = own
-		}
-		p.at = own.AddDate(p.at.Year(), 0, 0) // klog has no year, so take that of the other time
-	} else if digits := find(jsonTime, head(r.text)); digits != "" {
-		millis, _ := strconv.ParseInt((digits + "000")[:13], 10, 64) // digits are seconds or milliseconds
-		p.at = time.UnixMilli(millis).UTC()
-		p.Time = p.at.Format(time.RFC3339)
-	} else if m := eventAge.FindStringSubmatch(string(head(r.text))); m != nil {
-		p.Time, p.at = m[1]+m[2]+" ago", listed.Add(-parseAge(m[1]+m[2]))
-	}
+	p := Place{Line: r.line}
+	p.Time, p.at = r.loggedAt()
 	p.Host, _ = r.process()
+	// The origin says whose times can be compared with each other.
 	switch {
 	case p.Host != "":
 		p.origin = p.Host
-	case bytes.ContainsRune(r.prefix, '"'): // a field of an unknown export, whose host is in another
+	case bytes.ContainsRune(r.prefix, '"'):
+		// This is a field of an unknown export, and the host is in some other field. So no two lines can be compared.
 		p.origin = strconv.Itoa(r.line)
 	default:
-		p.origin = string(bytes.TrimSpace(anyTime.ReplaceAll(head(r.prefix), nil)))
+		prefixWithoutTimes := anyTime.ReplaceAll(head(r.prefix), nil)
+		p.origin = string(bytes.TrimSpace(prefixWithoutTimes))
 	}
 	return p
+}
+
+// loggedAt returns the time of a record twice: shown is for people, and at is for comparisons. Either is zero if it is
+// unknown. For at, the program's own klog header or JSON is preferred, because the prefix of an export may be less
+// precise.
+func (r *record) loggedAt() (shown string, at time.Time) {
+	shown = string(anyTime.Find(r.prefix))
+	if byKlog, err := time.Parse("0102 15:04:05", firstGroup(klogTime, r.text)); err == nil {
+		if shown == "" {
+			shown = byKlog.Format("Jan 02 15:04:05")
+		}
+		if byPrefix := parseTime(shown); !byPrefix.IsZero() { // klog prints no year, so take that of the prefix
+			byKlog = byKlog.AddDate(byPrefix.Year(), 0, 0)
+		}
+		return shown, byKlog
+	}
+	if digits := firstGroup(jsonTime, head(r.text)); digits != "" {
+		const digitsOfMillis = 13 // a time in seconds has 10
+		millis, _ := strconv.ParseInt((digits + "000")[:digitsOfMillis], 10, 64)
+		at = time.UnixMilli(millis).UTC()
+		return at.Format(time.RFC3339), at
+	}
+	if groups := eventAge.FindStringSubmatch(string(head(r.text))); groups != nil { // kubectl prints only an age
+		age := groups[1] + groups[2] // as kubectl get or kubectl describe places it; only one is set
+		return age + " ago", listingTime.Add(-parseAge(age))
+	}
+	if shown == "" {
+		shown = string(anyTime.Find(head(r.text)))
+	}
+	return shown, parseTime(shown)
+}
+
+// parseTime parses a time in any of the layouts that logs use. It returns the zero time if none fits.
+func parseTime(text string) time.Time {
+	for _, layout := range timeLayouts {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t
+		}
+	}
+	return time.Time{}
 }
 
 const day = 24 * time.Hour
@@ -91,19 +108,20 @@ func parseAge(text string) time.Duration {
 	return time.Duration(days)*day + age
 }
 
-// since returns how much later p is in time than other, and whether that is known. Times without a year can be compared only if
-// they are within a month of each other, which may span New Year.
+// since returns how much later p is in time than other, and whether that is known. Times without a year can be compared
+// only if they are within a month of each other.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
-	a, b := p.at, other.at
-	if a.IsZero() || b.IsZero() {
+	if p.at.IsZero() || other.at.IsZero() {
 		return 0, false
 	}
-	if a.Year() != 0 && b.Year() != 0 {
-		return a.Sub(b), true
+	if p.at.Year() != 0 && other.at.Year() != 0 {
+		return p.at.Sub(other.at), true
 	}
-	const year = 366 * day // as the year 0
-	elapsed = a.AddDate(-a.Year(), 0, 0).Sub(b.AddDate(-b.Year(), 0, 0))
-	elapsed -= elapsed.Round(year)
+	// Move both times to the year 0, which is a leap year.
+	const year = 366 * day
+	inYearZero := func(t time.Time) time.Time { return t.AddDate(-t.Year(), 0, 0) }
+	elapsed = inYearZero(p.at).Sub(inYearZero(other.at))
+	elapsed -= elapsed.Round(year) // take the shorter way round, so that 1 January is just after 31 December
 	return elapsed, elapsed.Abs() <= 31*day
 }
 
@@ -113,25 +131,35 @@ func (p Place) isAfter(other Place) bool {
 	return known && elapsed > 0 && p.origin == other.origin
 }
 
-// compare sorts the newer place first: by time, or else by line.
-func (p Place) compare(other Place) int {
-	if elapsed, known := other.since(p); known && elapsed != 0 {
-		return cmp.Compare(elapsed, 0)
+// newerFirst is a comparison for sorting. The result is negative if p is newer than other, and positive if it is older.
+// If the times are equal or cannot be compared, the later line counts as newer.
+func (p Place) newerFirst(other Place) int {
+	if otherIsLaterBy, known := other.since(p); known && otherIsLaterBy != 0 {
+		return cmp.Compare(otherIsLaterBy, 0)
 	}
 	return cmp.Compare(other.Line, p.Line)
 }
 
-// isNear reports whether two places may belong to one failure, which is logged several times in a row.
+// isNewerThan reports whether p has a later time than other or, if the times do not decide, a later line.
+func (p Place) isNewerThan(other Place) bool { return p.newerFirst(other) < 0 }
+
+// isNear reports whether two places may belong to one failure, which is logged several times in a row. They must be at
+// most two seconds apart. If a time is missing, it is enough that they are within ten lines.
 func (p Place) isNear(other Place) bool {
 	const maxLines, maxTime = 10, 2 * time.Second
-	elapsed, known := p.since(other)
-	isNearbyLine := max(p.Line-other.Line, other.Line-p.Line) <= maxLines
-	if isNearbyLine { // the kubelet and the journal may be in different time zones
-		elapsed -= elapsed.Round(15 * time.Minute)
+	if !p.mayShareHost(other) {
+		return false
 	}
-	return p.mayShareHost(other) && (known || isNearbyLine) && elapsed.Abs() <= maxTime
+	elapsed, known := p.since(other) // 0 if a time is missing
+	if lineDistance := max(p.Line-other.Line, other.Line-p.Line); lineDistance > maxLines {
+		return known && elapsed.Abs() <= maxTime
+	}
+	// The kubelet and the journal may use different time zones, which differ by a multiple of 15 minutes.
+	elapsed -= elapsed.Round(15 * time.Minute)
+	return elapsed.Abs() <= maxTime
 }
 
+// mayShareHost reports whether two places have the same host, or the host of either is unknown.
 func (p Place) mayShareHost(other Place) bool {
 	return p.Host == other.Host || p.Host == "" || other.Host == ""
 }

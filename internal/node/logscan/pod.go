@@ -22,11 +22,12 @@ var podForms = []*regexp.Regexp{
 // pod returns the pod that a record names, as namespace/name or as a name alone. It returns "" if the record names no
 // pod, or several.
 func (r *record) pod() string {
-	text := strings.ReplaceAll(string(r.text), "\n", "")
+	text := strings.ReplaceAll(string(r.text), "\n", "") // a name may be wrapped
 	for _, form := range podForms {
 		found := ""
-		for _, m := range form.FindAllStringSubmatchIndex(text, -1) {
-			pod := strings.TrimPrefix(string(form.ExpandString(nil, "$namespace/$name", text, m)), "/")
+		for _, groups := range form.FindAllStringSubmatchIndex(text, -1) {
+			pod := string(form.ExpandString(nil, "$namespace/$name", text, groups))
+			pod = strings.TrimPrefix(pod, "/") // if there is no namespace
 			if found != "" && pod != found {
 				return ""
 			}
@@ -56,44 +57,56 @@ var (
 	describedEvent = regexp.MustCompile(`^\W*(?:Warning|Normal) `)
 )
 
-// podOf returns the pod being described if the record is one of its fields or events, and otherwise "".
+// podOf returns the pod that kubectl is describing, if the record is one of that pod's fields or events. Otherwise it
+// returns "".
 func (s *subject) podOf(r *record) string {
+	if r.severity != noSeverity { // it is an entry of a log, not kubectl's output
+		return ""
+	}
 	start := head(r.text)
-	if r.level == 0 && (kubectlField.Match(start) || (s.isDescribed && describedEvent.Match(start))) {
+	if kubectlField.Match(start) || (s.isDescribed && describedEvent.Match(start)) {
 		return s.pod
 	}
 	return ""
 }
 
-// endsAt reports whether the output about the pod is over at this record.
+// endsAt reports whether kubectl's output about the current pod is over at this record. It ends at the next typed
+// command, at "Events: <none>", or at an empty line after or before events.
 func (s *subject) endsAt(r *record) bool {
 	start := head(r.text)
-	hasNoEvents := find(eventsHeading, start) != ""
-	return r.isPrompt || hasNoEvents || (r.afterEmptyLine && (s.inEvents || describedEvent.Match(start)))
+	hasNoEvents := firstGroup(eventsHeading, start) != "" // the group is "<none>"
+	if r.isPrompt || hasNoEvents {
+		return true
+	}
+	return r.afterEmptyLine && (s.inEvents || describedEvent.Match(start))
 }
 
 // nameField leaves out the suffix that the name of an event adds to that of its pod.
 var nameField = regexp.MustCompile(`^(\s*)"?([Nn]ame|[Nn]amespace)"?: +"?(` + dnsName + `?)(?:\.[0-9a-f]{16})?(?:["\s]|$)`)
 
-// follow updates the pod if the record is a name or namespace field, and forgets the pod at the end of its description.
+// follow keeps track of which pod kubectl is printing, given the next record of its output. A name or namespace field
+// sets the pod, and the end of the pod's description clears it.
 func (s *subject) follow(r *record) {
 	if s.endsAt(r) {
 		*s = subject{}
 	}
-	s.inEvents = s.inEvents || (s.isDescribed && eventsHeading.Match(r.text))
-	m := nameField.FindStringSubmatch(string(head(r.text)))
-	previous := s.name
+	if s.isDescribed && !s.inEvents {
+		s.inEvents = eventsHeading.Match(r.text)
+	}
+	previousName := s.name
 	s.name = ""
-	if m == nil {
+	groups := nameField.FindStringSubmatch(string(head(r.text)))
+	if groups == nil {
 		return
 	}
-	switch indent, field, value := m[1], m[2], m[3]; {
-	case indent != "" && s.isDescribed: // the name of a variable or a volume
-	case indent == "" && field == "Name":
+	isIndented, field, value := groups[1] != "", groups[2], groups[3]
+	switch {
+	case isIndented && s.isDescribed: // the name of a variable or a volume, which is ignored
+	case !isIndented && field == "Name": // the first line of kubectl describe
 		*s = subject{pod: value, name: value, isDescribed: true}
-	case strings.EqualFold(field, "name"):
+	case strings.EqualFold(field, "name"): // in YAML or JSON, this is the pod's name only if a namespace comes next
 		s.name = value
-	case previous != "": // a namespace directly after a name
-		s.pod = value + "/" + previous
+	case previousName != "": // a namespace directly after a name
+		s.pod = value + "/" + previousName
 	}
 }

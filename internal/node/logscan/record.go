@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
+// noSeverity is the severity of a line without the header of a log, such as the output of kubectl.
+const noSeverity = 0
+
 // A record is one entry of a log, or one event or field of kubectl: a line, and the lines that continue it.
 type record struct {
 	line   int    // of its start, from 1
 	prefix []byte // see splitLine
 	text   []byte // without escapes, and with a newline between lines
 	skeleton
-	// level is klog's letter for the severity: I, W, E or F. It is 0 if the line has no header with a severity.
-	level byte
-	// isCut is set if it ends within quotes or has the mark of a cut, and isAlone if it is the only line of the input.
-	isCut, isAlone bool
+	// severity is klog's letter: I, W, E or F. It is noSeverity if the line has no header with a severity.
+	severity byte
+	// isTruncated is set if it ends within quotes or has the mark of a cut, and isAlone if it is the only line of the input.
+	isTruncated, isAlone bool
 	// isPrompt is set if it is a command that somebody typed, and afterEmptyLine if an empty line comes before it.
 	isPrompt, afterEmptyLine bool
 }
@@ -26,20 +29,23 @@ var (
 	logrusLevel   = regexp.MustCompile(`\blevel"?[=:]"?(\w)`)
 )
 
-// levelOf returns klog's letter for a line of klog, logrus or JSON, and 0 for other lines.
-func levelOf(text []byte) byte {
+// severityOf returns the severity of a log line in the format of klog, logrus or JSON, as klog's letter: I, W, E or F.
+// It returns noSeverity for any other line.
+func severityOf(text []byte) byte {
 	if findKlogHeader(head(text)) == 0 {
 		return text[0]
 	}
-	if !bytes.Contains(text, []byte("msg")) {
-		return 0
+	if !bytes.Contains(text, []byte("msg")) { // both logrus and JSON have this field
+		return noSeverity
 	}
-	switch level := find(logrusLevel, head(text)); {
-	case level != "":
-		return strings.ToUpper(level)[0]
-	case !bytes.Contains(head(text), []byte(`"ts":`)):
-		return 0
-	case bytes.Contains(text, []byte(`"v":`)): // the kubelet's errors have no verbosity
+	if initial := firstGroup(logrusLevel, head(text)); initial != "" {
+		return strings.ToUpper(initial)[0]
+	}
+	if isKubeletJSON := bytes.Contains(head(text), []byte(`"ts":`)); !isKubeletJSON {
+		return noSeverity
+	}
+	// The kubelet's JSON has no severity, but its errors are the entries without a verbosity.
+	if bytes.Contains(text, []byte(`"v":`)) {
 		return 'I'
 	}
 	return 'E'
@@ -52,18 +58,20 @@ var (
 	unescaped = strings.NewReplacer(`\`, "", "\n", "", "n", " ", "t", " ", "u0026", "&", "u003c", "<", "u003e", ">")
 )
 
-// setText gives the record its text, with all quoting undone.
+// setText stores raw as the record's text, with typographic quotes made plain and backslash escapes undone. It also
+// notes whether the text is truncated, and extracts the letters in which messages are searched.
 func (r *record) setText(raw []byte) {
-	if bytes.Contains(raw, []byte("\xe2\x80")) {
+	const startOfTypographicQuote = "\xe2\x80" // in UTF-8
+	if bytes.Contains(raw, []byte(startOfTypographicQuote)) {
 		raw = []byte(plainQuotes.Replace(string(raw)))
 	}
-	r.isCut = endsInQuotes(raw)
+	hasOpenQuote := endsInQuotes(raw) // before escaped quotes become plain ones
 	if bytes.IndexByte(raw, '\\') >= 0 {
-		raw = escape.ReplaceAllFunc(raw, func(e []byte) []byte { return []byte(unescaped.Replace(string(e))) })
+		raw = escape.ReplaceAllFunc(raw, func(sequence []byte) []byte { return []byte(unescaped.Replace(string(sequence))) })
 	}
 	r.text = bytes.TrimRight(raw, blanks)
-	r.isCut = r.isCut || hasCutMark(r.text)
-	r.reset(r.text)
+	r.isTruncated = hasOpenQuote || hasCutMark(r.text)
+	r.skeleton.reset(r.text)
 }
 
 // endsInQuotes reports whether a text has an odd number of unescaped quotes, as a truncated or wrapped line may have.
@@ -72,14 +80,21 @@ func endsInQuotes(raw []byte) bool {
 	return (bytes.Count(raw, []byte(`"`))-bytes.Count(raw, []byte(`\"`)))%2 == 1
 }
 
-// hasCutMark reports whether a pager, systemctl or a person shows that some of a text is missing. The > of "<nil>" is
-// no such mark, nor is the one on a line of its own with which klog ends a long value.
+// hasCutMark reports whether a text shows that part of it is missing: it has an ellipsis, or ends with the ">" with
+// which a pager cuts a line.
 func hasCutMark(text []byte) bool {
+	if bytes.Contains(text, []byte("...")) || bytes.Contains(text, []byte("…")) {
+		return true
+	}
+	if !bytes.HasSuffix(text, []byte(">")) {
+		return false
+	}
 	lastWord := text[bytes.LastIndexAny(text, blanks)+1:]
-	endsAtPager := bytes.HasSuffix(text, []byte(">")) && !bytes.ContainsRune(lastWord, '<') && !bytes.HasSuffix(text, []byte("\n >"))
-	return endsAtPager || bytes.Contains(text, []byte("...")) || bytes.Contains(text, []byte("…"))
+	closesBracket := bytes.ContainsRune(lastWord, '<') // as in "<nil>"
+	endsLongValueOfKlog := bytes.HasSuffix(text, []byte("\n >"))
+	return !closesBracket && !endsLongValueOfKlog
 }
 
-// has reports whether the record contains some words, ignoring case, spaces and punctuation. letters must be those words in lower
+// hasWords reports whether the record contains some words, ignoring case, spaces and punctuation. letters must be those words in lower
 // case with only their letters and digits, such as "failedto".
-func (r *record) has(letters string) bool { return bytes.Contains(r.letters, []byte(letters)) }
+func (r *record) hasWords(letters string) bool { return bytes.Contains(r.letters, []byte(letters)) }

@@ -21,8 +21,8 @@ const (
 const unnamed = "-"
 
 var (
-	// process finds the host and the program at the end of the prefix of a journal or, without a process ID, of syslog.
-	process        = regexp.MustCompile(`(?:(?:\s([\w.-]+) )?([\w.()/-]+)\[\d+\]|:\d\d\S* ([\w.-]+) ([\w.-]+)): [\s>]*$`)
+	// hostAndProgram finds the host and the program at the end of the prefix of a journal or, without a process ID, of syslog.
+	hostAndProgram = regexp.MustCompile(`(?:(?:\s([\w.-]+) )?([\w.()/-]+)\[\d+\]|:\d\d\S* ([\w.-]+) ([\w.-]+)): [\s>]*$`)
 	kubeletProgram = regexp.MustCompile(`kubelet|kubenswrapper`)
 	// kubeletSource matches the klog headers of lines whose words other programs use too, such as kube-proxy.
 	kubeletSource = regexp.MustCompile(`^[IE][\d :.]+(?:codec|state_checkpoint)\.go:`)
@@ -51,45 +51,58 @@ var (
 // unitFailure returns the words with which systemd says that the kubelet's unit has failed or waits to be restarted. It
 // returns "" if the record has none.
 func (r *record) unitFailure() string {
-	state := find(unitState, r.text)
+	state := firstGroup(unitState, r.text)
 	if strings.HasPrefix(state, "Active: failed") || strings.HasPrefix(state, "Active: activating (auto-restart") {
 		return state
 	}
 	return string(failedResult.Find(r.text))
 }
 
-// process returns the host and the program that the record's prefix names; "" for each that it does not.
+// process returns the host and the program that the record's prefix names. Each is "" if the prefix does not name it.
 func (r *record) process() (host, program string) {
-	m := process.FindStringSubmatch(string(r.prefix))
-	if m == nil {
+	groups := hostAndProgram.FindStringSubmatch(string(r.prefix))
+	if groups == nil {
 		return "", ""
 	}
-	return strings.TrimPrefix(m[1]+m[3], unnamed), m[2] + m[4]
+	// The pattern has one pair of groups for the journal's format and one for syslog's. Only one pair is set.
+	host, program = groups[1]+groups[3], groups[2]+groups[4]
+	return strings.TrimPrefix(host, unnamed), program
 }
 
-// isRoutine reports whether the record is an information or a warning.
-func (r *record) isRoutine() bool { return r.level == 'I' || r.level == 'W' }
+// isRoutine reports whether the record is logged as information or as a warning, and so cannot be a fatal error.
+func (r *record) isRoutine() bool { return r.severity == 'I' || r.severity == 'W' }
 
-// speaker returns who wrote the record, and whether it is the error with which that program ended.
+// speaker returns which program wrote the record, and whether the record is the error with which that program ended.
 func (r *record) speaker() (who speaker, isFatal bool) {
-	if r.level == 0 && kubectlLine.Match(head(r.text)) {
+	if r.severity == noSeverity && kubectlLine.Match(head(r.text)) {
 		return kubectl, false
 	}
-	var hasKubeletWords bool
-	if !r.isRoutine() {
-		squeezed := slices.Concat(bytes.Fields(r.text)...) // without blanks, which is how both patterns expect it
-		hasKubeletWords = (r.has("kubelet") || r.has("failedto")) && kubeletFatal.Match(squeezed)
-		isFatal = hasKubeletWords || r.level == 'F' || anyFatal.Match(head(squeezed))
-	}
+	isFatal, hasKubeletWords := r.isFatalError()
 	_, program := r.process()
-	isOther := program != "" && !sharedProgram.MatchString(program)
+	namesOtherProgram := program != "" && !sharedProgram.MatchString(program) // unless it is the kubelet itself
 	switch {
-	case kubeletProgram.MatchString(program), !isOther && kubeletSource.Match(head(r.text)):
+	case kubeletProgram.MatchString(program):
 		return kubelet, isFatal
-	case hasKubeletWords && (!isOther || r.level != 0): // the journal may name the script that runs a kubelet
-		return kubelet, true
-	case isOther:
+	case !namesOtherProgram && kubeletSource.Match(head(r.text)): // klog's header names a source file of the kubelet
+		return kubelet, isFatal
+	case hasKubeletWords && (!namesOtherProgram || r.severity != noSeverity): // the journal may name a script that runs the kubelet
+		return kubelet, isFatal
+	case namesOtherProgram:
 		return otherProgram, isFatal
 	}
 	return unknownSpeaker, isFatal
+}
+
+// isFatalError reports whether the record is the error with which a program ended. hasKubeletWords is set too if only a
+// kubelet ends with these words.
+func (r *record) isFatalError() (isFatal, hasKubeletWords bool) {
+	if r.isRoutine() {
+		return false, false
+	}
+	withoutBlanks := slices.Concat(bytes.Fields(r.text)...)         // as both patterns expect it, since a line may be wrapped
+	mayBeKubelet := r.hasWords("kubelet") || r.hasWords("failedto") // cheaper than the pattern
+	if mayBeKubelet && kubeletFatal.Match(withoutBlanks) {
+		return true, true
+	}
+	return r.severity == 'F' || anyFatal.Match(head(withoutBlanks)), false
 }

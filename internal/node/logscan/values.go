@@ -20,46 +20,74 @@ const (
 	maxQuote = 400
 )
 
-// read turns m, a known message that was matched in the record, into a finding. It extracts the message's values from the gaps
-// between its phrases, and quotes the message as the record has it. Text that may be secret or is truncated is left out of both
-// the values and the quotation.
+// read turns m, a known message that was matched in the record, into a finding with the message's values and a
+// quotation. The finding is vague if it lacks the cause or any value.
 func (r *record) read(m match) Finding {
-	f := Finding{Entry: m.entry, Effect: m.effect, Values: message.Values{}, isVague: m.isShort || m.entry.Rank == message.Wrapper}
-	isMissing := func(name string) bool { _, has := f.Values[name]; return !has && name != "" }
-	end := 0 // of the previous phrase in r.text
+	f := Finding{Entry: m.entry, Effect: m.effect, Values: message.Values{}}
+	quote, lacksValue := r.readValues(m, f.Values)
+	f.Quote = oneLine(quote)
+	if needsFile := strings.Contains(string(m.entry.Says), "{file}"); needsFile {
+		if file := r.stateFile(); file != "" {
+			f.Values["file"] = file
+		}
+		if _, found := f.Values["file"]; !found {
+			lacksValue = true
+		}
+	}
+	lacksCause := m.isShort || m.entry.Rank == message.Wrapper
+	f.isVague = lacksCause || lacksValue
+	f.Cut = f.isVague && r.isTruncated
+	return f
+}
+
+// readValues stores the values of a matched message in values. They are in the gaps around the message's literal
+// phrases. It returns the message as the record has it, and whether any value is missing. Text that is truncated or may
+// be secret is left out of both the values and the quotation.
+func (r *record) readValues(m match, values message.Values) (quote string, lacksValue bool) {
+	phraseEnd := 0 // where the previous phrase ends in r.text
 	for i, g := range m.gaps {
-		var text, phrase string
-		if i == len(m.phrases) {
-			text = g.readTrailing(r, string(r.text[end:]), f.Values)
+		var gapText, phrase string
+		if isLastGap := i == len(m.phrases); isLastGap {
+			gapText = g.readTrailing(r, string(r.text[phraseEnd:]), values)
 		} else {
 			from, to := r.span(m, i)
-			text = string(r.text[end:from])
-			phrase = string(r.text[from:to])
-			end = to
+			gapText, phrase = string(r.text[phraseEnd:from]), string(r.text[from:to])
+			phraseEnd = to
 			if i == 0 {
-				text = g.leadingPart(text)
+				gapText = g.leadingPart(gapText)
 			}
-			g.readWords(text, f.Values)
+			g.readWords(gapText, values)
 		}
-		lacksValue := slices.ContainsFunc(g.names, isMissing)
-		// The empty name stands for a value that is never kept, so its text must not be quoted either.
-		if lacksValue || (slices.Contains(g.names, "") && onlyLetters(text) != "") {
-			text = " " + message.Omitted + " "
+		isIncomplete := g.lacksValueIn(values)
+		// The empty name stands for a value that may be secret, so its text must not be quoted either.
+		mayShowSecret := slices.Contains(g.names, "") && onlyLetters(gapText) != ""
+		if isIncomplete || mayShowSecret {
+			gapText = " " + message.Omitted + " "
 		}
-		f.Quote += text + phrase
-		f.isVague = f.isVague || lacksValue
+		quote += gapText + phrase
+		lacksValue = lacksValue || isIncomplete
 	}
-	f.Quote = oneLine(f.Quote)
-	if strings.Contains(string(m.entry.Says), "{file}") {
-		for _, sign := range fileSigns {
-			if r.has(sign.letters) {
-				f.Values["file"] = sign.file
-			}
+	return quote, lacksValue
+}
+
+// lacksValueIn reports whether any named value of the gap is missing from values.
+func (g gap) lacksValueIn(values message.Values) bool {
+	for _, name := range g.names {
+		if _, found := values[name]; !found && name != "" {
+			return true
 		}
-		f.isVague = f.isVague || isMissing("file")
 	}
-	f.Cut = f.isVague && r.isCut
-	return f
+	return false
+}
+
+// stateFile returns the name of the state file that the record's words point to, or "" if they point to none.
+func (r *record) stateFile() string {
+	for _, sign := range slices.Backward(fileSigns) { // the most reliable sign first
+		if r.hasWords(sign.letters) {
+			return sign.file
+		}
+	}
+	return ""
 }
 
 // fileSigns are the skeletons that show which state file a record is about. The most reliable sign comes last.
@@ -74,24 +102,29 @@ var fileSigns = []struct{ letters, file string }{
 	{"dramanagerstate", "dra_manager_state"},
 }
 
-// leadingPart returns the end of text that belongs to a message, where text is all that precedes the message's first literal
-// phrase. If the message begins with a value, that is the last word of text. Otherwise it is only the message's opening
-// punctuation.
+// leadingPart cuts off what a record has before a message, such as a log header. g is the message's first gap, and text
+// is everything that precedes the message's first literal phrase. The result is the end of text that belongs to the
+// message.
 func (g gap) leadingPart(text string) string {
-	rest := strings.TrimRight(text, blanks+g.after)
-	if g.names != nil {
-		return text[strings.LastIndexAny(rest, " \t"+quotes+"[")+1:]
+	withoutPunctuation := strings.TrimRight(text, blanks+g.after)
+	if g.names != nil { // the message begins with a value, which is the last word
+		wordStart := strings.LastIndexAny(withoutPunctuation, " \t"+quotes+"[") + 1
+		return text[wordStart:]
 	}
-	return text[max(len(rest), len(text)-len(g.after)):]
+	// Keep the punctuation at the end of text, but no more of it than the message begins with.
+	length := min(len(text)-len(withoutPunctuation), len(g.after))
+	return text[len(text)-length:]
 }
 
-// readWords extracts the values of a gap from text, which is what a log has at that place of a message, and stores them in values.
-// Each name of the gap gets one word, except the last, which gets all that is left.
+// readWords stores the values of a gap, the part of a message between two literal phrases, in values. text is what the
+// log has at that place. Each name of the gap gets one word, except the last name, which gets all that is left.
 func (g gap) readWords(text string, values message.Values) {
-	text = strings.TrimRight(strings.TrimLeft(text, blanks+quotes+":=-"+g.before), blanks+quotes+","+g.after)
+	// Remove the punctuation around the values, both that of the message and that of the log's format.
+	text = strings.TrimLeft(text, blanks+quotes+":=-"+g.before)
+	text = strings.TrimRight(text, blanks+quotes+","+g.after)
 	for i, name := range g.names {
 		value := text
-		if i < len(g.names)-1 {
+		if isLast := i == len(g.names)-1; !isLast {
 			value = word.FindString(text)
 			text = strings.TrimLeft(text[len(value):], blanks+quotes+":,")
 		}
@@ -115,45 +148,51 @@ var (
 	endOfQuotedError = regexp.MustCompile(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
 )
 
-// readTrailing stores the values that a message ends with, from the text after its last phrase, and returns the part
-// of that text which has them. It stops at a value that may be truncated.
+// readTrailing stores the values that a message ends with in values. text is the rest of the record r after the
+// message's last literal phrase. It returns the part of text that has those values, for the quotation. It stops at a
+// value that may be truncated.
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
-	rest := text
+	separators := blanks + quotes + ":,=" + strings.Trim(g.before, "-") // a value may begin with a dash
+	unread := text
 	for _, name := range g.names {
-		// start is the text from the value on, and opening the punctuation before it.
-		start := strings.TrimLeft(rest, blanks+quotes+":,="+strings.Trim(g.before, "-"))
-		opening := strings.TrimRight(rest[:len(rest)-len(start)], blanks)
-		var value string
+		fromValue := strings.TrimLeft(unread, separators)
 		switch {
-		case name == message.List: // which may be empty
-			values[name] = r.freeText(start)
-			return text[:len(text)-len(start)] + values[name]
+		case name == message.List: // a list is stored even if it is empty
+			values[name] = r.freeText(fromValue)
+			return strings.TrimSuffix(text, fromValue) + values[name]
 		case name == message.FreeText:
-			start = start[len(errorKey.FindString(start)):]
-			value = r.freeText(start)
-			if value != "" {
-				values[name] = value
+			fromValue = strings.TrimPrefix(fromValue, errorKey.FindString(fromValue))
+			errorText := r.freeText(fromValue)
+			if errorText != "" {
+				values[name] = errorText
 			}
-			return text[:len(text)-len(start)] + value
-		case emptyValue.MatchString(rest):
+			return strings.TrimSuffix(text, fromValue) + errorText
+		case emptyValue.MatchString(unread):
 			values[name] = ""
 			return text[:strings.Index(text, `""`)+len(`""`)]
-		case strings.HasSuffix(opening, `"`):
-			value = quotedWord.FindString(start)
-		default:
-			value = word.FindString(start)
 		}
-		if name == "flag" { // its value may be secret
+		punctuation := strings.TrimSuffix(unread, fromValue)
+		value := firstValue(punctuation, fromValue)
+		if name == "flag" { // keep only the flag's name, since its value may be secret
 			value, _, _ = strings.Cut(value, "=")
 		}
-		rest = start[len(value):]
-		endsWithCut := r.isCut && rest == "" && !strings.HasSuffix(value, `"`)
-		if value == "" || endsWithCut || hasCutMark([]byte(value)) {
+		unread = fromValue[len(value):]
+		endsAtCut := r.isTruncated && unread == "" && !strings.HasSuffix(value, `"`)
+		if value == "" || endsAtCut || hasCutMark([]byte(value)) {
 			break
 		}
 		setValue(values, name, strings.TrimRight(value, quotes+".,:;)]}"))
 	}
-	return text[:len(text)-len(rest)]
+	return strings.TrimSuffix(text, unread)
+}
+
+// firstValue returns the value at the start of text, which is normally one word. If the punctuation that precedes text
+// opens a quote, the value reaches up to and including the closing quote.
+func firstValue(punctuation, text string) string {
+	if strings.HasSuffix(strings.TrimRight(punctuation, blanks), `"`) {
+		return quotedWord.FindString(text)
+	}
+	return word.FindString(text)
 }
 
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
@@ -167,21 +206,21 @@ func setValue(values message.Values, name, value string) {
 	}
 }
 
-// freeText returns the error message at the start of text, as one line of limited length. text is the rest of the record's text.
-// The message ends at the first sign of its end, such as a closing quote. Without such a sign, it includes the following lines
-// that continue it.
-func (r *record) freeText(text string) string {
-	before := r.text[:len(r.text)-len(text)]
-	isInLongValue := bytes.Contains(before, []byte(longValueStart))
+// freeText returns the error message at the start of rest, as one line of limited length. rest must be the end of the
+// record's text. The message ends at a sign such as a closing quote. Without such a sign, it includes all following
+// lines that continue it.
+func (r *record) freeText(rest string) string {
+	before := r.text[:len(r.text)-len(rest)]
+	mayBeQuoted := bytes.ContainsRune(before, '"') && !bytes.Contains(before, []byte(longValueStart))
 	ending := endOfError
-	if bytes.ContainsRune(before, '"') && !isInLongValue {
+	if mayBeQuoted {
 		ending = endOfQuotedError
 	}
-	text = text[:min(len(text), maxName)]
-	if end := ending.FindStringIndex(text); end != nil {
-		return shorten(text[:end[0]], maxFreeText)
+	rest = rest[:min(len(rest), maxName)] // to bound the time of the search
+	if end := ending.FindStringIndex(rest); end != nil {
+		return shorten(rest[:end[0]], maxFreeText)
 	}
-	lines := strings.Split(text, "\n")
+	lines := strings.Split(rest, "\n")
 	count := 1
 	for count < len(lines) && r.continuesError(lines[count]) {
 		count++
@@ -207,14 +246,16 @@ func (r *record) continuesError(line string) bool {
 	return indentOf([]byte(line)) > fieldIndent
 }
 
+// oneLine replaces each run of white space in text, including line breaks, with one space, and trims both ends.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// shorten returns text as one line of at most limit bytes. It drops whole words, so that no secret is cut
-// into a piece that masking would miss.
+// shorten returns text as one line. If that has more than limit bytes, the end is replaced by an ellipsis. It drops
+// whole words, so that no secret is cut into a piece that masking would miss.
 func shorten(text string, limit int) string {
 	text = oneLine(text)
 	if len(text) <= limit {
 		return text
 	}
-	return text[:strings.LastIndexByte(text[:limit], ' ')+1] + message.Omitted
+	lastSpace := strings.LastIndexByte(text[:limit], ' ')
+	return text[:lastSpace+1] + message.Omitted
 }

@@ -16,6 +16,14 @@ import (
 // The functions of this file add the values that follow from those in a message. A line may be cut
 // short or edited, so any value may be missing or malformed.
 
+// orOmitted returns the value with this name, or [Omitted] if the message lacks it.
+func (v Values) orOmitted(name string) string {
+	if value, known := v[name]; known {
+		return value
+	}
+	return Omitted
+}
+
 // cpuSets parses the values named first and second as sets of CPUs. ok is false if either is missing or malformed.
 func (v Values) cpuSets(first, second string) (a, b cpuset.CPUSet, ok bool) {
 	textA, hasA := v[first]
@@ -38,7 +46,8 @@ func (v Values) numberPair(first, second string) (a, b uint64, ok bool) {
 	return a, b, hasA && hasB
 }
 
-// cpusAre returns "CPU 1 is" or "CPUs 1,17 are", and only "CPUs are" if the set is empty or not known.
+// cpusAre returns the subject and verb of a sentence about a set of CPUs, such as "CPU 1 is" or "CPUs 1,17 are". It
+// returns only "CPUs are" if the set is empty or not known.
 func cpusAre(set cpuset.CPUSet, known bool) string {
 	if !known || set.IsEmpty() {
 		return "CPUs are"
@@ -46,19 +55,20 @@ func cpusAre(set cpuset.CPUSet, known bool) string {
 	return words.CPUsAre(set.String())
 }
 
-// deriveOverlap sets {both} to the CPUs that are both assigned to the container and in the shared pool.
+// deriveOverlap sets {both} to a phrase such as "CPUs 2-3 are", for the CPUs that are both assigned to the container
+// and in the shared pool.
 func deriveOverlap(v Values) {
 	own, shared, ok := v.cpuSets("cpus", "shared")
 	v["both"] = cpusAre(own.Intersection(shared), ok)
 }
 
-// deriveUnsharedReserved sets {outside} to the reserved CPUs that the shared pool lacks.
+// deriveUnsharedReserved sets {outside} to a phrase such as "CPU 0 is", for the reserved CPUs that the shared pool lacks.
 func deriveUnsharedReserved(v Values) {
 	reserved, shared, ok := v.cpuSets("reserved", "shared")
 	v["outside"] = cpusAre(reserved.Difference(shared), ok)
 }
 
-// deriveOfflineReserved sets {offline} to the reserved CPUs that are not online.
+// deriveOfflineReserved sets {offline} to a phrase such as "CPUs 8-9 are", for the reserved CPUs that are not online.
 func deriveOfflineReserved(v Values) {
 	reserved, online, ok := v.cpuSets("reserved", "online")
 	v["offline"] = cpusAre(reserved.Difference(online), ok)
@@ -85,7 +95,7 @@ func deriveCPUDifference(v Values) {
 // deriveMemoryDifference sets {difference} to how a NUMA node differs from memory_manager_state: in its total, or else
 // in its reserved amount. If the message shows neither, it says only that the amounts differ.
 func deriveMemoryDifference(v Values) {
-	resource := Text("{resource}").Fill(v)
+	resource := v.orOmitted("resource")
 	oldTotal, newTotal, hasTotals := v.numberPair("was", "is")
 	oldReserved, newReserved, hasReserved := v.numberPair("wasReserved", "isReserved")
 	switch {
@@ -111,7 +121,7 @@ func deriveCPUShortage(v Values) {
 // deriveShortage sets {shortage} to how much of a resource the pod requests and the node has left. It has no amounts if
 // the message lacks them, or if the node offers none of the resource.
 func deriveShortage(v Values) {
-	resource := Text("{resource}").Fill(v)
+	resource := v.orOmitted("resource")
 	requested, hasRequest := v.number("requested")
 	used, capacity, hasUsage := v.numberPair("used", "capacity")
 	if !hasRequest || !hasUsage {
@@ -126,8 +136,9 @@ func deriveShortage(v Values) {
 		v["shortage"] = "the node offers no " + resource
 		return
 	}
-	v["shortage"] = fmt.Sprintf("the pod requests %s of %s, and the node has %s of %s left", formatAmount(resource, requested), resource,
-		formatAmount(resource, capacity-min(used, capacity)), formatAmount(resource, capacity))
+	free := capacity - min(used, capacity) // pods can use more than the capacity after it was lowered
+	v["shortage"] = fmt.Sprintf("the pod requests %s of %s, and the node has %s of %s left",
+		formatAmount(resource, requested), resource, formatAmount(resource, free), formatAmount(resource, capacity))
 }
 
 // listedResource finds a resource in the lists of the kubelet's preemption and of the scheduler.
@@ -135,7 +146,7 @@ var listedResource = regexp.MustCompile(`(?:\(res:|Insufficient) ([\w./-]*\w)`)
 
 // deriveResources sets {resources} to {resource} and the further resources in {list}, as in "cpu and memory".
 func deriveResources(v Values) {
-	resources := []string{Text("{resource}").Fill(v)}
+	resources := []string{v.orOmitted("resource")}
 	for _, m := range listedResource.FindAllStringSubmatch(v[List], -1) {
 		if !slices.Contains(resources, m[1]) {
 			resources = append(resources, m[1])
@@ -162,7 +173,8 @@ func deriveControllers(v Values) {
 	v["controllers"] = words.Plural(len(names), "the controller ", "the controllers ") + words.And(names...)
 }
 
-// formatAmount formats what the kubelet counts in millicores, bytes or pieces.
+// formatAmount formats an amount of a resource for people. n is in the kubelet's unit: millicores for CPU, bytes for
+// memory and storage, and otherwise a count.
 func formatAmount(resource string, n uint64) string {
 	switch {
 	case resource == "cpu":

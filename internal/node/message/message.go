@@ -50,10 +50,11 @@ type Entry struct {
 	DelaysEnd bool
 }
 
-// Say puts a message of this entry in plain words, given the values found in it. A final clause whose value is missing,
-// such as ": {error}", is left out.
+// Say puts a message of this entry in plain words. It fills the template e.Says with the values found in the message,
+// and with those that e.Derive computes from them. A final clause whose value is missing, such as ": {error}", is left
+// out.
 func (e *Entry) Say(values Values) string {
-	all := Values{"file": "a state file"}
+	all := Values{"file": "a state file"} // unless the message names the file
 	maps.Copy(all, values)
 	if e.Derive != nil {
 		e.Derive(all)
@@ -61,7 +62,8 @@ func (e *Entry) Say(values Values) string {
 	return strings.TrimSuffix(e.Says.Fill(all), ": "+Omitted)
 }
 
-// CauseFor returns the cause of a message of this entry, given the values found in it.
+// CauseFor returns the cause of a message of this entry. That is the general e.Cause, unless e.Narrow finds a more
+// exact one from the values in the message.
 func (e *Entry) CauseFor(values Values) string {
 	if e.Narrow == nil {
 		return e.Cause
@@ -108,21 +110,23 @@ var (
 	NoReason       = Entry{ID: "no-reason", Rank: Reasonless}
 )
 
-// Topics returns the catalogue, with the defaults of each topic filled into its entries.
+// Topics returns the catalogue of messages. An entry without its own next command or finding codes gets those of its
+// topic, and the last resort for the command is ckpt verify.
 func Topics() []Topic {
-	all := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
+	topics := []Topic{damagedFile, changedMachine, otherRelease, changedConfig, wrongConfig, wrongFlag, ignoredInput,
 		rejectedPod, unscheduledPod, waitingPod, harmless}
-	for i, t := range all {
-		all[i].Entries = nil
-		for _, e := range t.Entries {
-			e.Next = cmp.Or(e.Next, t.Next, verify)
-			if e.Codes == nil {
-				e.Codes = t.Codes
+	for i, topic := range topics {
+		var entries []Entry // a copy, so that the package's variables stay as they are
+		for _, entry := range topic.Entries {
+			entry.Next = cmp.Or(entry.Next, topic.Next, verify)
+			if entry.Codes == nil {
+				entry.Codes = topic.Codes
 			}
-			all[i].Entries = append(all[i].Entries, e)
+			entries = append(entries, entry)
 		}
+		topics[i].Entries = entries
 	}
-	return all
+	return topics
 }
 
 // codes returns its arguments as a slice, to keep the catalogue short.
@@ -156,7 +160,7 @@ func (t Text) Split() (literals, names []string) {
 	return placeholder.Split(string(t), -1), names
 }
 
-// Fill returns the text with the values, and [Omitted] for those that are missing.
+// Fill returns the text with each {name} replaced by the value of that name, or by [Omitted] if there is none.
 func (t Text) Fill(values Values) string {
 	return placeholder.ReplaceAllStringFunc(string(t), func(name string) string {
 		if value, known := values[strings.Trim(name, "{}")]; known {
@@ -169,20 +173,21 @@ func (t Text) Fill(values Values) string {
 // Verbatim is a value that a kubelet puts between quotes without escaping it.
 type Verbatim string
 
-// With returns the text as a kubelet prints it with these values, in order. A value that stands between quotes is
-// escaped as by %q, unless it is [Verbatim].
+// With returns the text as a kubelet prints it, with each {placeholder} replaced by the next of the values. A value
+// that stands between quotes is escaped as by %q, unless it is [Verbatim].
 func (t Text) With(values ...any) string {
 	var out strings.Builder
 	rest := string(t)
 	for _, value := range values {
-		before, after, _ := strings.Cut(rest, "{")
-		_, rest, _ = strings.Cut(after, "}")
+		literal, fromName, _ := strings.Cut(rest, "{")
+		_, rest, _ = strings.Cut(fromName, "}")
 		text := fmt.Sprint(value)
-		if _, verbatim := value.(Verbatim); !verbatim && strings.HasSuffix(before, `"`) {
+		_, isVerbatim := value.(Verbatim)
+		if isInQuotes := strings.HasSuffix(literal, `"`); isInQuotes && !isVerbatim {
 			quoted := strconv.Quote(text)
-			text = quoted[1 : len(quoted)-1]
+			text = quoted[1 : len(quoted)-1] // t has the quotes already
 		}
-		out.WriteString(before + text)
+		out.WriteString(literal + text)
 	}
 	return out.String() + rest
 }

@@ -38,14 +38,14 @@ func narrowUnscheduled(v Values) string {
 	return ""
 }
 
-// narrowClaimError says whether the kubelet or the DRA driver caused the error that kept a claim from being prepared or
-// unprepared. It returns "" if the values of the message do not show that. Only the messages that wrap a driver's answer have the
-// value "claim".
+// narrowClaimError returns a more exact cause for a claim that could not be prepared or unprepared: whether the error
+// came from the kubelet or from the DRA driver. It returns "" if the values of the message do not show that.
 func narrowClaimError(v Values) string {
+	quotesDriver := v["claim"] != "" // only the messages that wrap a driver's answer name the claim
 	switch {
 	case strings.Contains(v[FreeText], "ResourceClaim not created yet"):
 		return "the error is the kubelet's own, and the DRA driver was not called; the pod's status does not name its ResourceClaim"
-	case v["claim"] != "":
+	case quotesDriver:
 		return "the DRA driver returned this error, and its log may say more; the kubelet keeps trying"
 	}
 	return ""

@@ -59,27 +59,27 @@ func Adopt(in startup.Input, file string) (a Adoption, err error) {
 	return a, nil
 }
 
-// checkAdoptable returns an error that says why Adopt must leave a.File alone, or nil if it may go on. The file, whose
-// verdict is v, has to be intact and the reason why the kubelet does not start.
-func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
-	_, found := p.input.Files[a.File]
-	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool {
+// checkAdoptable returns an error that says why Adopt must leave a.File alone, or nil if it may go on. The file has to
+// be intact, and has to be the reason why the kubelet does not start. verdict is the verdict on that file.
+func (p *planner) checkAdoptable(a *Adoption, verdict *kubelet.Verdict) error {
+	_, exists := p.input.Files[a.File]
+	contradiction := slices.IndexFunc(verdict.Findings, func(f kubelet.Finding) bool {
 		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // only the machine shows if that is a fault
 	})
 	switch {
 	case a.Before.Undecided != "":
 		return fmt.Errorf("it is not known whether kubelet %s starts with it: %s", a.Release, a.Before.Undecided)
-	case !found:
+	case !exists:
 		return errors.New("there is no such file; the kubelet creates one")
-	case v.State != kubelet.StateOK:
-		return fmt.Errorf("the file itself is not good (%s)", v.State)
-	case len(v.Kubelets) != 1 || v.Kubelets[0].Verdict != kubelet.Accepted:
+	case verdict.State != kubelet.StateOK:
+		return fmt.Errorf("the file itself is not good (%s)", verdict.State)
+	case len(verdict.Kubelets) != 1 || verdict.Kubelets[0].Verdict != kubelet.Accepted:
 		return fmt.Errorf("kubelet %s does not read all of this file, whatever the machine", a.Release)
-	case fault >= 0:
-		return fmt.Errorf("the file contradicts itself: %s", v.Findings[fault].Message)
+	case contradiction >= 0:
+		return fmt.Errorf("the file contradicts itself: %s", verdict.Findings[contradiction].Message)
 	case a.Before.Starts:
 		return fmt.Errorf("kubelet %s starts with it as it is", a.Release)
-	case slices.Contains(a.Before.Possible, ""): // "" stands for a start that succeeds
+	case slices.Contains(a.Before.Possible, ""): // among the possible errors, "" stands for a start that succeeds
 		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
 	case !acceptsConfig(a.Before):
 		return fmt.Errorf("kubelet %s stops before it reads the file: %s", a.Release, a.Before.Error)
@@ -91,23 +91,25 @@ func (p *planner) checkAdoptable(a *Adoption, v *kubelet.Verdict) error {
 // If the file has to stay as it is, the error says why.
 func (p *planner) adopt(a *Adoption) (refusal error) {
 	old := p.input.Files[a.File]
-	v := p.verdictOf(a.File, old)
-	if err := p.checkAdoptable(a, &v); err != nil {
+	verdict := p.verdictOf(a.File, old)
+	if err := p.checkAdoptable(a, &verdict); err != nil {
 		return err
 	}
-	s := p.adaptToNode(a.File)
+	step := p.adaptToNode(a.File)
 	// A file of the policy none (None for memory) cannot be adapted. The static policy starts with a new one.
-	if strings.EqualFold(v.Policy, "none") {
-		s, a.Change = p.replaceWithEmpty(a.File), AdoptPolicy
+	policyTurnedOn := strings.EqualFold(verdict.Policy, "none")
+	if policyTurnedOn {
+		step = p.replaceWithEmpty(a.File)
+		a.Change = AdoptPolicy
 	}
-	switch {
-	case s == nil:
+	if step == nil {
 		return fmt.Errorf("no change that keeps all assignments helps: %s", a.Before.Error)
-	case s.lossUnknown || len(s.loses) > 0:
-		return errors.New(s.Basis)
+	}
+	if step.lossUnknown || len(step.losers) > 0 {
+		return errors.New(step.Basis) // it says why pods may lose assignments
 	}
 	files := maps.Clone(p.input.Files)
-	files[a.File] = s.blob
+	files[a.File] = step.newBytes
 	a.After, refusal = p.simulateWith(files)
 	if refusal != nil {
 		return refusal
@@ -115,18 +117,27 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	if !a.After.Starts {
 		return fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided))
 	}
-	switch {
-	case a.Change == AdoptPolicy: // classified above
-	case v.Kind == kubelet.CPU:
-		shared, reserved := cpulist.Set(a.After.CPU.DefaultCPUSet), cpulist.Set(a.After.ReservedCPUs)
-		a.Change, refusal = p.classifyCPUChange(v.Kubelets[0].State().(*kubelet.CPUState), shared, reserved)
-	default:
-		a.Change, refusal = AdoptMemory, checkOnlyTotalsDrifted(v.Content.(*kubelet.MemoryState), a.After.Memory)
+	if !policyTurnedOn {
+		a.Change, refusal = p.classifyChange(&verdict, &a.After)
+		if refusal != nil {
+			return refusal
+		}
 	}
-	if refusal == nil {
-		a.Bytes, a.Changes = s.blob, p.diffContents(a.File, old, s.blob)
+	a.Bytes = step.newBytes
+	a.Changes = p.diffContents(a.File, old, step.newBytes)
+	return nil
+}
+
+// classifyChange returns which change of the node, such as AdoptCPUs, explains the difference between the old CPU or
+// memory file and the state after a start with the adapted file. It returns an error for a change that Adopt does not
+// follow.
+func (p *planner) classifyChange(old *kubelet.Verdict, after *startup.Result) (string, error) {
+	if old.Kind != kubelet.CPU {
+		return AdoptMemory, checkOnlyTotalsDrifted(old.Content.(*kubelet.MemoryState), after.Memory)
 	}
-	return refusal
+	oldState := old.Kubelets[0].State().(*kubelet.CPUState)
+	shared, reserved := cpulist.Set(after.CPU.DefaultCPUSet), cpulist.Set(after.ReservedCPUs)
+	return p.classifyCPUChange(oldState, shared, reserved)
 }
 
 // classifyCPUChange says why the shared pool of the old state has to become newShared: CPUs were added (AdoptCPUs), or
@@ -135,14 +146,17 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved cpuset.CPUSet) (string, error) {
 	oldShared := cpulist.Set(old.DefaultCPUSet)
 	added, removed := newShared.Difference(oldShared), oldShared.Difference(newShared)
-	for _, n := range p.input.Machine.Nodes {
-		for _, core := range n.Cores {
+	unassigned := newShared.Union(reserved)
+	for _, numaNode := range p.input.Machine.Nodes {
+		for _, core := range numaNode.Cores {
 			threads := cpuset.New(core.Threads...)
-			if fresh := threads.Intersection(added); !fresh.IsEmpty() && !threads.IsSubsetOf(newShared.Union(reserved)) {
-				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", fresh)
+			addedThreads := threads.Intersection(added)
+			if !addedThreads.IsEmpty() && !threads.IsSubsetOf(unassigned) {
+				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", addedThreads)
 			}
 		}
 	}
+	// The option strict-cpu-reservation takes the reserved CPUs out of the shared pool.
 	strictTurnedOn := added.IsEmpty() && reserved.IsSubsetOf(oldShared)
 	strictTurnedOff := reserved.IsSubsetOf(added)
 	switch {
@@ -161,24 +175,27 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 // checkOnlyTotalsDrifted returns an error unless two memory states differ only in the totals of their NUMA nodes. The
 // total of hugepages may only differ where no pod has any.
 func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
-	differsOnlyInTotals := func(a, b *kubelet.NUMANode) bool {
-		if a == nil || b == nil {
-			return false
-		}
-		for name, old := range a.MemoryMap {
-			now := cmp.Or(b.MemoryMap[name], new(kubelet.MemoryTable))
-			if old == nil || old.SystemReserved != now.SystemReserved {
-				return false
-			}
-			assignedHugePages := name != "memory" && old.Reserved > 0
-			if assignedHugePages && old.TotalMemSize != now.TotalMemSize {
-				return false
-			}
-		}
-		return true
-	}
 	if !maps.EqualFunc(before.MachineState, after.MachineState, differsOnlyInTotals) {
 		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that are assigned to pods")
 	}
 	return nil
+}
+
+// differsOnlyInTotals reports whether two states of one NUMA node reserve the same memory for the system, and have the
+// same total of each size of hugepages that is assigned to pods.
+func differsOnlyInTotals(before, after *kubelet.NUMANode) bool {
+	if before == nil || after == nil {
+		return false
+	}
+	for name, old := range before.MemoryMap {
+		now := cmp.Or(after.MemoryMap[name], new(kubelet.MemoryTable)) // a missing table counts as all zero
+		if old == nil || old.SystemReserved != now.SystemReserved {
+			return false
+		}
+		assignedHugePages := name != "memory" && old.Reserved > 0 // Reserved is what pods have
+		if assignedHugePages && old.TotalMemSize != now.TotalMemSize {
+			return false
+		}
+	}
+	return true
 }

@@ -16,52 +16,58 @@ var allocatesRequestsOnly = kubelet.Span{To: "1.37"}
 
 // rebuildAllocated proposes a replacement for a lost or damaged allocated_pods_state. It is made from
 // actuated_pods_state, which records what each container was last given. A kubelet then admits each pod as it runs, and
-// decides again on any resize that the pod's spec asks for.
-//
-// It returns nil without that evidence, if the file is intact or can be salvaged whole, or if it is only missing and no
-// pod awaits a resize.
+// decides again on any resize that the pod's spec asks for. It returns nil if no replacement is needed or possible.
 func (p *planner) rebuildAllocated() *Step {
 	const file = startup.AllocatedPods
-	hasEvidence := p.input.Running.HasRunningPods() && p.input.IntactContent(startup.ActuatedPods) != nil
-	if !hasEvidence || !p.input.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.input.Releases[0]) {
+	if !p.mayRebuildAllocated() {
 		return nil
 	}
-	if p.input.IntactContent(file) != nil || endsInChecksum.Match(p.input.Files[file]) { // all of it can be salvaged
-		return nil
+	withoutFile := p.input
+	withoutFile.Files = maps.Clone(withoutFile.Files)
+	delete(withoutFile.Files, file) // damaged content is no evidence
+	if p.input.IsMissing(file) && len(withoutFile.PodsAwaitingResize()) == 0 {
+		return nil // a missing file matters only to pods with a pending resize
 	}
-	in := p.input
-	in.Files = maps.Clone(in.Files)
-	delete(in.Files, file) // damaged content is no evidence
-	if p.input.IsMissing(file) && len(in.PodsAwaitingResize()) == 0 {
-		return nil
-	}
-	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
-	st := &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{}}
-	for _, pod := range in.Inventory().Pods {
+	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
+	rebuilt := &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{}}
+	for _, pod := range withoutFile.Inventory().Pods {
 		if pod.Presence != inventory.Exists {
 			continue
 		}
 		if why := p.whyAllocationUnknown(pod); why != "" {
 			if startup.MayAwaitResize(pod) {
-				s.loses = append(s.loses, startup.Holder{Pod: pod.UID, Why: why})
+				step.losers = append(step.losers, startup.Holder{Pod: pod.UID, Why: why})
 			}
 			continue
 		}
 		entry, evidence := allocationOf(pod)
-		st.Pods[pod.UID] = entry
-		s.Evidence = append(s.Evidence, evidence...)
+		rebuilt.Pods[pod.UID] = entry
+		step.Evidence = append(step.Evidence, evidence...)
 	}
-	if len(st.Pods) == 0 {
+	if len(rebuilt.Pods) == 0 {
 		return nil
 	}
-	return p.finishRebuild(s, st)
+	return p.proposeWithEvidence(step, rebuilt)
+}
+
+// mayRebuildAllocated reports whether content of allocated_pods_state is lost, and actuated_pods_state can stand in for
+// it. That takes running pods, and a release that stores only requests and limits in the file rather than whole specs.
+func (p *planner) mayRebuildAllocated() bool {
+	const file = startup.AllocatedPods
+	hasEvidence := p.input.Running.HasRunningPods() && p.input.IntactContent(startup.ActuatedPods) != nil
+	if !hasEvidence || !p.input.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.input.Releases[0]) {
+		return false
+	}
+	// A file that is cut off within its checksum still has all its content, and is salvaged instead.
+	return p.input.IntactContent(file) == nil && !endsInChecksum.Match(p.input.Files[file])
 }
 
 // allocationOf returns a pod's entry for allocated_pods_state, and the evidence for it. Each container that has started
 // gets the CPU and memory that actuated_pods_state records. Its other resources come from the pod's spec or, if that is
 // unknown, from actuated_pods_state and the devices that it is assigned.
 func allocationOf(pod *inventory.Pod) (entry kubelet.PodResources, evidence []Evidence) {
-	entry = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{}, EmptyDirVolumeLimits: pod.Actuated.EmptyDirVolumeLimits}
+	entry.ContainerResources = map[string]kubelet.Requirements{}
+	entry.EmptyDirVolumeLimits = pod.Actuated.EmptyDirVolumeLimits
 	for _, c := range pod.Containers {
 		actuated, started := pod.Actuated.ContainerResources[c.Name]
 		if !started {
@@ -96,17 +102,17 @@ func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 }
 
 // mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state does not record. A resize
-// leaves only CPU and memory in that file, so this is possible for any container with just those two limits, unless the
-// pod's cgroup allows no hugepages.
+// leaves only CPU and memory in that file, so any container with just those two limits may have had hugepages too.
 func mayHaveLostHugePages(pod *inventory.Pod) bool {
 	if pod.Observed != nil && pod.Observed.HugePages != nil {
 		limits := slices.Collect(maps.Values(pod.Observed.HugePages))
-		if !slices.ContainsFunc(limits, func(size uint64) bool { return size > 0 }) {
+		cgroupAllowsSome := slices.ContainsFunc(limits, func(size uint64) bool { return size > 0 })
+		if !cgroupAllowsSome {
 			return false
 		}
 	}
 	for _, actuated := range pod.Actuated.ContainerResources {
-		if slices.Equal(sorted.Keys(actuated.Limits), startup.Resizable) {
+		if hasOnlyCPUAndMemory := slices.Equal(sorted.Keys(actuated.Limits), startup.Resizable); hasOnlyCPUAndMemory {
 			return true
 		}
 	}
@@ -131,7 +137,7 @@ func resizedTo(list, actuated kubelet.ResourceList) kubelet.ResourceList {
 // has keeps its amount.
 func withDevices(r kubelet.Requirements, devices inventory.Amounts) kubelet.Requirements {
 	const inThousandths = false
-	with := func(list kubelet.ResourceList) kubelet.ResourceList {
+	addDevices := func(list kubelet.ResourceList) kubelet.ResourceList {
 		all := kubelet.ResourceList{}
 		for name, count := range devices {
 			all[name] = quantity.New(count, inThousandths, quantity.DecimalSI)
@@ -139,5 +145,5 @@ func withDevices(r kubelet.Requirements, devices inventory.Amounts) kubelet.Requ
 		maps.Copy(all, list)
 		return all
 	}
-	return kubelet.Requirements{Requests: with(r.Requests), Limits: with(r.Limits)}
+	return kubelet.Requirements{Requests: addDevices(r.Requests), Limits: addDevices(r.Limits)}
 }

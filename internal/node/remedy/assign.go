@@ -16,8 +16,7 @@ import (
 // new entries as steps to changes, which are by file name. It comes after all other remedies, since CPUs and memory
 // have to be chosen together.
 func (p *planner) assignWaiting(changes map[string]*Change) {
-	// Which containers wait is judged by the files as a kubelet left them, before a remedy has added or dropped
-	// entries.
+	// Which containers wait is judged by the files as a kubelet left them, before a remedy has added or dropped entries.
 	original := p.input
 	original.Files = filesAsWritten(p.input.Files, changes)
 	p.waiting = admission.WaitingPods(&original)
@@ -28,22 +27,24 @@ func (p *planner) assignWaiting(changes map[string]*Change) {
 	if err != nil {
 		return // findPlan reports it
 	}
-	cpus, memory := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
-	var kept []Evidence
-	if memory != nil && start.Memory != nil {
-		start.Memory, kept = p.keepReadableEntries(start.Memory, memory.Old)
+	cpuChange, memoryChange := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
+	// An old entry that is still readable is better than a new one, so recover those first.
+	var recovered []Evidence
+	if memoryChange != nil && start.Memory != nil {
+		start.Memory, recovered = p.keepReadableEntries(start.Memory, memoryChange.Old)
 	}
 	p.assigned = admission.New(&p.input, &start).AssignWaiting(p.waiting)
-	if cpus != nil && len(p.assigned.CPUs) > 0 {
-		p.acceptStep(cpus, p.addCPUEntries(*start.CPU))
+	if cpuChange != nil && len(p.assigned.CPUs) > 0 {
+		p.acceptStep(cpuChange, p.addCPUEntries(*start.CPU))
 	}
-	if memory != nil && len(p.assigned.Memory)+len(kept) > 0 {
-		p.acceptStep(memory, p.addMemoryEntries(*start.Memory, kept))
+	if memoryChange != nil && len(p.assigned.Memory)+len(recovered) > 0 {
+		p.acceptStep(memoryChange, p.addMemoryEntries(*start.Memory, recovered))
 	}
 }
 
 // filesAsWritten returns a copy of files in which each changed file says what a kubelet last wrote, as far as that is
-// known. The first steps of its change are applied as long as they only restore or convert it, and no others.
+// known. It starts from the old bytes, and applies the leading steps that only restore or convert the file. It stops at
+// the first step that changes assignments.
 func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Files {
 	files = maps.Clone(files)
 	for name, c := range changes {
@@ -52,7 +53,7 @@ func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Fil
 			if !s.keepsContent() {
 				break
 			}
-			files[name] = s.blob
+			files[name] = s.newBytes
 		}
 		if files[name] == nil {
 			delete(files, name)
@@ -78,20 +79,21 @@ func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (
 	if truncated { // the file is sorted by UID, and blocks of its last pod may be missing
 		delete(entries, slices.Max(sorted.Keys(entries)))
 	}
-	more := *st
-	more.Entries = cloneEntries(st.Entries)
+	extended := *st
+	extended.Entries = cloneEntries(st.Entries)
 	var kept []Evidence
 	for _, pod := range p.waiting {
 		for name, blocks := range sorted.All(entries[pod.UID]) {
-			if more.Entries[pod.UID][name] != nil || !pod.Accepts(name, blocks) {
+			hasEntry := extended.Entries[pod.UID][name] != nil
+			if hasEntry || !pod.Accepts(name, blocks) {
 				continue
 			}
-			if p.addEntryIfItFits(&more, pod.UID, name, blocks) {
+			if p.addEntryIfItFits(&extended, pod.UID, name, blocks) {
 				kept = append(kept, Evidence{pod.UID, name, byOldEntry})
 			}
 		}
 	}
-	rebuilt, err := startup.RebuildMemoryState(p.input, &more)
+	rebuilt, err := startup.RebuildMemoryState(p.input, &extended)
 	if err != nil {
 		return st, nil
 	}
@@ -121,29 +123,30 @@ func (p *planner) addCPUEntries(st kubelet.CPUState) *Step {
 		}
 	}
 	st.DefaultCPUSet = shared.String()
-	return p.finishRebuild(s, &st)
+	return p.proposeWithEvidence(s, &st)
 }
 
 // addMemoryEntries proposes the state st with an entry for each waiting container for which assignWaiting has chosen
-// memory, and with any entries of zero bytes that pods then need. It returns nil if they do not fit the machine. kept
-// is the evidence for the entries that keepReadableEntries has already added.
+// memory. It returns nil if the entries do not fit the machine. kept is the evidence for old entries that were
+// recovered, which st has already.
 func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Step {
-	s := &Step{Does: Assign, Evidence: kept}
+	step := &Step{Does: Assign, Evidence: kept}
 	st.Entries = cloneEntries(st.Entries)
 	for pod, containers := range sorted.All(p.assigned.Memory) {
 		for name, blocks := range sorted.All(containers) {
 			if st.Entries[pod][name] == nil {
-				s.Evidence = append(s.Evidence, Evidence{pod, name, byAdmission})
+				step.Evidence = append(step.Evidence, Evidence{pod, name, byAdmission})
 			}
 			setEntry(st.Entries, pod, name, blocks)
 		}
 	}
-	rebuilt, placeholders := p.completeMemoryState(&st) // less memory is free now
+	// Less memory is free now, so other containers may need an entry of zero bytes to be admitted again.
+	rebuilt, placeholders := p.completeMemoryState(&st)
 	if rebuilt == nil {
 		return nil
 	}
-	s.Evidence = append(s.Evidence, placeholders...)
-	return p.finishRebuild(s, rebuilt)
+	step.Evidence = append(step.Evidence, placeholders...)
+	return p.proposeWithEvidence(step, rebuilt)
 }
 
 // waitingPodsAtRisk returns the pods with a container that does not run, and would still lack an entry if file had
@@ -155,7 +158,8 @@ func (p *planner) waitingPodsAtRisk(file string, newContent any) map[string]stri
 	}
 	for _, pod := range p.waiting {
 		if why := pod.Lacks(newContent); why != "" {
-			atRisk[pod.UID] = cmp.Or(p.assigned.Failed[pod.UID], why)
+			whyAssigningFailed := p.assigned.Failed[pod.UID] // the more exact reason, if there is one
+			atRisk[pod.UID] = cmp.Or(whyAssigningFailed, why)
 		}
 	}
 	return atRisk

@@ -1,13 +1,13 @@
 package remedy
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -16,32 +16,33 @@ import (
 )
 
 // adaptToNode proposes a step that adapts an intact cpu_manager_state or memory_manager_state to the current machine
-// and reservation. It returns nil if the file is not intact, or unless both the file and the configuration have the
-// static policy.
+// and reservation. Both the file and the configuration must have the static policy. In any other case it returns nil.
 func (p *planner) adaptToNode(file string) *Step {
-	v := p.verdictOf(file, p.input.Files[file])
-	if v.State != kubelet.StateOK || len(v.Kubelets) != 1 {
+	verdict := p.verdictOf(file, p.input.Files[file])
+	if verdict.State != kubelet.StateOK || len(verdict.Kubelets) != 1 {
 		return nil
 	}
-	c := p.input.Config.In(p.input.Releases[0])
-	switch st := v.Kubelets[0].State().(type) {
+	settings := p.input.Config.In(p.input.Releases[0])
+	switch loaded := verdict.Kubelets[0].State().(type) { // what this kubelet reads of the file
 	case *kubelet.CPUState:
-		if st != nil && st.PolicyName == config.CPUPolicyStatic && c.StaticCPU() {
-			return p.adaptCPUs(v.Content.(*kubelet.CPUState), st, !c.SharesReserved())
+		if loaded != nil && loaded.PolicyName == config.CPUPolicyStatic && settings.StaticCPU() {
+			strictReservation := !settings.SharesReserved()
+			return p.adaptCPUs(verdict.Content.(*kubelet.CPUState), loaded, strictReservation)
 		}
 	case *kubelet.MemoryState:
-		if st != nil && st.PolicyName == config.MemoryPolicyStatic && c.StaticMemory() {
-			return p.adaptMemory(st)
+		if loaded != nil && loaded.PolicyName == config.MemoryPolicyStatic && settings.StaticMemory() {
+			return p.adaptMemory(loaded)
 		}
 	}
 	return nil
 }
 
-// adaptCPUs proposes a CPU state in which pods keep their exclusive CPUs, and all other online CPUs are shared; with
-// strictReservation, the reserved ones are not. A pod loses all its CPUs if any of them is gone, is now reserved, is
-// kept by an earlier pod, or is ignored by this kubelet. full is the whole content of the file, and st is the part that
-// this kubelet reads. It returns nil if the reserved CPUs are not known, or the result cannot be encoded.
-func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) *Step {
+// adaptCPUs proposes a CPU state that fits the machine: pods keep their exclusive CPUs where they can, and all other
+// online CPUs are shared. With strictReservation, the reserved CPUs are not shared. It returns nil if the reserved CPUs
+// are not known, or the result cannot be encoded.
+//
+// full is the whole content of the file, and loaded is the part of it that this kubelet reads.
+func (p *planner) adaptCPUs(full, loaded *kubelet.CPUState, strictReservation bool) *Step {
 	in := p.input
 	in.Only = kubelet.CPU
 	start, err := simulateStart(in)
@@ -50,80 +51,96 @@ func (p *planner) adaptCPUs(full, st *kubelet.CPUState, strictReservation bool) 
 	}
 	reserved := cpulist.Set(start.ReservedCPUs)
 	online := cpuset.New(in.Machine.Online()...)
-	shared := online
+	keptCPUs, lostCPUs, losers := p.splitAssignedCPUs(full, loaded, online.Difference(reserved))
+	shared := online.Difference(keptCPUs)
 	if strictReservation {
-		shared = online.Difference(reserved)
+		shared = shared.Difference(reserved)
 	}
-	s := &Step{Does: Adapt}
-	adapted := *st
-	adapted.Entries = maps.Clone(st.Entries)
-	adapted.PodEntries = maps.Clone(st.PodEntries)
-	adapted.Baselines = maps.Clone(st.Baselines)
-	var kept, lost []int // the CPUs of pods
-	held, _ := p.input.Holders(startup.CPUManagerState)
-	for _, h := range held {
-		own := holdings.PodCPUs(full, h.Pod)
-		partlyIgnored := !own.Equals(holdings.PodCPUs(st, h.Pod))
-		isKept := func(cpu int) bool { return slices.Contains(kept, cpu) }
-		assignable := own.IsSubsetOf(shared) && own.Intersection(reserved).IsEmpty() && !slices.ContainsFunc(own.UnsortedList(), isKept)
-		if partlyIgnored || !assignable {
-			delete(adapted.Entries, h.Pod)
-			delete(adapted.PodEntries, h.Pod)
-			delete(adapted.Baselines, h.Pod)
-			s.loses = append(s.loses, h)
-			lost = append(lost, own.UnsortedList()...)
-			continue
-		}
-		kept = append(kept, own.UnsortedList()...)
-	}
-	shared = shared.Difference(cpuset.New(kept...))
-	listed := cpuset.New(slices.Concat(cpulist.Of(st.DefaultCPUSet), kept, lost)...) // all CPUs that the file names
+	loserUIDs := collections.MapSlice(losers, func(h startup.Holder) string { return h.Pod })
+	adapted := *loaded
+	adapted.Entries = without(loaded.Entries, loserUIDs)
+	adapted.PodEntries = without(loaded.PodEntries, loserUIDs)
+	adapted.Baselines = without(loaded.Baselines, loserUIDs)
 	adapted.DefaultCPUSet = shared.String()
+
+	oldShared := cpulist.Set(loaded.DefaultCPUSet)
+	listed := oldShared.Union(keptCPUs, lostCPUs) // all CPUs that the file names
 	unlisted := shared.Difference(listed)
-	s.Basis = "the CPUs that change are not assigned to any pod"
+	step := &Step{Does: Adapt, Basis: "the CPUs that change are not assigned to any pod", losers: losers}
 	switch {
-	case s.loses != nil:
-		s.Basis = "the file cannot be repaired without a loss"
-		offline := cpuset.New(p.input.Machine.Offline...)
-		hasOfflineCPUs := func(h startup.Holder) bool { return !cpulist.Set(h.CPUs).Intersection(offline).IsEmpty() }
-		if slices.ContainsFunc(s.loses, hasOfflineCPUs) {
-			s.Basis = "the file must not list offline CPUs; bringing them back online would affect no pod"
-		}
+	case losers != nil:
+		step.Basis = p.explainLostCPUs(losers)
 	case !unlisted.IsEmpty():
 		// A file does not list strictly reserved CPUs, so these may be the previous reservation.
-		reservationMoved := strictReservation && reserved.IsSubsetOf(cpulist.Set(st.DefaultCPUSet)) && unlisted.Size() <= reserved.Size()
-		s.Basis, s.loses, s.lossUnknown = p.assessUnlistedCPUs(st, unlisted, listed, reservationMoved)
+		reservationMoved := strictReservation && reserved.IsSubsetOf(oldShared) && unlisted.Size() <= reserved.Size()
+		step.Basis, step.losers, step.lossUnknown = p.assessUnlistedCPUs(loaded, unlisted, listed, reservationMoved)
 	}
-	return p.propose(s, &adapted)
+	return p.propose(step, &adapted)
+}
+
+// splitAssignedCPUs divides the exclusive CPUs of pods into those that their pods keep and those that they lose, and
+// returns the pods that lose theirs. A pod keeps either all its CPUs or none. To keep them, they must be assignable,
+// and not kept by an earlier pod.
+//
+// full is the whole content of cpu_manager_state, and loaded is the part of it that this kubelet reads.
+func (p *planner) splitAssignedCPUs(full, loaded *kubelet.CPUState, assignable cpuset.CPUSet) (
+	kept, lost cpuset.CPUSet, losers []startup.Holder,
+) {
+	var keptIDs, lostIDs []int
+	isKept := func(cpu int) bool { return slices.Contains(keptIDs, cpu) }
+	holders, _ := p.input.Holders(startup.CPUManagerState)
+	for _, holder := range holders {
+		cpus := holdings.PodCPUs(full, holder.Pod)
+		kubeletReadsAll := cpus.Equals(holdings.PodCPUs(loaded, holder.Pod))
+		if kubeletReadsAll && cpus.IsSubsetOf(assignable) && !slices.ContainsFunc(cpus.UnsortedList(), isKept) {
+			keptIDs = append(keptIDs, cpus.UnsortedList()...)
+		} else {
+			lostIDs = append(lostIDs, cpus.UnsortedList()...)
+			losers = append(losers, holder)
+		}
+	}
+	return cpuset.New(keptIDs...), cpuset.New(lostIDs...), losers
+}
+
+// explainLostCPUs returns the reasoning that a plan prints when these pods lose their CPUs. If any of those CPUs is
+// offline, it points out that the loss can be avoided.
+func (p *planner) explainLostCPUs(losers []startup.Holder) string {
+	offline := cpuset.New(p.input.Machine.Offline...)
+	for _, loser := range losers {
+		if !cpulist.Set(loser.CPUs).Intersection(offline).IsEmpty() {
+			return "the file must not list offline CPUs; bringing them back online would affect no pod"
+		}
+	}
+	return "the file cannot be repaired without a loss"
 }
 
 // assessUnlistedCPUs judges whether it is safe to add the CPUs in unlisted to the shared pool. The CPU state st does
 // not mention them, so they may be new, or belong to a pod whose entry is missing. listed are the CPUs that st does
 // mention. reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
 //
-// basis is the reasoning that the plan prints, loses are the pods that may lose the CPUs, and lossUnknown is set if
+// basis is the reasoning that the plan prints, losers are the pods that may lose the CPUs, and lossUnknown is set if
 // pods that cannot be named may lose them. It asks the node's other files first, then backups, and last compares the
 // IDs of the CPUs.
 func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) (
-	basis string, loses []startup.Holder, lossUnknown bool,
+	basis string, losers []startup.Holder, lossUnknown bool,
 ) {
-	absent := p.input.UnlistedPods(st)
+	missingPods := p.input.UnlistedPods(st)
 	switch {
-	case absent.Unread:
+	case missingPods.Unread:
 		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
-	case absent.IsHalfWritten(unlisted.Size()) && !p.truncated:
+	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
 		return "the kubelet was probably killed while it was releasing these CPUs", nil, false
-	case len(absent.Pods) > 0:
-		return "the node has traces of pods that may have these CPUs", asHolders(absent), false
-	case absent.All:
+	case len(missingPods.Pods) > 0:
+		return "the node has traces of pods that may have these CPUs", asHolders(missingPods), false
+	case missingPods.All:
 		return "every pod on the node is accounted for, and no pod has these CPUs", nil, false
-	case p.truncated:
+	case p.salvaging: // the unreadable part of the file may have assigned them
 		return "", nil, true // salvage supplies the basis
 	}
-	loses = p.holdersInBackups(unlisted)
+	losers = p.holdersInBackups(unlisted)
 	switch {
-	case loses != nil:
-		return "a backup shows that pods had these CPUs", loses, false
+	case losers != nil:
+		return "a backup shows that pods had these CPUs", losers, false
 	case reservationMoved:
 		return "these CPUs were probably reserved before", nil, false
 	case listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List()):
@@ -149,10 +166,11 @@ func (p *planner) holdersInBackups(cpus cpuset.CPUSet) (holders []startup.Holder
 	return holders
 }
 
-// asHolders returns a Holder with only the UID for each unlisted pod, sorted.
-func asHolders(a startup.UnlistedPods) (pods []startup.Holder) {
-	for _, pod := range sorted.Keys(a.Pods) {
-		pods = append(pods, startup.Holder{Pod: pod})
+// asHolders converts the pods that cpu_manager_state fails to list to the form in which a plan names losers. Each has
+// only its UID, and they are sorted by it.
+func asHolders(unlisted startup.UnlistedPods) (pods []startup.Holder) {
+	for _, uid := range sorted.Keys(unlisted.Pods) {
+		pods = append(pods, startup.Holder{Pod: uid})
 	}
 	return pods
 }

@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"cmp"
 	"strings"
 
 	"k8s.io/utils/cpuset"
@@ -15,8 +14,8 @@ import (
 // describe returns the line of the plan for this step on file, such as "add CPUs 4-7 to the shared pool". A conversion
 // names the first of releases as its target.
 func (s *Step) describe(file string, releases []string) string {
-	if s.freed != nil {
-		return "drop the entries of " + words.And(s.freed...)
+	if s.freedPods != nil {
+		return "drop the entries of " + words.And(s.freedPods...)
 	}
 	switch s.Does {
 	case Restore:
@@ -32,6 +31,7 @@ func (s *Step) describe(file string, releases []string) string {
 	case Renew:
 		return "write a valid file without assignments"
 	}
+	// What remains is Adapt, which applies only to the memory file and the CPU file.
 	if file == startup.MemoryManagerState {
 		return "recalculate NUMA memory totals"
 	}
@@ -55,26 +55,29 @@ func (s *Step) describeRestore() string {
 	return strings.Join(all, "; ")
 }
 
-// describeCPUAdaptation says which CPUs pods lose, and which enter or leave the shared pool.
+// describeCPUAdaptation says which CPUs pods lose by the step, and which CPUs enter or leave the shared pool.
 func (s *Step) describeCPUAdaptation() string {
-	var was, is cpuset.CPUSet // both empty if the shared pool stays as it is
+	var oldShared, newShared cpuset.CPUSet // both empty if the shared pool stays as it is
 	for _, c := range s.Changes {
 		if c.Path == "defaultCpuSet" {
-			was, is = cpulist.Set(c.Old), cpulist.Set(c.New)
+			oldShared, newShared = cpulist.Set(c.Old), cpulist.Set(c.New)
 		}
 	}
-	var all []string
-	for _, h := range s.loses {
-		if own := cpulist.Set(h.CPUs); !own.IsEmpty() {
-			all = append(all, "take "+words.CPUs(own.String())+" from "+h.Pod)
-			is = is.Difference(own) // so that they are not named again as added
+	var parts []string
+	for _, loser := range s.losers {
+		if lost := cpulist.Set(loser.CPUs); !lost.IsEmpty() {
+			parts = append(parts, "take "+words.CPUs(lost.String())+" from "+loser.Pod)
+			newShared = newShared.Difference(lost) // so that they are not named again as added
 		}
 	}
-	if more := is.Difference(was); !more.IsEmpty() {
-		all = append(all, "add "+words.CPUs(more.String())+" to the shared pool")
+	if added := newShared.Difference(oldShared); !added.IsEmpty() {
+		parts = append(parts, "add "+words.CPUs(added.String())+" to the shared pool")
 	}
-	if less := was.Difference(is); !less.IsEmpty() {
-		all = append(all, "take "+words.CPUs(less.String())+" out of the shared pool")
+	if removed := oldShared.Difference(newShared); !removed.IsEmpty() {
+		parts = append(parts, "take "+words.CPUs(removed.String())+" out of the shared pool")
 	}
-	return cmp.Or(strings.Join(all, ", "), "keep only the fields that this kubelet reads")
+	if len(parts) == 0 { // no CPU moves, so the step only drops fields
+		return "keep only the fields that this kubelet reads"
+	}
+	return strings.Join(parts, ", ")
 }

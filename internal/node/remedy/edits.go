@@ -14,25 +14,31 @@ type Edit struct {
 	Original, Damaged string
 }
 
-// Edits returns the values that a Restore step sets back. It returns none if the damage hit a name, whole
-// entries or a secret; [kubelet.Explanation.Text] describes those.
+// Edits returns the values that a Restore step sets back. It returns none if the damage hit a name, whole entries or a
+// secret, since a list of values cannot show those. [kubelet.Explanation.Text] describes such damage instead.
 func (s *Step) Edits() (edits []Edit) {
-	changes := s.Changes
-	switch x := s.Undone; {
-	case x.Kind == kubelet.KindKey:
+	damage := s.Undone
+	if damage.Kind == kubelet.KindKey {
 		return nil
-	case x.Kind == kubelet.KindValue && len(changes) == 0:
-		// The file has its state in two formats, and the damage is in the one that Changes does not compare.
-		changes = []kubelet.Change{{Path: strings.TrimPrefix(x.Path, "data."), Old: x.New, New: x.Old}}
 	}
-	// A change leads from the damaged file to the restored one, so its New is the original value.
+	// A change leads from the damaged file to the restored one, which is the opposite direction to the damage.
+	changes := s.Changes
+	if damage.Kind == kubelet.KindValue && len(changes) == 0 {
+		// The file has its state in two formats, and the damage is in the one that Changes does not compare.
+		changes = []kubelet.Change{{Path: strings.TrimPrefix(damage.Path, "data."), Old: damage.New, New: damage.Old}}
+	}
 	for _, c := range changes {
-		both := c.Old + c.New
-		isWholeEntry, isSecret := strings.Contains(both, "{"), strings.Contains(both, secret.Hidden)
-		if c.Old == c.New || isWholeEntry || isSecret {
+		damaged, original := c.Old, c.New
+		isWholeEntry := strings.Contains(damaged+original, "{")
+		isSecret := strings.Contains(damaged+original, secret.Hidden)
+		if damaged == original || isWholeEntry || isSecret {
 			return nil
 		}
-		edits = append(edits, Edit{subjectOfPath(c.Path), describeValue(c.Path, c.New), describeValue(c.Path, c.Old)})
+		edits = append(edits, Edit{
+			Subject:  subjectOfPath(c.Path),
+			Original: describeValue(c.Path, original),
+			Damaged:  describeValue(c.Path, damaged),
+		})
 	}
 	return edits
 }

@@ -11,38 +11,47 @@ import (
 // if it also fits the machine.
 const maxChance = 1e-3
 
-// restore proposes the file as it was before the damage, or returns nil. It needs either one certain explanation of the
-// damage, or only one likely explanation whose result fits the machine. If the machine is unknown, that result must
-// have no warning or error instead.
+// restore proposes the file as it was before the damage, or returns nil if that cannot be determined. The candidates
+// are the undamaged contents that match the stored checksum. It accepts a single certain candidate. Otherwise exactly
+// one candidate must be likely and fit the machine.
 func (p *planner) restore(file string) *Step {
-	blob := p.input.Files[file]
-	found := p.input.Diagnose(p.ctx, file)
-	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Was == nil })
-	if len(found) == 1 && found[0].Confidence == kubelet.Certain && !mayLackNewerHalf(file, blob, &found[0]) {
-		return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: &found[0], blob: found[0].Was}
+	damaged := p.input.Files[file]
+	candidates := p.input.Diagnose(p.ctx, file)
+	candidates = slices.DeleteFunc(candidates, func(c kubelet.Explanation) bool { return c.Was == nil }) // Was is the undamaged file
+	checksumMatches := len(candidates)
+	if checksumMatches == 1 {
+		only := &candidates[0]
+		if only.Confidence == kubelet.Certain && !mayLackNewerHalf(file, damaged, only) {
+			return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: only, newBytes: only.Was}
+		}
 	}
-	checksumMatches := len(found)
-	found = slices.DeleteFunc(found, func(x kubelet.Explanation) bool { return x.Chance > maxChance || p.isFaulty(file, x.Was) })
-	if len(found) != 1 {
+	isImplausible := func(c kubelet.Explanation) bool { return c.Chance > maxChance || p.isFaulty(file, c.Was) }
+	candidates = slices.DeleteFunc(candidates, isImplausible)
+	if len(candidates) != 1 {
 		return nil
 	}
-	if (p.fileOnly || p.restoreOnly) && !isFreeOfFindings(file, found[0].Was) {
+	only := &candidates[0]
+	// Without a machine to check the result against, the file must at least be consistent by itself.
+	if machineUnknown := p.fileOnly || p.restoreOnly; machineUnknown && !isFreeOfFindings(file, only.Was) {
 		return nil
 	}
-	s := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: &found[0], blob: found[0].Was}
+	step := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: only, newBytes: only.Was}
 	if checksumMatches > 1 {
-		s.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", checksumMatches)
+		step.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", checksumMatches)
 	}
-	return s
+	return step
 }
 
-// mayLackNewerHalf reports whether the file that the explanation x restores may be incomplete although its checksum
+// mayLackNewerHalf reports whether the file that an explanation restores may be incomplete although its checksum
 // matches. Some files store their state twice, in an older and a richer newer format, and the older half is valid by
-// itself. That is suspected if the file was truncated, or if restoring the damaged bytes changes their format.
-func mayLackNewerHalf(file string, damaged []byte, x *kubelet.Explanation) bool {
-	o := kubelet.Options{FileName: file}
-	was := kubelet.Judge(damaged, o).Format
-	return x.Kind == kubelet.KindTruncated || (was != "" && was != kubelet.Judge(x.Was, o).Format)
+// itself. So the newer half may be gone if the file was truncated, or if restoring it changes its format.
+func mayLackNewerHalf(file string, damaged []byte, explanation *kubelet.Explanation) bool {
+	if explanation.Kind == kubelet.KindTruncated {
+		return true
+	}
+	options := kubelet.Options{FileName: file}
+	damagedFormat := kubelet.Judge(damaged, options).Format
+	return damagedFormat != "" && damagedFormat != kubelet.Judge(explanation.Was, options).Format
 }
 
 // isFreeOfFindings reports whether a file has no warning or error by itself. Among other things, it then
@@ -52,8 +61,8 @@ func isFreeOfFindings(file string, blob []byte) bool {
 	return !slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
 }
 
-// convert proposes the same state in the format of the selected release; nil if there is no release or the
-// conversion fails.
+// convert proposes the same state in the format of the selected release. It returns nil if no release is selected, if
+// the planner may only undo damage, or if the conversion fails.
 func (p *planner) convert(file string) *Step {
 	if len(p.input.Releases) == 0 || p.restoreOnly {
 		return nil
@@ -62,46 +71,54 @@ func (p *planner) convert(file string) *Step {
 	if err != nil {
 		return nil
 	}
-	return &Step{Does: Convert, Basis: "the converted file has the same content", blob: blob}
+	return &Step{Does: Convert, Basis: "the converted file has the same content", newBytes: blob}
 }
 
 // replaceWithEmpty proposes the file that a kubelet writes if it finds none, and names the pods that lose the
-// assignments of the old file. It returns nil for kinds other than CPU, memory, DRA and allocations, and if
-// the kubelet would not start without the file either.
+// assignments of the old file. It returns nil if an empty file would not help.
 func (p *planner) replaceWithEmpty(file string) *Step {
-	in := p.input
-	in.Files, in.Backups, in.Only = nil, nil, kubelet.KindOfName(file)
-	var fresh any
-	switch in.Only {
-	case kubelet.CPU, kubelet.Memory:
+	kind := kubelet.KindOfName(file)
+	empty, ok := p.emptyState(kind)
+	if !ok {
+		return nil
+	}
+	step := &Step{Does: Renew, Basis: "no pod has an assignment in this file"}
+	holders, readable := p.input.Holders(file)
+	step.losers, step.lossUnknown = holders, !readable
+	if nothingReadable := !readable && holders == nil; nothingReadable && kind == kubelet.CPU {
+		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
+		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))
+		if isComplete := byOtherFiles.All && !byOtherFiles.Unread; isComplete {
+			step.losers, step.lossUnknown = asHolders(byOtherFiles), false
+			step.Basis = "the node's other files show that no pod has exclusive CPUs"
+		}
+	}
+	if len(step.losers) > 0 || step.lossUnknown {
+		step.Basis = "the file cannot be repaired without a loss"
+	}
+	return p.propose(step, empty)
+}
+
+// emptyState returns the content that a kubelet writes if it finds no state file of this kind. ok is false if the
+// kubelet would not start without the file either. It is also false for the kinds of file that a kubelet replaces by
+// itself.
+func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
+	switch kind {
+	case kubelet.CPU, kubelet.Memory: // these depend on the machine, so simulate a start without any files
+		in := p.input
+		in.Files, in.Backups, in.Only = nil, nil, kind
 		start, err := simulateStart(in)
 		if err != nil || !start.Starts {
-			return nil
+			return nil, false
 		}
-		fresh = start.CPU
-		if in.Only == kubelet.Memory {
-			fresh = start.Memory
+		if kind == kubelet.Memory {
+			return start.Memory, true
 		}
+		return start.CPU, true
 	case kubelet.DRA:
-		fresh = new(kubelet.DRAState)
+		return new(kubelet.DRAState), true
 	case kubelet.Allocated:
-		fresh = new(kubelet.AllocatedState)
-	default:
-		return nil // the kubelet replaces such a file by itself, at the same loss
+		return new(kubelet.AllocatedState), true
 	}
-	s := &Step{Does: Renew, Basis: "no pod has an assignment in this file"}
-	held, readable := p.input.Holders(file)
-	s.loses, s.lossUnknown = held, !readable
-	// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
-	absent := p.input.UnlistedPods(new(kubelet.CPUState))
-	nothingReadable := !readable && held == nil
-	othersNameAllPods := absent.All && !absent.Unread
-	if in.Only == kubelet.CPU && nothingReadable && othersNameAllPods {
-		s.loses, s.lossUnknown = asHolders(absent), false
-		s.Basis = "the node's other files show that no pod has exclusive CPUs"
-	}
-	if len(s.loses) > 0 || s.lossUnknown {
-		s.Basis = "the file cannot be repaired without a loss"
-	}
-	return p.propose(s, fresh)
+	return nil, false
 }

@@ -20,57 +20,63 @@ import (
 // The kubelet itself keeps such entries until it has heard from the API server. But the API server may be one of the
 // pods that are rejected because of them.
 func (p *planner) freeUnused(changes map[string]*Change) {
-	cpus, memory := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
+	cpuChange, memoryChange := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
 	startIfKept, err := p.simulateWith(p.input.Files)
 	if err != nil || !startIfKept.Starts || p.input.Running == nil {
 		return // findPlan reports an error
 	}
 	pods := p.input.Inventory()
-	isUnused := func(uid string) bool { return pods.Pod(uid) != nil && pods.Pod(uid).Observed == nil }
+	hasNoCgroup := func(uid string) bool { return pods.Pod(uid) != nil && pods.Pod(uid).Observed == nil }
 	startIfFreed := startIfKept
-	var withCPUs, withMemory []string
-	if cpus != nil && startIfKept.CPU != nil {
-		startIfFreed.CPU, withCPUs = WithoutCPUsOf(*startIfKept.CPU, isUnused)
+	var freedOfCPUs, freedOfMemory []string // UIDs
+	if cpuChange != nil && startIfKept.CPU != nil {
+		startIfFreed.CPU, freedOfCPUs = WithoutCPUsOf(*startIfKept.CPU, hasNoCgroup)
 	}
-	if memory != nil && startIfKept.Memory != nil {
-		startIfFreed.Memory, withMemory = p.withoutMemoryOf(startIfKept.Memory, isUnused)
+	if memoryChange != nil && startIfKept.Memory != nil {
+		startIfFreed.Memory, freedOfMemory = p.withoutMemoryOf(startIfKept.Memory, hasNoCgroup)
 	}
-	if len(withCPUs)+len(withMemory) == 0 {
+	if len(freedOfCPUs)+len(freedOfMemory) == 0 {
 		return
 	}
-	before := p.podsAtRisk(&startIfKept)
-	if len(before) == 0 {
+	atRiskIfKept := p.podsAtRisk(&startIfKept)
+	if len(atRiskIfKept) == 0 {
 		return
 	}
-	after := p.podsAtRisk(&startIfFreed)
-	if !endangersFewerPods(after, before) {
+	atRiskIfFreed := p.podsAtRisk(&startIfFreed)
+	if !endangersFewerPods(atRiskIfFreed, atRiskIfKept) {
 		return
 	}
-	free := func(c *Change, holders []string, content any) {
-		if len(holders) == 0 {
-			return
-		}
-		s := p.finishRebuild(&Step{Does: Adapt, freed: holders}, content)
-		if s == nil {
-			return
-		}
-		s.Basis = "no container uses these entries, and they would make the kubelet reject " + strings.Join(onlyIn(before, after), ", ")
-		p.acceptStep(c, s)
-		p.displaced = onlyIn(after, before)
-	}
-	free(cpus, withCPUs, startIfFreed.CPU)
-	free(memory, withMemory, startIfFreed.Memory)
+	rescued, displaced := onlyIn(atRiskIfKept, atRiskIfFreed), onlyIn(atRiskIfFreed, atRiskIfKept)
+	p.addFreeingStep(cpuChange, startIfFreed.CPU, freedOfCPUs, rescued, displaced)
+	p.addFreeingStep(memoryChange, startIfFreed.Memory, freedOfMemory, rescued, displaced)
 }
 
-// podsAtRisk returns the pods that may lose something at their admission after this start, by UID.
+// addFreeingStep adds a step to change that writes content, a state without the entries of the pods in freed. It does
+// nothing if freed is empty. rescued are the pods that the kubelet no longer rejects as a result, and displaced are
+// those that it may now reject instead. All three lists have UIDs.
+func (p *planner) addFreeingStep(change *Change, content any, freed, rescued, displaced []string) {
+	if len(freed) == 0 {
+		return
+	}
+	step := p.propose(&Step{Does: Adapt, freedPods: freed}, content)
+	if step == nil {
+		return
+	}
+	step.Basis = "no container uses these entries, and they would make the kubelet reject " + strings.Join(rescued, ", ")
+	p.acceptStep(change, step)
+	p.displaced = displaced
+}
+
+// podsAtRisk returns the pods that may lose something when the kubelet admits them again after this start, by UID. That
+// includes the pods for which the outcome cannot be simulated.
 func (p *planner) podsAtRisk(start *startup.Result) map[string]*inventory.Pod {
-	out := admission.New(&p.input, start).Restart()
+	outcome := admission.New(&p.input, start).Restart()
 	pods := p.input.Inventory()
 	atRisk := map[string]*inventory.Pod{}
-	for _, loss := range out.Losses {
+	for _, loss := range outcome.Losses {
 		atRisk[loss.Pod] = pods.Pod(loss.Pod)
 	}
-	for _, unknown := range out.Unknown {
+	for _, unknown := range outcome.Unknown {
 		if unknown.Pod != "" {
 			atRisk[unknown.Pod] = pods.Pod(unknown.Pod)
 		}
@@ -87,6 +93,7 @@ func endangersFewerPods(after, before map[string]*inventory.Pod) bool {
 	return len(after) < len(before)
 }
 
+// countStatic returns how many of the pods are static pods.
 func countStatic(pods map[string]*inventory.Pod) (n int) {
 	for _, pod := range pods {
 		if pod.IsStatic() {

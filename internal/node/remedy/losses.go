@@ -13,31 +13,45 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// computeLosses works out which pods lose something by a change of the CPU or memory file, from what the node's
-// containers really have. That replaces the estimate from the files alone, which stays if the containers are unknown.
-// Pods with a waiting container that still lacks an entry count too, and the change's basis is updated to match. A
-// change of actuated_pods_state is left to computeRestarts.
+// computeLosses corrects the list of pods that lose something by the change c. The steps have estimated that list from
+// the files alone. For the CPU and memory files, the estimate is replaced by what the node's containers really have, if
+// that is known.
 func (p *planner) computeLosses(c *Change) {
 	if c.File == startup.ActuatedPods {
 		p.computeRestarts(c)
+		return
 	}
-	cpuOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
+	isCPUOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
 	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
-	if c.Idle || !cpuOrMemory || !changesContent {
+	if c.Idle || !isCPUOrMemory || !changesContent {
 		return
 	}
 	inferred := p.input.InferAssignments()
 	if inferred == nil {
 		return
 	}
-	before := p.verdictOf(c.File, c.Old)
-	after := p.input.ContentOf(c.File, c.New)
-	mayLose := c.Lossy() || c.Rebuilds()
-	losers := map[string]string{}
-	if mayLose {
-		losers = podsLosingAssignments(inferred, c.File, &before, after)
+	oldVerdict := p.verdictOf(c.File, c.Old)
+	newContent := p.input.ContentOf(c.File, c.New)
+	mayDropEntries := c.Lossy() || c.Rebuilds()
+	losers := map[string]string{} // the reason, by UID
+	if mayDropEntries {
+		losers = podsLosingAssignments(inferred, c.File, &oldVerdict, newContent)
 	}
-	waiting := p.waitingPodsAtRisk(c.File, after)
+	p.addWaitingLosers(c, newContent, losers)
+	c.Loses, c.Unread = []startup.Holder{}, false // the containers show all losers, so none is unknown
+	for pod, why := range sorted.All(losers) {
+		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
+	}
+	if mayDropEntries && !Frees(c) {
+		c.amendBasis(p.omittedFinishedPods(oldVerdict.Content, newContent))
+	}
+}
+
+// addWaitingLosers adds the pods that the change c leaves without an entry for a container that does not run. It adds
+// them to losers, which maps a UID to the reason, and to c.Waiting. Pods that losers has already are skipped.
+// newContent is the file's content after the change.
+func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]string) {
+	waiting := p.waitingPodsAtRisk(c.File, newContent)
 	if Frees(c) {
 		for _, pod := range p.displaced {
 			waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
@@ -48,13 +62,6 @@ func (p *planner) computeLosses(c *Change) {
 			losers[pod] = why
 			c.Waiting = append(c.Waiting, pod)
 		}
-	}
-	c.Loses, c.Unread = []startup.Holder{}, false
-	for pod, why := range sorted.All(losers) {
-		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
-	}
-	if mayLose && !Frees(c) {
-		c.amendBasis(p.omittedFinishedPods(before.Content, after))
 	}
 }
 
@@ -79,44 +86,45 @@ func (p *planner) computeRestarts(c *Change) {
 }
 
 // amendBasis updates the reasoning (Basis) that the plan prints for the change, once the pods that lose by it are
-// known. It edits the last step, or the one before it if the last only adds entries for containers that do not run.
-//
-// If no running container loses anything, the reasoning says just that, unless the step lists the sources of its
-// entries. omitted are the UIDs of finished pods whose entries the change drops, and they are named too.
+// known. omitted are the UIDs of finished pods whose entries the change drops, which the reasoning names too.
 func (c *Change) amendBasis(omitted []string) {
-	last := &c.Steps[len(c.Steps)-1]
-	if last.Does == Assign && len(c.Steps) > 1 {
-		last = &c.Steps[len(c.Steps)-2]
+	// The step to amend is the last one that repairs the file. A final Assign step only adds entries to its result.
+	step := &c.Steps[len(c.Steps)-1]
+	if step.Does == Assign && len(c.Steps) > 1 {
+		step = &c.Steps[len(c.Steps)-2]
 	}
 	onlyWaitingPodsLose := len(c.Loses) == len(c.Waiting)
-	if onlyWaitingPodsLose && last.Evidence == nil {
-		last.Basis = "no running container is affected"
+	basisListsSources := step.Evidence != nil // such a basis says more, so it is kept
+	if onlyWaitingPodsLose && !basisListsSources {
+		step.Basis = "no running container is affected"
 	}
 	if omitted != nil {
-		last.Basis += "; these pods have no cgroup and are left out: " + strings.Join(omitted, ", ")
+		step.Basis += "; these pods have no cgroup and are left out: " + strings.Join(omitted, ", ")
 	}
 }
 
-// podsLosingAssignments returns the pods that lose something if file, whose verdict was before, gets newContent.
-// inferred is what their containers really have. The UID of each pod maps to the reason why its assignments are
-// ambiguous, or to "" if the loss is certain.
+// podsLosingAssignments returns the pods that lose something if file gets newContent. inferred is what their containers
+// really have, and before is the verdict on the old file. The UID of each pod maps to "" if the loss is certain, and
+// otherwise to the reason why its assignments are unknown.
 func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kubelet.Verdict, newContent any) map[string]string {
 	losers := map[string]string{}
-	cpus, _ := newContent.(*kubelet.CPUState)
+	cpus, _ := newContent.(*kubelet.CPUState) // nil for the memory file, and the other way round
 	memory, _ := newContent.(*kubelet.MemoryState)
 	for _, a := range inferred.Assignments {
 		if losesCPUs(a, cpus) || losesMemory(a, memory) {
 			losers[a.Pod] = ""
 		}
 	}
-	for _, d := range inferred.Ambiguities {
-		if !d.Concerns(file) {
+	for _, doubt := range inferred.Ambiguities {
+		if !doubt.Concerns(file) {
 			continue
 		}
-		// Only the kubelet's own file shows that the entries of a pod are complete.
-		listedByKubelet := before.State == kubelet.StateOK && hasEntryFor(before.Content, d)
-		if !hasEntryFor(newContent, d) || (d.Container == "" && !listedByKubelet) {
-			losers[d.Pod] = cmp.Or(losers[d.Pod], d.Why)
+		keepsEntry := hasEntryFor(newContent, doubt.Pod, doubt.Container)
+		// If the doubt is about a whole pod, only the kubelet's own intact file shows that its entries are complete.
+		listedByKubelet := before.State == kubelet.StateOK && hasEntryFor(before.Content, doubt.Pod, doubt.Container)
+		mayBeIncomplete := doubt.Container == holdings.WholePod && !listedByKubelet
+		if !keepsEntry || mayBeIncomplete {
+			losers[doubt.Pod] = cmp.Or(losers[doubt.Pod], doubt.Why)
 		}
 	}
 	return losers
@@ -145,11 +153,11 @@ func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	return (a.Restarts && !holdsMemory(entries)) || (a.Runs && entries[a.Container] == nil)
 }
 
-// omittedFinishedPods returns the UIDs of the pods without a cgroup that have entries in a file's
-// content before a change but not after it.
+// omittedFinishedPods returns the UIDs of the pods without a cgroup that have entries in a file's content before a
+// change but not after it.
 func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
 	for _, uid := range slices.Concat(p.input.Running.Finished, p.input.Running.Waiting) {
-		if pod := (holdings.Ambiguity{Pod: uid}); hasEntryFor(before, pod) && !hasEntryFor(after, pod) {
+		if hasEntryFor(before, uid, holdings.WholePod) && !hasEntryFor(after, uid, holdings.WholePod) {
 			omitted = append(omitted, uid)
 		}
 	}
@@ -166,13 +174,14 @@ func holdsMemory(containers map[string][]kubelet.Block) bool {
 	return false
 }
 
-// hasEntryFor reports whether the content of a file has an entry for the ambiguous container or pod.
-func hasEntryFor(content any, d holdings.Ambiguity) bool {
+// hasEntryFor reports whether the content of a CPU or memory file has an entry for a container of a pod. If container
+// is holdings.WholePod, an entry for any container of the pod counts.
+func hasEntryFor(content any, pod, container string) bool {
 	switch st := content.(type) {
 	case *kubelet.CPUState:
-		return hasContainerEntry(st.Entries[d.Pod], d.Container)
+		return hasContainerEntry(st.Entries[pod], container)
 	case *kubelet.MemoryState:
-		return hasContainerEntry(st.Entries[d.Pod], d.Container)
+		return hasContainerEntry(st.Entries[pod], container)
 	}
 	return false
 }

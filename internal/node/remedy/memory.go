@@ -16,19 +16,20 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	if err != nil {
 		return nil
 	}
-	s := &Step{Does: Adapt, Basis: "every pod keeps its memory"}
-	for _, f := range p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState]).Findings {
+	step := &Step{Does: Adapt, Basis: "every pod keeps its memory"}
+	verdict := p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState])
+	for _, f := range verdict.Findings {
 		switch {
-		case f.Code == finding.Interrupted.Code:
-			s.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
-			s.loses = p.input.PodsUnlistedInMemory(st)
-			if s.loses != nil {
-				s.Basis = "the node has traces of pods that may have the memory which the file does not account for"
+		case f.Code == finding.Interrupted.Code: // this explains the contradiction, so later findings do not matter
+			step.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
+			step.losers = p.input.PodsUnlistedInMemory(st)
+			if step.losers != nil {
+				step.Basis = "the node has traces of pods that may have the memory which the file does not account for"
 			}
-			return p.propose(s, rebuilt)
+			return p.propose(step, rebuilt)
 		case f.Severity == kubelet.SeverityError:
-			s.Basis, s.lossUnknown = "the file contradicts itself, so a pod may be missing from it", true
+			step.Basis, step.lossUnknown = "the file contradicts itself, so a pod may be missing from it", true
 		}
 	}
-	return p.propose(s, rebuilt)
+	return p.propose(step, rebuilt)
 }

@@ -54,28 +54,33 @@ func (p *planner) rebuildCPUs() *Step {
 		return nil
 	}
 	old, intact := p.oldCPUState()
-	rebuilt := cpuEntries{byPod: map[string]map[string]string{}, taken: cpuset.New(), evidence: []Evidence{}}
-	needed := false
-	for _, c := range inferred.Assignments {
-		if !intact || !p.input.Running.InCPUState(old, c) {
-			added := rebuilt.add(c.Pod, c.Container, c.CPUs, c.Source)
-			needed = needed || (added && requiresRebuild(c, intact))
+	entries := cpuEntries{byPod: map[string]map[string]string{}, taken: cpuset.New(), evidence: []Evidence{}}
+	isNeeded := false
+	for _, a := range inferred.Assignments {
+		if intact && p.input.Running.InCPUState(old, a) { // its old entry is right, and is copied below
+			continue
+		}
+		added := entries.add(a.Pod, a.Container, a.CPUs, a.Source)
+		if added && requiresRebuild(a, intact) {
+			isNeeded = true
 		}
 	}
-	if !needed {
+	if !isNeeded {
 		return nil // no pod would lose anything
 	}
 	if old != nil {
-		rebuilt.addOld(old.Entries, cpuset.New(slices.Concat(p.input.Machine.Online(), p.input.Machine.Offline)...))
+		machineCPUs := cpuset.New(slices.Concat(p.input.Machine.Online(), p.input.Machine.Offline)...)
+		entries.addOld(old.Entries, machineCPUs)
 	}
 	// An intact file of the static policy keeps its other fields, such as the CPUs of whole pods.
 	st := kubelet.CPUState{PolicyName: config.CPUPolicyStatic}
 	if intact && old.PolicyName == config.CPUPolicyStatic {
 		st = *old
 	}
-	st.Entries = rebuilt.byPod
-	st.DefaultCPUSet = inferred.CPUs.Difference(rebuilt.taken.Union(unionOfCPUs(st.PodEntries))).String()
-	return p.finishRebuild(&Step{Does: Rebuild, Evidence: rebuilt.evidence}, &st)
+	st.Entries = entries.byPod
+	exclusive := entries.taken.Union(unionOfCPUs(st.PodEntries))
+	st.DefaultCPUSet = inferred.CPUs.Difference(exclusive).String()
+	return p.proposeWithEvidence(&Step{Does: Rebuild, Evidence: entries.evidence}, &st)
 }
 
 // oldCPUState returns the content of cpu_manager_state or, if the file is not intact, what can still be read of it.
@@ -100,7 +105,9 @@ type cpuEntries struct {
 // add gives CPUs to a container on the evidence of source, and reports whether it did. It refuses an empty set, and
 // CPUs that another pod has. Containers of one pod may have the same CPUs, since they reuse those of init containers.
 func (e *cpuEntries) add(pod, container string, cpus cpuset.CPUSet, source string) bool {
-	if cpus.IsEmpty() || !cpus.Intersection(e.taken).IsSubsetOf(unionOfCPUs(e.byPod[pod])) {
+	alreadyTaken := cpus.Intersection(e.taken)
+	takenByOtherPod := !alreadyTaken.IsSubsetOf(unionOfCPUs(e.byPod[pod]))
+	if cpus.IsEmpty() || takenByOtherPod {
 		return false
 	}
 	e.taken = e.taken.Union(cpus)
@@ -121,11 +128,11 @@ func (e *cpuEntries) addOld(old map[string]map[string]string, machineCPUs cpuset
 	}
 }
 
-// requiresRebuild reports whether a file has to be rebuilt because it lacks the assignment c. That is always so for a
-// running container. For one that is about to restart, it is only so if the file is not intact: a kubelet also removes
-// such an entry when it deletes the pod.
-func requiresRebuild(c holdings.Assignment, intact bool) bool {
-	return c.Runs || (c.Restarts && !intact)
+// requiresRebuild reports whether a file has to be rebuilt because it lacks the assignment a. That is always so for a
+// running container. For a container that is about to restart, it is only so if the file is damaged or missing: an
+// intact file may lack the entry because the kubelet is deleting the pod.
+func requiresRebuild(a holdings.Assignment, fileIsIntact bool) bool {
+	return a.Runs || (a.Restarts && !fileIsIntact)
 }
 
 // setEntry sets the entry of a container, and adds its pod to entries if necessary.
@@ -162,31 +169,32 @@ func (p *planner) rebuildMemory() *Step {
 	if intact && old.PolicyName == config.MemoryPolicyStatic {
 		st = *old
 	}
-	s := &Step{Does: Rebuild, Evidence: []Evidence{}}
+	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	oldEntries := st.Entries
 	var stoppedPods []string
 	st.Entries, stoppedPods = p.splitMemoryEntries(oldEntries)
-	needed := false
-	for _, c := range inferred.Assignments { // running containers come first
-		if c.Memory == nil || st.Entries[c.Pod][c.Container] != nil {
+	isNeeded := false
+	for _, a := range inferred.Assignments { // running containers come first
+		hasEntry := st.Entries[a.Pod][a.Container] != nil
+		if a.Memory == nil || hasEntry {
 			continue
 		}
-		if c.Runs { // it keeps its entry in any case
-			setEntry(st.Entries, c.Pod, c.Container, c.Memory)
-		} else if !p.addEntryIfItFits(&st, c.Pod, c.Container, c.Memory) {
+		if a.Runs { // a running container has its memory already, so it gets an entry without a check for room
+			setEntry(st.Entries, a.Pod, a.Container, a.Memory)
+		} else if !p.addEntryIfItFits(&st, a.Pod, a.Container, a.Memory) {
 			continue
 		}
-		s.Evidence = append(s.Evidence, Evidence{c.Pod, c.Container, c.Source})
-		needed = needed || requiresRebuild(c, intact)
+		step.Evidence = append(step.Evidence, Evidence{a.Pod, a.Container, a.Source})
+		isNeeded = isNeeded || requiresRebuild(a, intact)
 	}
 	p.addOldEntriesThatFit(&st, oldEntries, stoppedPods)
 	rebuilt, placeholders := p.completeMemoryState(&st)
-	needed = needed || len(placeholders) > 0
-	if rebuilt == nil || !needed {
+	isNeeded = isNeeded || len(placeholders) > 0
+	if rebuilt == nil || !isNeeded {
 		return nil
 	}
-	s.Evidence = append(s.Evidence, placeholders...)
-	return p.finishRebuild(s, rebuilt)
+	step.Evidence = append(step.Evidence, placeholders...)
+	return p.proposeWithEvidence(step, rebuilt)
 }
 
 // addOldEntriesThatFit copies the old entries of the given pods into st, for each container that has no entry there
@@ -233,11 +241,12 @@ func (p *planner) addEntryIfItFits(st *kubelet.MemoryState, pod, container strin
 	return false
 }
 
-// completeMemoryState returns st with the totals that its entries give, or nil if they do not fit the machine.
+// completeMemoryState returns st with the per-node totals computed from its entries, or nil if the entries do not fit
+// the machine.
 //
-// It adds an entry of zero bytes for each container whose pod a restarting kubelet would otherwise reject, and returns
-// the evidence for those entries. They work because a kubelet reserves nothing more for a container that has an entry.
-// It writes such blocks itself, for init containers whose memory the pod reuses.
+// If a restarting kubelet would reject a pod for lack of memory for a container, it also adds an entry of zero bytes
+// for that container to st. A kubelet reserves nothing more for a container that has an entry, and writes such entries
+// itself for init containers. placeholders is the evidence for the added entries.
 func (p *planner) completeMemoryState(st *kubelet.MemoryState) (rebuilt *kubelet.MemoryState, placeholders []Evidence) {
 	start, err := p.simulateWith(p.input.Files)
 	if err != nil {
@@ -247,7 +256,8 @@ func (p *planner) completeMemoryState(st *kubelet.MemoryState) (rebuilt *kubelet
 	if err != nil {
 		return nil, nil
 	}
-	for pod, containers := range sorted.All(admission.New(&p.input, &start).Restart().Placeholders) {
+	readmission := admission.New(&p.input, &start).Restart()
+	for pod, containers := range sorted.All(readmission.Placeholders) {
 		for name, blocks := range sorted.All(containers) {
 			setEntry(st.Entries, pod, name, blocks)
 			placeholders = append(placeholders, Evidence{pod, name, bySamePod})
@@ -275,21 +285,21 @@ var evidenceSources = []struct{ singular, plural string }{
 	{byActuated, "entries of " + startup.ActuatedPods},
 }
 
-// finishRebuild returns the step s with content encoded as its new file, or nil if content cannot be encoded. It sets
+// proposeWithEvidence returns the step s with content encoded as its new file, or nil if content cannot be encoded. It sets
 // s.Basis to a count of the sources in s.Evidence, such as "the assignments are read from 3 cgroups and 1 old entry".
-func (p *planner) finishRebuild(s *Step, content any) *Step {
-	by := map[string]int{}
+func (p *planner) proposeWithEvidence(s *Step, content any) *Step {
+	countBySource := map[string]int{}
 	for _, e := range s.Evidence {
-		by[e.By]++
+		countBySource[e.By]++
 	}
-	var all []string
+	var counts []string
 	for _, source := range evidenceSources {
-		if n := by[source.singular]; n > 0 {
-			all = append(all, fmt.Sprint(n, " ", words.Plural(n, source.singular, source.plural)))
+		if n := countBySource[source.singular]; n > 0 {
+			counts = append(counts, fmt.Sprint(n, " ", words.Plural(n, source.singular, source.plural)))
 		}
 	}
-	if all != nil {
-		s.Basis = "the assignments are read from " + words.And(all...)
+	if counts != nil {
+		s.Basis = "the assignments are read from " + words.And(counts...)
 	}
 	return p.propose(s, content)
 }

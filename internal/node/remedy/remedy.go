@@ -11,7 +11,6 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
-	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -59,8 +58,16 @@ type Change struct {
 	Waiting []string `json:"-"`
 }
 
-// Lossy reports whether a running pod may lose something.
-func (c *Change) Lossy() bool { return !c.Idle && (c.Unread || len(c.Loses) > 0) }
+// Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has
+// to accept such a change.
+func (c *Change) Lossy() bool {
+	if c.Idle { // no pod is running, so none can lose anything
+		return false
+	}
+	hasKnownLosers := len(c.Loses) > 0
+	mayHaveUnknownLosers := c.Unread // the file is too damaged to name all the pods in it
+	return hasKnownLosers || mayHaveUnknownLosers
+}
 
 // Rebuilds reports whether the change takes the file's entries from the node's containers. Either it rebuilds the file
 // from the running containers, or its only step adds entries for containers that are not running.
@@ -72,7 +79,7 @@ func (c *Change) Rebuilds() bool {
 // Frees reports whether the change drops the entries of pods that have no cgroup, so that the kubelet has room for
 // other pods and rejects fewer.
 func Frees(c *Change) bool {
-	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.freed != nil })
+	return slices.ContainsFunc(c.Steps, func(s Step) bool { return s.freedPods != nil })
 }
 
 // OnlyRestores reports whether the change only undoes damage to the file.
@@ -102,13 +109,13 @@ type Step struct {
 	// Evidence names the source of each entry that a Rebuild or Assign step writes.
 	Evidence []Evidence `json:"evidence,omitempty"`
 
-	blob        []byte
-	loses       []startup.Holder
-	lossUnknown bool
-	freed       []string // the pods without a cgroup whose entries it drops to make room
+	newBytes    []byte           // the file after this step
+	losers      []startup.Holder // the pods that may lose assignments by this step
+	lossUnknown bool             // further pods, which cannot be named, may lose theirs
+	freedPods   []string         // the pods without a cgroup whose entries it drops to make room
 }
 
-// Lossy reports whether a running pod may lose something by any of the changes.
+// Lossy reports whether any change of the plan may take an assignment, such as CPUs, memory or a claim, from a pod.
 func (p *Plan) Lossy() bool {
 	return slices.ContainsFunc(p.Changes, func(c Change) bool { return c.Lossy() })
 }
@@ -138,42 +145,34 @@ func FindRestores(ctx context.Context, in startup.Input) (Plan, error) {
 	return findPlan(ctx, in, restoreOnly)
 }
 
-// findPlan plans the change of each state file in turn, and simulates the start before and after. With restoreOnly
-// it only undoes damage.
+// findPlan plans the change of each state file in turn, and simulates the kubelet's start before and after the changes.
+// With restoreOnly it only undoes damage.
 func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, error) {
 	if len(in.Releases) != 1 {
 		return Plan{}, fmt.Errorf("files are changed for one release, not for %d", len(in.Releases))
 	}
-	p := planner{ctx: ctx, input: in, restoreOnly: restoreOnly}
-	p.restored = maps.Clone(in.Files)
-	p.input.Files = startup.Files{}
+	p := planner{ctx: ctx, input: in, restoreOnly: restoreOnly, restored: maps.Clone(in.Files)}
+	p.input.Files = startup.Files{} // a copy that the planner may change, and that is never nil
 	maps.Copy(p.input.Files, in.Files)
-	plan := Plan{Release: in.Releases[0], Changes: []Change{}}
-	var err error
-	plan.Before, err = p.simulateWith(p.input.Files)
+	before, err := p.simulateWith(p.input.Files)
 	if err != nil {
 		return Plan{}, err
 	}
-	p.mayAdapt = acceptsConfig(plan.Before) && !restoreOnly
-	changes := map[string]*Change{}
+	p.mayAdapt = acceptsConfig(before) && !restoreOnly
+	changes := p.planChanges()
+	plan := Plan{Release: in.Releases[0], Before: before, Changes: []Change{}}
 	for _, f := range startup.StateFiles {
-		if _, discarded := in.Discarded[f.Name]; !discarded { // to change such a file would have no effect
-			changes[f.Name] = p.planChange(f.Name)
-		}
-	}
-	if p.mayAdapt {
-		p.assignWaiting(changes)
-		p.freeUnused(changes)
-	}
-	for _, f := range startup.StateFiles {
-		// The steps may lead back to the file that the last ckpt fix wrote, whose loss has been accepted already.
-		if in.Accepted[f.Name] != nil && in.Files[f.Name] != nil && bytes.Equal(p.input.Files[f.Name], in.Files[f.Name]) {
+		change := changes[f.Name]
+		if change == nil || change.Steps == nil {
 			continue
 		}
-		if c := changes[f.Name]; c != nil && c.Steps != nil {
-			p.computeLosses(c)
-			plan.Changes = append(plan.Changes, *c)
+		// The steps may lead back to the file that the last ckpt fix wrote, whose loss has been accepted already.
+		endsUnchanged := in.Files[f.Name] != nil && bytes.Equal(p.input.Files[f.Name], in.Files[f.Name])
+		if endsUnchanged && in.Accepted[f.Name] != nil {
+			continue
 		}
+		p.computeLosses(change)
+		plan.Changes = append(plan.Changes, *change)
 	}
 	plan.Input, plan.Restored = p.input, p.input
 	plan.Restored.Files = p.restored
@@ -182,27 +181,29 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 	return plan, err
 }
 
-// DropOptionalChanges removes the changes that the kubelet does not need in order to start and that cost pods
-// something, and simulates the start again. A rebuilt file is kept, since more pods would lose without it. With
-// alsoHarmless it removes every change that the start does not need. A change that frees unused entries always
-// stays (see [Frees]). Copies of the plan are not affected.
+// DropOptionalChanges removes the changes that cost pods something although the kubelet starts without them, and
+// simulates the start again. With alsoHarmless it removes every change that the start does not need. Copies of the plan
+// are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
-	before := len(p.Changes)
 	p.Input.Files = maps.Clone(p.Input.Files)
-	p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool {
-		stopsKubelet := slices.ContainsFunc(p.Before.Steps, func(st startup.Step) bool { return st.Error != "" && isAboutFile(st, c.File) })
-		unwanted := alsoHarmless || (c.Lossy() && !c.Rebuilds())
-		isDropped := unwanted && !stopsKubelet && !Frees(&c)
-		if !isDropped {
-			return false
+	kept := make([]Change, 0, len(p.Changes))
+	for _, c := range p.Changes {
+		// A rebuilt file does not count as costly, since more pods would lose their assignments without it.
+		isCostly := c.Lossy() && !c.Rebuilds()
+		// A change that frees unused entries always stays, since the kubelet would reject pods without it.
+		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c)
+		if isNeeded || (!isCostly && !alsoHarmless) {
+			kept = append(kept, c)
+			continue
 		}
 		p.Input.Files[c.File] = c.Old
-		if c.Old == nil {
+		if c.Old == nil { // the file did not exist
 			delete(p.Input.Files, c.File)
 		}
-		return true
-	})
-	if len(p.Changes) == before {
+	}
+	droppedAny := len(kept) < len(p.Changes)
+	p.Changes = kept
+	if !droppedAny {
 		return nil
 	}
 	after, err := simulateStart(p.Input)
@@ -210,20 +211,27 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	return err
 }
 
-// setOutcome records how the kubelet starts with the changes.
-func (p *Plan) setOutcome(after startup.Result) {
-	p.After = after
-	p.Left = append([]startup.Step{}, problemSteps(after)...)
+// stopsAtFile reports whether the kubelet fails on a state file in a simulated start.
+func stopsAtFile(start startup.Result, file string) bool {
+	return slices.ContainsFunc(start.Steps, func(step startup.Step) bool { return step.Error != "" && isAboutFile(step, file) })
 }
 
-// problemSteps returns the steps that stop a kubelet or cost pods something.
-func problemSteps(a startup.Result) (some []startup.Step) {
-	for _, st := range a.Steps {
-		if st.Error != "" || (st.Warning != "" && startup.ReadsFile(st.Stage)) {
-			some = append(some, st)
+// setOutcome records after, the simulated start with the changes, and the problems that are left in it.
+func (p *Plan) setOutcome(after startup.Result) {
+	p.After = after
+	p.Left = append([]startup.Step{}, problemSteps(after)...) // never nil, so that JSON has a list
+}
+
+// problemSteps returns the steps of a simulated start that stop the kubelet or cost pods something. A warning counts
+// only if it comes from reading a state file.
+func problemSteps(start startup.Result) (problems []startup.Step) {
+	for _, step := range start.Steps {
+		warnsOfFile := step.Warning != "" && startup.ReadsFile(step.Stage)
+		if step.Error != "" || warnsOfFile {
+			problems = append(problems, step)
 		}
 	}
-	return some
+	return problems
 }
 
 // FindForFile plans the change of one state file, with this name and the content blob, whose node is not known. It only
@@ -255,8 +263,8 @@ type planner struct {
 	// mayAdapt is set if files may be adapted to the configuration. That requires a configuration that the kubelet
 	// accepts.
 	mayAdapt bool
-	// truncated is set if the file that is being salvaged has lost its end.
-	truncated bool
+	// salvaging is set while input has only the readable part of a damaged file, from which entries may be missing.
+	salvaging bool
 	// waiting are the pods with containers that need entries and do not run, and assigned is what they get.
 	waiting  []admission.WaitingPod
 	assigned admission.NewEntries
@@ -264,13 +272,16 @@ type planner struct {
 	displaced []string
 }
 
-// acceptsConfig reports whether the kubelet accepts its configuration. An unknown feature
-// gate does not count, since it changes nothing in the files.
-func acceptsConfig(a startup.Result) bool {
-	return !slices.ContainsFunc(a.Steps, func(st startup.Step) bool {
-		isGate := strings.HasPrefix(st.Path, "featureGates.")
-		return st.Error != "" && !isGate && !startup.ReadsFile(st.Stage)
-	})
+// acceptsConfig reports whether the kubelet accepts its configuration in a simulated start. An error about a feature
+// gate does not count, since it changes nothing in the state files.
+func acceptsConfig(start startup.Result) bool {
+	for _, step := range start.Steps {
+		isConfigError := step.Error != "" && !startup.ReadsFile(step.Stage)
+		if isConfigError && !strings.HasPrefix(step.Path, "featureGates.") {
+			return false
+		}
+	}
+	return true
 }
 
 // simulateStart returns the simulated start of the first selected release.
@@ -289,91 +300,20 @@ func (p *planner) simulateWith(files startup.Files) (startup.Result, error) {
 	}
 	in := p.input
 	in.Files = files
-	a, err := simulateStart(in)
+	start, err := simulateStart(in)
 	if err == nil {
-		p.last, p.lastFiles = a, maps.Clone(files)
+		p.last, p.lastFiles = start, maps.Clone(files)
 	}
-	return a, err
+	return start, err
 }
 
-// planChange tries the remedies on one file, from the least to the most drastic, and applies those that help to the
-// planner's copy. The returned change has no steps if none does. It also records the file as it was before any damage,
-// as far as that can be read, restored or rebuilt, for Plan.Restored.
-func (p *planner) planChange(file string) *Change {
-	old, there := p.input.Files[file]
-	c := Change{File: file, Old: old, Loses: []startup.Holder{}, Idle: p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)}
-	if there && p.restored != nil && p.isFaulty(file, old) {
-		if blob, _ := p.encodeReadablePart(file, old); blob != nil {
-			p.restored[file] = blob
-		}
+// isAboutFile reports whether a step of a simulated start belongs to the kubelet's reading of a state file.
+func isAboutFile(step startup.Step, file string) bool {
+	if !startup.StageReads(step.Stage, file) {
+		return false
 	}
-	tryWhileFaulty := func(remedies ...func(string) *Step) {
-		for _, remedy := range remedies {
-			if now, there := p.input.Files[file]; there && p.isFaulty(file, now) {
-				p.acceptStep(&c, remedy(file))
-			}
-		}
-	}
-	tryWhileFaulty(p.restore, p.convert)
-	if p.mayAdapt {
-		p.acceptStep(&c, p.rebuild(file)) // a kubelet finds no fault with a file in which a pod is missing
-		tryWhileFaulty(p.adaptToNode, p.salvage, p.replaceWithEmpty)
-	}
-	return &c
-}
-
-// acceptStep adds the proposed step s to the change c, and applies it to the planner's copy of the file. It ignores a
-// step that is nil or changes nothing. It also ignores one after which the kubelet still finds fault with the file,
-// unless that is a restore or rebuild, which a later step may adapt.
-func (p *planner) acceptStep(c *Change, s *Step) {
-	file := c.File
-	if s == nil || bytes.Equal(s.blob, p.input.Files[file]) {
-		return
-	}
-	undoesDamage := s.Does == Restore || s.Does == Rebuild
-	if p.isFaulty(file, s.blob) && !undoesDamage {
-		return
-	}
-	s.Changes = secret.Changes(p.diffContents(file, p.input.Files[file], s.blob)) // plans go to logs and the journal
-	if s.Undone != nil {
-		s.Undone = new(secret.Explanation(*s.Undone))
-	}
-	s.What = s.describe(file, p.input.Releases)
-	if c.Idle && (s.lossUnknown || len(s.loses) > 0) {
-		s.Basis = "no pod is running, so none is affected"
-	}
-	p.input.Files[file], c.New = s.blob, s.blob
-	c.Steps = append(c.Steps, *s)
-	c.Loses = append(c.Loses, s.loses...)
-	c.Unread = c.Unread || s.lossUnknown
-	if p.restored != nil && undoesDamage {
-		p.restored[file] = s.blob
-	}
-}
-
-// isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. If nothing
-// of the node is known but this file, it reports whether the file has an error, or a selected release does not accept
-// it.
-func (p *planner) isFaulty(file string, blob []byte) bool {
-	if p.fileOnly {
-		v := p.verdictOf(file, blob)
-		hasError := slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
-		refused := slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
-		return hasError || (len(p.input.Releases) > 0 && refused)
-	}
-	files := maps.Clone(p.input.Files)
-	files[file] = blob
-	a, err := p.simulateWith(files)
-	if err != nil { // what cannot be simulated is not known to be good
-		return true
-	}
-	return slices.ContainsFunc(problemSteps(a), func(st startup.Step) bool { return isAboutFile(st, file) })
-}
-
-// isAboutFile reports whether a step belongs to the kubelet's reading of a state file. Several files are read in
-// StageAllocated, so there the path decides.
-func isAboutFile(st startup.Step, file string) bool {
-	return startup.StageReads(st.Stage, file) && (st.Stage != startup.StageAllocated || st.Path == file)
+	readsSeveralFiles := step.Stage == startup.StageAllocated
+	return !readsSeveralFiles || step.Path == file
 }
 
 // formatGates returns the values of the feature gates that change the format of state files; nil if only a file is
@@ -394,10 +334,11 @@ func (p *planner) encode(content any) []byte {
 	return blob
 }
 
-// propose returns the step with content as the new file, or nil if that cannot be encoded.
+// propose encodes content as the file that the step s would write, and returns s. It returns nil if content cannot be
+// encoded. The step takes effect only once acceptStep accepts it.
 func (p *planner) propose(s *Step, content any) *Step {
-	s.blob = p.encode(content)
-	if s.blob == nil {
+	s.newBytes = p.encode(content)
+	if s.newBytes == nil {
 		return nil
 	}
 	return s
@@ -408,7 +349,8 @@ func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
 	return p.input.Judge(file, blob, p.formatGates())
 }
 
-// diffContents returns the values that differ between two versions of a file; none if one cannot be decoded.
+// diffContents returns the values that differ between two versions of a file, or none if either cannot be decoded. The
+// result is a copy, and is never nil.
 func (p *planner) diffContents(file string, old, new []byte) []kubelet.Change {
 	return append([]kubelet.Change{}, p.input.Changes(file, old, new)...)
 }

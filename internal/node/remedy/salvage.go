@@ -9,53 +9,59 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// salvage proposes a valid file with what can still be read of a damaged one, or returns nil if nothing can. Pods count
-// as losing something, with two exceptions: only the end of the checksum is missing, or a truncated CPU state lacks no
-// pod according to the node's other files.
+// salvage proposes a valid file with what can still be read of a damaged one, or returns nil if nothing can. Normally
+// the step counts as a loss for unknown pods, because entries may have been in the unreadable part.
 func (p *planner) salvage(file string) *Step {
 	old := p.input.Files[file]
-	blob, truncated := p.encodeReadablePart(file, old)
-	if blob == nil {
+	readable, truncated := p.encodeReadablePart(file, old)
+	if readable == nil {
 		return nil
 	}
-	if truncated && bytes.HasPrefix(blob, old) && endsInChecksum.Match(old) {
-		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", blob: blob}
+	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum.Match(old)
+	if lacksOnlyEndOfChecksum { // nothing is lost
+		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
 	// adaptToNode works on the planner's copy of the file, so the readable part stands in for it until salvage returns.
-	// The flag is set for any damage, since entries may be missing from that part.
-	p.input.Files[file], p.truncated = blob, true
-	defer func() { p.input.Files[file], p.truncated = old, false }()
-	s := &Step{blob: blob}
-	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty
-	// state, and would then give away the CPUs of the pods that are cut off.
-	truncatedCPUState := truncated && file == startup.CPUManagerState
-	if truncatedCPUState || p.isFaulty(file, blob) {
-		s = p.adaptToNode(file)
-		if s == nil {
+	p.input.Files[file], p.salvaging = readable, true
+	defer func() { p.input.Files[file], p.salvaging = old, false }()
+	step := &Step{newBytes: readable}
+	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty state, and would then
+	// give away the CPUs of the pods that are cut off.
+	isTruncatedCPUState := truncated && file == startup.CPUManagerState
+	if isTruncatedCPUState || p.isFaulty(file, readable) {
+		step = p.adaptToNode(file)
+		if step == nil {
 			return nil
 		}
 	}
-	s.Does = Salvage
-	s.lossUnknown = s.lossUnknown || !truncatedCPUState
-	if s.Basis == "" || s.lossUnknown {
-		s.Basis = "the file cannot be repaired without a loss"
+	step.Does = Salvage
+	// Only for a truncated CPU state has adaptToNode worked out from the node's other files which pods are missing.
+	if !isTruncatedCPUState {
+		step.lossUnknown = true
 	}
-	return s
+	if step.Basis == "" || step.lossUnknown {
+		step.Basis = "the file cannot be repaired without a loss"
+	}
+	return step
 }
 
-// encodeReadablePart returns a valid state file with what can still be read of the bytes old, or nil if nothing can.
-// From pasted text it takes the state file within, unless there are several different ones. truncated reports that old
-// did not decode until its open brackets were closed.
-func (p *planner) encodeReadablePart(file string, old []byte) (blob []byte, truncated bool) {
-	if t := paste.Find(old); t != nil && t.Ambiguous() {
-		return nil, false // keeping the first state would be a guess
-	} else if t != nil && t.Evident() {
-		old = t.Files[0]
+// encodeReadablePart returns a valid state file with what can still be read of the damaged bytes, or nil if nothing
+// can. truncated reports that the bytes did not decode as they are, so that their open brackets were closed for a
+// second attempt.
+func (p *planner) encodeReadablePart(file string, damaged []byte) (blob []byte, truncated bool) {
+	// Someone may have pasted the state file together with other text, such as a shell prompt.
+	if pasted := paste.Find(damaged); pasted != nil {
+		if pasted.Ambiguous() {
+			return nil, false // there are several states, and to keep the first would be a guess
+		}
+		if pasted.Evident() {
+			damaged = pasted.Files[0]
+		}
 	}
-	content := p.input.ContentOf(file, old)
+	content := p.input.ContentOf(file, damaged)
 	truncated = content == nil
 	if truncated {
-		content = p.input.ContentOf(file, jsonfault.CloseTruncated(old))
+		content = p.input.ContentOf(file, jsonfault.CloseTruncated(damaged))
 	}
 	if content == nil {
 		return nil, truncated

@@ -1,0 +1,110 @@
+package remedy
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// This file has the loop that tries the remedies on each state file, and decides which of their steps to keep.
+
+// planChanges applies the remedies to the planner's copy of each state file, and returns the changes by file name. A
+// change has no steps if its file stays as it is.
+func (p *planner) planChanges() map[string]*Change {
+	changes := map[string]*Change{}
+	for _, f := range startup.StateFiles {
+		// To change a file that the node deletes before the kubelet starts would have no effect.
+		if _, discarded := p.input.Discarded[f.Name]; !discarded {
+			changes[f.Name] = p.planChange(f.Name)
+		}
+	}
+	if p.mayAdapt {
+		p.assignWaiting(changes)
+		p.freeUnused(changes)
+	}
+	return changes
+}
+
+// planChange tries the remedies on one file, from the least to the most drastic, and applies those that help to the
+// planner's copy. The returned change has no steps if none helps.
+func (p *planner) planChange(file string) *Change {
+	old, exists := p.input.Files[file]
+	change := &Change{File: file, Old: old, Loses: []startup.Holder{}}
+	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
+	// Plan.Restored gets the readable part of a faulty file, unless a remedy below restores or rebuilds it.
+	if exists && p.restored != nil && p.isFaulty(file, old) {
+		if readable, _ := p.encodeReadablePart(file, old); readable != nil {
+			p.restored[file] = readable
+		}
+	}
+	p.tryWhileFaulty(change, p.restore, p.convert)
+	if p.mayAdapt {
+		p.acceptStep(change, p.rebuild(file)) // always tried, since a kubelet finds no fault with a file that lacks a pod
+		p.tryWhileFaulty(change, p.adaptToNode, p.salvage, p.replaceWithEmpty)
+	}
+	return change
+}
+
+// tryWhileFaulty tries the remedies in order on the file of a change, as long as that file exists and is faulty. Each
+// remedy proposes a step, or returns nil.
+func (p *planner) tryWhileFaulty(change *Change, remedies ...func(file string) *Step) {
+	for _, remedy := range remedies {
+		if current, exists := p.input.Files[change.File]; exists && p.isFaulty(change.File, current) {
+			p.acceptStep(change, remedy(change.File))
+		}
+	}
+}
+
+// acceptStep adds a proposed step to a change, and applies it to the planner's copy of the file. It ignores a step that
+// is nil, changes nothing, or leaves the file faulty.
+func (p *planner) acceptStep(change *Change, step *Step) {
+	file := change.File
+	if step == nil || bytes.Equal(step.newBytes, p.input.Files[file]) {
+		return
+	}
+	// A restored or rebuilt file may still be faulty, because a later step can adapt it to the machine.
+	undoesDamage := step.Does == Restore || step.Does == Rebuild
+	if p.isFaulty(file, step.newBytes) && !undoesDamage {
+		return
+	}
+	// Plans go to logs and the journal, so secrets in the values are masked.
+	step.Changes = secret.Changes(p.diffContents(file, p.input.Files[file], step.newBytes))
+	if step.Undone != nil {
+		step.Undone = new(secret.Explanation(*step.Undone))
+	}
+	step.What = step.describe(file, p.input.Releases)
+	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
+		step.Basis = "no pod is running, so none is affected"
+	}
+	change.New = step.newBytes
+	change.Steps = append(change.Steps, *step)
+	change.Loses = append(change.Loses, step.losers...)
+	change.Unread = change.Unread || step.lossUnknown
+	p.input.Files[file] = step.newBytes
+	if p.restored != nil && undoesDamage {
+		p.restored[file] = step.newBytes
+	}
+}
+
+// isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. If nothing
+// of the node is known but this file, it reports whether the file has an error, or a selected release does not accept
+// it.
+func (p *planner) isFaulty(file string, blob []byte) bool {
+	if p.fileOnly {
+		verdict := p.verdictOf(file, blob)
+		hasError := slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
+		refused := slices.ContainsFunc(verdict.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
+		return hasError || (len(p.input.Releases) > 0 && refused)
+	}
+	files := maps.Clone(p.input.Files)
+	files[file] = blob
+	start, err := p.simulateWith(files)
+	if err != nil { // what cannot be simulated is not known to be good
+		return true
+	}
+	return slices.ContainsFunc(problemSteps(start), func(st startup.Step) bool { return isAboutFile(st, file) })
+}
