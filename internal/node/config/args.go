@@ -28,12 +28,11 @@ func SplitFlags(args []string) (flags []Flag) {
 		if !isFlag {
 			continue
 		}
-		name, value, joined := strings.Cut(word, "=")
+		name, value, hasOwnValue := strings.Cut(word, "=")
 		f := Flag{Name: strings.ReplaceAll(name, "_", "-"), Value: value, Start: i}
 		row := f.tableRow()
-		hasNext := !joined && i+1 < len(args)
 		isKnown := row.name != ""
-		mayTakeNext := hasNext && !row.valueIsOptional()
+		mayTakeNext := !hasOwnValue && !row.valueIsOptional() && i+1 < len(args)
 		if mayTakeNext && (isKnown || !strings.HasPrefix(args[i+1], "-")) {
 			i++
 			f.Value = args[i]
@@ -47,8 +46,7 @@ func SplitFlags(args []string) (flags []Flag) {
 // tableRow returns the flag's row in flagTable; zero if no release has the flag.
 func (f Flag) tableRow() row { return flagTable().find(f.Name) }
 
-// Upstream reports whether the flag exists in any known release of the upstream kubelet, as opposed to only in a
-// vendor's.
+// Upstream reports whether the flag exists in any known release of the upstream kubelet, as opposed to only in a vendor's.
 func (f Flag) Upstream() bool { return f.tableRow().name != "" }
 
 // Simulated reports whether the flag sets a field that ckpt simulates.

@@ -24,14 +24,15 @@ type change struct {
 // appended to the command line.
 //
 // VALUE is read as JSON or YAML only if it begins with a bracket, brace or quote, and null removes the field. Change
-// fails if none of the releases has NAME. Empty releases stand for all.
+// fails if none of the releases has NAME. If releases is empty, any known release will do.
 func (s *Source) Change(setting string, releases []string) error {
 	name, text, _ := strings.Cut(setting, "=")
 	if name == "" {
 		return errors.New("the field has no name")
 	}
 	known := knownSettings(releases)
-	if goType, exists := known[name]; exists && goType == "" { // a flag
+	goType, isKnown := known[name]
+	if isFlag := isKnown && goType == ""; isFlag { // only fields have a type
 		s.Line = s.Line.With("--" + setting)
 		return nil
 	}

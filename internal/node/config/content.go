@@ -67,8 +67,8 @@ func (f Flag) Content() Content {
 	return Settings
 }
 
-// IsTyped reports whether the flag takes a single value with a fixed syntax, such as a number, a boolean, an IP address or a
-// version, and whether its value has that syntax.
+// IsTyped reports whether the flag has a valid value of a fixed syntax, such as a number, a boolean, an IP address or a
+// version. It is false for a flag that takes free text, a list or a map.
 func (f Flag) IsTyped() bool {
 	row := f.tableRow()
 	isSingle := slices.Contains(scalarKinds, row.kind) || row.kind == "ip" || row.kind == "version"

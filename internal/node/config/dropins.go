@@ -152,7 +152,7 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 // jsonTree returns the configuration as generic JSON values. It starts from all the fields that were decoded, and replaces those
 // that Config also has as typed fields with their current values.
 func (c *Config) jsonTree() (tree map[string]any, err error) {
-	for _, part := range []any{c.fields, c} {
+	for _, part := range []any{c.fields, c} { // the second overrides the first
 		blob, err := json.Marshal(part)
 		if err == nil {
 			err = addMembers(&tree, blob)

@@ -139,8 +139,9 @@ func (l Line) pairsWithout(flag, key string) (pairs []string) {
 // Without returns the command line without arg. If arg names a flag, such as "--max-pods", or is the value of one, the
 // whole flag is removed with its value.
 func (l Line) Without(arg string) Line {
-	rest := l.withoutFlags(func(f Flag) bool { return f.IsNamed(arg) || slices.Contains(l.words[f.Start:f.End], arg) })
-	rest.words = slices.DeleteFunc(rest.words, func(word string) bool { return word == arg })
+	involvesArg := func(f Flag) bool { return f.IsNamed(arg) || slices.Contains(l.words[f.Start:f.End], arg) }
+	rest := l.withoutFlags(involvesArg)
+	rest.words = slices.DeleteFunc(rest.words, func(word string) bool { return word == arg }) // where it is no part of a flag
 	return rest
 }
 

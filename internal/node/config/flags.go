@@ -174,7 +174,8 @@ func SuggestFlag(release, name string) string {
 	return ""
 }
 
-// Misspells reports whether the line has an unknown flag that is probably meant as flag, such as "--max-pods".
+// Misspells reports whether the line has an unknown flag that is probably a misspelling of flag, which is a name such
+// as "--max-pods".
 func (l Line) Misspells(flag string) bool {
 	newest := NewestRelease()
 	return slices.ContainsFunc(l.Flags(), func(f Flag) bool { return SuggestFlag(newest, f.Name) == flag })

@@ -279,8 +279,9 @@ func (l *loader) checkGates(prefix string, configured map[string]bool) {
 	l.config.Refusals = append(l.config.Refusals, refusal)
 }
 
-// setDefaults fills in the defaults after a file was decoded, under the feature gates of both files and flags. In
-// releases that check the gates at this point, it also records a refusal for invalid ones.
+// setDefaults fills in the defaults after a file was decoded. Some defaults depend on the feature gates, so it combines
+// those of the files and the flags. In releases that check the gates at this point, it also records a refusal for
+// invalid ones.
 func (l *loader) setDefaults() {
 	gates := mergeMaps(l.flagGates, l.config.FeatureGates) // at this point the files win over the flag
 	for _, all := range []string{"AllAlpha", "AllBeta"} {  // for these two alone, the flag wins over the files

@@ -11,20 +11,20 @@ const escapedInQuotes = "\"\\$`"
 // SplitShellWords splits a line as a shell does: at white space, but not within quotes
 // or after a backslash. Nothing is expanded.
 func SplitShellWords(line string) ([]string, error) {
-	var all []string
+	var words []string
 	var word strings.Builder
-	inWord := false
-	quote := rune(0)
-	escaped := false
+	inWord := false  // a word has begun, although it may be empty, as in ""
+	quote := rune(0) // the quote that is open, or 0
+	escaped := false // the previous character is a backslash that escapes this one
 	for _, c := range line {
 		switch {
 		case escaped:
-			if quote == '"' && !strings.ContainsRune(escapedInQuotes, c) {
+			if quote == '"' && !strings.ContainsRune(escapedInQuotes, c) { // here the backslash stands for itself
 				word.WriteByte('\\')
 			}
 			word.WriteRune(c)
 			escaped = false
-		case c == '\\' && quote != '\'':
+		case c == '\\' && quote != '\'': // within single quotes, a backslash is an ordinary character
 			escaped, inWord = true, true
 		case quote != 0 && c == quote:
 			quote = 0
@@ -34,7 +34,7 @@ func SplitShellWords(line string) ([]string, error) {
 			quote, inWord = c, true
 		case strings.ContainsRune(" \t\r\n", c):
 			if inWord {
-				all = append(all, word.String())
+				words = append(words, word.String())
 				word.Reset()
 				inWord = false
 			}
@@ -50,7 +50,7 @@ func SplitShellWords(line string) ([]string, error) {
 		return nil, errors.New("the line ends with a backslash")
 	}
 	if inWord {
-		all = append(all, word.String())
+		words = append(words, word.String())
 	}
-	return all, nil
+	return words, nil
 }

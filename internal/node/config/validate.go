@@ -158,7 +158,8 @@ func (e *Effective) setting(field string) setting { return setting{Effective: e}
 
 // lookUp returns the value of a field such as "logging.format"; nil if it is not set.
 func (c *Config) lookUp(field string) any {
-	switch field { // these may be set in a Config that was not decoded from a document
+	// A Config that was built in code has no decoded fields. So for these, use the typed fields of the struct.
+	switch field {
 	case "maxPods":
 		return c.PodLimit()
 	case "podsPerCore":

@@ -122,7 +122,8 @@ func (inf *Inferred) addAmbiguity(pod, container, why string) {
 func (o *Observed) InCPUState(st *kubelet.CPUState, inferred Assignment) bool {
 	_, listed := st.Entries[inferred.Pod][inferred.Container]
 	if listed && inferred.Runs && o.OverridesFiles() {
-		return Recorded{CPU: st}.exclusiveCPUs(inferred.Pod, inferred.Container).Equals(inferred.CPUs)
+		inFile := Recorded{CPU: st}.exclusiveCPUs(inferred.Pod, inferred.Container)
+		return inFile.Equals(inferred.CPUs)
 	}
 	return listed
 }

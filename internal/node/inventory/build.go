@@ -210,9 +210,10 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 		c.Role = spec.Role
 	}
 	if p.Observed != nil {
-		if i := slices.IndexFunc(p.Observed.Containers, func(o running.Container) bool { return o.Name == name }); i >= 0 {
+		hasName := func(observed running.Container) bool { return observed.Name == name }
+		if i := slices.IndexFunc(p.Observed.Containers, hasName); i >= 0 {
 			c.Observed = p.Observed.Containers[i]
-			c.Starts = max(1, c.Observed.Starts)
+			c.Starts = max(1, c.Observed.Starts) // the runtime knows it, so it has started at least once
 		}
 	}
 	if spec != nil && spec.Restarts > 0 {
@@ -222,7 +223,7 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	allocated, isAllocated := p.Allocated.ContainerResources[name]
 	actuated, isActuated := p.Actuated.ContainerResources[name]
 	switch {
-	case isAllocated && p.ManifestState() != Edited:
+	case isAllocated && p.ManifestState() != Edited: // after an edit, the kubelet admits what the manifest says now
 		c.Resources = &allocated
 	case spec != nil:
 		c.Resources = &spec.Resources

@@ -54,6 +54,7 @@ func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []strin
 	var ended, missing []string
 	for _, spec := range listed {
 		inList[spec.UID] = true
+		// A terminating pod is expected to end, and a mirror pod can outlast its static pod.
 		if node.hasEndedSince(spec) && !spec.Terminating && !spec.Static {
 			ended = append(ended, spec.UID)
 		}

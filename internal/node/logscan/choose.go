@@ -108,4 +108,5 @@ func (r *record) isUsedAsStatus(m match) bool {
 
 var notLetters = regexp.MustCompile(`[^A-Za-z]+`)
 
+// onlyLetters returns the ASCII letters of text, in their original case.
 func onlyLetters(text string) string { return notLetters.ReplaceAllString(text, "") }

@@ -252,34 +252,45 @@ func mayBeResize(values message.Values) bool {
 // fatalText finds a fatal error after klog's header, and before a stack, the usage or the other fields of an export.
 var fatalText = regexp.MustCompile(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
 
-// addFailure records a finding if r, which has no known message, still shows that the kubelet has failed: as a notice of its exit,
-// as a failed systemd unit, or as a fatal error. who is the program that wrote r, and isFatal is set if r is the error with which
-// that program ended.
+// addFailure records a finding if r, which has no known message, still shows that the kubelet has failed. who is the
+// program that wrote r, and isFatal is set if that program ended with it.
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
-	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, Unattributed: who != kubelet, isVague: true}
+	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, isVague: true}
+	mayBeSupervisor := who != kubectl // such as systemd
 	switch {
-	case who != kubectl && r.hasWords("kubelet") && exitNotice.Match(r.text): // a supervisor saw the kubelet exit
+	case mayBeSupervisor && r.saysKubeletExited():
 		f.Quote = shorten(string(exitNotice.Find(r.text)), maxQuote)
-		f.Unattributed = false
 		if !r.hasWords("failedatstep") { // only systemd's "Failed at step" gives a reason
 			f.Entry = &message.NoReason
 		}
-	case who != kubectl && r.hasWords("kubeletservice") && r.unitFailure() != "": // systemd says that the unit has failed
+	case mayBeSupervisor && r.saysUnitFailed():
 		f.Entry = &message.NoReason
 		f.Quote = r.unitFailure()
-		f.Unattributed = false
 		f.isSummary = true
 		s.IsLog = true
-	case isFatal && who != otherProgram:
-		groups := fatalText.FindStringSubmatch(string(r.text))
-		afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
-		f.Quote = shorten(afterKlogHeader+withoutHeader, maxQuote)
+	case isFatal && who != otherProgram: // the fatal error of a program that is, or may be, the kubelet
+		f.Quote = shorten(r.fatalError(), maxQuote)
+		f.Unattributed = who != kubelet
 		f.Cut = r.isTruncated && !r.hasWords("goroutine") // a stack trace has "..." for arguments, which is not a cut
 	default:
 		return
 	}
 	f.Newest = r.place()
-	s.addFinding(f, "")
+	const noPod = ""
+	s.addFinding(f, noPod)
+}
+
+// saysKubeletExited reports whether the record is a notice from systemd or another supervisor that the kubelet has ended.
+func (r *record) saysKubeletExited() bool { return r.hasWords("kubelet") && exitNotice.Match(r.text) }
+
+// saysUnitFailed reports whether systemd says in the record that the kubelet's unit has failed or waits to be restarted.
+func (r *record) saysUnitFailed() bool { return r.hasWords("kubeletservice") && r.unitFailure() != "" }
+
+// fatalError returns the text of a record that is a fatal error, without klog's header before it or a stack trace after it.
+func (r *record) fatalError() string {
+	groups := fatalText.FindStringSubmatch(string(r.text))
+	afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
+	return afterKlogHeader + withoutHeader
 }
 
 // addFinding records seen, one occurrence of a message. pod is the pod that it is about, or "". Occurrences with the

@@ -99,13 +99,14 @@ const day = 24 * time.Hour
 
 // parseAge reads an age as kubectl prints it, such as 2d3h.
 func parseAge(text string) time.Duration {
-	count, rest, hasDays := strings.Cut(text, "d")
-	if !hasDays {
-		count, rest = "", text
+	// time.ParseDuration has no unit for days.
+	days := 0
+	if number, rest, hasDays := strings.Cut(text, "d"); hasDays {
+		days, _ = strconv.Atoi(number)
+		text = rest
 	}
-	days, _ := strconv.Atoi(count)
-	age, _ := time.ParseDuration(rest)
-	return time.Duration(days)*day + age
+	withinDay, _ := time.ParseDuration(text) // 0 if nothing is left
+	return time.Duration(days)*day + withinDay
 }
 
 // since returns how much later p is in time than other, and whether that is known. Times without a year can be compared
@@ -125,7 +126,8 @@ func (p Place) since(other Place) (elapsed time.Duration, known bool) {
 	return elapsed, elapsed.Abs() <= 31*day
 }
 
-// isAfter reports whether the log proves that p came after other, on the same host.
+// isAfter reports whether the log proves that p came after other. Both must have a time, and be from the same host or
+// source, since the clocks of two hosts may differ.
 func (p Place) isAfter(other Place) bool {
 	elapsed, known := p.since(other)
 	return known && elapsed > 0 && p.origin == other.origin

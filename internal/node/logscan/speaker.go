@@ -51,11 +51,11 @@ var (
 // unitFailure returns the words with which systemd says that the kubelet's unit has failed or waits to be restarted. It
 // returns "" if the record has none.
 func (r *record) unitFailure() string {
-	state := firstGroup(unitState, r.text)
+	state := firstGroup(unitState, r.text) // as systemctl status prints it
 	if strings.HasPrefix(state, "Active: failed") || strings.HasPrefix(state, "Active: activating (auto-restart") {
 		return state
 	}
-	return string(failedResult.Find(r.text))
+	return string(failedResult.Find(r.text)) // as the journal has it
 }
 
 // process returns the host and the program that the record's prefix names. Each is "" if the prefix does not name it.

@@ -53,7 +53,8 @@ func Adopt(in startup.Input, file string) (a Adoption, err error) {
 	if err != nil {
 		return a, err
 	}
-	if refusal := (&planner{input: in}).adopt(&a); refusal != nil {
+	p := planner{input: in}
+	if refusal := p.adopt(&a); refusal != nil {
 		a.Refusal = refusal.Error()
 	}
 	return a, nil

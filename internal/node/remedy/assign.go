@@ -66,9 +66,9 @@ func filesAsWritten(files startup.Files, changes map[string]*Change) startup.Fil
 // made.
 func (s Step) keepsContent() bool { return s.Does == Restore || s.Does == Convert }
 
-// keepReadableEntries recovers the memory entries of containers that do not run from the damaged file's bytes. It
-// returns st with each entry added that is still readable, matches its container's requests and fits the machine, and
-// the evidence for those entries.
+// keepReadableEntries recovers the memory entries of waiting containers from the bytes of a damaged file. It returns st
+// with those entries added, and the evidence for them. An entry is recovered only if it matches its container's
+// requests and fits the machine.
 func (p *planner) keepReadableEntries(st *kubelet.MemoryState, damaged []byte) (*kubelet.MemoryState, []Evidence) {
 	blob, truncated := p.encodeReadablePart(startup.MemoryManagerState, damaged)
 	readable, _ := p.input.ContentOf(startup.MemoryManagerState, blob).(*kubelet.MemoryState)

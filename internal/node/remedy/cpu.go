@@ -73,7 +73,8 @@ func (p *planner) adaptCPUs(full, loaded *kubelet.CPUState, strictReservation bo
 	case !unlisted.IsEmpty():
 		// A file does not list strictly reserved CPUs, so these may be the previous reservation.
 		reservationMoved := strictReservation && reserved.IsSubsetOf(oldShared) && unlisted.Size() <= reserved.Size()
-		step.Basis, step.losers, step.lossUnknown = p.assessUnlistedCPUs(loaded, unlisted, listed, reservationMoved)
+		risk := p.assessUnlistedCPUs(loaded, unlisted, listed, reservationMoved)
+		step.Basis, step.losers, step.lossUnknown = risk.basis, risk.losers, risk.lossUnknown
 	}
 	return p.propose(step, &adapted)
 }
@@ -114,39 +115,42 @@ func (p *planner) explainLostCPUs(losers []startup.Holder) string {
 	return "the file cannot be repaired without a loss"
 }
 
+// A cpuRisk says who may lose CPUs that a step adds to the shared pool.
+type cpuRisk struct {
+	basis       string           // the reasoning that the plan prints
+	losers      []startup.Holder // the pods that may have the CPUs
+	lossUnknown bool             // pods that cannot be named may have them
+}
+
 // assessUnlistedCPUs judges whether it is safe to add the CPUs in unlisted to the shared pool. The CPU state st does
 // not mention them, so they may be new, or belong to a pod whose entry is missing. listed are the CPUs that st does
 // mention. reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
-//
-// basis is the reasoning that the plan prints, losers are the pods that may lose the CPUs, and lossUnknown is set if
-// pods that cannot be named may lose them. It asks the node's other files first, then backups, and last compares the
-// IDs of the CPUs.
-func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) (
-	basis string, losers []startup.Holder, lossUnknown bool,
-) {
+func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) cpuRisk {
+	// The best evidence is whether the node's other files name pods that st lacks.
 	missingPods := p.input.UnlistedPods(st)
 	switch {
 	case missingPods.Unread:
-		return "other files of the node cannot be read, so a pod may have these CPUs", nil, true
+		return cpuRisk{basis: "other files of the node cannot be read, so a pod may have these CPUs", lossUnknown: true}
 	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
-		return "the kubelet was probably killed while it was releasing these CPUs", nil, false
+		return cpuRisk{basis: "the kubelet was probably killed while it was releasing these CPUs"}
 	case len(missingPods.Pods) > 0:
-		return "the node has traces of pods that may have these CPUs", asHolders(missingPods), false
-	case missingPods.All:
-		return "every pod on the node is accounted for, and no pod has these CPUs", nil, false
+		return cpuRisk{basis: "the node has traces of pods that may have these CPUs", losers: asHolders(missingPods)}
+	case missingPods.All: // the other files name every pod, and none is missing
+		return cpuRisk{basis: "every pod on the node is accounted for, and no pod has these CPUs"}
 	case p.salvaging: // the unreadable part of the file may have assigned them
-		return "", nil, true // salvage supplies the basis
+		return cpuRisk{lossUnknown: true} // salvage supplies the basis
 	}
-	losers = p.holdersInBackups(unlisted)
-	switch {
-	case losers != nil:
-		return "a backup shows that pods had these CPUs", losers, false
-	case reservationMoved:
-		return "these CPUs were probably reserved before", nil, false
-	case listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List()):
-		return "the CPUs are not new, and a pod may have them", nil, true
+	if holders := p.holdersInBackups(unlisted); holders != nil {
+		return cpuRisk{basis: "a backup shows that pods had these CPUs", losers: holders}
 	}
-	return "the CPUs are probably new, since their numbers are higher than any in the file", nil, false
+	if reservationMoved {
+		return cpuRisk{basis: "these CPUs were probably reserved before"}
+	}
+	someHaveLowerIDs := listed.IsEmpty() || slices.Min(unlisted.List()) < slices.Max(listed.List())
+	if someHaveLowerIDs {
+		return cpuRisk{basis: "the CPUs are not new, and a pod may have them", lossUnknown: true}
+	}
+	return cpuRisk{basis: "the CPUs are probably new, since their numbers are higher than any in the file"}
 }
 
 // holdersInBackups returns the pods that have any of the CPUs in a backup of cpu_manager_state.
@@ -155,8 +159,9 @@ func (p *planner) holdersInBackups(cpus cpuset.CPUSet) (holders []startup.Holder
 		if !strings.HasPrefix(name, startup.CPUManagerState+".") {
 			continue
 		}
-		old := startup.Input{Files: startup.Files{startup.CPUManagerState: blob}}
-		held, _ := old.Holders(startup.CPUManagerState)
+		// Read the backup as if it were the state file of a node.
+		backup := startup.Input{Files: startup.Files{startup.CPUManagerState: blob}}
+		held, _ := backup.Holders(startup.CPUManagerState)
 		for _, h := range held {
 			if !cpulist.Set(h.CPUs).Intersection(cpus).IsEmpty() {
 				holders = append(holders, h)

@@ -108,7 +108,8 @@ func onlyIn(a, b map[string]*inventory.Pod) []string {
 	return slices.DeleteFunc(sorted.Keys(a), func(uid string) bool { return b[uid] != nil })
 }
 
-// WithoutCPUsOf returns st with the CPUs of the selected pods back in the shared pool, and the pods that had some.
+// WithoutCPUsOf returns a copy of st without the entries of the pods for which selects is true, and with their CPUs
+// back in the shared pool. It also returns the UIDs of the pods whose entries it dropped.
 func WithoutCPUsOf(st kubelet.CPUState, selects func(uid string) bool) (*kubelet.CPUState, []string) {
 	holders := selectHolders(st.Entries, st.PodEntries, selects)
 	shared := cpulist.Set(st.DefaultCPUSet)
@@ -139,7 +140,8 @@ func (p *planner) withoutMemoryOf(old *kubelet.MemoryState, selects func(uid str
 	return rebuilt, holders
 }
 
-// selectHolders returns the sorted UIDs of the selected pods that have an entry in either map.
+// selectHolders returns the sorted UIDs of the pods that have an entry in a state file, and for which selects is true.
+// ofContainers and ofPods are the file's container-level and pod-level entries, by UID.
 func selectHolders[C, P any](ofContainers map[string]C, ofPods map[string]P, selects func(uid string) bool) []string {
 	uids := append(sorted.Keys(ofContainers), sorted.Keys(ofPods)...)
 	return slices.DeleteFunc(sorted.Unique(uids), func(uid string) bool { return !selects(uid) })

@@ -65,8 +65,9 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 	}
 }
 
-// computeRestarts narrows the loss of entries in actuated_pods_state down to the pods that restart a container because
-// of it. The kubelet resizes the containers of other pods to the size that they already have, which changes nothing.
+// computeRestarts corrects the list of pods that lose something by c, a change of actuated_pods_state. A kubelet
+// resizes each container whose entry is lost to the size that it already has. That harms only the pods whose resize
+// policy restarts the container, so only those stay in c.Loses.
 func (p *planner) computeRestarts(c *Change) {
 	if !c.Lossy() || !p.input.Running.HasRunningPods() {
 		return
@@ -76,7 +77,8 @@ func (p *planner) computeRestarts(c *Change) {
 		return
 	}
 	restarts := admission.New(&p.input, &start).FindRestarts()
-	c.Loses, c.Unread = []startup.Holder{}, false
+	c.Loses, c.Unread = []startup.Holder{}, false // the simulation names all losers, so none is unknown
+	// A pod whose resize policy is not known may restart a container too.
 	for _, uid := range slices.Concat(restarts.Resized, restarts.PolicyUnknown) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: uid})
 	}

@@ -90,15 +90,11 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	}
 }
 
-// isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. If nothing
-// of the node is known but this file, it reports whether the file has an error, or a selected release does not accept
-// it.
+// isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. It
+// simulates a start with that content, unless nothing of the node is known but this file.
 func (p *planner) isFaulty(file string, blob []byte) bool {
 	if p.fileOnly {
-		verdict := p.verdictOf(file, blob)
-		hasError := slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
-		refused := slices.ContainsFunc(verdict.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
-		return hasError || (len(p.input.Releases) > 0 && refused)
+		return p.isFaultyByItself(file, blob)
 	}
 	files := maps.Clone(p.input.Files)
 	files[file] = blob
@@ -106,5 +102,15 @@ func (p *planner) isFaulty(file string, blob []byte) bool {
 	if err != nil { // what cannot be simulated is not known to be good
 		return true
 	}
-	return slices.ContainsFunc(problemSteps(start), func(st startup.Step) bool { return isAboutFile(st, file) })
+	return slices.ContainsFunc(problemSteps(start), func(step startup.Step) bool { return isAboutFile(step, file) })
+}
+
+// isFaultyByItself reports whether a state file with the content blob has an error that shows without its node, or is
+// not accepted by a selected release.
+func (p *planner) isFaultyByItself(file string, blob []byte) bool {
+	verdict := p.verdictOf(file, blob)
+	hasError := slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
+	isRefused := slices.ContainsFunc(verdict.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
+	hasSelectedRelease := len(p.input.Releases) > 0
+	return hasError || (hasSelectedRelease && isRefused)
 }

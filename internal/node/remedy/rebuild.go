@@ -38,11 +38,17 @@ func (p *planner) rebuild(file string) *Step {
 	return nil
 }
 
-// cpuStateMayLackPods reports whether pods may be missing in cpu_manager_state: it is not intact, pods run while
-// the kubelet is down, or other files name pods that it does not.
+// cpuStateMayLackPods reports whether cpu_manager_state may lack pods that have exclusive CPUs.
 func (p *planner) cpuStateMayLackPods() bool {
 	st := p.input.IntactCPUState()
-	return st == nil || p.input.Running.OverridesFiles() || len(p.input.UnlistedPods(st).Pods) > 0
+	if st == nil { // it is missing or damaged
+		return true
+	}
+	if p.input.Running.OverridesFiles() { // pods run while the kubelet is down, so their cgroups are the better evidence
+		return true
+	}
+	namedOnlyByOtherFiles := p.input.UnlistedPods(st).Pods
+	return len(namedOnlyByOtherFiles) > 0
 }
 
 // rebuildCPUs proposes a cpu_manager_state that gives each container the CPUs it really has. Old entries are kept where
@@ -169,23 +175,17 @@ func (p *planner) rebuildMemory() *Step {
 	if intact && old.PolicyName == config.MemoryPolicyStatic {
 		st = *old
 	}
-	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
+	// Set the old entries of stopped pods aside, so that running containers get their room first.
 	oldEntries := st.Entries
-	var stoppedPods []string
-	st.Entries, stoppedPods = p.splitMemoryEntries(oldEntries)
+	ofRunningPods, stoppedPods := p.splitMemoryEntries(oldEntries)
+	st.Entries = ofRunningPods
+	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	isNeeded := false
 	for _, a := range inferred.Assignments { // running containers come first
-		hasEntry := st.Entries[a.Pod][a.Container] != nil
-		if a.Memory == nil || hasEntry {
-			continue
+		if p.addInferredMemory(&st, a) {
+			step.Evidence = append(step.Evidence, Evidence{a.Pod, a.Container, a.Source})
+			isNeeded = isNeeded || requiresRebuild(a, intact)
 		}
-		if a.Runs { // a running container has its memory already, so it gets an entry without a check for room
-			setEntry(st.Entries, a.Pod, a.Container, a.Memory)
-		} else if !p.addEntryIfItFits(&st, a.Pod, a.Container, a.Memory) {
-			continue
-		}
-		step.Evidence = append(step.Evidence, Evidence{a.Pod, a.Container, a.Source})
-		isNeeded = isNeeded || requiresRebuild(a, intact)
 	}
 	p.addOldEntriesThatFit(&st, oldEntries, stoppedPods)
 	rebuilt, placeholders := p.completeMemoryState(&st)
@@ -195,6 +195,20 @@ func (p *planner) rebuildMemory() *Step {
 	}
 	step.Evidence = append(step.Evidence, placeholders...)
 	return p.proposeWithEvidence(step, rebuilt)
+}
+
+// addInferredMemory gives a container that has no entry in st the memory of a, its inferred assignment, and reports
+// whether it did. A container that does not run gets the entry only if the machine has room.
+func (p *planner) addInferredMemory(st *kubelet.MemoryState, a holdings.Assignment) (added bool) {
+	hasEntry := st.Entries[a.Pod][a.Container] != nil
+	if a.Memory == nil || hasEntry {
+		return false
+	}
+	if !a.Runs {
+		return p.addEntryIfItFits(st, a.Pod, a.Container, a.Memory)
+	}
+	setEntry(st.Entries, a.Pod, a.Container, a.Memory)
+	return true
 }
 
 // addOldEntriesThatFit copies the old entries of the given pods into st, for each container that has no entry there
@@ -231,7 +245,7 @@ func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (running kubel
 // addEntryIfItFits adds an entry for a container to st, unless the machine has no room for it beside the other entries.
 func (p *planner) addEntryIfItFits(st *kubelet.MemoryState, pod, container string, blocks []kubelet.Block) (added bool) {
 	setEntry(st.Entries, pod, container, blocks)
-	if _, err := startup.RebuildMemoryState(p.input, st); err == nil {
+	if _, err := startup.RebuildMemoryState(p.input, st); err == nil { // it fails if the entries do not fit
 		return true
 	}
 	delete(st.Entries[pod], container)

@@ -344,7 +344,7 @@ func (p *planner) propose(s *Step, content any) *Step {
 	return s
 }
 
-// verdictOf returns the verdict of the selected release on a file with these bytes.
+// verdictOf returns what the selected release does with a state file that has these bytes, under the node's feature gates.
 func (p *planner) verdictOf(file string, blob []byte) kubelet.Verdict {
 	return p.input.Judge(file, blob, p.formatGates())
 }
