@@ -8,17 +8,18 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// isPlain reports whether text is a whole number of up to 15 digits, with an optional common suffix such as "Mi". Other
+// isSimpleQuantity reports whether text is a whole number of up to 15 digits, with an optional common suffix such as "Mi". Other
 // valid quantities exist, but the fast checksum scanner leaves them to the JSON decoder.
-func isPlain(text []byte) bool {
-	i := 0
-	for i < len(text) && text[i]-'0' < 10 {
-		i++
+func isSimpleQuantity(text []byte) bool {
+	const maxDigits = 15
+	digits := 0
+	for digits < len(text) && '0' <= text[digits] && text[digits] <= '9' {
+		digits++
 	}
-	if i == 0 || i > 15 {
+	if digits == 0 || digits > maxDigits {
 		return false
 	}
-	switch string(text[i:]) {
+	switch suffix := text[digits:]; string(suffix) {
 	case "", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei":
 		return true
 	}
@@ -28,7 +29,7 @@ func isPlain(text []byte) bool {
 // dumpQuantity parses text as a quantity, and appends it to dst as it is printed in the text that a checksum covers. It
 // returns false unless text is a whole number with a common suffix or none.
 func dumpQuantity(dst, text []byte) ([]byte, bool) {
-	if !isPlain(text) {
+	if !isSimpleQuantity(text) {
 		return dst, false
 	}
 	q, err := quantity.ParseHashed(string(text))
@@ -37,11 +38,12 @@ func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	}
 	start := len(dst)
 	dst, err = checksum.AppendDump(dst, q, quantity.PrintedNames())
-	// As an element of a map it stands without its type.
-	return append(dst[:start], dst[start+len("(resource.Quantity)"):]...), err == nil
+	// The quantity is a value in a map, where the kubelet prints it without its type.
+	withoutType := dst[start+len("(resource.Quantity)"):]
+	return append(dst[:start], withoutType...), err == nil
 }
 
-// isBase64 reports whether text is whole groups of base64.
+// isBase64 reports whether text is valid, padded base64 without line breaks.
 func isBase64(text []byte) bool {
 	_, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	return err == nil && bytes.IndexByte(text, '\n') < 0

@@ -7,8 +7,8 @@ import (
 	"gopkg.in/inf.v0"
 )
 
-// divideByUnit divides a decimal number by 1000, or by 1024 if binary, and writes the
-// result without an exponent or needless zeros.
+// divideByUnit divides a decimal number by 1000, or by 1024 if binary is set. It writes the exact result without an
+// exponent or needless zeros. It returns false if number is invalid or has an extreme exponent.
 func divideByUnit(number string, binary bool) (string, bool) {
 	mantissa, power, scientific := strings.Cut(strings.ToLower(number), "e")
 	n, ok := new(inf.Dec).SetString(mantissa)
@@ -16,9 +16,9 @@ func divideByUnit(number string, binary bool) (string, bool) {
 		return "", false
 	}
 	if scientific {
-		const most = 1000
+		const maxExponent = 1000
 		exponent, err := strconv.Atoi(power)
-		if err != nil || exponent < -most || exponent > most {
+		if err != nil || exponent < -maxExponent || exponent > maxExponent {
 			return "", false
 		}
 		n.SetScale(n.Scale() - inf.Scale(exponent))
@@ -27,6 +27,11 @@ func divideByUnit(number string, binary bool) (string, bool) {
 	if binary {
 		unit = inf.NewDec(1024, 0)
 	}
-	whole, fraction, _ := strings.Cut(new(inf.Dec).QuoExact(n, unit).String(), ".")
-	return strings.TrimSuffix(whole+"."+strings.TrimRight(fraction, "0"), "."), true
+	quotient := new(inf.Dec).QuoExact(n, unit)
+	whole, fraction, _ := strings.Cut(quotient.String(), ".")
+	fraction = strings.TrimRight(fraction, "0")
+	if fraction == "" {
+		return whole, true
+	}
+	return whole + "." + fraction, true
 }

@@ -22,7 +22,7 @@ import (
 // Kind is the kind of file.
 type Kind struct{ format.Common[State] }
 
-// Name implements [format.Kind].
+// Name returns the name of this kind of file, which is the first part of its format IDs.
 func (Kind) Name() string { return "allocated" }
 
 // Files lists one file for kubelets up to 1.32, and two for later ones: the resources that were allocated, and
@@ -82,8 +82,8 @@ var types = &format.Types{
 		checksum.Name[v4Data]("state.CheckpointData"),
 	),
 	Leaves: map[reflect.Type]fastsum.Leaf{
-		reflect.TypeFor[quantity.Quantity](): {Valid: isPlain, Few: true},
-		reflect.TypeFor[quantity.Hashed]():   {Valid: isPlain, Dump: dumpQuantity, Few: true},
+		reflect.TypeFor[quantity.Quantity](): {Valid: isSimpleQuantity, Few: true},
+		reflect.TypeFor[quantity.Hashed]():   {Valid: isSimpleQuantity, Dump: dumpQuantity, Few: true},
 		reflect.TypeFor[[]byte]():            {Valid: isBase64},
 	},
 }
@@ -97,41 +97,47 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete %s checkpoint file %q before restarting Kubelet", err, what, path)
 }
 
-// Restore drops the fields that kubelet k does not know, and replaces nil maps by empty ones where the kubelet's cache
-// does. A list of whole pods that does not decode (s.broken) is an error only from 1.38 on, because older kubelets do
-// not read it.
+// Restore returns the state that kubelet k has after reading s. It drops the fields that k does not know, and replaces nil
+// maps by empty ones where the kubelet does.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
-	if s.broken != nil && k.Release >= 38 {
-		return nil, s.broken
+	// From 1.38 on, kubelets store whole pods in protobuf. Older ones read only the resources that are stored beside them.
+	readsWholePods := k.Release >= 38
+	if readsWholePods && s.broken != nil {
+		return nil, s.broken // the list of whole pods does not decode
 	}
 	held := *s
-	held.whole = k.Release >= 38 // these kubelets store whole pods, not only their resources
+	held.whole = readsWholePods
 	switch {
 	case k.Release < 32:
 		held.Lists = withoutNils(s.Lists)
 	case k.Release < 33:
 		held.Containers = withoutNils(s.Containers)
 	}
-	if s.whole && held.whole { // it reads nothing but the list of whole pods
+	if hasWholePods := s.whole; hasWholePods && readsWholePods { // the kubelet ignores a pod that is not in that list
 		held.Pods = maps.Clone(s.Pods)
 		maps.DeleteFunc(held.Pods, func(_ string, p Pod) bool { return p.object == nil })
 	}
-	held.Pods = mapPods(held.Pods, func(p Pod) (Pod, bool) {
-		known := Pod{ContainerResources: collections.EmptyIfNil(p.ContainerResources)}
-		if k.Release >= 35 {
-			known.PodLevelResources = p.PodLevelResources
-		}
-		if k.Release >= 37 {
-			known.EmptyDirVolumeLimits = p.EmptyDirVolumeLimits
-		}
-		if k.Release >= 38 {
-			known.object = p.object
-		}
-		same := p.ContainerResources != nil && known.PodLevelResources == p.PodLevelResources &&
-			len(known.EmptyDirVolumeLimits) == len(p.EmptyDirVolumeLimits) && known.object == p.object
-		return known, !same
-	})
+	held.Pods = mapPods(held.Pods, func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
 	return &held, nil
+}
+
+// asKnownTo returns p without the fields that kubelet k does not know, and with an empty map of containers in place of a
+// nil one. differs reports whether that changed anything.
+func (p Pod) asKnownTo(k release.Kubelet) (known Pod, differs bool) {
+	known.ContainerResources = collections.EmptyIfNil(p.ContainerResources)
+	if k.Release >= 35 {
+		known.PodLevelResources = p.PodLevelResources
+	}
+	if k.Release >= 37 {
+		known.EmptyDirVolumeLimits = p.EmptyDirVolumeLimits
+	}
+	if k.Release >= 38 {
+		known.object = p.object
+	}
+	keepsAllFields := known.PodLevelResources == p.PodLevelResources &&
+		len(known.EmptyDirVolumeLimits) == len(p.EmptyDirVolumeLimits) &&
+		known.object == p.object
+	return known, !keepsAllFields || p.ContainerResources == nil
 }
 
 // withoutNils returns pods with each nil map replaced by an empty one. It does not modify pods.
@@ -224,16 +230,17 @@ func (Kind) Example(k release.Kubelet) *State {
 // Convert converts between v2, which records only containers, and v3 and v4, which also record pod-level
 // resources. v1 records no limits, so only an empty state can be converted from or to it.
 func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
+	targetHasPods := to.Name == "v3" || to.Name == "v4"
 	switch {
 	case from.Name == to.Name:
 		return s, nil
-	case len(s.Pods) > 0 && (to.Name == "v3" || to.Name == "v4"):
+	case len(s.Pods) > 0 && targetHasPods:
 		return &State{Pods: s.Pods}, nil
-	case from.Name == "v2" && (to.Name == "v3" || to.Name == "v4"):
+	case from.Name == "v2" && targetHasPods:
 		return &State{Pods: collections.MapValues(s.Containers, podWithContainers)}, nil
 	case len(s.Pods) > 0 && to.Name == "v2":
 		return &State{Containers: collections.MapValues(s.Pods, containerResources)}, nil
-	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0:
+	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0: // one of the versions is v1
 		return nil, fmt.Errorf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)
 	}
 	return &State{}, nil
@@ -245,19 +252,22 @@ func podWithContainers(containers map[string]Requirements) Pod {
 
 func containerResources(p Pod) map[string]Requirements { return p.ContainerResources }
 
+// containerRequests returns the requests of each container of p, by container name.
 func containerRequests(p Pod) map[string]List {
 	return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 }
 
-// Approximate carries the requests of containers from or to v1, which has no limits. gaps reports the missing limits
-// if it converts from v1. It returns nil unless exactly one of the versions is v1.
+// Approximate converts s from or to v1, which records the requests of containers but not their limits. If it converts
+// from v1, gaps reports the missing limits. It returns nil unless exactly one of the versions is v1.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
-	switch {
-	case (from == versionV1) == (to == versionV1):
+	fromV1, toV1 := from == versionV1, to == versionV1
+	if fromV1 == toV1 {
 		return nil, nil
-	case to == versionV1:
+	}
+	if toV1 {
 		return &State{Lists: collections.MapValues(s.ByPod(), containerRequests)}, nil
-	case len(s.Lists) > 0:
+	}
+	if len(s.Lists) > 0 {
 		gaps = []format.Loss{{Path: "limits", Reason: "allocated/v1 records the requests of containers but not their limits; " +
 			"a kubelet that reads allocated/" + to.Name + " takes both from the file"}}
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// podOf extracts from a whole pod of v4 the resources that older kubelets read. It follows the kubelet's
-// podListToV1Entries.
-func podOf(object *kubepod.Object) Pod {
+// resourcesOf extracts from a whole pod, as kubelet 1.38 stores it, the resources that older kubelets read. The result also
+// keeps the whole pod. It follows the kubelet's podListToV1Entries.
+func resourcesOf(object *kubepod.Object) Pod {
 	p := Pod{ContainerResources: map[string]Requirements{}, object: object}
 	spec := object.Object("Spec")
 	for _, c := range containersOf(spec) {
@@ -36,6 +36,7 @@ func podOf(object *kubepod.Object) Pod {
 	return p
 }
 
+// containersOf returns the init containers, the regular containers and the ephemeral containers of a pod's spec.
 func containersOf(spec *kubepod.Object) []*kubepod.Object {
 	all := slices.Concat(spec.List("InitContainers"), spec.List("Containers"))
 	for _, c := range spec.List("EphemeralContainers") {
@@ -46,6 +47,7 @@ func containersOf(spec *kubepod.Object) []*kubepod.Object {
 
 const inMemory = "Memory"
 
+// requirementsOf converts r, a decoded ResourceRequirements message. A nil r gives empty requirements.
 func requirementsOf(r *kubepod.Object) (all Requirements) {
 	all.Limits, all.Requests = r.Amounts("Limits"), r.Amounts("Requests")
 	for _, c := range r.List("Claims") {
@@ -83,6 +85,7 @@ func (p Pod) toV4(uid string) *kubepod.Object {
 	return pod
 }
 
+// write stores the limits, requests and claims of r in to, a ResourceRequirements message.
 func (r Requirements) write(to *kubepod.Object) {
 	to.SetAmounts("Limits", r.Limits)
 	to.SetAmounts("Requests", r.Requests)
@@ -99,8 +102,8 @@ func (p Pod) Name() (namespace, name string) {
 	return meta.Text("Namespace"), meta.Text("Name")
 }
 
-// Env yields the environment variables whose values are written in the pod: not those from
-// a Secret. They are known from 1.38 on.
+// Env yields the environment variables of the pod's containers that have a literal value. It skips those that refer to
+// another object, such as a Secret. It yields nothing for a file from before 1.38, which does not store them.
 func (p Pod) Env(yield func(name, value string) bool) {
 	for _, c := range containersOf(p.object.Object("Spec")) {
 		for _, v := range c.List("Env") {

@@ -13,80 +13,110 @@ const maxRespelled = 20_000
 // longestAmount is a length that no realistic quantity exceeds.
 const longestAmount = 64
 
-// Others yields variants of d in which the quantities are spelled as a pod may have spelled them. "0.5" and "500m"
-// are written to the file in the same way, but have different fields in memory, and so different checksums. The
-// fields also differ on 32-bit machines.
+// Others yields other Go values from which a kubelet may have computed the checksum, each with a description of the
+// difference. In them, the quantities are spelled as a pod may have spelled them. "0.5" and "500m" are written to the file
+// in the same way, but have different fields in memory, and so different checksums.
 func (d *v1) Others(yield func(any, string) bool) {
-	spellings := map[string][]quantity.Hashed{} // as written → as it may have been
-	quantities := 1
-	hasNullList := false
+	r, ok := d.possibleSpellings()
+	if !ok {
+		return
+	}
+	if wantsMore := d.yieldRespelled(r, yield); !wantsMore {
+		return
+	}
+	// The fields of a quantity also differ on 32-bit machines.
+	for _, spellings := range r.spellings {
+		for i := range spellings {
+			spellings[i] = spellings[i].On32Bits()
+		}
+	}
+	d.yieldRespelled(r, yield)
+}
+
+// respellings are the ways in which the kubelet may have held the resource lists of a document in memory.
+type respellings struct {
+	spellings   map[string][]quantity.Hashed // for each quantity as the file has it; the first is the file's own
+	quantities  int                          // how many quantities the document has
+	hasNullList bool                         // a container's list is null, and may have been empty
+}
+
+// possibleSpellings collects how a pod may have spelled each quantity in d. It returns false if a quantity is
+// unrealistically long, because formatting it many times would be slow.
+func (d *v1) possibleSpellings() (r respellings, ok bool) {
+	r.spellings = map[string][]quantity.Hashed{}
 	for _, containers := range d.AllocationEntries {
 		for _, list := range containers {
 			if list == nil {
-				hasNullList = true
+				r.hasNullList = true
 			}
 			for _, q := range list {
-				quantities++
+				r.quantities++
 				text := q.String()
 				if len(text) > longestAmount {
-					return // not a realistic quantity, and slow to format many times
+					return r, false
 				}
-				if spellings[text] == nil {
-					spellings[text] = otherSpellings(q, text)
+				if r.spellings[text] == nil {
+					r.spellings[text] = otherSpellings(q, text)
 				}
 			}
 		}
 	}
-	if !d.yieldRespelled(spellings, hasNullList, quantities, yield) {
-		return
-	}
-	for _, all := range spellings {
-		for i := range all {
-			all[i] = all[i].On32Bits()
-		}
-	}
-	d.yieldRespelled(spellings, hasNullList, quantities, yield)
+	return r, true
 }
 
-// yieldRespelled yields the combinations of spellings, as many as maxRespelled allows for a document with that many
-// quantities. It also yields each with null lists as empty ones if hasNullList is set, and with a nil map of resize
-// statuses if d has none. It reports whether yield wants more.
-func (d *v1) yieldRespelled(spellings map[string][]quantity.Hashed, hasNullList bool, quantities int, yield func(any, string) bool) bool {
-	texts := sorted.Keys(spellings)
+// yieldRespelled yields variants of d with one combination of the spellings in r after another, up to a limit. It returns
+// false if yield has asked it to stop.
+func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsMore bool) {
+	texts := sorted.Keys(r.spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
-	emptiesToTry := []bool{false}
-	if hasNullList {
-		emptiesToTry = append(emptiesToTry, true)
+	// Nil and empty maps give the same file but different checksums, so try both where the file allows it.
+	fillNullLists := []bool{false}
+	if r.hasNullList {
+		fillNullLists = append(fillNullLists, true)
 	}
-	for range max(maxRespelled/quantities, 1) {
-		for _, empties := range emptiesToTry {
-			c := *d
-			c.AllocationEntries = respell(d.AllocationEntries, spellings, texts, choice, empties)
-			if !yield(&c, explainSpellings(texts, choice)) {
+	maxCombinations := max(maxRespelled/(r.quantities+1), 1)
+	for range maxCombinations {
+		difference := explainSpellings(texts, choice)
+		for _, fill := range fillNullLists {
+			variant := *d
+			variant.AllocationEntries = respell(d.AllocationEntries, r.chosen(texts, choice), fill)
+			if !yield(&variant, difference) {
 				return false
 			}
-			if len(d.ResizeStatusEntries) > 0 {
-				continue
-			}
-			c.ResizeStatusEntries = nil
-			if !yield(&c, explainSpellings(texts, choice)) {
-				return false
+			if len(d.ResizeStatusEntries) == 0 {
+				variant.ResizeStatusEntries = nil
+				if !yield(&variant, difference) {
+					return false
+				}
 			}
 		}
-		// Go to the next combination, as an odometer does.
-		i := 0
-		for ; i < len(texts); i++ {
-			choice[i]++
-			if choice[i] < len(spellings[texts[i]]) {
-				break
-			}
-			choice[i] = 0
-		}
-		if i == len(texts) {
+		if !r.advance(texts, choice) {
 			break
 		}
 	}
 	return true
+}
+
+// chosen returns one spelling for each of the quantities texts. choice[i] is the index of the spelling for texts[i].
+func (r respellings) chosen(texts []string, choice []int) map[string]quantity.Hashed {
+	chosen := map[string]quantity.Hashed{}
+	for i, text := range texts {
+		chosen[text] = r.spellings[text][choice[i]]
+	}
+	return chosen
+}
+
+// advance changes choice to the next combination of spellings, counting as an odometer does. choice[i] is the index of the
+// spelling for the quantity texts[i]. It returns false after the last combination.
+func (r respellings) advance(texts []string, choice []int) bool {
+	for i, text := range texts {
+		choice[i]++
+		if choice[i] < len(r.spellings[text]) {
+			return true
+		}
+		choice[i] = 0
+	}
+	return false
 }
 
 // explainSpellings says why the checksum does not match the file. choice[i] is the index of the spelling that the
@@ -101,14 +131,11 @@ func explainSpellings(texts []string, choice []int) string {
 	return "the checksum covers an empty map, but the kubelet reads it back as null"
 }
 
-// respell returns a copy of entries in which each quantity has another spelling: texts[i] is replaced by
-// spellings[texts[i]][choice[i]]. Nil maps of pods and containers become empty ones. Nil resource lists do so only if
-// empties is set.
-func respell(entries map[string]map[string]hashedList, spellings map[string][]quantity.Hashed, texts []string, choice []int, empties bool) map[string]map[string]hashedList {
-	chosen := map[string]quantity.Hashed{}
-	for i, text := range texts {
-		chosen[text] = spellings[text][choice[i]]
-	}
+// respell returns a copy of entries in which each quantity is replaced by its spelling in chosen. Nil maps of pods and
+// containers become empty ones. Nil resource lists do so only if fillNullLists is set.
+func respell(
+	entries map[string]map[string]hashedList, chosen map[string]quantity.Hashed, fillNullLists bool,
+) map[string]map[string]hashedList {
 	out := convertLists[hashedList](entries, func(q quantity.Hashed) quantity.Hashed { return chosen[q.String()] })
 	if out == nil {
 		return map[string]map[string]hashedList{}
@@ -118,7 +145,7 @@ func respell(entries map[string]map[string]hashedList, spellings map[string][]qu
 			out[pod] = map[string]hashedList{}
 		}
 		for name, list := range containers {
-			if empties && list == nil {
+			if fillNullLists && list == nil {
 				containers[name] = hashedList{}
 			}
 		}
@@ -126,20 +153,20 @@ func respell(entries map[string]map[string]hashedList, spellings map[string][]qu
 	return out
 }
 
-// otherSpellings returns q, followed by the same amount as people write it. Element i belongs to spelledAs(text, i),
-// so q stands in for a spelling that does not give the same amount.
+// otherSpellings returns q, whose canonical form is text, followed by the same amount in ever larger units, such as "500m",
+// "0.5" and "0.0005k". Element i is in the unit that is i steps larger.
 func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
-	out := []quantity.Hashed{q}
-	for i := 1; ; i++ {
-		s := spelledAs(text, i)
-		if s == "" {
-			return out
+	spellings := []quantity.Hashed{q}
+	for steps := 1; ; steps++ {
+		respelled := spelledAs(text, steps)
+		if respelled == "" {
+			return spellings
 		}
-		if other, err := quantity.ParseHashed(s); err == nil && other.Quantity().Equal(q.Quantity()) {
-			out = append(out, other)
-		} else {
-			out = append(out, q)
+		other, err := quantity.ParseHashed(respelled)
+		if err != nil || !other.Quantity().Equal(q.Quantity()) {
+			other = q // this spelling is unusable, but must keep its place in the list
 		}
+		spellings = append(spellings, other)
 	}
 }
 
@@ -149,23 +176,27 @@ var units = []struct{ small, large string }{
 	{"Ki", "Mi"}, {"Mi", "Gi"}, {"Gi", "Ti"}, {"Ti", "Pi"},
 }
 
-// spelledAs returns the i-th other way to write a canonical quantity: as a fraction of the unit that is i steps
-// larger, such as "0.5" for "500m". It returns "" if there is none.
-func spelledAs(text string, i int) string {
+// spelledAs writes the quantity text in the unit that is the given number of steps larger. For example, "500m" becomes
+// "0.5" after one step. It returns "" if there is no such unit, or if steps is less than 1.
+func spelledAs(text string, steps int) string {
+	if steps < 1 {
+		return ""
+	}
 	number := strings.TrimRight(text, "numkKMGTPEi")
-	unit := text[len(number):]
-	for _, u := range units {
-		if u.small != unit || i < 1 {
+	suffix := text[len(number):]
+	for _, unit := range units {
+		if unit.small != suffix {
 			continue
 		}
-		n, ok := divideByUnit(number, strings.HasSuffix(u.large, "i"))
-		switch {
-		case !ok:
+		isBinary := strings.HasSuffix(unit.large, "i")
+		fraction, ok := divideByUnit(number, isBinary)
+		if !ok {
 			return ""
-		case i == 1:
-			return n + u.large
 		}
-		return spelledAs(n+u.large, i-1)
+		if steps == 1 {
+			return fraction + unit.large
+		}
+		return spelledAs(fraction+unit.large, steps-1)
 	}
 	return ""
 }

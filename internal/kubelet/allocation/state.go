@@ -24,8 +24,9 @@ type State struct {
 	broken error          // the error of 1.38 if the list of pods does not decode
 }
 
-// Careful returns the state without the whole pod objects, for a file whose checksum does not match. In a damaged
-// pod object, a secret can appear in place of a name, and a kubelet could start containers with wrong values.
+// Careful returns the part of s that is safe to use if the file's checksum does not match. It drops the whole pod objects
+// that kubelet 1.38 stores, and keeps the resources that are stored for older kubelets. In a damaged pod object, a secret
+// can appear in place of a name, and a kubelet could start containers with wrong values.
 func (s *State) Careful() *State {
 	if !s.whole {
 		return s
@@ -46,9 +47,9 @@ type layout struct {
 // layout returns s with the member names that its version has in the file.
 func (s *State) layout() *layout {
 	switch {
-	case s.Lists != nil || s.ResizeStatus != nil:
+	case s.Lists != nil || s.ResizeStatus != nil: // up to 1.31
 		return &layout{AllocationEntries: s.Lists, ResizeStatusEntries: s.ResizeStatus}
-	case s.Containers != nil:
+	case s.Containers != nil: // 1.32
 		return &layout{AllocationEntries: s.Containers}
 	}
 	return &layout{Entries: collections.EmptyIfNil(s.Pods)}

@@ -38,6 +38,8 @@ func (d *v1) Content() *State {
 	return s
 }
 
+// Write fills d from s. Each quantity is parsed again from its text, because the checksum covers how a kubelet holds it in
+// memory after reading the file. Write returns the first error of that parsing.
 func (d *v1) Write(s *State) error {
 	var firstErr error
 	toHashed := func(q quantity.Quantity) quantity.Hashed {
@@ -55,7 +57,8 @@ func (d *v1) Write(s *State) error {
 	return firstErr
 }
 
-// convertLists converts each quantity. Nil maps stay nil, because nil and empty maps have different checksums.
+// convertLists returns a copy of pods, the resource lists by pod and container, with convert applied to each quantity. Nil
+// maps stay nil, because nil and empty maps have different checksums.
 func convertLists[To ~map[quantity.Resource]B, From ~map[quantity.Resource]A, A, B any](
 	pods map[string]map[string]From, convert func(A) B,
 ) map[string]map[string]To {

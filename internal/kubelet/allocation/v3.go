@@ -33,6 +33,7 @@ type pod135 struct {
 
 var v3Names = checksum.Merge(v3NamesOf[pod133](), v3NamesOf[pod135](), v3NamesOf[Pod]())
 
+// v3NamesOf returns the kubelet's names for the Go types of v3, for the releases that store each pod as a P.
 func v3NamesOf[P any]() checksum.Names {
 	return checksum.Merge(
 		checksum.Name[v3Data[P]]("state.PodResourceCheckpointInfo"),
@@ -55,19 +56,22 @@ var aboutV3 = format.About{
 	Source: "pkg/kubelet/allocation/state of Kubernetes 1.33, 1.35 (PodLevelResources) and 1.37 (EmptyDirVolumeLimits)",
 }
 
-const wordsV3 = "failed to get pod resource information: "
+const errorPrefixV3 = "failed to get pod resource information: "
 
 // v3Version returns the version v3 for the releases that store each pod as a P. older lists its variants in earlier
 // releases, which know fewer fields.
 func v3Version[P any](older ...*format.Version[State]) *format.Version[State] {
 	sum := format.Sum{Field: "checksum", Member: "data"}
-	return format.Within(aboutV3, types, sum, wordsV3, func() format.InString[State] { return &v3[P]{} }, older...)
+	return format.Within(aboutV3, types, sum, errorPrefixV3, func() format.InString[State] { return &v3[P]{} }, older...)
 }
 
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[P]) Inner() (*string, any) { return &d.Data, &d.info }
-func (d *v3[P]) Content() *State       { return &State{Pods: format.As[v3Data[Pod]](d.info).Entries} }
 
+// Content returns the state in d. The pods are converted from P to Pod, which has the fields of all releases.
+func (d *v3[P]) Content() *State { return &State{Pods: format.As[v3Data[Pod]](d.info).Entries} }
+
+// Write fills d from s. The pods are converted to P, which drops the fields that the release does not know.
 func (d *v3[P]) Write(s *State) error {
 	d.info = format.As[v3Data[P]](v3Data[Pod]{s.Pods})
 	return nil

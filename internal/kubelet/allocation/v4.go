@@ -36,7 +36,7 @@ var versionV4 = format.Within(format.About{
 	Shape: `{"version":"v2","data":"{\"podList\":\"BASE64\",\"entries\":{POD:{\"ContainerResources\":…,` +
 		`\"PodLevelResources\":…,\"EmptyDirVolumeLimits\":…}}}","checksum":N}`,
 	Source: "pkg/kubelet/allocation/state of Kubernetes 1.38 (Checkpoint, CheckpointData)",
-}, types, format.Sum{Field: "checksum", Member: "data"}, wordsV3+"failed to unmarshal V2 checkpoint data: ",
+}, types, format.Sum{Field: "checksum", Member: "data"}, errorPrefixV3+"failed to unmarshal V2 checkpoint data: ",
 	func() format.InString[State] { return &v4{} })
 
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
@@ -45,15 +45,17 @@ func (d *v4) Inner() (*string, any) { return &d.Data, &d.info }
 // Foreign returns the kubelet's error if the file's version field is not that of v4, and otherwise nil.
 func (d *v4) Foreign() error { return d.versionTagError(tagV4) }
 
+// Content returns the state in d, with the whole pods decoded from protobuf. If they do not decode, the state has only the
+// resources that are stored for older kubelets, and keeps the error for the kubelets that would report it.
 func (d *v4) Content() *State {
 	pods, err := kubepod.Pods(d.info.PodList)
 	if err != nil {
-		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", wordsV3, err)}
+		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", errorPrefixV3, err)}
 	}
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
 	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {
-		uid, pod := object.Object("ObjectMeta").Text("UID"), podOf(object)
+		uid, pod := object.Object("ObjectMeta").Text("UID"), resourcesOf(object)
 		// In actuated_pods_state, a pod has the resources of its cgroup, even if it did not ask for
 		// pod-level resources. Kubelets leave them out of what older ones read.
 		if older, ok := d.info.Entries[uid]; ok && older.PodLevelResources == nil {
@@ -64,13 +66,14 @@ func (d *v4) Content() *State {
 	return s
 }
 
+// Write stores each pod of s twice: as a whole pod in protobuf, and as its resources alone for older kubelets.
 func (d *v4) Write(s *State) error {
 	d.Version, d.info.Entries = tagV4, make(v3Pods[Pod], len(s.Pods))
 	var pods []*kubepod.Object
 	for _, uid := range sorted.Keys(s.Pods) {
 		pod := s.Pods[uid]
-		if pod.object == nil {
-			pod = podOf(pod.toV4(uid))
+		if pod.object == nil { // the pod comes from an older file, so build a whole pod from its resources
+			pod = resourcesOf(pod.toV4(uid))
 		}
 		pods = append(pods, pod.object)
 		d.info.Entries[uid] = pod
@@ -84,7 +87,8 @@ func (d *tagged) versionTagError(tag string) error {
 	if d.Version == tag {
 		return nil
 	}
-	return fmt.Errorf("%sunsupported checkpoint version %q: this kubelet reads legacy (unversioned) and %q checkpoints", wordsV3, d.Version, tagV4)
+	return fmt.Errorf("%sunsupported checkpoint version %q: this kubelet reads legacy (unversioned) and %q checkpoints",
+		errorPrefixV3, d.Version, tagV4)
 }
 
 // untagged is v3 as it is read by a kubelet that also knows v4.
@@ -94,7 +98,7 @@ type untagged struct {
 }
 
 var versionV3Of138 = format.Within(aboutV3, types, format.Sum{Field: "checksum", Member: "data"},
-	wordsV3+"failed to migrate legacy V1 checkpoint: ", func() format.InString[State] { return &untagged{} })
+	errorPrefixV3+"failed to migrate legacy V1 checkpoint: ", func() format.InString[State] { return &untagged{} })
 
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *untagged) Inner() (*string, any) { return &d.Data, &d.info }

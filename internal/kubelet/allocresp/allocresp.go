@@ -80,19 +80,22 @@ func Decode(b []byte, dialect Dialect) (*Response, error) {
 	return d.response, nil
 }
 
-// Check returns the error of [Decode], without building the response.
+// Check returns the error with which kubelets of the given dialect fail to decode b, a device plugin's response, or nil. It
+// is faster than [Decode], because it does not build the response.
 func Check(b []byte, dialect Dialect) error { return new(decoder).decode(b, dialect) }
 
 // decode decodes b, the protobuf response of a device plugin, as kubelets of the given dialect do.
 func (d *decoder) decode(b []byte, dialect Dialect) (err error) {
-	d.spare = len(b) + 1<<20
+	const megabyte = 1 << 20
+	d.textBudget = len(b) + megabyte // for the keys and values of maps, which can overlap in a crafted message
 	switch dialect {
 	case Google:
 		_, err = d.decodeGoogle(b, &responseMessage)
 	case Gogo:
 		_, err = d.decodeGogo(b, &responseMessage)
 	case GogoNoCDI:
-		_, err = d.decodeGogo(b, &message{responseMessage.name, responseMessage.fields[:cdiDevices-1]})
+		withoutCDI := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
+		_, err = d.decodeGogo(b, &withoutCDI)
 	}
 	return err
 }

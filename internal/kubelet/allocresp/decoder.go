@@ -2,8 +2,8 @@ package allocresp
 
 // decoder collects a Response.
 type decoder struct {
-	response *Response // nil: the message is only checked
-	spare    int       // bytes of text that map entries may still take
+	response   *Response // nil: the message is only checked
+	textBudget int       // bytes of text that map entries may still take
 }
 
 // record is a decoded message of the lower level: each has at most three strings
@@ -22,19 +22,20 @@ func (d *decoder) add(number int32, r record) {
 	first, second := string(r.texts[0]), string(r.texts[1])
 	switch number {
 	case envs:
-		put(&d.response.Envs, first, second)
+		setEntry(&d.response.Envs, first, second)
 	case mounts:
-		d.response.Mounts = append(d.response.Mounts, Mount{first, second, r.flag != 0})
+		d.response.Mounts = append(d.response.Mounts, Mount{ContainerPath: first, HostPath: second, ReadOnly: r.flag != 0})
 	case devices:
-		d.response.Devices = append(d.response.Devices, Device{first, second, string(r.texts[2])})
+		d.response.Devices = append(d.response.Devices, Device{ContainerPath: first, HostPath: second, Permissions: string(r.texts[2])})
 	case annotations:
-		put(&d.response.Annotations, first, second)
+		setEntry(&d.response.Annotations, first, second)
 	case cdiDevices:
 		d.response.CDIDevices = append(d.response.CDIDevices, first)
 	}
 }
 
-func put(m *map[string]string, key, value string) {
+// setEntry sets a key of the map *m, and first creates the map if it is nil.
+func setEntry(m *map[string]string, key, value string) {
 	if *m == nil {
 		*m = map[string]string{}
 	}

@@ -27,7 +27,7 @@ func (d *decoder) decodeGogo(b []byte, m *message) (rec record, err error) {
 }
 
 // gogoNested reads a nested protobuf message or map entry of type m from r, as gogo/protobuf does. It returns the
-// string and bool fields. It returns ErrTooLarge once the map entries have used up d.spare, their budget of bytes.
+// string and bool fields. It returns ErrTooLarge once the map entries have used up d.textBudget, their budget of bytes.
 func (d *decoder) gogoNested(r *gogo.Reader, m *message) (rec record, err error) {
 	if m != &mapEntry {
 		b, err := r.Bytes()
@@ -38,8 +38,8 @@ func (d *decoder) gogoNested(r *gogo.Reader, m *message) (rec record, err error)
 	}
 	err = r.Entry(func(number int32, value []byte) error {
 		// A key or value may reach beyond its entry, so a small message can yield much more text than it contains.
-		d.spare -= len(value)
-		if d.spare < 0 {
+		d.textBudget -= len(value)
+		if d.textBudget < 0 {
 			return ErrTooLarge
 		}
 		rec.texts[number-1] = value

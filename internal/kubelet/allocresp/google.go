@@ -27,12 +27,13 @@ func (d *decoder) decodeGoogle(b []byte, m *message) (rec record, err error) {
 	r := googleReader{rest: b}
 	for len(r.rest) > 0 && r.err == nil {
 		tag := r.varint()
-		number := tag >> 3
+		number, wire := gogo.SplitTag(tag)
 		switch f := m.field(int32(number)); {
 		case number < 1 || number > googleMaxNumber:
 			return rec, errWireFormat
-		case f == nil || int(tag&7) != f.wireType():
-			r.skip(tag, 0)
+		case f == nil || wire != f.wireType(): // a field of the wrong wire type counts as unknown
+			const groupDepth = 0
+			r.skip(tag, groupDepth)
 		case f.kind == flag:
 			rec.flag = r.varint()
 		case f.kind == text:
@@ -69,6 +70,7 @@ func (r *googleReader) varint() uint64 {
 	return v
 }
 
+// take returns the next size bytes, and moves past them. If fewer are left, it sets r.err and returns nil.
 func (r *googleReader) take(size uint64) (b []byte) {
 	if size > uint64(len(r.rest)) {
 		r.err = errWireFormat
@@ -80,7 +82,7 @@ func (r *googleReader) take(size uint64) (b []byte) {
 
 // skip moves past the value of the protobuf field with the given tag. depth is the number of groups around the field.
 func (r *googleReader) skip(tag uint64, depth int) {
-	switch tag & 7 {
+	switch number, wire := gogo.SplitTag(tag); wire {
 	case gogo.Varint:
 		r.varint()
 	case gogo.Fixed64:
@@ -90,7 +92,7 @@ func (r *googleReader) skip(tag uint64, depth int) {
 	case gogo.Bytes:
 		r.take(r.varint())
 	case gogo.StartGroup:
-		r.skipGroup(tag>>3, depth+1)
+		r.skipGroup(number, depth+1)
 	default:
 		r.err = errWireFormat
 	}
@@ -100,10 +102,11 @@ func (r *googleReader) skip(tag uint64, depth int) {
 // deeply the group is nested.
 func (r *googleReader) skipGroup(number uint64, depth int) {
 	for r.err == nil {
-		switch tag := r.varint(); {
-		case depth > googleMaxDepth || tag>>3 < 1 || tag>>3 > math.MaxInt32:
+		tag := r.varint()
+		switch fieldNumber, wire := gogo.SplitTag(tag); {
+		case depth > googleMaxDepth || fieldNumber < 1 || fieldNumber > math.MaxInt32:
 			r.err = errWireFormat
-		case tag == number<<3|gogo.EndGroup:
+		case wire == gogo.EndGroup && fieldNumber == number:
 			return
 		default:
 			r.skip(tag, depth)

@@ -49,7 +49,7 @@ var (
 	mapEntry         = message{fields: []field{{name: "Key"}, {name: "Value"}}}
 )
 
-// field returns the field of that number, or nil.
+// field returns the field of m that has the given protobuf field number, or nil.
 func (m *message) field(number int32) *field {
 	if number < 1 || int(number) > len(m.fields) {
 		return nil
@@ -57,6 +57,7 @@ func (m *message) field(number int32) *field {
 	return &m.fields[number-1]
 }
 
+// wireType returns the protobuf wire type with which f is encoded: a varint for a bool, and otherwise a length and bytes.
 func (f *field) wireType() int {
 	if f.kind == flag {
 		return gogo.Varint

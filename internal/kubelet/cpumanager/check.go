@@ -3,6 +3,7 @@ package cpumanager
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,73 +25,82 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		report(finding.NoPolicy.At("policyName"))
 	}
 	if !s.isConsistent() {
-		c := checker{report: report, policy: s.PolicyName, whole: true}
+		c := checker{report: report, policy: s.PolicyName, allValid: true}
 		c.check(s)
 	}
 }
 
 // isConsistent is a fast test that there is nothing to report. It is true if every CPU up to the highest one
-// belongs to exactly one pod or to the default cpuset, and all sets are in the kubelet's own form.
+// belongs to exactly one pod or to the default cpuset, and all sets are in the kubelet's own form. False only means
+// that the full check is needed.
 func (s *State) isConsistent() bool {
-	const everybody = 1    // the owner of the default set
-	var owner [8192]uint16 // by CPU: 0 for nobody, and above everybody a number for each pod
-	owned, highest := 0, -1
-	// take gives the CPUs of list to who. It fails if one has another owner or is too high, or if list is not
-	// canonical.
-	take := func(list string, who uint16) (ok bool) {
-		unclaimed := true
-		canonical := cpurange.Each(list, func(from, to int) {
-			if to >= len(owner) {
-				unclaimed = false
-				return
-			}
-			for cpu := from; cpu <= to; cpu++ {
-				switch owner[cpu] {
-				case 0:
-					owned++
-					owner[cpu] = who
-				case who:
-				default:
-					unclaimed = false
-				}
-			}
-			highest = max(highest, to)
-		})
-		return unclaimed && canonical
-	}
 	noSharedCPUs := s.DefaultCPUSet == "" && len(s.Entries) > 0
-	if !take(s.DefaultCPUSet, everybody) || noSharedCPUs || len(s.Containers) > 0 {
+	hasOddBaselines := len(s.Baselines) > 0 && !areCanonical(s.Baselines)
+	if noSharedCPUs || hasOddBaselines || len(s.Containers) > 0 {
 		return false
 	}
-	if len(s.Baselines) > 0 && !areCanonical(s.Baselines) {
+	var cpus cpuOwners
+	owner := uint16(1) // the default cpuset has the first number, and each pod the next
+	if !cpus.claim(s.DefaultCPUSet, owner) {
 		return false
 	}
-	who := uint16(everybody)
 	for pod, containers := range s.Entries {
-		who++
-		if who == 0 || !take(s.PodEntries[pod], who) { // who is 0 after an overflow
+		if owner == math.MaxUint16 {
+			return false
+		}
+		owner++
+		if !cpus.claim(s.PodEntries[pod], owner) {
 			return false
 		}
 		for _, list := range containers {
-			if !take(list, who) {
+			if !cpus.claim(list, owner) {
 				return false
 			}
 		}
 	}
 	for pod := range s.PodEntries {
-		if s.Entries[pod] == nil {
+		if s.Entries[pod] == nil { // the loop above has not seen this pod
 			return false
 		}
 	}
-	return owned == highest+1
+	return cpus.claimed == cpus.end
+}
+
+// cpuOwners records who owns each CPU.
+type cpuOwners struct {
+	byCPU   [8192]uint16 // the number of the owner, or 0 for none
+	claimed int          // how many CPUs have an owner
+	end     int          // the highest such CPU, plus one
+}
+
+// claim gives the CPUs of list to owner, which must not be 0. It returns false if one of them has another owner or is too
+// high, or if a kubelet would write the list differently.
+func (o *cpuOwners) claim(list string, owner uint16) bool {
+	available := true
+	isCanonical := cpurange.Each(list, func(from, to int) {
+		if to >= len(o.byCPU) {
+			available = false
+			return
+		}
+		for cpu := from; cpu <= to; cpu++ {
+			if o.byCPU[cpu] == 0 {
+				o.byCPU[cpu] = owner
+				o.claimed++
+			} else if o.byCPU[cpu] != owner {
+				available = false
+			}
+		}
+		o.end = max(o.end, to+1)
+	})
+	return available && isCanonical
 }
 
 // checker reports the faults of a state that is not consistent.
 type checker struct {
-	report func(finding.Finding)
-	policy string
-	held   []holder
-	whole  bool // the default cpuset and all assigned cpusets are valid
+	report   func(finding.Finding)
+	policy   string
+	holders  []holder
+	allValid bool // the default cpuset and all assigned cpusets are valid
 }
 
 // holder is a container or pod with its assigned cpuset.
@@ -104,45 +114,61 @@ type holder struct {
 // check parses every cpuset of s and reports those that are invalid or oddly written. It then reports an empty default
 // cpuset, overlaps, and unassigned CPUs.
 func (c *checker) check(s *State) {
-	defaults, ok := c.parse(s.DefaultCPUSet, "defaultCpuSet")
-	c.whole = ok
-	overlap := finding.CPUInDefault
-	if s.PolicyName == "none" {
-		overlap = finding.CPUInDefaultHarmless // this policy does not check for overlaps
-	}
-	hold := func(pod, name, path, list string, overlap finding.Row) {
-		set, ok := c.parse(list, path)
-		if ok {
-			c.held = append(c.held, holder{pod: pod, path: path, name: name, set: set, overlap: overlap})
-		}
-		c.whole = c.whole && ok
-	}
-	for _, pod := range sorted.Keys(s.Entries) {
-		for _, name := range sorted.Keys(s.Entries[pod]) {
-			hold(pod, "container "+name+" of pod "+pod, format.Join(format.Join("entries", pod), name), s.Entries[pod][name], overlap)
-		}
-	}
-	for _, pod := range sorted.Keys(s.Baselines) {
-		for _, name := range sorted.Keys(s.Baselines[pod]) {
-			c.parse(s.Baselines[pod][name], format.Join(format.Join("baselines", pod), name))
-		}
-	}
-	for _, pod := range sorted.Keys(s.PodEntries) {
-		hold(pod, "pod "+pod, format.Join("podEntries", pod), s.PodEntries[pod], finding.CPUInDefaultHarmless) // no kubelet looks at these
-	}
-	for _, id := range sorted.Keys(s.Containers) {
-		hold("container "+id, "container "+id, format.Join("entries", id), s.Containers[id], overlap)
-	}
+	defaults, defaultsAreValid := c.parse(s.DefaultCPUSet, "defaultCpuSet")
+	c.allValid = defaultsAreValid
+	c.collectHolders(s)
 	hasAssignments := len(s.Entries)+len(s.Containers) > 0
-	if ok && defaults.IsEmpty() && hasAssignments && s.PolicyName == "static" {
+	if s.PolicyName == "static" && hasAssignments && defaultsAreValid && defaults.IsEmpty() {
 		c.report(finding.DefaultEmpty.At("defaultCpuSet"))
 	}
 	c.reportOverlaps(defaults)
-	if c.whole && !defaults.IsEmpty() && s.PolicyName != "none" {
+	if s.PolicyName != "none" && c.allValid && !defaults.IsEmpty() {
 		c.reportUnassigned(defaults)
 	}
 }
 
+// collectHolders fills c.holders with the containers and pods of s that have a valid cpuset. It reports the cpusets that
+// are invalid or oddly written, including the baselines of resized containers.
+func (c *checker) collectHolders(s *State) {
+	overlap := finding.CPUInDefault
+	if s.PolicyName == "none" {
+		overlap = finding.CPUInDefaultHarmless // this policy does not check for overlaps
+	}
+	for _, pod := range sorted.Keys(s.Entries) {
+		for _, name := range sorted.Keys(s.Entries[pod]) {
+			path := format.Join(format.Join("entries", pod), name)
+			c.addHolder(holder{pod: pod, name: "container " + name + " of pod " + pod, path: path, overlap: overlap}, s.Entries[pod][name])
+		}
+	}
+	for _, pod := range sorted.Keys(s.Baselines) { // a baseline is not an assignment, so only its spelling is checked
+		for _, name := range sorted.Keys(s.Baselines[pod]) {
+			c.parse(s.Baselines[pod][name], format.Join(format.Join("baselines", pod), name))
+		}
+	}
+	for _, pod := range sorted.Keys(s.PodEntries) { // no kubelet compares these with the default cpuset
+		path := format.Join("podEntries", pod)
+		c.addHolder(holder{pod: pod, name: "pod " + pod, path: path, overlap: finding.CPUInDefaultHarmless}, s.PodEntries[pod])
+	}
+	for _, id := range sorted.Keys(s.Containers) { // their pods are unknown, so each counts as a pod of its own
+		name := "container " + id
+		c.addHolder(holder{pod: name, name: name, path: format.Join("entries", id), overlap: overlap}, s.Containers[id])
+	}
+}
+
+// addHolder adds h to c.holders, with the CPUs in list. If the list is invalid, it reports that and clears c.allValid
+// instead.
+func (c *checker) addHolder(h holder, list string) {
+	set, ok := c.parse(list, h.path)
+	if !ok {
+		c.allValid = false
+		return
+	}
+	h.set = set
+	c.holders = append(c.holders, h)
+}
+
+// parse returns the CPUs of list, the cpuset at path, and whether it is valid. It reports a finding if the list is
+// invalid, or if a kubelet would write it differently.
 func (c *checker) parse(list, path string) (cpuset.CPUSet, bool) {
 	set, err := cpuset.Parse(list)
 	if err != nil {
@@ -155,25 +181,24 @@ func (c *checker) parse(list, path string) (cpuset.CPUSet, bool) {
 	return set, true
 }
 
-// reportOverlaps reports each holder that shares CPUs with the default set or with
-// another pod. It walks the CPUs once, however many holders there are.
+// reportOverlaps reports each container or pod in c.holders that shares CPUs with the default cpuset or with another pod.
 func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
-	owner := map[int]int{} // CPU → index of the first holder
-	for i, h := range c.held {
+	firstHolder := map[int]int{} // for each CPU, an index into c.holders
+	for i, h := range c.holders {
 		if both := h.set.Intersection(defaults); !both.IsEmpty() {
 			c.report(h.overlap.At(h.path, words.CPUsAre(both.String())))
 		}
-		shared := map[int][]int{} // other holder → CPUs
+		sharedWith := map[int][]int{} // for the index of another holder, the CPUs that both have
 		for _, cpu := range h.set.UnsortedList() {
-			if j, taken := owner[cpu]; !taken {
-				owner[cpu] = i
-			} else if c.held[j].pod != h.pod {
-				shared[j] = append(shared[j], cpu)
+			if other, taken := firstHolder[cpu]; !taken {
+				firstHolder[cpu] = i
+			} else if c.holders[other].pod != h.pod {
+				sharedWith[other] = append(sharedWith[other], cpu)
 			}
 		}
-		for _, j := range sorted.Keys(shared) {
-			cpus := cpuset.New(shared[j]...).String()
-			c.report(finding.CPUHeldTwice.At(h.path, words.CPUsAre(cpus), c.held[j].name, h.name))
+		for _, other := range sorted.Keys(sharedWith) {
+			cpus := cpuset.New(sharedWith[other]...).String()
+			c.report(finding.CPUHeldTwice.At(h.path, words.CPUsAre(cpus), c.holders[other].name, h.name))
 		}
 	}
 }
@@ -181,12 +206,12 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 // reportUnassigned reports the CPUs below the highest one that are in no set. They may be offline, reserved with
 // strict-cpu-reservation, or belong to a missing entry. The file alone does not show which.
 func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
-	known := defaults.Union(collections.MapSlice(c.held, func(h holder) cpuset.CPUSet { return h.set })...)
+	known := defaults.Union(collections.MapSlice(c.holders, func(h holder) cpuset.CPUSet { return h.set })...)
 	var gaps []string
-	next := 0
+	next := 0 // the CPU that comes next if there is no gap
 	for _, cpu := range known.List() {
 		switch {
-		case cpu == next+1:
+		case cpu == next+1: // only the CPU next is missing
 			gaps = append(gaps, strconv.Itoa(next))
 		case cpu > next:
 			gaps = append(gaps, fmt.Sprintf("%d-%d", next, cpu-1))
@@ -197,7 +222,7 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 		return
 	}
 	row := finding.CPUsUnassigned
-	if len(c.held) == 0 {
+	if len(c.holders) == 0 {
 		row = row.As(finding.Info) // normal for an idle node with strict-cpu-reservation
 	}
 	c.report(row.At("defaultCpuSet", words.CPUsAre(strings.Join(gaps, ","))))
@@ -211,14 +236,14 @@ func (Kind) Strict() bool { return true }
 // unaccounted for. The exception is an empty state, in which it treats all CPUs as free.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	gone := full.allCPUs().Difference(held.allCPUs())
-	which := words.CPUs(gone.String())
+	lostCPUs := words.CPUs(gone.String())
 	switch {
 	case held.PolicyName != "static" || gone.IsEmpty():
 		return "", ""
 	case held.DefaultCPUSet == "":
-		return "", which
+		return "", lostCPUs
 	}
-	return which + " would be unassigned", ""
+	return lostCPUs + " would be unassigned", ""
 }
 
 // allCPUs returns the union of all valid cpusets in the state.

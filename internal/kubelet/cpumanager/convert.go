@@ -25,41 +25,54 @@ func (e *ContainersError) Error() string {
 	return fmt.Sprintf("container %q of pod %q is not among the given running containers", e.Ref.Name, e.Ref.PodUID)
 }
 
-// Convert converts between v1, which names containers by ID, and the later versions. An unknown container is an
-// error, because its CPUs would end up in no set at all.
+// Convert converts s between v1, which names containers by ID, and the later versions, which use the pod and the
+// container name. node.Containers supplies the mapping. An unknown container is an error, because its CPUs would end up
+// in no set at all.
 func (Kind) Convert(s *State, from, to *format.Version[State], node *format.Node) (*State, error) {
 	switch {
 	case from == versionV1:
-		// Each ID must be known, and no two IDs may name the same container.
-		taken := map[format.Container]bool{}
-		for _, id := range sorted.Keys(s.Containers) {
-			c, ok := node.Containers[id]
-			switch {
-			case !ok:
-				return nil, &ContainersError{ID: id}
-			case taken[c]:
-				return nil, &ContainersError{Ref: c, N: 2}
-			}
-			taken[c] = true
-		}
-		return resolveContainerIDs("")(s, nil, node)
-	case to != versionV1:
-		return s, nil
+		return s.keyedByName(node)
+	case to == versionV1:
+		return s.keyedByID(node)
 	}
-	// To convert to v1, each container must have exactly one ID.
+	return s, nil
+}
+
+// keyedByName returns s with its container IDs replaced by pod UIDs and container names. It fails if an ID is not among
+// the node's containers, or if two IDs name the same container.
+func (s *State) keyedByName(node *format.Node) (*State, error) {
+	seen := map[format.Container]bool{}
+	for _, id := range sorted.Keys(s.Containers) {
+		container, isKnown := node.Containers[id]
+		if !isKnown {
+			return nil, &ContainersError{ID: id}
+		}
+		if seen[container] {
+			return nil, &ContainersError{Ref: container, N: 2}
+		}
+		seen[container] = true
+	}
+	migrate := resolveContainerIDs("") // it needs no error prefix, since all IDs are known
+	return migrate(s, nil, node)
+}
+
+// keyedByID returns s with its pod UIDs and container names replaced by container IDs. It fails unless the node has
+// exactly one ID for each container.
+func (s *State) keyedByID(node *format.Node) (*State, error) {
 	ids := map[format.Container][]string{}
-	for id, c := range node.Containers {
-		ids[c] = append(ids[c], id)
+	for id, container := range node.Containers {
+		ids[container] = append(ids[container], id)
 	}
 	out := *s
 	out.Entries, out.Containers = nil, map[string]string{}
 	for _, pod := range sorted.Keys(s.Entries) {
 		for _, name := range sorted.Keys(s.Entries[pod]) {
-			c := format.Container{PodUID: pod, Name: name}
-			if n := len(ids[c]); n != 1 {
-				return nil, &ContainersError{Ref: c, N: n}
+			container := format.Container{PodUID: pod, Name: name}
+			if n := len(ids[container]); n != 1 {
+				return nil, &ContainersError{Ref: container, N: n}
 			}
-			out.Containers[ids[c][0]] = s.Entries[pod][name]
+			id := ids[container][0]
+			out.Containers[id] = s.Entries[pod][name]
 		}
 	}
 	return &out, nil

@@ -17,10 +17,10 @@ import (
 // Kind is the kind of file.
 type Kind struct{ format.Common[State] }
 
-// Name implements [format.Kind].
+// Name returns the name of this kind of file, which is the first part of its format IDs.
 func (Kind) Name() string { return "cpu" }
 
-// Files says that all releases use one file name.
+// Files returns the name under which kubelets keep the file. It is the same in all releases that have the file.
 func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "cpu_manager_state", Span: release.Span{From: 10}}}
 }
@@ -44,7 +44,7 @@ func (Kind) Gates() release.Gates {
 	return release.PodLevelResourceManagers | release.InPlacePodVerticalScalingExclusiveCPUs
 }
 
-// Policy implements [format.Kind].
+// Policy returns the name of the policy under which s was written.
 func (Kind) Policy(s *State) string { return s.PolicyName }
 
 // Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the
@@ -109,7 +109,8 @@ var types = &format.Types{
 	MaxWeight:   maxCPUs,
 }
 
-// Refused reports that a file with container IDs cannot be judged without the list of running containers.
+// Refused adds a finding that may explain why a kubelet refuses s: the file names containers by ID, and the node's running
+// containers were not given, so the IDs could not be looked up. s is nil for a damaged file.
 func (Kind) Refused(s *State, node *format.Node, report func(finding.Finding)) {
 	if s != nil && len(s.Containers) > 0 && len(node.Containers) == 0 {
 		report(finding.NeedsContainers.At("entries"))

@@ -18,7 +18,8 @@ import (
 // there because "0-999999999" is eleven bytes, but a set of a billion CPUs.
 const maxCPUs = 1 << 20
 
-// ParseList returns the CPUs of a list, in order.
+// ParseList returns the CPUs of a list such as "0-3,8", in ascending order. It refuses a list that would need too much
+// memory.
 func ParseList(list string) ([]int, error) {
 	if countCPUs(list) > maxCPUs {
 		return nil, fmt.Errorf("the CPU set %.40q lists more than %d CPUs", list, maxCPUs)
@@ -33,86 +34,94 @@ func ParseList(list string) ([]int, error) {
 // isCanonical reports whether text is a cpuset in exactly the form that the kubelet writes.
 func isCanonical[T string | []byte](text T) bool { return cpurange.Each(text, func(_, _ int) {}) }
 
-// dumpSet appends to dst the dump of the cpuset.CPUSet that text describes. It returns false if text is not canonical,
-// or lists too many CPUs.
+// dumpSet appends to dst the cpuset that text lists, printed as the kubelet prints a cpuset.CPUSet for its checksum. It
+// returns false if a kubelet would write text differently, or if it lists too many CPUs.
 func dumpSet(dst, text []byte) ([]byte, bool) {
 	dst = append(dst, "{elems:(map[int]struct {})map["...)
-	first, room := true, maxCPUs
-	ok := cpurange.Each(text, func(from, to int) {
-		for n := from; n <= to && room > 0; n++ {
-			if !first {
+	count := 0
+	isCanonical := cpurange.Each(text, func(from, to int) {
+		for cpu := from; cpu <= to && count < maxCPUs; cpu++ {
+			if count > 0 {
 				dst = append(dst, ' ')
 			}
-			first = false
-			dst = strconv.AppendInt(dst, int64(n), 10)
+			dst = strconv.AppendInt(dst, int64(cpu), 10)
 			dst = append(dst, ":{}"...)
-			room--
+			count++
 		}
 	})
-	return append(dst, "]}"...), ok && room > 0
+	return append(dst, "]}"...), isCanonical && count < maxCPUs
 }
 
 // TooLarge returns why decoding the file would need too much memory, or "" if it is safe. It counts the CPUs in every
 // string that could be a cpuset, including those in embedded JSON.
 func (Kind) TooLarge(blob []byte) string {
-	if countCPUsInJSON(blob, true) <= maxCPUs {
+	const searchEmbedded = true
+	if countCPUsInJSON(blob, searchEmbedded) <= maxCPUs {
 		return ""
 	}
 	return fmt.Sprintf("the CPU sets list more than %d CPUs in total", maxCPUs)
 }
 
-// countCPUsInJSON adds up countCPUs for the strings of a JSON text, and stops once the total is above maxCPUs. A
-// string that looks like embedded JSON is searched in the same way if descend is set, and is otherwise skipped.
-func countCPUsInJSON(blob []byte, descend bool) (total int) {
+// countCPUsInJSON counts the CPUs in the strings of a JSON text, as if each were a cpuset. It stops once the total is above
+// maxCPUs. A string that looks like embedded JSON is searched too if searchEmbedded is set, and is otherwise skipped.
+func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 	for total <= maxCPUs {
-		start := bytes.IndexByte(blob, '"')
-		if start < 0 {
-			return total
+		_, afterQuote, found := bytes.Cut(blob, []byte(`"`))
+		if !found {
+			break
 		}
-		blob = blob[start+1:]
-		end, escaped := 0, false
-		for end < len(blob) && blob[end] != '"' {
-			if blob[end] == '\\' {
-				escaped = true
-				end++
-			}
-			end++
-		}
-		raw := blob[:min(end, len(blob))]
-		blob = blob[min(end+1, len(blob)):]
-		text := string(raw)
-		if escaped && json.Unmarshal([]byte(`"`+text+`"`), &text) != nil {
+		text, rest, isValid := cutString(afterQuote)
+		blob = rest
+		if !isValid {
 			continue
 		}
-		if strings.ContainsAny(text, `"{`) {
-			if descend {
-				total += countCPUsInJSON([]byte(text), false)
-			}
-			continue
+		if isEmbeddedJSON := strings.ContainsAny(text, `"{`); !isEmbeddedJSON {
+			total += countCPUs(text)
+		} else if searchEmbedded {
+			const searchDeeper = false // no file embeds JSON twice
+			total += countCPUsInJSON([]byte(text), searchDeeper)
 		}
-		total += countCPUs(text)
 	}
 	return total
+}
+
+// cutString reads a JSON string from blob, which starts after the opening quote. It returns the decoded text and what
+// follows the closing quote. A string that is not closed runs to the end. isValid is false if a string with escapes does
+// not decode.
+func cutString(blob []byte) (text string, rest []byte, isValid bool) {
+	end, hasEscapes := 0, false
+	for end < len(blob) && blob[end] != '"' {
+		if blob[end] == '\\' {
+			hasEscapes = true
+			end++
+		}
+		end++
+	}
+	text, rest = string(blob[:min(end, len(blob))]), blob[min(end+1, len(blob)):]
+	isValid = !hasEscapes || json.Unmarshal([]byte(`"`+text+`"`), &text) == nil
+	return text, rest, isValid
 }
 
 // countCPUs counts the CPUs of a list such as "0-3,8". An invalid range counts as none, and any other part as one.
 // Above maxCPUs, the result is not exact.
 func countCPUs(list string) (total int) {
-	for r := range strings.SplitSeq(list, ",") {
-		from, to, isRange := strings.Cut(r, "-")
+	for part := range strings.SplitSeq(list, ",") {
+		from, to, isRange := strings.Cut(part, "-")
 		if !isRange {
 			total++
 			continue
 		}
-		a, errA := strconv.Atoi(from)
-		b, errB := strconv.Atoi(to)
-		if errA != nil || errB != nil || b < a {
+		first, firstErr := strconv.Atoi(from)
+		last, lastErr := strconv.Atoi(to)
+		if firstErr != nil || lastErr != nil || last < first {
 			continue
 		}
-		if b-a >= maxCPUs || b-a < 0 || b == math.MaxInt {
-			return maxCPUs + 1 // the parser's loop does not end at MaxInt
+		overflows := last-first < 0
+		hangsParser := last == math.MaxInt // cpuset.Parse counts up to last, and never gets past the largest int
+		if last-first >= maxCPUs || overflows || hangsParser {
+			return maxCPUs + 1
 		}
-		total += b - a + 1
+		total += last - first + 1
 		if total > maxCPUs {
 			return total
 		}
@@ -120,41 +129,42 @@ func countCPUs(list string) (total int) {
 	return total
 }
 
-// estimateCPUs returns a quick upper bound of countCPUs. If in doubt, it returns more than maxCPUs. Most of its
-// inputs are UIDs, for which it stops at the first letter.
+// estimateCPUs returns a quick upper bound for the number of CPUs that text lists, if it is read as a cpuset. If in doubt,
+// it returns more than maxCPUs.
 func estimateCPUs(text []byte) (total int) {
 	for {
-		total++
-		low, i := cpurange.Number(text, 0)
-		// A number may start with a plus sign, which the parser accepts but cpurange.Number does not read. That is a
-		// case of doubt.
-		if i > 0 && i < len(text) && text[i] == '-' {
-			high, n := cpurange.Number(text, i+1)
-			endsRange := n == len(text) || text[n] == ','
-			switch {
-			case n < len(text) && text[n] == '+', endsRange && high > maxCPUs:
-				return maxCPUs + 1
-			case endsRange:
-				total += max(high-low, 0)
-			}
-			i = n
-		} else if i < len(text) && text[i] == '+' {
+		part, rest, hasMore := bytes.Cut(text, []byte(","))
+		count, isSure := estimatePart(part)
+		if !isSure {
 			return maxCPUs + 1
 		}
-		if i == len(text) || total > maxCPUs {
+		total += count
+		if !hasMore || total > maxCPUs {
 			return total
 		}
-		comma := bytes.IndexByte(text[i:], ',')
-		if comma < 0 {
-			return total
-		}
-		text = text[i+comma+1:]
+		text = rest
 	}
 }
 
-// parseEarly reads a list as kubelets up to 1.17 do, which pass over ranges that
-// run backwards and parts with more than one dash.
-func parseEarly(list string) (cpuset.CPUSet, error) {
+// estimatePart returns an upper bound for the number of CPUs in one comma-separated part of a cpuset, such as "4-7".
+// Anything but a range counts as one CPU. isSure is false if the part may be a huge range.
+func estimatePart(part []byte) (count int, isSure bool) {
+	hasAt := func(i int, c byte) bool { return i < len(part) && part[i] == c }
+	first, dash := cpurange.Number(part, 0)
+	// cpuset.Parse accepts a plus sign before a number, but cpurange.Number stops there.
+	if dash == 0 || !hasAt(dash, '-') {
+		return 1, !hasAt(dash, '+')
+	}
+	last, end := cpurange.Number(part, dash+1)
+	if end < len(part) {
+		return 1, !hasAt(end, '+')
+	}
+	return 1 + max(last-first, 0), last <= maxCPUs
+}
+
+// parseBefore118 parses a cpuset as kubelets up to 1.17 do. They silently skip ranges that run backwards, and parts with
+// more than one dash.
+func parseBefore118(list string) (cpuset.CPUSet, error) {
 	if list == "" {
 		return cpuset.New(), nil
 	}

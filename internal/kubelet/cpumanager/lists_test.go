@@ -16,7 +16,7 @@ func FuzzCPUList(f *testing.F) {
 		if n > maxCPUs {
 			return
 		}
-		for name, parse := range map[string]func(string) (cpuset.CPUSet, error){"now": cpuset.Parse, "early": parseEarly} {
+		for name, parse := range map[string]func(string) (cpuset.CPUSet, error){"now": cpuset.Parse, "early": parseBefore118} {
 			if set, err := parse(list); err == nil && set.Size() > n {
 				t.Fatalf("%s: %q has %d CPUs, counted %d", name, list, set.Size(), n)
 			}

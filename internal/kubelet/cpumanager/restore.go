@@ -30,7 +30,7 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	baselines := s.Baselines
 	if !canonical {
 		var err error
-		baselines, err = held.parse(s, k)
+		baselines, err = held.parseFrom(s, k)
 		if err != nil {
 			return nil, err
 		}
@@ -38,7 +38,8 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	if k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
 		held.Baselines = baselines
 		if len(baselines) == 0 {
-			held.Baselines = held.Entries // no release without the gate could have resized anything
+			// The file was written without the gate, so no container was resized: each baseline is the current cpuset.
+			held.Baselines = held.Entries
 		}
 	}
 	if k.On(release.PodLevelResourceManagers) {
@@ -47,35 +48,35 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return held, nil
 }
 
-// parse parses the cpusets of s as kubelet k does. It stores them in held, the kubelet's state in memory, in the form
-// that the kubelet writes. The baseline cpusets are returned instead of stored, and only if k has the feature gate that
-// uses them.
-func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error) {
-	parse, cpus := cpuset.Parse, "cpu"
+// parseFrom parses the cpusets of s as kubelet k does, and returns that kubelet's error for an invalid one. It stores the
+// default and the assigned cpusets in held, in canonical form. It returns the baseline cpusets instead of storing them,
+// or nil if k does not use them.
+func (held *State) parseFrom(s *State, k release.Kubelet) (baselines sets, err error) {
+	parse, cpuWord := cpuset.Parse, "cpu" // the kubelet's spelling in its error
 	switch {
 	case k.Release < 18:
-		parse = parseEarly
+		parse = parseBefore118
 	case k.Release >= 37:
-		cpus = "CPU"
+		cpuWord = "CPU"
 	}
 	set, err := parse(s.DefaultCPUSet)
 	if err != nil {
-		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpus, s.DefaultCPUSet, err)
+		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpuWord, s.DefaultCPUSet, err)
 	}
 	held.DefaultCPUSet = set.String()
-	held.Entries, err = canonicalSets(s.Entries, parse, inPod("cpuset"))
+	held.Entries, err = canonicalSets(s.Entries, parse, errorByName("cpuset"))
 	if err != nil {
 		return nil, err
 	}
-	if s.Containers != nil {
-		byID, err := canonicalSets(sets{"": s.Containers}, parse, withID)
+	if s.Containers != nil { // entries by container ID have no pod, so pass them as one pod without a name
+		byID, err := canonicalSets(sets{"": s.Containers}, parse, errorByID)
 		if err != nil {
 			return nil, err
 		}
 		held.Containers = byID[""]
 	}
 	if len(s.Baselines) > 0 && k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
-		return canonicalSets(s.Baselines, parse, inPod("Baseline cpuset"))
+		return canonicalSets(s.Baselines, parse, errorByName("Baseline cpuset"))
 	}
 	return nil, nil
 }
@@ -83,25 +84,25 @@ func (held *State) parse(s *State, k release.Kubelet) (baselines sets, err error
 // sets are pod UID → container → CPU set.
 type sets = map[string]map[string]string
 
-// fault builds the kubelet's error for a cpuset that cannot be parsed.
-type fault func(list, container, pod string, err error) error
+// parseErrorFunc builds the kubelet's error for a cpuset that cannot be parsed.
+type parseErrorFunc func(list, container, pod string, err error) error
 
-// inPod returns a function that builds the kubelet's error for a container's cpuset that does not parse. what is the
+// errorByName returns a function that builds the kubelet's error for a container's cpuset that does not parse. what is the
 // kubelet's word for that set.
-func inPod(what string) fault {
+func errorByName(what string) parseErrorFunc {
 	return func(list, container, pod string, err error) error {
 		return fmt.Errorf("could not parse %s %q for container %q in pod %q: %v", what, list, container, pod, err)
 	}
 }
 
-// withID builds the kubelet's error for a cpuset that does not parse, in a file that names containers by their ID.
-func withID(list, id, _ string, err error) error {
+// errorByID builds the kubelet's error for a cpuset that does not parse, in a file that names containers by their ID.
+func errorByID(list, id, _ string, err error) error {
 	return fmt.Errorf("could not parse cpuset %q for container id %q: %v", list, id, err)
 }
 
 // canonicalSets returns pods with each cpuset parsed and formatted again. If all are already canonical, it returns the
-// same map. The error lists every cpuset that does not parse, each worded by fault.
-func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault fault) (sets, error) {
+// same map. The error lists every cpuset that does not parse, in the words of describe.
+func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), describe parseErrorFunc) (sets, error) {
 	if areCanonical(pods) {
 		return pods, nil
 	}
@@ -112,7 +113,7 @@ func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), fault f
 		for _, name := range sorted.Keys(pods[pod]) {
 			set, err := parse(pods[pod][name])
 			if err != nil {
-				errs = append(errs, fault(pods[pod][name], name, pod, err))
+				errs = append(errs, describe(pods[pod][name], name, pod, err))
 			}
 			out[pod][name] = set.String()
 		}
@@ -140,28 +141,30 @@ func areCanonical(pods sets) bool {
 // the entries that are keyed by container ID. They cannot get lost, because a kubelet either finds all of those
 // containers or refuses the file.
 func (Kind) Canonical(s *State) *State {
-	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && (s.Baselines == nil || areCanonical(s.Baselines)) {
+	baselinesAreCanonical := s.Baselines == nil || areCanonical(s.Baselines)
+	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && baselinesAreCanonical {
 		return s
 	}
-	c := *s
-	c.Containers = nil
-	if sets, err := canonicalSets(s.Entries, cpuset.Parse, withID); err == nil {
-		c.Entries = sets
+	// Whatever does not parse stays as it is. Restore reports it.
+	out := *s
+	out.Containers = nil
+	if sets, err := canonicalSets(s.Entries, cpuset.Parse, errorByID); err == nil {
+		out.Entries = sets
 	}
-	if sets, err := canonicalSets(s.Baselines, cpuset.Parse, withID); err == nil {
-		c.Baselines = sets
+	if sets, err := canonicalSets(s.Baselines, cpuset.Parse, errorByID); err == nil {
+		out.Baselines = sets
 	}
 	if set, err := cpuset.Parse(s.DefaultCPUSet); err == nil {
-		c.DefaultCPUSet = set.String()
+		out.DefaultCPUSet = set.String()
 	}
-	return &c
+	return &out
 }
 
 type migration = func(read, left *State, node *format.Node) (*State, error)
 
-// resolveContainerIDs returns a migration that replaces container IDs by pod UIDs and container names. words is
-// the prefix of its error for an unknown ID.
-func resolveContainerIDs(words string) migration {
+// resolveContainerIDs returns a migration that replaces container IDs by pod UIDs and container names. errorPrefix starts
+// its error for an unknown ID.
+func resolveContainerIDs(errorPrefix string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
 		if read.Containers == nil {
 			return read, nil
@@ -172,7 +175,7 @@ func resolveContainerIDs(words string) migration {
 		for _, id := range sorted.Keys(read.Containers) {
 			c, ok := node.Containers[id]
 			if !ok {
-				errs = append(errs, errors.New(words+"containerID '"+id+"' not found in initial containers list"))
+				errs = append(errs, errors.New(errorPrefix+"containerID '"+id+"' not found in initial containers list"))
 				continue
 			}
 			if out.Entries[c.PodUID] == nil {
@@ -184,24 +187,25 @@ func resolveContainerIDs(words string) migration {
 	}
 }
 
-// keepPods returns read, the state that kubelet 1.36 has read as an older version, with the pod entries of left. left
-// is what an earlier, failed attempt to read the file has decoded, or nil. This reproduces a bug: that kubelet does not
-// clear the pod entries between its attempts.
-func keepPods(read, left *State, _ *format.Node) (*State, error) {
-	if left == nil || left.PodEntries == nil {
+// keepPods is a migration that reproduces a bug of kubelet 1.36, which does not clear the pod entries between its attempts
+// to read the file. It returns read, the state from the attempt that passed, with the pod entries of leftover. leftover is
+// what the first, failed attempt has decoded, or nil.
+func keepPods(read, leftover *State, _ *format.Node) (*State, error) {
+	if leftover == nil || leftover.PodEntries == nil {
 		return read, nil
 	}
 	out := *read
-	out.PodEntries = left.PodEntries
+	out.PodEntries = leftover.PodEntries
 	return &out, nil
 }
 
+// chainMigrations returns a migration that applies first and, unless that fails, second to its result.
 func chainMigrations(first, second migration) migration {
-	return func(read, left *State, node *format.Node) (*State, error) {
-		read, err := first(read, left, node)
+	return func(read, leftover *State, node *format.Node) (*State, error) {
+		read, err := first(read, leftover, node)
 		if err != nil {
 			return nil, err
 		}
-		return second(read, left, node)
+		return second(read, leftover, node)
 	}
 }

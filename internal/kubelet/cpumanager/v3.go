@@ -70,6 +70,7 @@ func (p *podSet) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	return p.decode(b, jsonv1.Unmarshal)
 }
 
+// decode sets p from its JSON b, an object with the cpuset as a string. unmarshal is the JSON decoder to use.
 func (p *podSet) decode(b []byte, unmarshal func([]byte, any) error) error {
 	var stored podSetJSON
 	if err := unmarshal(b, &stored); err != nil {
@@ -83,10 +84,12 @@ func (p *podSet) decode(b []byte, unmarshal func([]byte, any) error) error {
 	return nil
 }
 
+// lists returns the cpuset of each pod as text, such as "0-3,8".
 func (pods podSets) lists() map[string]string {
 	return collections.MapValues(pods, func(p podSet) string { return p.CPUSet.String() })
 }
 
+// podSetsOf parses the cpuset of each pod. lists maps pod UIDs to texts such as "0-3,8".
 func podSetsOf(lists map[string]string) (podSets, error) {
 	pods := make(podSets, len(lists))
 	for pod, list := range lists {

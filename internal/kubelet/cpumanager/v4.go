@@ -48,10 +48,13 @@ func (d *v4) Legacy() format.Document[State] { return &d.v2 }
 
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v4) Inner() (*string, any) { return &d.Data, &d.whole }
-func (d *v4) Content() *State       { return d.whole.content() }
 
+// Content returns the state in the embedded JSON, which is complete. It ignores the copy for older kubelets.
+func (d *v4) Content() *State { return d.whole.content() }
+
+// Write stores s twice: in the members of v2 for older kubelets, and in full for the embedded JSON.
 func (d *v4) Write(s *State) error {
-	d.v2.Write(s)
+	d.v2.Write(s) // never fails
 	return d.whole.write(s)
 }
 

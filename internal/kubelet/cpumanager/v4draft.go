@@ -33,7 +33,7 @@ var versionV4Draft = format.Within(format.About{
 // UnmarshalJSON decodes the file, and then the JSON embedded in d.Data. So an error in the embedded JSON is reported
 // before the checksum is compared.
 func (d *v4Draft) UnmarshalJSON(b []byte) error {
-	type members v4Draft
+	type members v4Draft // has no UnmarshalJSON, which avoids a recursion
 	if err := oldjson.Unmarshal(b, (*members)(d)); err != nil {
 		return err
 	}
@@ -42,5 +42,9 @@ func (d *v4Draft) UnmarshalJSON(b []byte) error {
 
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v4Draft) Inner() (*string, any) { return &d.Data, &d.whole }
-func (d *v4Draft) Content() *State       { return (*v4Data)(&d.whole).content() }
-func (d *v4Draft) Write(s *State) error  { return (*v4Data)(&d.whole).write(s) }
+
+// Content returns the state in the embedded JSON. The draft has the same fields as v4, so it can use v4's conversion.
+func (d *v4Draft) Content() *State { return (*v4Data)(&d.whole).content() }
+
+// Write stores s for the embedded JSON. The draft has the same fields as v4, so it can use v4's conversion.
+func (d *v4Draft) Write(s *State) error { return (*v4Data)(&d.whole).write(s) }

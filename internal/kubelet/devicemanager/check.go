@@ -8,9 +8,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Check looks for devices that are given to two pods or unknown, and for entries that a kubelet
-// would drop. Within a pod a device may recur: a container reuses those of an init container, and
-// one on several NUMA nodes is listed under each.
+// Check reports devices that are assigned to two pods or are not registered, and entries that a kubelet would drop.
+// Within one pod, a device may be listed several times: a container reuses the devices of an init container, and a device
+// on several NUMA nodes is listed under each.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	type device struct{ resource, id string }
 	registered := map[device]bool{}
@@ -19,34 +19,45 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 			registered[device{resource, id}] = true
 		}
 	}
-	lastEntry := make(map[device]int, len(s.PodDeviceEntries)) // 1 + the index of the last entry that lists the device
+	lastHolder := make(map[device]*Entry, len(s.PodDeviceEntries))
 	for i := range s.PodDeviceEntries {
-		e := &s.PodDeviceEntries[i]
-		at := func(member string) string { return fmt.Sprintf("Data.PodDeviceEntries[%d].%s", i, member) }
-		for _, node := range sorted.Keys(e.DeviceIDs) {
-			for _, id := range e.DeviceIDs[node] {
-				d := device{e.ResourceName, id}
-				if other := lastEntry[d]; other > 0 && s.PodDeviceEntries[other-1].PodUID != e.PodUID {
-					report(finding.DeviceHeldTwice.At(at("DeviceIDs"), id, e.ResourceName, s.PodDeviceEntries[other-1].holder(), e.holder()))
+		entry := &s.PodDeviceEntries[i]
+		// An empty list proves nothing: a kubelet writes one while it waits for its plugins after a start.
+		knowsDevices := len(s.RegisteredDevices[entry.ResourceName]) > 0
+		for _, numaNode := range sorted.Keys(entry.DeviceIDs) {
+			for _, id := range entry.DeviceIDs[numaNode] {
+				d := device{entry.ResourceName, id}
+				if other := lastHolder[d]; other != nil && other.PodUID != entry.PodUID {
+					report(finding.DeviceHeldTwice.At(entryPath(i, "DeviceIDs"), id, entry.ResourceName, other.holder(), entry.holder()))
 				}
-				lastEntry[d] = i + 1
-				// An empty list proves nothing: a kubelet writes one while it waits for its plugins after a start.
-				if len(s.RegisteredDevices[e.ResourceName]) > 0 && !registered[d] {
-					report(finding.DeviceNotRegistered.At(at("DeviceIDs"), id, e.holder(), e.ResourceName))
+				lastHolder[d] = entry
+				if knowsDevices && !registered[d] {
+					report(finding.DeviceNotRegistered.At(entryPath(i, "DeviceIDs"), id, entry.holder(), entry.ResourceName))
 				}
 			}
 		}
-		errSince134 := allocresp.Check(e.AllocResp, allocresp.Google)
-		errBefore134 := allocresp.Check(e.AllocResp, allocresp.Gogo)
-		switch {
-		case errSince134 != nil && errBefore134 != nil:
-			report(finding.AllocResp.At(at("AllocResp"), e.holder(), errSince134))
-		case errSince134 != nil:
-			report(finding.AllocRespLater.At(at("AllocResp"), e.holder(), errSince134))
-		case errBefore134 != nil:
-			report(finding.AllocRespBefore.At(at("AllocResp"), e.holder(), errBefore134))
-		}
+		entry.checkResponse(i, report)
 	}
+}
+
+// checkResponse reports a finding if some kubelets cannot decode the device plugin's response in e, and so drop the entry.
+// Kubelet 1.34 changed the protobuf library, so both are tried. index is the position of e in the file.
+func (e *Entry) checkResponse(index int, report func(finding.Finding)) {
+	errSince134 := allocresp.Check(e.AllocResp, allocresp.Google)
+	errBefore134 := allocresp.Check(e.AllocResp, allocresp.Gogo)
+	switch {
+	case errSince134 != nil && errBefore134 != nil:
+		report(finding.AllocResp.At(entryPath(index, "AllocResp"), e.holder(), errSince134))
+	case errSince134 != nil:
+		report(finding.AllocRespLater.At(entryPath(index, "AllocResp"), e.holder(), errSince134))
+	case errBefore134 != nil:
+		report(finding.AllocRespBefore.At(entryPath(index, "AllocResp"), e.holder(), errBefore134))
+	}
+}
+
+// entryPath returns the path in the file of a member of the entry with the given index.
+func entryPath(index int, member string) string {
+	return fmt.Sprintf("Data.PodDeviceEntries[%d].%s", index, member)
 }
 
 func (e *Entry) holder() string {

@@ -5,6 +5,7 @@ package devicemanager
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/collections"
@@ -16,10 +17,10 @@ import (
 // Kind is the kind of file.
 type Kind struct{ format.Common[State] }
 
-// Name implements [format.Kind].
+// Name returns the name of this kind of file, which is the first part of its format IDs.
 func (Kind) Name() string { return "device" }
 
-// Files says that all releases use one file, which --root-dir does not move.
+// Files returns where kubelets keep the file. The path is the same in all releases, and --root-dir does not move it.
 func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "device-plugins/kubelet_internal_checkpoint", Span: release.Span{From: 10}, Fixed: true}}
 }
@@ -59,7 +60,7 @@ var generations = []format.Generation[State]{
 	{Since: 34, Writes: versionV2, Attempts: attempts{asV2}},
 }
 
-// dialectOf is how a kubelet decodes an AllocResp.
+// dialectOf returns the protobuf decoder with which kubelet k reads the stored responses of device plugins.
 func dialectOf(k release.Kubelet) allocresp.Dialect {
 	switch {
 	case k.Release < 28:
@@ -85,17 +86,18 @@ func (Kind) Refusal(err error, _ release.Kubelet, _ string) string { return err.
 // Dispensable is true: the kubelet logs an error and starts without the file.
 func (Kind) Dispensable() bool { return true }
 
-// Restore drops the entries whose AllocResp does not decode: the device manager
-// logs an error for each and goes on.
+// Restore returns the state that kubelet k has after reading s. It lacks the entries whose plugin response (AllocResp)
+// does not decode: the device manager logs an error for each and goes on.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	held := &State{RegisteredDevices: s.RegisteredDevices}
 	for i, e := range s.PodDeviceEntries {
-		err := allocresp.Check(e.AllocResp, dialectOf(k))
-		switch {
-		case err != nil:
-		case len(held.PodDeviceEntries) == i: // nothing was dropped so far
-			held.PodDeviceEntries = s.PodDeviceEntries[: i+1 : i+1]
-		default:
+		if allocresp.Check(e.AllocResp, dialectOf(k)) != nil {
+			continue
+		}
+		if noneDropped := len(held.PodDeviceEntries) == i; noneDropped {
+			// Share the list of s instead of copying it. Clip makes a later append copy it.
+			held.PodDeviceEntries = slices.Clip(s.PodDeviceEntries[:i+1])
+		} else {
 			held.PodDeviceEntries = append(held.PodDeviceEntries, e)
 		}
 	}
@@ -106,14 +108,15 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 // drops when it reads the file, because another release may be able to decode them.
 func (Kind) ToWrite(content, _ *State) *State { return content }
 
-// Lost names each entry that was dropped. format.Lost names only the whole list if its length differs, so the entries
-// are found by walking both lists, which have the same order.
+// Lost returns the paths of the data in full that is missing from held, the state that a kubelet restores. It names each
+// dropped entry by its index.
 func (Kind) Lost(full, held *State) (paths []string) {
 	for _, path := range format.Lost(full, held) {
 		if path != "PodDeviceEntries" {
 			paths = append(paths, "Data."+path)
 			continue
 		}
+		// format.Lost names only the whole list. Both lists have the same order, so walk them to find the dropped entries.
 		kept := held.PodDeviceEntries
 		for i, e := range full.PodDeviceEntries {
 			if len(kept) > 0 && e.isSameEntry(kept[0]) {
@@ -126,6 +129,8 @@ func (Kind) Lost(full, held *State) (paths []string) {
 	return paths
 }
 
+// isSameEntry reports whether other is the copy of e in a restored state. That state only drops whole entries, so the
+// device IDs need not be compared one by one.
 func (e Entry) isSameEntry(other Entry) bool {
 	return e.PodUID == other.PodUID && e.ContainerName == other.ContainerName && e.ResourceName == other.ResourceName &&
 		bytes.Equal(e.AllocResp, other.AllocResp) && len(e.DeviceIDs) == len(other.DeviceIDs)

@@ -44,8 +44,9 @@ var versionV1 = format.Plain(format.About{
 	return &v1{Data: v1Data{PodDeviceEntries: []v1Entry{}, RegisteredDevices: map[string][]string{}}}
 })
 
-// OwnDump returns the text that kubelets 1.20 to 1.30 hash. They restore the old type name by replacing it in the
-// whole dump, which also changes any pod or device name that contains it.
+// OwnDump returns the text over which kubelets 1.20 to 1.30 compute the checksum of a v1 file. Their entry type is called
+// PodDevicesEntryV1, so they replace that name by the original one in the whole printed value. The replacement is repeated
+// here because it also changes any pod or device name that contains it.
 func (d *v1) OwnDump() (string, error) {
 	text, err := checksum.Dump(d.Data, types.Names)
 	return strings.ReplaceAll(text, "PodDevicesEntryV1", "PodDevicesEntry"), err

@@ -4,20 +4,24 @@ import (
 	"encoding/base64"
 )
 
-// oneOfBase64 tries every single-character change in one group of four base64 characters.
-func (s *search) oneOfBase64(p *place) {
-	now := []byte(p.Value)
-	var b [3]byte
-	var text [12]byte
-	for i, c := range now {
-		for l := range len(blob.letters) {
-			now[i] = blob.letters[l]
+// tryBase64Edits tests whether one character was changed in p, a group of four base64 characters. It records each
+// original with which the checksum matches. The checksum covers the decoded bytes, printed as decimal numbers.
+func (s *search) tryBase64Edits(p *place) {
+	candidate := []byte(p.Value)
+	var decoded [3]byte
+	var printed [12]byte
+	for i, current := range candidate {
+		for letter := range len(blob.letters) {
+			candidate[i] = blob.letters[letter]
 			s.tried++
-			n, err := base64.StdEncoding.Decode(b[:], now)
-			if err == nil && now[i] != c && s.text.ReplaceBytes(p.From, p.To, appendNumbers(text[:0], b[:n])) {
-				s.recordOldValue(p, string(now))
+			n, err := base64.StdEncoding.Decode(decoded[:], candidate)
+			if err != nil || candidate[i] == current {
+				continue
+			}
+			if s.text.ReplaceBytes(p.From, p.To, appendNumbers(printed[:0], decoded[:n])) {
+				s.recordOldValue(p, string(candidate))
 			}
 		}
-		now[i] = c
+		candidate[i] = current
 	}
 }

@@ -2,103 +2,118 @@ package diagnosis
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 )
 
-// tryCharacters tries a single-character edit at every position. It tries the text between the values only if the
-// checksum covers JSON. In a dump, that text is not in the file and so cannot have been damaged.
+// tryCharacters tests whether a single character was damaged, anywhere in the text that the checksum covers.
 func (s *search) tryCharacters() {
-	s.eachPlace(s.oneCharacter)
+	s.eachPlace(s.tryCharacterEdits)
 	s.eachPlace(s.tryMovedNames)
-	if s.doc.isDump || s.stopped() {
-		return
+	// If the checksum covers a dump (a printed Go value), the text between the values does not come from the file.
+	if !s.doc.isDump && !s.stopped() {
+		s.tryBetweenValues()
 	}
-	// Damage between the values is plausible only if it has broken the JSON or the name of a field.
-	broken := !json.Valid(s.doc.Text)
-	for _, n := range s.doc.Nodes {
-		broken = broken || n.Unknown
-	}
-	s.all += 256 * uint64(len(s.doc.Text))
-	gapStart := 0
-	tryGapUpTo := func(to int) {
-		for i := gapStart; i <= to && !s.stopped(); i++ {
-			s.oneByte(i, len(s.doc.Text), func(from, to int, by string) {
-				s.recordMatch(broken, pieceChange(from, to, by))
-			})
-		}
-	}
-	for i := range s.places {
-		tryGapUpTo(s.places[i].from - 1)
-		gapStart = s.places[i].to + 1
-	}
-	tryGapUpTo(len(s.doc.Text))
 }
 
-// oneByte tries to insert a byte at i, and to change, remove or swap the character at i. It touches nothing from
-// end on, and calls hit for each edit that makes the checksum match.
-func (s *search) oneByte(i, end int, hit func(from, to int, by string)) {
-	if c, ok := s.text.OneByte(i, i); ok {
-		hit(i, i, string([]byte{c}))
+// tryBetweenValues tests whether a single character was damaged in the punctuation or the field names of the JSON
+// that the checksum covers. These are the gaps between the values and map keys in s.places.
+func (s *search) tryBetweenValues() {
+	// Such damage is plausible only if it has broken the JSON or the name of a field.
+	isPlausible := !json.Valid(s.doc.Text) || slices.ContainsFunc(s.doc.Nodes, func(n *node) bool { return n.Unknown })
+	record := func(from, to int, old string) { s.recordMatch(isPlausible, pieceChange(from, to, old)) }
+	tryGap := func(first, last int) {
+		for i := first; i <= last && !s.stopped(); i++ {
+			s.tryByteEdits(i, len(s.doc.Text), record)
+		}
+	}
+	s.triedImplausible += byteValues * uint64(len(s.doc.Text))
+	gapStart := 0
+	for _, p := range s.places {
+		tryGap(gapStart, p.from-1)
+		gapStart = p.to + 1
+	}
+	tryGap(gapStart, len(s.doc.Text))
+}
+
+// byteValues is the number of values that a byte can have.
+const byteValues = 256
+
+// tryByteEdits tries four edits at offset i of the checksummed text: inserting a byte, and replacing, removing or
+// swapping the character there. No edit reaches beyond the offset end. For each edit that makes the checksum match,
+// it calls onMatch with the range to replace and its replacement.
+func (s *search) tryByteEdits(i, end int, onMatch func(from, to int, replacement string)) {
+	if inserted, ok := s.text.OneByte(i, i); ok {
+		onMatch(i, i, string([]byte{inserted}))
 	}
 	if i >= end {
 		return
 	}
 	_, size := utf8.DecodeRune(s.doc.Text[i:end]) // invalid UTF-8 was decoded as U+FFFD, which has three bytes
-	if c, ok := s.text.OneByte(i, i+size); ok {
-		hit(i, i+size, string([]byte{c}))
+	if replacement, ok := s.text.OneByte(i, i+size); ok {
+		onMatch(i, i+size, string([]byte{replacement}))
 	}
 	if s.text.Without(i, i+size) {
-		hit(i, i+size, "")
+		onMatch(i, i+size, "")
 	}
 	if i+1 < end {
-		if other := string([]byte{s.doc.Text[i+1], s.doc.Text[i]}); s.text.Replace(i, i+2, other) {
-			hit(i, i+2, other)
+		swappedPair := string([]byte{s.doc.Text[i+1], s.doc.Text[i]})
+		if s.text.Replace(i, i+2, swappedPair) {
+			onMatch(i, i+2, swappedPair)
 		}
 	}
 }
 
-// oneCharacter tries every single-character edit of the name or value at p. For names that move their entry to
-// another position in a sorted map, see tryMovedNames.
-func (s *search) oneCharacter(p *place) {
-	if p.kind == blob {
-		s.oneOfBase64(p)
+// tryCharacterEdits tests whether the name or value at p differs from its original in a single character. It records
+// each original with which the checksum matches.
+func (s *search) tryCharacterEdits(p *place) {
+	if p.kind == blob { // binary data in base64
+		s.tryBase64Edits(p)
 		return
 	}
-	n := uint64(len(p.currentValue()))
-	// Count the edits for the confidence: a letter inserted at n+1 positions or changed at n, n removals and n swaps.
-	s.tried += (2*n+1)*uint64(len(p.kind.letters)) + 2*n
-	s.all += 256 * 2 * n
-	if !p.plain {
-		const long = 1000 // each candidate is hashed in full
-		if len(p.currentValue()) < long {
-			s.trySingleEdits(p, p.currentValue(), len(p.currentValue()))
+	current := p.currentValue()
+	// Count the candidates, because the confidence in a match depends on their number.
+	length, letters := uint64(len(current)), uint64(len(p.kind.letters))
+	insertions, replacements, removalsAndSwaps := (length+1)*letters, length*letters, 2*length
+	s.tried += insertions + replacements + removalsAndSwaps
+	s.triedImplausible += 2 * length * byteValues // any byte inserted or replaced
+	if !p.isVerbatim {
+		// The checksum covers another spelling of the value, so each candidate must be converted and hashed in full.
+		const maxLength = 1000
+		if len(current) < maxLength {
+			s.trySingleEdits(p, current, len(current))
 		}
 		return
 	}
-	hit := func(from, to int, by string) {
-		old := string(s.doc.Text[p.from:from]) + by + string(s.doc.Text[to:p.to])
-		if !s.doc.isDump && p.Kind == '"' {
-			var ok bool
-			old, ok = jsontree.Decode([]byte(old))
-			if !ok {
-				return
-			}
-		}
-		if p.isName && s.doc.isDump {
-			i, there := s.doc.sortedPosition(p.Up, old)
-			keepsItsPlace := i == p.Index || i == p.Index+1
-			if there || !keepsItsPlace {
-				return // with the old name, the entry would have had another position
-			}
-		}
-		s.recordOldValue(p, old)
-	}
+	record := func(from, to int, replacement string) { s.recordEdit(p, from, to, replacement) }
 	for i := p.from; i <= p.to && !s.stopped(); i++ {
-		s.oneByte(i, p.to, hit)
+		s.tryByteEdits(i, p.to, record)
 	}
+}
+
+// recordEdit records a match: the checksum is right if the bytes [from:to] of the checksummed text, which lie within
+// the name or value p, are replaced. It drops the match if the resulting text cannot have stood at p.
+func (s *search) recordEdit(p *place, from, to int, replacement string) {
+	old := string(s.doc.Text[p.from:from]) + replacement + string(s.doc.Text[to:p.to])
+	if isJSONString := !s.doc.isDump && p.Kind == '"'; isJSONString {
+		unescaped, ok := jsontree.Decode([]byte(old))
+		if !ok {
+			return
+		}
+		old = unescaped
+	}
+	if p.isName && s.doc.isDump {
+		// A dump prints a map sorted by key, so the old key must belong where the entry stands now.
+		position, taken := s.doc.sortedPosition(p.Up, old)
+		keepsItsPlace := position == p.Index || position == p.Index+1
+		if taken || !keepsItsPlace {
+			return
+		}
+	}
+	s.recordOldValue(p, old)
 }
 
 // tryMovedNames tries single-character edits of a map key that would give its entry another position in the map.
@@ -108,8 +123,8 @@ func (s *search) tryMovedNames(p *place) {
 	}
 }
 
-// sortPrefixLength returns how many bytes of a map key decide its position: the prefix that it shares with a
-// neighbouring key, and one more byte.
+// sortPrefixLength returns how many bytes of the map key p decide its position in the sorted map. That is the longest
+// prefix that it shares with a neighbouring key, plus one byte.
 func (s *search) sortPrefixLength(p *place) (end int) {
 	all := p.Up.Parts
 	for _, i := range []int{p.Index - 1, p.Index + 1} {
@@ -127,18 +142,18 @@ func (s *search) trySingleEdits(p *place, value string, end int) {
 	for i := 0; i <= end && !s.stopped(); i++ {
 		before, after := value[:i], value[i:]
 		_, size := utf8.DecodeRuneInString(after)
-		rest := after[size:]
+		character, rest := after[:size], after[size:]
 		for letter := range strings.SplitSeq(p.kind.letters, "") {
-			s.tryOldValue(p, before+letter+after)
+			s.tryOldValue(p, before+letter+after) // inserted
 			if after != "" {
-				s.tryOldValue(p, before+letter+rest)
+				s.tryOldValue(p, before+letter+rest) // changed
 			}
 		}
 		if after != "" {
-			s.tryOldValue(p, before+rest)
+			s.tryOldValue(p, before+rest) // removed
 		}
 		if rest != "" {
-			s.tryOldValue(p, before+rest[:1]+after[:size]+rest[1:])
+			s.tryOldValue(p, before+rest[:1]+character+rest[1:]) // swapped with the next byte
 		}
 	}
 }

@@ -9,71 +9,81 @@ import (
 
 // cpuSets are all cpusets in a document. The set at places[i] is sets[i].
 type cpuSets struct {
-	places []*place
-	sets   []*big.Int
-	pool   int      // the index of the default cpuset, or -1
-	once   *big.Int // CPUs that are in at least one set
-	twice  *big.Int // CPUs that are in more than one set
+	places       []*place
+	sets         []*big.Int
+	defaultIndex int      // the index of the default cpuset, or -1
+	inAny        *big.Int // CPUs that are in at least one set
+	inSeveral    *big.Int // CPUs that are in more than one set
 }
 
-// cpuSets collects the cpusets in the document. It leaves out baselines, which are no assignments of their own.
+// cpuSets collects the cpusets in the document, and notes which CPUs are in any of them and which in several. It skips
+// the baseline cpusets of resized containers, because those are not separate assignments.
 func (s *search) cpuSets() *cpuSets {
-	c := &cpuSets{pool: -1, once: new(big.Int), twice: new(big.Int)}
+	all := &cpuSets{defaultIndex: -1, inAny: new(big.Int), inSeveral: new(big.Int)}
 	s.eachPlace(func(p *place) {
 		if p.Name == "baseline" {
 			return
 		}
 		if p.Name == "defaultCpuSet" {
-			c.pool = len(c.places)
+			all.defaultIndex = len(all.places)
 		}
 		set, _ := parseCPUs(p.Value)
-		c.places, c.sets = append(c.places, p), append(c.sets, set)
-		c.twice = union(c.twice, intersection(c.once, set))
-		c.once = union(c.once, set)
+		all.places, all.sets = append(all.places, p), append(all.sets, set)
+		all.inSeveral = union(all.inSeveral, intersection(all.inAny, set))
+		all.inAny = union(all.inAny, set)
 	}, cpus)
-	return c
+	return all
 }
 
-// likelyCPUCounts returns how many CPUs the machine may have, the likeliest first: up to the highest CPU in the file,
-// the same without one of the sets, and then the sizes of common machines.
+// commonCPUCounts are the numbers of CPUs of common machines.
+var commonCPUCounts = []int{
+	2, 4, 6, 8, 10, 12, 16, 20, 24, 28, 32, 36, 40, 44, 48, 52, 56, 60, 64, 72, 80, 88, 96, 104, 112, 120, 128,
+	144, 152, 160, 176, 192, 224, 256, 288, 320, 384, 448, 512, 768, 1024,
+}
+
+// likelyCPUCounts guesses how many CPUs the machine has, and returns the likeliest number first. That number follows
+// from the highest CPU in the file.
 func (c *cpuSets) likelyCPUCounts() []int {
-	top := max(c.once.BitLen(), 1)
-	list := []int{top}
-	for i := range c.sets[:min(len(c.sets), 40)] { // a damaged set may name CPUs that the machine lacks
-		rest := 0
-		for j, set := range c.sets {
-			if j != i {
-				rest = max(rest, set.BitLen())
+	const maxSuspects, maxGrowth = 40, 4
+	countInFile := max(c.inAny.BitLen(), 1)
+	counts := []int{countInFile}
+	// A damaged set may name CPUs that the machine lacks, so leave out each set in turn.
+	for suspect := range min(len(c.sets), maxSuspects) {
+		countWithout := 0
+		for i, set := range c.sets {
+			if i != suspect {
+				countWithout = max(countWithout, set.BitLen())
 			}
 		}
-		if rest > 0 && !slices.Contains(list, rest) {
-			list = append(list, rest)
+		if countWithout > 0 && !slices.Contains(counts, countWithout) {
+			counts = append(counts, countWithout)
 		}
 	}
-	least := slices.Min(list)
-	for _, n := range []int{2, 4, 6, 8, 10, 12, 16, 20, 24, 28, 32, 36, 40, 44, 48, 52, 56, 60, 64, 72, 80, 88, 96, 104, 112, 120, 128,
-		144, 152, 160, 176, 192, 224, 256, 288, 320, 384, 448, 512, 768, 1024} {
-		if n >= least && n <= 4*top && !slices.Contains(list, n) {
-			list = append(list, n)
+	// The damage may also have removed the highest CPUs, so add the sizes of common machines.
+	least := slices.Min(counts)
+	for _, count := range commonCPUCounts {
+		if count >= least && count <= maxGrowth*countInFile && !slices.Contains(counts, count) {
+			counts = append(counts, count)
 		}
 	}
-	return list
+	return counts
 }
 
+// tryOldSet tests whether the cpuset at p originally had the CPUs in old, and records a match if so.
 func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, formatCPUs(old)) }
 
-// cpuSums uses the fact that each CPU of a machine belongs to exactly one set. It tries the edits that put missing
+// tryCPUBalance uses the fact that each CPU of a machine belongs to exactly one set. It tries the edits that put missing
 // CPUs back into a set, or remove CPUs that are in two sets.
-func (s *search) cpuSums() {
+func (s *search) tryCPUBalance() {
 	c := s.cpuSets()
 	if len(c.places) == 0 {
 		return
 	}
-	for _, n := range c.likelyCPUCounts() {
-		all := cpuRange(0, n-1)
-		missing := subtract(all, c.once)
+	for _, cpuCount := range c.likelyCPUCounts() {
+		all := cpuRange(0, cpuCount-1)
+		missing := subtract(all, c.inAny)
 		for i, p := range c.places {
-			alone := subtract(intersection(c.sets[i], all), c.twice) // the machine's CPUs that only this set has
+			alone := subtract(intersection(c.sets[i], all), c.inSeveral) // the machine's CPUs that only this set has
 			s.tryOldSet(p, union(missing, alone))
 			s.tryOldSet(p, alone)
 			if !isEmpty(missing) {
@@ -84,145 +94,172 @@ func (s *search) cpuSums() {
 				return
 			}
 		}
-		if c.pool >= 0 {
-			s.tryOldSet(c.places[c.pool], all)
+		if c.defaultIndex >= 0 {
+			s.tryOldSet(c.places[c.defaultIndex], all)
 		}
 	}
-	s.addedFromPool(c)
+	s.tryAddedCPUEntry(c)
 }
 
-// addedFromPool tests whether an entry was added to the file and its CPUs were removed from the default cpuset.
-func (s *search) addedFromPool(c *cpuSets) {
-	if c.pool < 0 {
+// tryAddedCPUEntry tests whether an entry was added to the file and its CPUs were removed from the default cpuset.
+func (s *search) tryAddedCPUEntry(c *cpuSets) {
+	if c.defaultIndex < 0 {
 		return
 	}
-	pool := c.places[c.pool]
 	for i, p := range c.places {
 		// The added entry may be the container, or the whole pod around it.
-		for n := p.node; n != nil && n.Key && !s.stopped(); n = n.Up {
-			held := new(big.Int)
-			for j := i; j < len(c.places) && c.places[j].From < n.To; j++ {
+		for entry := p.node; entry != nil && entry.Key && !s.stopped(); entry = entry.Up {
+			held := new(big.Int) // the CPUs of the sets from p to the end of the entry
+			for j := i; j < len(c.places) && c.places[j].From < entry.To; j++ {
 				held.Or(held, c.sets[j])
 			}
-			s.try(change{what: added, at: n}, change{what: value, at: pool.node, old: formatCPUs(union(c.sets[c.pool], held))})
+			oldDefault := union(c.sets[c.defaultIndex], held)
+			s.try(change{what: added, at: entry}, c.changeFrom(c.defaultIndex, oldDefault))
 		}
 	}
 }
 
-// cpusMoved tests whether CPUs were moved from a container to the default cpuset, or the other way.
-func (s *search) cpusMoved() {
+// changeFrom returns the suspected change that the i-th cpuset originally had the CPUs in old.
+func (c *cpuSets) changeFrom(i int, old *big.Int) change {
+	return change{what: value, at: c.places[i].node, old: formatCPUs(old)}
+}
+
+// tryMovedCPUs tests whether CPUs were moved from a container to the default cpuset, or the other way.
+func (s *search) tryMovedCPUs() {
 	c := s.cpuSets()
-	if c.pool < 0 {
+	if c.defaultIndex < 0 {
 		return
 	}
-	pool := c.sets[c.pool]
-	// with fixes the original of the default cpuset, and returns a function that tries an original for the i-th set.
-	with := func(old *big.Int) func(i int, old *big.Int) {
-		try := s.tryWith(change{what: value, at: c.places[c.pool].node, old: formatCPUs(old)})
-		return func(i int, old *big.Int) {
-			if i != c.pool && !s.stopped() {
-				try(change{what: value, at: c.places[i].node, old: formatCPUs(old)})
+	defaultSet := c.sets[c.defaultIndex]
+	// CPUs that are now in the default cpuset may have belonged to any other set.
+	for _, moved := range c.likelySubsets(defaultSet) {
+		tryWithOldDefault := s.tryWith(c.changeFrom(c.defaultIndex, subtract(defaultSet, moved)))
+		for i, set := range c.sets {
+			if i != c.defaultIndex && !s.stopped() {
+				tryWithOldDefault(c.changeFrom(i, union(set, moved)))
 			}
 		}
 	}
-	for _, moved := range c.likelySubsets(pool) {
-		try := with(subtract(pool, moved))
-		for i := range c.places {
-			try(i, union(c.sets[i], moved))
-		}
-	}
-	for i, own := range c.sets {
-		for _, moved := range c.likelySubsets(own) {
-			with(union(pool, moved))(i, subtract(own, moved))
+	// CPUs that are now in another set may have been in the default cpuset.
+	for i, set := range c.sets {
+		for _, moved := range c.likelySubsets(set) {
+			tryWithOldDefault := s.tryWith(c.changeFrom(c.defaultIndex, union(defaultSet, moved)))
+			if i != c.defaultIndex && !s.stopped() {
+				tryWithOldDefault(c.changeFrom(i, subtract(set, moved)))
+			}
 		}
 	}
 }
 
-// likelySubsets returns the parts of a set that are likely to be assigned together. These are the whole set, runs
-// of up to 16 consecutive CPUs, runs of every second CPU, and runs together with their sibling threads.
-func (c *cpuSets) likelySubsets(set *big.Int) (list []*big.Int) {
-	const (
-		longest = 16
-		small   = 96 // in a set with more CPUs, only the two ends of each run are tried
-		most    = 4000
-	)
+// maxPiece is the most CPUs that the search expects in one evenly spaced piece of a cpuset.
+const maxPiece = 16
+
+// likelySubsets returns the parts of a set that are likely to be assigned together. These are the whole set, ranges
+// of consecutive CPUs with and without their sibling threads, and ranges of every second CPU.
+func (c *cpuSets) likelySubsets(set *big.Int) []*big.Int {
+	const maxSmallSet, maxSubsets = 96, 4000
 	if isEmpty(set) {
 		return nil
 	}
-	list = append(list, set)
-	// Linux usually numbers the second thread of a core half the machine above the first.
-	count, siblingOffset := 0, c.once.BitLen()/2
-	for from, to := range runsOf(set) {
-		count += to - from + 1
+	size := 0
+	for first, last := range runsOf(set) {
+		size += last - first + 1
 	}
-	add := func(from, to, step int) {
-		piece, siblings := new(big.Int), new(big.Int)
-		for cpu := from; cpu <= to; cpu += step {
-			piece.SetBit(piece, cpu, 1)
-			if set.Bit(cpu+siblingOffset) == 1 && cpu+siblingOffset > to {
-				siblings.SetBit(siblings, cpu+siblingOffset, 1)
+	isSmall := size <= maxSmallSet
+	subsets := []*big.Int{set}
+	for first, last := range runsOf(set) {
+		if isSmall { // take every range within the run
+			for from := first; from <= last; from++ {
+				for to := from; to <= last && to-from < maxPiece; to++ {
+					subsets = append(subsets, c.rangeAndSiblings(set, from, to)...)
+				}
+			}
+		} else { // take only the ranges at the two ends of the run
+			for n := range min(maxPiece, last-first+1) {
+				subsets = append(subsets, c.rangeAndSiblings(set, first, first+n)...)
+				subsets = append(subsets, c.rangeAndSiblings(set, last-n, last)...)
 			}
 		}
-		list = append(list, piece)
-		if !isEmpty(siblings) && step == 1 {
-			list = append(list, union(piece, siblings))
+		if len(subsets) > maxSubsets {
+			return subsets
 		}
 	}
-	for from, to := range runsOf(set) {
-		for n := 0; n < longest && from+n <= to && count > small; n++ {
-			add(from, from+n, 1)
-			add(to-n, to, 1)
-		}
-		for a := from; a <= to && count <= small; a++ {
-			for b := a; b <= min(to, a+longest-1); b++ {
-				add(a, b, 1)
-			}
-		}
-		if len(list) > most {
-			return list
-		}
+	if isSmall {
+		subsets = append(subsets, everySecondCPU(set)...)
 	}
-	for from := range set.BitLen() {
-		for n := 1; count <= small && n < longest && set.Bit(from) == 1 && set.Bit(from+2*n) == 1; n++ {
-			add(from, from+2*n, 2)
-		}
-	}
-	return list
+	return subsets
 }
 
-// otherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
-// removed, and with one number changed. On a small machine, it also tries every range.
-func (s *search) otherCPUs() {
-	const maxCombinations = 400_000
+// rangeAndSiblings returns the range of CPUs from first to last. If set has sibling threads of these CPUs above the
+// range, it also returns the range together with those siblings.
+func (c *cpuSets) rangeAndSiblings(set *big.Int, first, last int) []*big.Int {
+	// Linux usually numbers the second thread of a core half the machine above the first.
+	siblingOffset := c.inAny.BitLen() / 2
+	piece, siblings := cpuRange(first, last), new(big.Int)
+	for cpu := first; cpu <= last; cpu++ {
+		if sibling := cpu + siblingOffset; sibling > last && set.Bit(sibling) == 1 {
+			siblings.SetBit(siblings, sibling, 1)
+		}
+	}
+	if isEmpty(siblings) {
+		return []*big.Int{piece}
+	}
+	return []*big.Int{piece, union(piece, siblings)}
+}
+
+// everySecondCPU returns the subsets of set that consist of every second CPU of a range, such as 4,6,8. Each has
+// between two and maxPiece CPUs.
+func everySecondCPU(set *big.Int) (subsets []*big.Int) {
+	for first := range set.BitLen() {
+		piece := new(big.Int)
+		for cpu, size := first, 1; size <= maxPiece && set.Bit(cpu) == 1; cpu, size = cpu+2, size+1 {
+			piece = new(big.Int).SetBit(piece, cpu, 1)
+			if size >= 2 {
+				subsets = append(subsets, piece)
+			}
+		}
+	}
+	return subsets
+}
+
+// tryOtherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
+// removed, and with one number changed. In a deep search or on a small machine, it also tries every range.
+func (s *search) tryOtherCPUs() {
+	const maxCombinations, maxRanges = 400_000, 2_000_000
 	c := s.cpuSets()
-	top := c.once.BitLen()
+	cpuCount := c.inAny.BitLen()
 	budget := maxCombinations
 	for i, p := range c.places {
-		for _, set := range c.sets {
-			budget -= 2
+		current := c.sets[i]
+		for _, other := range c.sets {
+			budget -= 2 // for the two candidates below
 			if budget < 0 || s.stopped() {
 				break
 			}
-			s.tryOldSet(p, union(c.sets[i], set))
-			s.tryOldSet(p, subtract(c.sets[i], set))
+			s.tryOldSet(p, union(current, other))
+			s.tryOldSet(p, subtract(current, other))
 		}
-		for cpu := 0; cpu <= top && !s.stopped(); cpu++ {
-			s.tryOldSet(p, new(big.Int).SetBit(c.sets[i], cpu, c.sets[i].Bit(cpu)^1))
+		for cpu := 0; cpu <= cpuCount && !s.stopped(); cpu++ {
+			toggled := new(big.Int).SetBit(current, cpu, current.Bit(cpu)^1)
+			s.tryOldSet(p, toggled)
 		}
 	}
-	s.eachPlace(func(p *place) { s.oneNumber(p, top) }, cpus)
-	if small := 2_000_000; s.deep || top*top/2*len(c.places) < small {
-		s.tryRanges(top)
+	s.eachPlace(func(p *place) { s.tryOtherNumbers(p, cpuCount) }, cpus)
+	rangesPerSet := cpuCount * cpuCount / 2
+	if s.deep || rangesPerSet*len(c.places) < maxRanges {
+		s.tryRanges(cpuCount)
 	}
 }
 
 var digitRun = regexp.MustCompile(`[0-9]+`)
 
-// oneNumber tries the numbers from 0 to top+1 in place of each number in a cpuset.
-func (s *search) oneNumber(p *place, top int) {
-	for _, at := range digitRun.FindAllStringIndex(p.Value, -1) {
-		for n := 0; n <= top+1 && !s.stopped(); n++ {
-			s.tryOldValue(p, p.Value[:at[0]]+strconv.Itoa(n)+p.Value[at[1]:])
+// tryOtherNumbers tests whether one number in the cpuset at p was changed. In place of each number, it tries those
+// from 0 to just above cpuCount.
+func (s *search) tryOtherNumbers(p *place, cpuCount int) {
+	for _, match := range digitRun.FindAllStringIndex(p.Value, -1) {
+		before, after := p.Value[:match[0]], p.Value[match[1]:]
+		for cpu := 0; cpu <= cpuCount+1 && !s.stopped(); cpu++ {
+			s.tryOldValue(p, before+strconv.Itoa(cpu)+after)
 		}
 	}
 }

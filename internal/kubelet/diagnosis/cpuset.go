@@ -11,7 +11,8 @@ import (
 // maxCPU is more than any machine has: Linux is built for 8,192 CPUs.
 const maxCPU = 8192
 
-// parseCPUs reads a list as a kubelet writes it: "0-3,8".
+// parseCPUs converts a list such as "0-3,8" to a set with one bit for each CPU. It returns false if a kubelet would not
+// write the list in this way, or if the list names a CPU that no machine has.
 func parseCPUs(list string) (*big.Int, bool) {
 	set, isSmall := new(big.Int), true
 	isCanonical := cpurange.Each(list, func(from, to int) {
@@ -28,12 +29,15 @@ func isCPUSet(list string) bool {
 	return ok
 }
 
-// cpuRange returns the set of the CPUs between from and to, both included.
-func cpuRange(from, to int) *big.Int {
-	set := new(big.Int).Lsh(big.NewInt(1), uint(to-from+1))
-	return set.Lsh(set.Sub(set, big.NewInt(1)), uint(from))
+// cpuRange returns the CPUs from first to last, both included, as a set with one bit for each CPU.
+func cpuRange(first, last int) *big.Int {
+	one, count := big.NewInt(1), uint(last-first+1)
+	set := new(big.Int).Lsh(one, count)
+	set.Sub(set, one) // 2^count - 1 has the lowest count bits set
+	return set.Lsh(set, uint(first))
 }
 
+// formatCPUs writes a set with one bit for each CPU as a kubelet does, such as "0-3,8".
 func formatCPUs(set *big.Int) string {
 	var out []byte
 	for from, to := range runsOf(set) {
@@ -51,7 +55,7 @@ func formatCPUs(set *big.Int) string {
 // runsOf yields the first and the last CPU of each run of consecutive CPUs.
 func runsOf(set *big.Int) iter.Seq2[int, int] {
 	return func(yield func(from, to int) bool) {
-		// An edge is the first CPU of a run, or the one after its last.
+		// An edge is a bit that differs from the bit below it: the first CPU of a run, or the CPU after its last.
 		edges := new(big.Int).Lsh(set, 1)
 		edges.Xor(edges, set)
 		takeEdge := func() int {

@@ -136,12 +136,14 @@ type Options struct {
 	Progress func(stage string)
 }
 
+// beginStage tells the caller's Progress function, if there is one, which stage of the search starts.
 func (e *explainer) beginStage(stage string) {
 	if e.options.Progress != nil {
 		e.options.Progress(stage)
 	}
 }
 
+// tree returns the damaged file parsed as a value of type t. The results are cached.
 func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 	if e.trees[t] == nil {
 		e.trees[t] = jsontree.Parse(e.blob, t)
@@ -153,33 +155,47 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 // file, and one explanation of KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
-	decides, all := core.Good(blob)
+	decidingSumMatches, allSumsMatch := core.Good(blob)
 	versions := core.Read(blob)
+	// Some files contain the state twice, with a checksum for each copy. The one for newer kubelets decides.
 	switch {
-	case all: // the two halves can still differ in their content
-		e.halvesDiffer(versions, all)
-	case decides && versions[0].Sums[1].Stored == 0: // the legacy half has no checksum
-	case decides: // only the checksum of the legacy half, which has the index 1, does not match
-		e.explainByOtherHalf(versions)
-		if !e.done() {
-			e.search(versions[0], 1)
-		}
-		if !e.done() {
-			e.halvesDiffer(versions, all)
-		}
-		if len(e.found) == 0 {
-			e.explainUnknown(versions)
-		}
-	default:
+	case allSumsMatch: // the two copies can still differ in their content
+		e.explainDifferentHalves(versions, allSumsMatch)
+	case !decidingSumMatches:
 		e.explain(versions)
+	case versions[0].Sums[legacySumIndex].Stored != 0: // a checksum of 0 is absent, and needs no explanation
+		e.explainLegacyMismatch(versions)
 	}
+	const possibleChecksums = 1 << 32
 	for i := range e.found {
-		e.found[i].Chance = float64(e.found[i].Tried) / (1 << 32)
+		e.found[i].Chance = float64(e.found[i].Tried) / possibleChecksums
 	}
 	slices.SortStableFunc(e.found, func(a, b Explanation) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Tried, b.Tried))
 	})
 	return e.found
+}
+
+// The positions of a file's checksums in Version.Sums and Version.Fields.
+const (
+	decidingSumIndex = 0 // the checksum that the newest kubelet checks
+	legacySumIndex   = 1 // the checksum of the copy for older kubelets, in a file that contains the state twice
+)
+
+// explainLegacyMismatch handles a file that contains the state twice, and in which only the checksum of the copy for
+// older kubelets does not match. It stops at the first rule that finds a cause.
+func (e *explainer) explainLegacyMismatch(versions []Version) {
+	e.explainByOtherHalf(versions)
+	if !e.done() {
+		e.search(versions[0], legacySumIndex)
+	}
+	if !e.done() {
+		const allSumsMatch = false
+		e.explainDifferentHalves(versions, allSumsMatch)
+	}
+	if len(e.found) == 0 {
+		e.explainUnknown(versions)
+	}
 }
 
 // explain handles a file whose deciding checksum does not match, or that cannot be decoded. It tries the rules for the
@@ -196,22 +212,26 @@ func (e *explainer) explain(versions []Version) {
 		if e.done() {
 			break
 		}
-		e.search(v, 0)
+		e.search(v, decidingSumIndex)
 	}
 	if len(e.found) == 0 {
 		e.explainUnknown(versions)
 	}
 }
 
-func (e *explainer) done() bool    { return len(e.found) > 0 || e.stopped() }
+// done reports whether the search is over, because it has found an explanation or was cancelled.
+func (e *explainer) done() bool { return len(e.found) > 0 || e.stopped() }
+
+// stopped reports whether the search was cancelled or has run out of time.
 func (e *explainer) stopped() bool { return e.ctx.Err() != nil }
 
-// rank orders explanations, the most trustworthy first.
+// rank returns a number by which explanations are sorted. The most trustworthy has the lowest.
 func rank(e Explanation) int {
+	order := []Confidence{Certain, Likely, Possible}
 	if e.Kind == KindUnknown {
-		return 3
+		return len(order)
 	}
-	return slices.Index([]Confidence{Certain, Likely, Possible}, e.Confidence)
+	return slices.Index(order, e.Confidence)
 }
 
 // confidence returns how far a single match can be trusted, given the number of candidates tried so far.
@@ -241,8 +261,8 @@ func (e *explainer) propose(was []byte, description, evidence string) bool {
 	}
 	x := e.explainDifferences(was, description)
 	x.Was = was
-	if !allSumsMatch {
-		x.Was, x.BothHalves = e.bothHalves(was)
+	if !allSumsMatch { // the file's second copy of the state, for older kubelets, may have the same damage
+		x.Was, x.BothHalves = e.repairLegacyHalf(was)
 	}
 	x.Tried = e.tried
 	x.Confidence = e.confidence()
@@ -253,14 +273,25 @@ func (e *explainer) propose(was []byte, description, evidence string) bool {
 	return true
 }
 
-// search looks for changed names and values that explain why the i-th checksum of version v does not match. It runs the
-// rules in order until one gives a confirmed match, and adds the explanations to e.found. i is 0 for the checksum that
-// the newest kubelet checks, and 1 for that of the copy for older kubelets.
-func (e *explainer) search(v Version, i int) {
-	if i >= len(v.Sums) || v.Sums[i].Stored == 0 {
+// proposeOriginal tests whether was is the undamaged file. If its checksum matches, proposeOriginal records an
+// explanation that describes how the two files differ, and returns true. evidence tells the user why the explanation
+// is credible, and may be empty.
+func (e *explainer) proposeOriginal(was []byte, evidence string) bool {
+	const derivedDescription = ""
+	return e.propose(was, derivedDescription, evidence)
+}
+
+// noEvidence is the evidence for an explanation that only the checksum supports.
+const noEvidence = ""
+
+// search looks for changed names and values that explain why the checksum v.Sums[sumIndex] does not match. It runs the
+// rules in order until one gives a confirmed match, and adds the explanations to e.found. It does nothing if the file
+// lacks that checksum.
+func (e *explainer) search(v Version, sumIndex int) {
+	if sumIndex >= len(v.Sums) || v.Sums[sumIndex].Stored == 0 {
 		return
 	}
-	s := e.newSearch(v, v.Sums[i], e.tree(v.Type))
+	s := e.newSearch(v, v.Sums[sumIndex], e.tree(v.Type))
 	if s == nil {
 		return
 	}
@@ -270,22 +301,22 @@ func (e *explainer) search(v Version, i int) {
 			break
 		}
 		rule(s)
-		if len(s.found)+len(s.odd) > 0 && e.confirmMatches(s, v) {
+		if len(s.plausible)+len(s.implausible) > 0 && e.confirmMatches(s, v) {
 			break
 		}
 	}
 	e.tried = s.tried
 }
 
-// confirmMatches takes the matches that s found in the checksummed text, and undoes each in the file itself. It
-// reports whether that gave any file with a matching checksum. Matches with an implausible original (s.odd) are used
-// only if there are no others. The confidence is lowered if several files match, or if the search was stopped.
+// confirmMatches turns the matches of the search s into explanations in e.found, and reports whether there are any.
+// A match was found in the checksummed text. It counts only if undoing it in the file gives a valid checksum, too.
+// The confidence is lowered if several matches count, or if the search was stopped.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
-	matches, tried := s.found, s.tried
-	if len(matches) == 0 {
-		matches, tried = s.odd, s.tried+s.all
+	matches, tried := s.plausible, s.tried
+	if len(matches) == 0 { // fall back on originals that no kubelet is known to write
+		matches, tried = s.implausible, s.tried+s.triedImplausible
 	}
-	s.found, s.odd = nil, nil
+	s.plausible, s.implausible = nil, nil
 	seen := map[string]bool{}
 	e.tried = tried
 	for _, changes := range matches {
@@ -294,7 +325,7 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 			continue
 		}
 		seen[string(was)] = true
-		e.propose(was, "", "")
+		e.proposeOriginal(was, noEvidence)
 	}
 	stopped := e.stopped()
 	for i := range e.found {

@@ -1,11 +1,8 @@
 package diagnosis
 
 import (
-	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 )
@@ -16,32 +13,42 @@ type difference struct{ was, now *node }
 
 // comparison collects the differences between two files.
 type comparison struct {
-	v      Version
-	broken bool // one of the files, or the JSON embedded in it, cannot be parsed
-	list   []difference
+	version Version
+	broken  bool // one of the files, or the JSON embedded in it, cannot be parsed
+	list    []difference
 }
 
 func (c *comparison) addDifference(was, now *node) { c.list = append(c.list, difference{was, now}) }
 
-// compare records where two values differ in meaning. It descends into embedded JSON, objects and lists. An empty
-// object or list against a filled one counts as one difference, unless the filled one is a map with a single entry,
-// which is then recorded itself.
+// compare records in c.list where the original value was and the current value now differ in meaning. It descends into
+// objects, lists and embedded JSON.
 func (c *comparison) compare(was, now *node) {
-	sameKind := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
+	if was.Raw == now.Raw {
+		return
+	}
+	bothAre := func(kind byte) bool { return was.Kind == kind && now.Kind == kind }
+	// An empty object or list against a filled one is a single difference, not one for each part.
+	sameShape := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
+	isSingleEntry := hasOneEntry(was) || hasOneEntry(now) // naming the entry says more than naming its map
 	switch {
-	case was.Raw == now.Raw:
-	case c.v.Data != "" && was.Path() == c.v.Data && was.Kind == '"' && now.Kind == '"':
-		x, y := innerDocument(c.v, was.Value), innerDocument(c.v, now.Value)
-		c.broken = !x.Complete() || !y.Complete()
-		if !c.broken {
-			c.compare(x.Top(), y.Top())
-		}
-	case was.Kind == '{' && now.Kind == '{' && (sameKind || hasOneEntry(was) || hasOneEntry(now)):
+	case bothAre('"') && c.version.Data != "" && was.Path() == c.version.Data:
+		c.compareEmbedded(was.Value, now.Value)
+	case bothAre('{') && (sameShape || isSingleEntry):
 		c.members(was, now)
-	case was.Kind == '[' && sameKind:
+	case bothAre('[') && sameShape:
 		c.elements(was, now)
-	case !sameKind || was.Value != now.Value:
+	case !sameShape || was.Value != now.Value:
 		c.addDifference(was, now)
+	}
+}
+
+// compareEmbedded records the differences between the JSON that the original and the current file embed in a string.
+// If either text does not parse, it sets c.broken instead.
+func (c *comparison) compareEmbedded(wasJSON, nowJSON string) {
+	was, now := innerDocument(c.version, wasJSON), innerDocument(c.version, nowJSON)
+	c.broken = !was.Complete() || !now.Complete()
+	if !c.broken {
+		c.compare(was.Top(), now.Top())
 	}
 }
 
@@ -87,35 +94,42 @@ func (c *comparison) comparePairs(list []difference) {
 
 // isExchanged reports whether the values of d and other were swapped: each now has the value that the other had.
 func (d difference) isExchanged(other difference) bool {
-	return d.was != nil && d.now != nil && other.was != nil && other.now != nil && d.was.Raw == other.now.Raw && d.now.Raw == other.was.Raw
+	return d.isInBothFiles() && other.isInBothFiles() && d.was.Raw == other.now.Raw && d.now.Raw == other.was.Raw
 }
+
+// isInBothFiles reports whether the value was changed, rather than added or removed.
+func (d difference) isInBothFiles() bool { return d.was != nil && d.now != nil }
+
+// either returns the original value, or the current one if the value was added.
+func (d difference) either() *node { return cmp.Or(d.was, d.now) }
 
 // elements compares two lists. If their lengths differ only because elements were inserted or removed in one
 // place, it records those elements. Otherwise it records the whole lists.
 func (c *comparison) elements(was, now *node) {
-	x, y := was.Parts, now.Parts
-	if len(x) == len(y) {
+	before, after := was.Parts, now.Parts
+	if len(before) == len(after) {
 		var list []difference
-		for i := range x {
-			list = append(list, difference{x[i], y[i]})
+		for i := range before {
+			list = append(list, difference{before[i], after[i]})
 		}
 		c.comparePairs(list)
 		return
 	}
-	for len(x) > 0 && len(y) > 0 && x[0].Raw == y[0].Raw {
-		x, y = x[1:], y[1:]
+	// Drop the elements that both lists start or end with.
+	for len(before) > 0 && len(after) > 0 && before[0].Raw == after[0].Raw {
+		before, after = before[1:], after[1:]
 	}
-	for len(x) > 0 && len(y) > 0 && x[len(x)-1].Raw == y[len(y)-1].Raw {
-		x, y = x[:len(x)-1], y[:len(y)-1]
+	for len(before) > 0 && len(after) > 0 && before[len(before)-1].Raw == after[len(after)-1].Raw {
+		before, after = before[:len(before)-1], after[:len(after)-1]
 	}
-	if len(x) > 0 && len(y) > 0 {
+	if len(before) > 0 && len(after) > 0 {
 		c.addDifference(was, now)
 		return
 	}
-	for _, n := range x {
+	for _, n := range before {
 		c.addDifference(n, nil)
 	}
-	for _, n := range y {
+	for _, n := range after {
 		c.addDifference(nil, n)
 	}
 }
@@ -128,10 +142,9 @@ func (c *comparison) entries() (list []difference) {
 		return c.list
 	}
 	for _, d := range c.list {
-		n := cmp.Or(d.was, d.now)
-		inBothFiles := d.was != nil && d.now != nil
-		isMapField := !n.Key && !n.Element && len(n.Parts) > 0 && n.Parts[0].Key
-		if inBothFiles || !isMapField {
+		n := d.either()
+		isMapField := isField(n) && len(n.Parts) > 0 && n.Parts[0].Key
+		if d.isInBothFiles() || !isMapField {
 			list = append(list, d)
 			continue
 		}
@@ -148,7 +161,11 @@ func (c *comparison) entries() (list []difference) {
 
 // isRenamed reports whether d is a missing member and other is the same value under a new name.
 func (d difference) isRenamed(other difference) bool {
-	return d.now == nil && other.was == nil && d.was.Raw == other.now.Raw && d.was.Up != nil && d.was.Up.Path() == other.now.Up.Path()
+	if d.now != nil || other.was != nil {
+		return false
+	}
+	removed, added := d.was, other.now
+	return removed.Raw == added.Raw && removed.Up != nil && removed.Up.Path() == added.Up.Path()
 }
 
 // textOf returns the JSON of a value, or the content of a string without its quotes.
@@ -162,218 +179,47 @@ func textOf(n *node) string {
 	return n.Raw
 }
 
+// change returns d as it is shown to the user: the path of the value, and its old and new text.
 func (d difference) change() Change {
-	return Change{cmp.Or(d.was, d.now).Path(), textOf(d.was), textOf(d.now)}
+	return Change{Path: d.either().Path(), Old: textOf(d.was), New: textOf(d.now)}
 }
 
-// explainDifferences describes how the file differs from its original, was. If words is not empty, the files
-// differ only in their encoding, and words is the description.
-func (e *explainer) explainDifferences(was []byte, words string) Explanation {
-	x := Explanation{Offset: -1, Text: words}
-	v := e.core.Read(was)[0]
-	first, _, _ := differingRange(was, e.blob)
-	old, now := jsontree.Parse(was, v.Type), e.tree(v.Type)
-	c := &comparison{v: v, broken: !now.Complete()}
-	if words == "" && !c.broken {
-		c.compare(old.Top(), now.Top())
+// explainDifferences describes how the damaged file differs from its original, was. A caller that already knows that
+// only the encoding differs passes a description. The values are then not compared.
+func (e *explainer) explainDifferences(was []byte, description string) Explanation {
+	firstChange, _, _ := differingRange(was, e.blob)
+	if description != "" {
+		return Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
 	}
+	v := e.core.Read(was)[0]
+	original, current := jsontree.Parse(was, v.Type), e.tree(v.Type)
+	c := &comparison{version: v, broken: !current.Complete()}
+	if !c.broken {
+		c.compare(original.Top(), current.Top())
+	}
+	x := Explanation{Offset: -1}
 	switch {
-	case words != "":
-		x.Kind, x.Offset = KindEncoding, int64(first)
-	case c.broken:
+	case c.broken: // the JSON does not parse, so only bytes can be compared
 		x.pinpoint(was, e.blob, v)
 	case len(c.list) == 0:
-		x.Kind, x.Path, x.Offset = KindEncoding, v.Data, int64(first)
+		x.Kind, x.Path, x.Offset = KindEncoding, v.Data, int64(firstChange)
 		x.Text = "the JSON was rewritten with a different order or different white space"
 	default:
-		x.locate(e.blob, v, x.describe(c.entries()))
+		offsetInValue := x.describe(c.entries())
+		x.locate(e.blob, v, offsetInValue)
 	}
 	x.Text = cmp.Or(x.Text, x.sentence())
 	return x
 }
 
-// describe sets the kind, path and values of x from a list of differences, which must not be empty. One difference
-// becomes the main one, and the others go into x.Also.
-//
-// If the only difference is in a secret value, x shows just the changed bytes, or nothing if they are many. skip is
-// then their offset within the value.
-func (x *Explanation) describe(list []difference) (skip int) {
-	allAdded, allMissing, allNullOrEmpty := true, true, true
-	for _, d := range list {
-		if d.was != nil {
-			allAdded = false
-		}
-		if d.now != nil {
-			allMissing = false
-		}
-		if d.was == nil || d.now == nil || !isNullOrEmpty(d.was) || !isNullOrEmpty(d.now) {
-			allNullOrEmpty = false
-		}
-	}
-	first := list[0]
-	x.Kind = KindPair
-	switch {
-	case len(list) == 2 && first.isRenamed(list[1]):
-		x.Kind = KindKey
-		x.Path = list[1].now.Path()
-		x.Old, x.New = first.was.Written, list[1].now.Written
-		return 0
-	case len(list) == 2 && first.isExchanged(list[1]):
-		x.Kind = KindSwapped
-	case allAdded:
-		x.Kind = KindAdded
-		if n := first.now; len(list) == 1 && !n.Key && !n.Element && isNullOrEmpty(n) {
-			x.Kind = KindNull
-		}
-	case allMissing:
-		x.Kind = KindMissing
-		if n := first.was; !n.Key && !n.Element {
-			x.Kind = KindNull
-		}
-	case allNullOrEmpty:
-		x.Kind = KindNull
-	case len(list) == 1:
-		x.Kind = KindValue
-	default: // name the change to a container before the change to the shared resources
-		slices.Reverse(list)
-		first = list[0]
-		if first.was == nil {
-			x.Kind = KindAdded
-		}
-	}
-	c := first.change()
-	x.Path, x.Old, x.New = c.Path, c.Old, c.New
-	if onlyQuotesDiffer := x.Kind == KindValue && c.Old == c.New; onlyQuotesDiffer {
-		x.Text = "the quotes around the value of " + x.Path + " were removed"
-		if first.now.Kind == '"' {
-			x.Text = "the value of " + x.Path + " was put in quotes"
-		}
-	}
-	if x.Kind == KindAdded {
-		x.New = ""
-	}
-	for _, d := range list[1:] {
-		c := d.change()
-		if x.Kind == KindAdded && d.was == nil {
-			c.New = ""
-		}
-		x.Also = append(x.Also, c)
-	}
-	if isSecret(cmp.Or(first.was, first.now)) && len(list) == 1 {
-		from, to, end := differingRange(x.Old, x.New)
-		x.Kind, x.Old, x.New = KindByte, x.Old[from:to], x.New[from:end]
-		if len(x.Old)+len(x.New) > 8 {
-			x.Old, x.New = "", ""
-		}
-		return from
-	}
-	return 0
-}
-
-// differingRange strips the common prefix and suffix of two texts. What remains is a[from:to] and b[from:end].
-func differingRange[T string | []byte](a, b T) (from, to, end int) {
+// differingRange strips the common prefix and suffix of two texts. What remains is a[from:endA] and b[from:endB].
+func differingRange[T string | []byte](a, b T) (from, endA, endB int) {
 	for from < len(a) && from < len(b) && a[from] == b[from] {
 		from++
 	}
-	to, end = len(a), len(b)
-	for to > from && end > from && a[to-1] == b[end-1] {
-		to, end = to-1, end-1
+	endA, endB = len(a), len(b)
+	for endA > from && endB > from && a[endA-1] == b[endB-1] {
+		endA, endB = endA-1, endB-1
 	}
-	return from, to, end
-}
-
-// eachPlace calls yield for each name and value of a file, including those of its embedded JSON. The offsets are
-// positions in the file, and exclude quotation marks.
-func eachPlace(blob []byte, v Version, yield func(n *node, isName bool, from, to int)) {
-	each := func(t *jsontree.Tree, inFile func(int) int) {
-		for _, n := range t.Nodes {
-			if n.NameEnd > n.Start+1 {
-				yield(n, true, inFile(n.Start+1), inFile(n.NameEnd-1))
-			}
-			from, to := n.From, n.To
-			if n.Kind == '"' && n.Whole {
-				from, to = from+1, to-1
-			}
-			yield(n, false, inFile(from), inFile(to))
-		}
-	}
-	file := jsontree.Parse(blob, v.Type)
-	each(file, func(i int) int { return i })
-	if data := dataString(v, file); data != nil && data.Whole {
-		at := quotedOffsets(data.Value)
-		each(innerDocument(v, data.Value).Tree, func(i int) int { return data.From + 1 + at[i] })
-	}
-}
-
-// quotedOffsets returns for each character of text its offset after text is escaped as a JSON string.
-func quotedOffsets(text string) []int {
-	list, at := make([]int, len(text)+1), 0
-	for i, r := range text {
-		list[i] = at
-		at += len(jsontree.Quote(string(r))) - 2
-	}
-	list[len(text)] = at
-	return list
-}
-
-// locate sets the offset and length of x to the position of x.Path in the file: of its name for KindKey, and otherwise
-// of its value. For KindByte, it narrows them to the changed bytes, which start skip bytes into the value.
-func (x *Explanation) locate(blob []byte, v Version, skip int) {
-	eachPlace(blob, v, func(n *node, isName bool, from, to int) {
-		if isName != (x.Kind == KindKey) || x.Offset >= 0 || n.Path() != x.Path {
-			return
-		}
-		if x.Kind == KindByte {
-			from, to = from+skip, from+skip+len(x.New)
-		}
-		x.Offset, x.Length = int64(from), int64(to-from)
-	})
-}
-
-// pinpoint explains a file that cannot be parsed, from the one range of bytes in which it differs from the
-// original.
-func (x *Explanation) pinpoint(was, now []byte, v Version) {
-	from, to, end := differingRange(was, now) // was[from:to] became now[from:end]
-	x.Offset, x.Length = int64(from), int64(end-from)
-	smallest, secret := len(was), false
-	start, stop := 0, 0 // the smallest name or plain value of the original that contains the changed bytes
-	eachPlace(was, v, func(n *node, isName bool, first, last int) {
-		switch {
-		case first > from || to > last || last-first > smallest: // not around the change, or not the smallest
-		case !isName && n.Name == v.Data && n.Up != nil && n.Up.Up == nil: // the string with the embedded JSON
-			x.Path = v.Data
-		case isName || (len(n.Parts) == 0 && n.Kind != '{' && n.Kind != '['):
-			x.Kind = KindValue
-			x.Path = n.Path()
-			start, stop = first, last
-			smallest = last - first
-			secret = !isName && isSecret(n)
-			if isName {
-				x.Kind = KindKey
-			}
-		}
-	})
-	const maxShown = 40
-	unescaped := func(b []byte) string {
-		if strings.HasPrefix(x.Path, v.Data+".") && v.Data != "" { // embedded JSON is escaped twice
-			b = []byte(jsontree.Unquote(b))
-		}
-		return jsontree.Unquote(b)
-	}
-	switch {
-	case bytes.IndexByte(now[from:end], 0) >= 0:
-		x.Kind = KindTruncated
-		x.Path = v.Data
-		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
-	case secret:
-		x.Kind = KindByte
-	case x.Kind != "": // the change is within one name or value
-		x.Old, x.New = unescaped(was[start:stop]), unescaped(now[start:stop+end-to])
-		x.Offset, x.Length = int64(start), int64(stop-start+end-to)
-	case to-from <= maxShown && end-from <= maxShown:
-		x.Kind, x.Old, x.New = KindByte, unescaped(was[from:to]), unescaped(now[from:end])
-	default:
-		x.Kind = KindHalves
-		x.Text = "one of the two copies of the state in the file is damaged, and can be restored from the other"
-	}
+	return from, endA, endB
 }

@@ -23,19 +23,19 @@ type node = jsontree.Node
 // undoes the same change in the file.
 type document struct {
 	*jsontree.Tree
-	isDump bool
-	text   string                // of a dump
-	names  checksum.Names        // the printed names of Go types in a dump
-	own    map[reflect.Type]bool // types that a dump spells in another way than a file
-	dumps  map[dumpKey]string    // a cache for the method dump
+	isDump             bool
+	text               string                // of a dump
+	names              checksum.Names        // the printed names of Go types in a dump
+	printedDifferently map[reflect.Type]bool // types that a dump spells in another way than a file
+	dumps              map[dumpKey]string    // a cache for the method dump
 }
 
-// dumpDocument returns the dump of v as a document. under is the member of the file that contains v, or empty if v
-// is the whole file.
+// dumpDocument prints v as the kubelet does for its checksum, and returns that text with the position of each value.
+// under is the member of the file that contains v, or empty if v is the whole file.
 func dumpDocument(v any, names checksum.Names, under string) (*document, error) {
 	text, root, err := checksum.DumpParts(v, names)
 	d := &document{Tree: &jsontree.Tree{Text: []byte(text)}, isDump: true, text: text, names: names,
-		own: map[reflect.Type]bool{}, dumps: map[dumpKey]string{}}
+		printedDifferently: map[reflect.Type]bool{}, dumps: map[dumpKey]string{}}
 	top := &node{To: len(text), Whole: true}
 	d.Nodes = append(d.Nodes, top)
 	if under != "" {
@@ -47,9 +47,8 @@ func dumpDocument(v any, names checksum.Names, under string) (*document, error) 
 	return d, err
 }
 
-// add fills the node n from a part of the dump, and adds a node for everything within that part. Kinds, values and
-// field names are set as the JSON file has them, so that a node can later be found in the file. Checksums and fields
-// that are not in the JSON get no node.
+// add fills the node n from a part of the dump, the printed Go value that a checksum covers. It also adds a node for
+// everything within that part. Kinds and values are set as in the JSON file, so that n can later be found there.
 func (d *document) add(n *node, part *checksum.Part) {
 	v := part.Value
 	for v.Kind() == reflect.Pointer && !v.IsNil() {
@@ -59,55 +58,63 @@ func (d *document) add(n *node, part *checksum.Part) {
 	if n.Type.Kind() == reflect.Pointer {
 		n.Type = n.Type.Elem()
 	}
-	n.Raw, n.Kind = d.text[n.From:n.To], '0' // the kind of a number is the default
+	// n.Kind is the first byte of the value's JSON. Assume a number until the value turns out to be something else.
+	n.Raw, n.Kind = d.text[n.From:n.To], '0'
 	n.Value = n.Raw
 	if !v.CanInterface() {
 		return // an unexported field is not in the file
 	}
-	switch i := slices.Index(dumpedNothing, n.Value); {
-	case v.Kind() == reflect.String:
+	if v.Kind() == reflect.String {
 		n.Kind = '"'
-	case i >= 0:
-		n.Value, n.Kind = jsonNothing[i], jsonNothing[i][0]
+	} else if i := slices.Index(emptyInDump, n.Value); i >= 0 {
+		n.Value = emptyInJSON[i]
+		n.Kind = n.Value[0]
 	}
-	if text, ok := valueOf(v); ok {
-		n.Value, n.Kind, d.own[n.Type] = text, '"', true
-		return
+	if text, ok := customJSONString(v); ok {
+		n.Value, n.Kind = text, '"'
+		d.printedDifferently[n.Type] = true
+	} else if data, ok := v.Interface().([]byte); ok {
+		d.addGroups(n, data)
+	} else {
+		d.addChildren(n, v, part.Parts)
 	}
-	if b, ok := v.Interface().([]byte); ok {
-		d.addGroups(n, b)
-		return
-	}
+}
+
+// addChildren adds a node below n for each of the parts, which are the printed fields, entries or elements of the Go
+// value v. A field gets its JSON name. Checksums and fields that are not in the JSON get no node.
+func (d *document) addChildren(n *node, v reflect.Value, parts []*checksum.Part) {
 	var fields []jsonfields.Field
 	if n.Type.Kind() == reflect.Struct {
 		fields = jsonfields.Of(n.Type)
 	}
-	for _, p := range part.Parts {
-		m := &node{Name: p.Name, Start: p.Start, NameEnd: p.Start + len(p.Name), From: p.From, To: p.To,
+	for _, p := range parts {
+		child := &node{Name: p.Name, Start: p.Start, NameEnd: p.Start + len(p.Name), From: p.From, To: p.To,
 			Element: v.Kind() == reflect.Slice, Key: v.Kind() == reflect.Map}
 		if fields != nil {
-			i := slices.IndexFunc(fields, func(f jsonfields.Field) bool { return v.Type().FieldByIndex(f.Index).Name == p.Name })
+			hasGoName := func(f jsonfields.Field) bool { return v.Type().FieldByIndex(f.Index).Name == p.Name }
+			i := slices.IndexFunc(fields, hasGoName)
 			if i < 0 || strings.EqualFold(p.Name, "checksum") {
 				continue
 			}
-			m.Name = fields[i].Name
+			child.Name = fields[i].Name
 		}
-		n.Add(m)
-		d.Nodes = append(d.Nodes, m)
-		d.add(m, p)
+		n.Add(child)
+		d.Nodes = append(d.Nodes, child)
+		d.add(child, p)
 	}
 }
 
-// addGroups adds a node for each group of three bytes, which corresponds to four base64 characters in the file.
-func (d *document) addGroups(n *node, b []byte) {
-	at := n.From + 1
-	for some := range slices.Chunk(b, 3) {
-		m := &node{Element: true, Whole: true, Value: base64.StdEncoding.EncodeToString(some), Start: at, NameEnd: at, From: at}
-		at += len(dumpBytes(some))
-		m.To = at
-		at++
-		n.Add(m)
-		d.Nodes = append(d.Nodes, m)
+// addGroups adds a node below n for each group of three bytes of data. The checksummed text has such a group as decimal
+// numbers, as in [1 2 3 4], and the file has it as four base64 characters.
+func (d *document) addGroups(n *node, data []byte) {
+	from := n.From + len("[")
+	for group := range slices.Chunk(data, 3) {
+		to := from + len(dumpBytes(group))
+		encoded := base64.StdEncoding.EncodeToString(group)
+		child := &node{Element: true, Whole: true, Value: encoded, Start: from, NameEnd: from, From: from, To: to}
+		n.Add(child)
+		d.Nodes = append(d.Nodes, child)
+		from = to + len(" ")
 	}
 }
 
@@ -118,6 +125,7 @@ func isBase64Group(n *node) bool { return n.Element && n.Up.Type == reflect.Type
 // dumpBytes formats bytes as a dump does: decimal numbers with spaces between them.
 func dumpBytes(b []byte) string { return string(appendNumbers(nil, b)) }
 
+// appendNumbers appends the bytes b to out as decimal numbers with spaces between them.
 func appendNumbers(out, b []byte) []byte {
 	for i, c := range b {
 		if i > 0 {
@@ -130,37 +138,42 @@ func appendNumbers(out, b []byte) []byte {
 
 // How null, an empty list and an empty map are written in a file and in a dump.
 var (
-	jsonNothing   = []string{"null", "[]", "{}"}
-	dumpedNothing = []string{"<nil>", "[]", "map[]"}
+	emptyInJSON = []string{"null", "[]", "{}"}
+	emptyInDump = []string{"<nil>", "[]", "map[]"}
 )
 
-// valueOf returns the JSON string of a value that a dump prints in another form, such as a cpuset or a quantity.
-func valueOf(v reflect.Value) (string, bool) {
-	switch x := v.Interface().(type) {
+// customJSONString returns the string that the file has for v, if v is a cpuset or encodes itself as a JSON string, like
+// a quantity. It returns false for any other value.
+func customJSONString(v reflect.Value) (string, bool) {
+	switch custom := v.Interface().(type) {
 	case cpuset.CPUSet:
-		return x.String(), true
+		return custom.String(), true
 	case json.Marshaler:
+		encoded, err := custom.MarshalJSON()
+		if isString := err == nil && len(encoded) > 0 && encoded[0] == '"'; !isString {
+			return "", false
+		}
 		var text string
-		b, err := x.MarshalJSON()
-		return text, err == nil && len(b) > 0 && b[0] == '"' && json.Unmarshal(b, &text) == nil
+		err = json.Unmarshal(encoded, &text)
+		return text, err == nil
 	}
 	return "", false
 }
 
 // isVerbatim reports whether the value of n appears literally in the document's text.
 func (d *document) isVerbatim(n *node) bool {
-	return !d.isDump || (!isBase64Group(n) && !d.own[n.Type])
+	return !d.isDump || (!isBase64Group(n) && !d.printedDifferently[n.Type])
 }
 
-// spell returns the text that the document would have at n if n had the given value, and false if the value is invalid
-// there. d.own lists the types, such as cpusets, that a dump of Go values prints differently from the JSON file.
+// spell returns the text that the document would have at n if n had the given value. The value is given as in the file,
+// without quotes. spell returns false if the value is invalid for n's type.
 func (d *document) spell(n *node, value string) (string, bool) {
 	switch {
 	case d.isDump && isBase64Group(n):
 		b, err := base64.StdEncoding.DecodeString(value)
 		return dumpBytes(b), err == nil && len(b) > 0
-	case d.own[n.Type]:
-		return d.dump(dumpKey{t: n.Type, value: value, isString: true})
+	case d.printedDifferently[n.Type]: // such as a cpuset, which is hashed as a printed Go struct
+		return d.dump(dumpKey{typ: n.Type, value: value, isString: true})
 	case !d.isDump && n.Kind == '"':
 		return jsontree.Quote(value), true
 	}
@@ -173,12 +186,12 @@ func (d *document) spellJSON(t reflect.Type, value string) (string, bool) {
 	if !d.isDump {
 		return value, true
 	}
-	return d.dump(dumpKey{t: t, value: value})
+	return d.dump(dumpKey{typ: t, value: value})
 }
 
 // dumpKey identifies a value of type t, given as JSON or as the content of a string.
 type dumpKey struct {
-	t        reflect.Type
+	typ      reflect.Type
 	value    string
 	isString bool
 }
@@ -205,7 +218,7 @@ func (d *document) dump(key dumpKey) (string, bool) {
 // decoded returns the Go value that k stands for, and whether it decodes. A cpuset must be in the form that a kubelet
 // writes.
 func (k dumpKey) decoded() (any, bool) {
-	if k.t == reflect.TypeFor[cpuset.CPUSet]() {
+	if k.typ == reflect.TypeFor[cpuset.CPUSet]() {
 		if !isCPUSet(k.value) {
 			return nil, false
 		}
@@ -216,20 +229,21 @@ func (k dumpKey) decoded() (any, bool) {
 	if k.isString {
 		doc = jsontree.Quote(doc)
 	}
-	v := reflect.New(k.t)
+	v := reflect.New(k.typ)
 	err := json.Unmarshal([]byte(doc), v.Interface())
 	return v.Elem().Interface(), err == nil
 }
 
 // change is one suspected edit of the file, with what is needed to undo it.
 type change struct {
-	what what
-	at   *node
-	old  string
-	name string // of a missing entry
-	with *node  // the node that at was swapped with; it comes after at
+	what        what
+	at          *node
+	old         string
+	name        string // of a missing entry
+	swappedWith *node  // the node that at was swapped with; it comes after at
 }
 
+// pieceChange returns the suspected change that the bytes [from:to] of a text were originally old.
 func pieceChange(from, to int, old string) change {
 	return change{what: piece, at: &node{From: from, To: to}, old: old}
 }
@@ -262,31 +276,38 @@ func (d *document) undoEdits(list []sumsearch.Edit, changes ...change) (_ []sums
 
 // appendUndoEdits appends to list the text edits that undo c. It returns false if c cannot be undone.
 func (d *document) appendUndoEdits(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
-	n, text, ok := c.at, c.old, true
+	n := c.at
+	replaceValue := func(text string) []sumsearch.Edit {
+		return append(list, sumsearch.Edit{From: n.From, To: n.To, New: text})
+	}
 	switch c.what {
-	case piece: // old is the text itself
 	case value:
-		text, ok = d.spell(n, c.old)
+		text, ok := d.spell(n, c.old)
+		return replaceValue(text), ok
 	case asJSON:
-		text, ok = d.spellJSON(n.Type, c.old)
+		text, ok := d.spellJSON(n.Type, c.old)
+		return replaceValue(text), ok
 	case name:
 		return d.rename(list, n, c.old)
 	case added:
-		from, to := span(n, n)
+		from, to := removalRange(n, n)
 		return append(list, sumsearch.Edit{From: from, To: to}), true
 	case missing:
 		return d.insert(list, c)
 	case swapped:
-		return exchange(list, n.From, n.To, c.with.From, c.with.To), true
+		return exchange(list, n.From, n.To, c.swappedWith.From, c.swappedWith.To), true
 	case swappedNames:
-		return exchange(list, n.Start, n.NameEnd, c.with.Start, c.with.NameEnd), true
+		return exchange(list, n.Start, n.NameEnd, c.swappedWith.Start, c.swappedWith.NameEnd), true
+	default: // a piece of text, which c.old has literally
+		return replaceValue(c.old), true
 	}
-	return append(list, sumsearch.Edit{From: n.From, To: n.To, New: text}), ok
 }
 
-// exchange appends the edits that swap the text from a to b with the text from c to d.
-func exchange(list []sumsearch.Edit, a, b, c, d int) []sumsearch.Edit {
-	return append(list, sumsearch.Edit{From: a, To: b, Copy: [2]int{c, d}}, sumsearch.Edit{From: c, To: d, Copy: [2]int{a, b}})
+// exchange appends to list the two edits that swap the bytes [fromA:toA] of a text with its bytes [fromB:toB].
+func exchange(list []sumsearch.Edit, fromA, toA, fromB, toB int) []sumsearch.Edit {
+	return append(list,
+		sumsearch.Edit{From: fromA, To: toA, Copy: [2]int{fromB, toB}},
+		sumsearch.Edit{From: fromB, To: toB, Copy: [2]int{fromA, toA}})
 }
 
 // rename appends the edits that give an entry its old name. In a sorted map, they also move the entry to where that
@@ -294,57 +315,70 @@ func exchange(list []sumsearch.Edit, a, b, c, d int) []sumsearch.Edit {
 func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsearch.Edit, bool) {
 	oldName := d.spellName(old)
 	renameInPlace := sumsearch.Edit{From: n.Start, To: n.NameEnd, New: oldName}
-	entries := n.Up.Parts
-	if !n.Key {
+	if !n.Key { // the fields of a struct are not sorted
 		return append(list, renameInPlace), true
 	}
-	i := n.Index
-	j, taken := d.sortedPosition(n.Up, old)
-	followsPrevious := i == 0 || d.compare(n.Up, entries[i-1].Name, n.Name) < 0
-	precedesNext := i+1 == len(entries) || d.compare(n.Up, n.Name, entries[i+1].Name) < 0
-	isInOrder := followsPrevious && precedesNext
-	switch {
-	case taken:
+	position, taken := d.sortedPosition(n.Up, old)
+	if taken {
 		return list, false
-	case j == i || j == i+1 || !isInOrder: // an entry that is out of order was likely renamed where it stands
+	}
+	keepsItsPlace := position == n.Index || position == n.Index+1
+	// An entry that is out of order was likely renamed where it stands.
+	if keepsItsPlace || !d.isInOrder(n) {
 		return append(list, renameInPlace), true
 	}
-	// Remove the entry, and insert the old name and a copy of the value before the j-th entry.
-	from, to := span(n, n)
+	return d.move(list, n, oldName, position), true
+}
+
+// isInOrder reports whether the key of a map entry sorts between the keys of its two neighbours.
+func (d *document) isInOrder(entry *node) bool {
+	entries, i := entry.Up.Parts, entry.Index
+	followsPrevious := i == 0 || d.compareKeys(entry.Up, entries[i-1].Name, entry.Name) < 0
+	precedesNext := i+1 == len(entries) || d.compareKeys(entry.Up, entry.Name, entries[i+1].Name) < 0
+	return followsPrevious && precedesNext
+}
+
+// move appends to list the edits that remove a map entry, and insert its value with the given key before the entry that
+// now has the index position. The edits are in the order of the text.
+func (d *document) move(list []sumsearch.Edit, entry *node, key string, position int) []sumsearch.Edit {
+	from, to := removalRange(entry, entry)
 	removal := sumsearch.Edit{From: from, To: to}
-	afterName := [2]int{n.NameEnd, n.To}
-	if j < i {
-		at := entries[j].Start
-		entry := sumsearch.Edit{From: at, To: at, New: oldName, Copy: afterName}
-		return append(list, entry, sumsearch.Edit{From: at, To: at, New: d.separator()}, removal), true
+	colonAndValue := [2]int{entry.NameEnd, entry.To}
+	if position < entry.Index {
+		at := entry.Up.Parts[position].Start
+		insertion := sumsearch.Edit{From: at, To: at, New: key, Copy: colonAndValue}
+		separator := sumsearch.Edit{From: at, To: at, New: d.separator()}
+		return append(list, insertion, separator, removal)
 	}
-	at := entries[j-1].To
-	return append(list, removal, sumsearch.Edit{From: at, To: at, New: d.separator() + oldName, Copy: afterName}), true
+	at := entry.Up.Parts[position-1].To
+	insertion := sumsearch.Edit{From: at, To: at, New: d.separator() + key, Copy: colonAndValue}
+	return append(list, removal, insertion)
 }
 
 // insert appends the edit that puts a missing entry back at its sorted position. It returns false if the map already
 // has an entry of that name, or if the value does not decode.
 func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
-	n := c.at
-	text, ok := d.spellJSON(n.Type.Elem(), c.old)
-	i, taken := d.sortedPosition(n, c.name)
+	parent := c.at
+	text, ok := d.spellJSON(parent.Type.Elem(), c.old)
+	position, taken := d.sortedPosition(parent, c.name)
 	if !ok || taken {
 		return list, false
 	}
 	entry := d.spellName(c.name) + ":" + text
 	switch {
-	case len(n.Parts) == 0:
-		emptyMap, _ := d.spellJSON(n.Type, "{}") // map[] or {}
+	case len(parent.Parts) == 0:
+		emptyMap, _ := d.spellJSON(parent.Type, "{}") // map[] or {}
 		bracket := len(emptyMap) - 1
-		return append(list, sumsearch.Edit{From: n.From, To: n.To, New: emptyMap[:bracket] + entry + emptyMap[bracket:]}), true
-	case i == len(n.Parts):
-		at := n.Parts[i-1].To
+		return append(list, sumsearch.Edit{From: parent.From, To: parent.To, New: emptyMap[:bracket] + entry + emptyMap[bracket:]}), true
+	case position == len(parent.Parts):
+		at := parent.Parts[position-1].To
 		return append(list, sumsearch.Edit{From: at, To: at, New: d.separator() + entry}), true
 	}
-	at := n.Parts[i].Start
+	at := parent.Parts[position].Start
 	return append(list, sumsearch.Edit{From: at, To: at, New: entry + d.separator()}), true
 }
 
+// spellName returns a name as the document writes it: in quotes in JSON, and bare in a dump of Go values.
 func (d *document) spellName(name string) string {
 	if d.isDump {
 		return name
@@ -352,6 +386,7 @@ func (d *document) spellName(name string) string {
 	return jsontree.Quote(name)
 }
 
+// separator returns what stands between two entries: a comma in JSON, and a space in a dump of Go values.
 func (d *document) separator() string {
 	if d.isDump {
 		return " "
@@ -359,14 +394,14 @@ func (d *document) separator() string {
 	return ","
 }
 
-// sortedPosition returns where an entry belongs in a map, and whether it is there.
+// sortedPosition returns the index at which the key name belongs in the sorted map n, and whether n already has that key.
 func (d *document) sortedPosition(n *node, name string) (int, bool) {
-	return slices.BinarySearchFunc(n.Parts, name, func(p *node, name string) int { return d.compare(n, p.Name, name) })
+	return slices.BinarySearchFunc(n.Parts, name, func(p *node, name string) int { return d.compareKeys(n, p.Name, name) })
 }
 
-// compare orders two keys of the map n. A dump sorts numeric keys by value, while JSON sorts them as text.
-func (d *document) compare(n *node, a, b string) int {
-	if d.isDump && isNumbered(n) {
+// compareKeys orders two keys of the map n. A dump sorts numeric keys by value, while JSON sorts them as text.
+func (d *document) compareKeys(n *node, a, b string) int {
+	if d.isDump && hasNumericKeys(n) {
 		x, _ := strconv.Atoi(a)
 		y, _ := strconv.Atoi(b)
 		return x - y
@@ -374,13 +409,14 @@ func (d *document) compare(n *node, a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// isNumbered reports whether the names in a map are numbers.
-func isNumbered(n *node) bool {
+// hasNumericKeys reports whether the names in a map are numbers.
+func hasNumericKeys(n *node) bool {
 	return n.Type != nil && n.Type.Kind() == reflect.Map && n.Type.Key().ConvertibleTo(reflect.TypeFor[int]())
 }
 
-// span returns the range of text that covers the entries from first to last, and one adjacent separator.
-func span(first, last *node) (from, to int) {
+// removalRange returns the range of text to delete in order to remove the entries from first to last from their map or
+// list. It includes the separator after them or, if they are the last entries, the separator before them.
+func removalRange(first, last *node) (from, to int) {
 	all := first.Up.Parts
 	i, j := first.Index, last.Index
 	switch {

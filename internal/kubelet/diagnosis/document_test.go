@@ -79,7 +79,7 @@ func TestUndo(t *testing.T) {
 			d := dumpOf(now)
 			tt.change.at = find(t, d, tt.path)
 			if tt.with != "" {
-				tt.change.with = find(t, d, tt.with)
+				tt.change.swappedWith = find(t, d, tt.with)
 			}
 			if got := string(d.undo([]change{tt.change})); got != dumpOf(tt.was).text {
 				t.Errorf("covered:\n%s, want\n%s", got, dumpOf(tt.was).text)
@@ -87,7 +87,7 @@ func TestUndo(t *testing.T) {
 			sum := fnv.New32a()
 			io.WriteString(sum, dumpOf(tt.was).text)
 			s := &search{doc: d, file: jsontree.Parse([]byte(now), reflect.TypeFor[doc]()), text: sumsearch.New(sumsearch.FNV1a, "", d.Text, sum.Sum32())}
-			if s.try(tt.change); len(s.found) != 1 {
+			if s.try(tt.change); len(s.plausible) != 1 {
 				t.Error("the checksum does not fit")
 			}
 			if got := string(s.undo(Version{}, []change{tt.change})); got != tt.was {

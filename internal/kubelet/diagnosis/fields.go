@@ -49,29 +49,31 @@ var fields = map[string]field{
 // isSecret reports whether a value can contain the environment variables of containers.
 func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList" }
 
-// kindsOf returns the kinds of the name and of the value of n. A result is nil if the search should not try other
-// texts there.
+// kindsOf returns what the name and the value of n stand for, such as a pod UID or a cpuset. This decides which
+// originals the search tries. A result is nil if the search should try none there.
 func kindsOf(n *node) (name, value *Kind) {
-	// Go up to the struct field that contains n. level counts the maps on the way.
-	level := 0
-	at := n
-	for at.Up != nil && (at.Element || at.Key) {
-		if at.Key {
-			level++
+	// Go up to the struct field that contains n, and count the maps on the way.
+	owner, mapDepth := n, 0
+	for owner.Up != nil && !isField(owner) {
+		if owner.Key {
+			mapDepth++
 		}
-		at = at.Up
+		owner = owner.Up
 	}
-	f := fields[at.Name]
+	described := fields[owner.Name]
 	if n.Key {
 		name = text
-		if level <= len(f.names) {
-			name = f.names[level-1]
+		if mapDepth <= len(described.names) {
+			name = described.names[mapDepth-1]
 		}
 	}
+	isScalar := len(n.Parts) == 0 && !isNullOrEmpty(n)
+	if !isScalar || n.Up == nil || n.Unknown {
+		return name, nil
+	}
 	switch {
-	case len(n.Parts) > 0 || isNullOrEmpty(n) || n.Up == nil || n.Unknown:
-	case f.value != nil:
-		value = f.value
+	case described.value != nil:
+		value = described.value
 	case n.Type == nil || n.Type.Kind() == reflect.String:
 		value = text
 	case n.Type.Kind() == reflect.Int || n.Type.Kind() == reflect.Int64 || n.Type.Kind() == reflect.Uint64:
@@ -80,7 +82,11 @@ func kindsOf(n *node) (name, value *Kind) {
 	return name, value
 }
 
-// isNullOrEmpty reports whether n is null, or an empty list or map.
+// isField reports whether n is neither an entry of a map nor an element of a list. Such a node is a field of a struct,
+// or the whole document.
+func isField(n *node) bool { return !n.Key && !n.Element }
+
+// isNullOrEmpty reports whether n is null, or an empty list or map. n.Kind is the first byte of the value's JSON.
 func isNullOrEmpty(n *node) bool {
 	return len(n.Parts) == 0 && (n.Kind == 'n' || n.Kind == '[' || n.Kind == '{')
 }

@@ -21,7 +21,7 @@ import (
 var fileRules = []func(*explainer, []Version){
 	(*explainer).explainPasted, // before explainTrailingData, which would take the first of two files
 	(*explainer).explainTrailingData,
-	(*explainer).fieldNames,
+	(*explainer).explainFieldName,
 	(*explainer).explainByOtherHalf,
 	(*explainer).explainChecksumDigit,
 	(*explainer).explainRespelling,
@@ -29,86 +29,86 @@ var fileRules = []func(*explainer, []Version){
 	(*explainer).explainSyntaxError,
 }
 
-// explainTrailingData tests whether the file starts with a complete, valid file that other bytes follow.
+// explainTrailingData tests whether a complete, valid file is followed by extra bytes. If so, it adds an explanation
+// to e.found.
 func (e *explainer) explainTrailingData([]Version) {
-	n := int(jsonfault.FirstObject(e.blob))
-	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[n:]) > 0 {
-		return // this may be a second state file, in an input too large for explainPasted
-	}
-	if n == 0 || n == len(e.blob) {
+	intact := int(jsonfault.FirstObject(e.blob))
+	// If two state files follow each other, the first may be outdated. explainPasted reports that, but only up to
+	// paste.MaxSize.
+	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[intact:]) > 0 {
 		return
 	}
-	// The description only keeps propose from comparing the values. It is replaced below.
-	if !e.propose(e.blob[:n:n], "a tail", "the checksum of the first "+strconv.Itoa(n)+" bytes matches") {
+	if intact == 0 || intact == len(e.blob) {
+		return
+	}
+	// Any description keeps propose from comparing the values of the two files. The real text is set below.
+	const placeholder = "a tail"
+	evidence := "the checksum of the first " + strconv.Itoa(intact) + " bytes matches"
+	if !e.propose(slices.Clip(e.blob[:intact]), placeholder, evidence) {
 		return
 	}
 	x := &e.found[0]
-	x.Kind, x.Offset, x.Length = KindTrailing, int64(n), int64(len(e.blob)-n)
-	switch tail := bytes.Trim(e.blob[n:], "\x00"); {
-	case len(tail) == 0:
-		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d NUL bytes follow, possibly from disk blocks that were never written", n, x.Length)
-	case bytes.IndexByte(tail, '"') >= 0:
-		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d more bytes follow, likely the end of an older, longer file", n, x.Length)
-	default:
-		x.Text = fmt.Sprintf("the file is intact up to byte %d, and %d more bytes follow", n, x.Length)
+	x.Kind, x.Offset, x.Length = KindTrailing, int64(intact), int64(len(e.blob)-intact)
+	x.Text = describeTail(e.blob[intact:], intact)
+}
+
+// describeTail returns the sentence for a file whose first intact bytes are valid, and are followed by tail. It names
+// the likely origin of the tail if the bytes show one.
+func describeTail(tail []byte, intact int) string {
+	start := fmt.Sprintf("the file is intact up to byte %d, and %d ", intact, len(tail))
+	switch {
+	case len(bytes.Trim(tail, "\x00")) == 0:
+		return start + "NUL bytes follow, possibly from disk blocks that were never written"
+	case bytes.Contains(tail, []byte(`"`)):
+		return start + "more bytes follow, likely the end of an older, longer file"
 	}
+	return start + "more bytes follow"
 }
 
 // decodeBudget returns how many candidates a rule may decode. Larger files get fewer.
-func (e *explainer) decodeBudget() int { return 30_000_000 / (len(e.blob) + 1000) }
+func (e *explainer) decodeBudget() int {
+	const totalBytes, overheadPerCandidate = 30_000_000, 1000
+	return totalBytes / (len(e.blob) + overheadPerCandidate)
+}
 
-// part is either the file or the JSON embedded in it. file returns the complete file with text in place of the
+// part is either the file or the JSON embedded in it. wholeFile returns the complete file with text in place of the
 // part.
 type part struct {
 	*jsontree.Tree
-	file func(text []byte) []byte
+	wholeFile func(text []byte) []byte
 }
 
-// parts returns the file as version v, followed by its embedded JSON if it has any.
+// parts returns the file parsed as version v, followed by its embedded JSON if it has any. Each part comes with a
+// function that builds the whole file from a new text for that part.
 func (e *explainer) parts(v Version) []part {
-	list := []part{{e.tree(v.Type), func(text []byte) []byte { return text }}}
-	if data := dataString(v, list[0].Tree); data != nil {
-		list = append(list, part{innerDocument(v, data.Value).Tree, func(text []byte) []byte {
-			return replaced(e.blob, data.From, data.To, jsontree.Quote(string(text)))
-		}})
+	file := part{Tree: e.tree(v.Type), wholeFile: func(text []byte) []byte { return text }}
+	data := dataString(v, file.Tree)
+	if data == nil {
+		return []part{file}
 	}
-	return list
+	embed := func(text []byte) []byte { return replaced(e.blob, data.From, data.To, jsontree.Quote(string(text))) }
+	return []part{file, {Tree: innerDocument(v, data.Value).Tree, wholeFile: embed}}
 }
 
-// fieldNames tests whether the name of a field was damaged. In place of each unknown name, it tries the known
+// explainFieldName tests whether the name of a field was damaged. In place of each unknown name, it tries the known
 // fields that the object lacks. The search in the checksummed text cannot find this, because the decoder drops
 // unknown fields.
-func (e *explainer) fieldNames(versions []Version) {
+func (e *explainer) explainFieldName(versions []Version) {
 	budget := e.decodeBudget()
-	known := map[string]bool{} // the field names of all versions
-	for _, v := range versions {
-		for _, t := range append([]reflect.Type{v.Type}, v.Within...) {
-			for _, f := range jsonfields.Of(t) {
-				known[f.Name] = true
-			}
-		}
-	}
+	known := topLevelFieldNames(versions)
 	for _, v := range versions {
 		for _, p := range e.parts(v) {
-			for _, n := range p.Nodes {
-				if !n.Unknown || known[n.Name] {
+			for _, member := range p.Nodes {
+				if !member.Unknown || known[member.Name] {
 					continue
 				}
-				// Try the most similar names first.
-				names := slices.Clone(jsonfields.Of(n.Up.Type))
-				slices.SortStableFunc(names, func(a, b jsonfields.Field) int {
-					return commonEndsLength(b.Name, n.Name) - commonEndsLength(a.Name, n.Name)
-				})
-				for _, f := range names {
-					if n.Up.Part(f.Name) != nil {
-						continue
-					}
+				for _, candidate := range absentFieldsLike(member) {
 					budget--
 					if budget < 0 || e.stopped() {
 						return
 					}
-					renamed := p.file(replaced(p.Text, n.Start, n.NameEnd, jsontree.Quote(f.Name)))
-					if e.propose(renamed, "", fmt.Sprintf("no kubelet knows a field %q here", n.Name)) {
+					renamed := replaced(p.Text, member.Start, member.NameEnd, jsontree.Quote(candidate))
+					if e.proposeOriginal(p.wholeFile(renamed), fmt.Sprintf("no kubelet knows a field %q here", member.Name)) {
 						return
 					}
 				}
@@ -117,33 +117,64 @@ func (e *explainer) fieldNames(versions []Version) {
 	}
 }
 
+// topLevelFieldNames returns the JSON names that any of the versions has at the top of the file or of its embedded JSON.
+func topLevelFieldNames(versions []Version) map[string]bool {
+	names := map[string]bool{}
+	for _, v := range versions {
+		for _, t := range append([]reflect.Type{v.Type}, v.Within...) {
+			for _, f := range jsonfields.Of(t) {
+				names[f.Name] = true
+			}
+		}
+	}
+	return names
+}
+
+// absentFieldsLike returns the names that an unknown member of a JSON object may have had: the fields of the object's
+// Go type that the object lacks. The name that is most similar to the member's comes first.
+func absentFieldsLike(member *node) (names []string) {
+	object := member.Up
+	for _, f := range jsonfields.Of(object.Type) {
+		if object.Part(f.Name) == nil {
+			names = append(names, f.Name)
+		}
+	}
+	slices.SortStableFunc(names, func(a, b string) int {
+		return commonEndsLength(b, member.Name) - commonEndsLength(a, member.Name)
+	})
+	return names
+}
+
 // commonEndsLength returns the total length of the common prefix and the common suffix of two names.
 func commonEndsLength(a, b string) int {
-	from, to, _ := differingRange(a, b)
-	return from + len(a) - to
+	prefixLength, suffixStart, _ := differingRange(a, b)
+	return prefixLength + len(a[suffixStart:])
 }
 
 // explainChecksumDigit tests whether the content is intact and one digit of the stored checksum was changed.
 func (e *explainer) explainChecksumDigit(versions []Version) {
 	for _, v := range versions {
-		n := e.tree(v.Type).Top().Part(v.Fields[0])
-		if n == nil || n.Value == "0" {
+		stored := e.tree(v.Type).Top().Part(v.Fields[decidingSumIndex])
+		if stored == nil || stored.Value == "0" {
 			continue
 		}
-		if _, ok := isDecodable(n); !ok { // a checksum that is no number keeps the file from being decoded
-			v = e.core.Read(replaced(e.blob, n.From, n.To, "0"))[0]
+		if _, ok := isDecodable(stored); !ok { // a checksum that is not a number keeps the file from being decoded
+			v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0]
 		}
 		if len(v.Sums) == 0 {
 			continue
 		}
-		old := strconv.FormatUint(v.Sums[0].Computed, 10)
-		from, to, end := differingRange(old, n.Value)
+		computed := strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10)
 		e.tried += 300 // at most this many numbers differ from a checksum in one digit
+		from, computedEnd, storedEnd := differingRange(computed, stored.Value)
+		if computedEnd-from > 1 || storedEnd-from > 1 {
+			continue // more than one digit differs
+		}
 		evidence := "the stored and the computed checksum differ in only one digit"
-		if old == n.Value {
+		if computed == stored.Value { // for example, the number was put in quotes
 			evidence = "the stored checksum has the right digits"
 		}
-		if to-from <= 1 && end-from <= 1 && e.propose(replaced(e.blob, n.From, n.To, old), "", evidence) {
+		if e.proposeOriginal(replaced(e.blob, stored.From, stored.To, computed), evidence) {
 			return
 		}
 	}
@@ -152,7 +183,8 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 // explainRespelling tests whether the embedded JSON was only reformatted, by encoding it again as a kubelet does.
 func (e *explainer) explainRespelling(versions []Version) {
 	for _, v := range versions {
-		for _, p := range e.parts(v)[1:] {
+		embedded := e.parts(v)[1:] // the first part is the file itself
+		for _, p := range embedded {
 			for _, t := range v.Within {
 				doc := reflect.New(t)
 				if json.Unmarshal(p.Text, doc.Interface()) != nil {
@@ -162,7 +194,7 @@ func (e *explainer) explainRespelling(versions []Version) {
 				if err != nil {
 					continue
 				}
-				if e.propose(p.file(text), "", "the checksum matches when the JSON is formatted as a kubelet writes it") {
+				if e.proposeOriginal(p.wholeFile(text), "the checksum matches when the JSON is formatted as a kubelet writes it") {
 					return
 				}
 			}

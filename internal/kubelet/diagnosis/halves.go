@@ -17,52 +17,67 @@ import (
 
 // twoHalves are the parts of such a file, as text.
 type twoHalves struct {
-	v             Version
-	members       string // of the legacy half: "policyName":"static",…
-	sum, dataSum  string
-	data          string // decoded
-	whole, extras string // members of data that the legacy half has too, and others
-	isData        bool   // data can be read
+	version                        Version
+	legacyMembers                  string // of the legacy half: "policyName":"static",…
+	legacySum, dataSum             string
+	data                           string // decoded
+	sharedMembers, dataOnlyMembers string // members of data that the legacy half has too, and others
+	dataParses                     bool   // data can be read
 }
 
 var (
-	behindSum     = regexp.MustCompile(`"checksum"\s*:\s*([0-9]{1,10})\s*,\s*"data"`)
-	behindDataSum = regexp.MustCompile(`"dataChecksum"\s*:\s*([0-9]{1,10})\s*}\s*$`)
+	legacySumPattern = regexp.MustCompile(`"checksum"\s*:\s*([0-9]{1,10})\s*,\s*"data"`)
+	dataSumPattern   = regexp.MustCompile(`"dataChecksum"\s*:\s*([0-9]{1,10})\s*}\s*$`)
 )
 
-// halvesOf splits a file into its halves. If the file is invalid JSON, it looks for the data half and the checksums
-// separately, since they may be intact behind the damage. It returns false if v has no halves.
+// halvesOf takes apart a file that contains the state twice: as top-level members for older kubelets (the legacy
+// half), and as JSON in a string for newer ones (the data half). It returns false if version v has only one copy.
 func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 	if v.Data == "" || len(v.Fields) != 2 {
 		return h, false
 	}
-	h.v = v
-	t := jsontree.Parse(blob, v.Type)
-	h.readMembers(t)
-	if !t.Complete() { // the second half alone may be whole
-		if i := bytes.LastIndex(blob, []byte(`,"`+v.Data+`":"`)); i >= 0 {
-			h.readMembers(jsontree.Parse(slices.Concat([]byte{'{'}, blob[i+1:]), v.Type))
-		}
-		if m := behindSum.FindSubmatch(blob); m != nil {
-			h.sum = string(m[1])
-		}
-		if m := behindDataSum.FindSubmatch(blob); m != nil {
-			h.dataSum = string(m[1])
-		}
+	h.version = v
+	file := jsontree.Parse(blob, v.Type)
+	h.readMembers(file)
+	if !file.Complete() {
+		h.readBehindDamage(blob)
 	}
-	inner := jsontree.Parse([]byte(h.data), v.Within[0])
-	var whole, extras []string
-	for _, n := range inner.Top().Parts {
-		if slices.ContainsFunc(jsonfields.Of(v.Type), func(f jsonfields.Field) bool { return f.Name == n.Name }) {
-			whole = append(whole, h.data[n.Start:n.To])
-		} else {
-			extras = append(extras, h.data[n.Start:n.To])
-		}
-	}
-	h.whole = strings.Join(whole, ",")
-	h.extras = strings.Join(extras, ",")
-	h.isData = inner.Complete()
+	h.splitData()
 	return h, true
+}
+
+// readBehindDamage stores in h what it finds of the embedded JSON and the two checksums in blob, which is invalid JSON.
+// These parts come last in the file, so they may be intact although the parser did not reach them.
+func (h *twoHalves) readBehindDamage(blob []byte) {
+	if comma := bytes.LastIndex(blob, []byte(`,"`+h.version.Data+`":"`)); comma >= 0 {
+		tailAsObject := slices.Concat([]byte{'{'}, blob[comma+1:])
+		h.readMembers(jsontree.Parse(tailAsObject, h.version.Type))
+	}
+	if match := legacySumPattern.FindSubmatch(blob); match != nil {
+		h.legacySum = string(match[1])
+	}
+	if match := dataSumPattern.FindSubmatch(blob); match != nil {
+		h.dataSum = string(match[1])
+	}
+}
+
+// splitData parses h.data, the copy of the state for newer kubelets. It sorts the members into those that the copy for
+// older kubelets has too, and those that only h.data has.
+func (h *twoHalves) splitData() {
+	data := jsontree.Parse([]byte(h.data), h.version.Within[0])
+	topLevelFields := jsonfields.Of(h.version.Type)
+	var shared, dataOnly []string
+	for _, member := range data.Top().Parts {
+		text := h.data[member.Start:member.To]
+		if slices.ContainsFunc(topLevelFields, func(f jsonfields.Field) bool { return f.Name == member.Name }) {
+			shared = append(shared, text)
+		} else {
+			dataOnly = append(dataOnly, text)
+		}
+	}
+	h.sharedMembers = strings.Join(shared, ",")
+	h.dataOnlyMembers = strings.Join(dataOnly, ",")
+	h.dataParses = data.Complete()
 }
 
 // readMembers stores the complete top-level members of the parsed file t in h: the string with the embedded JSON, the
@@ -71,128 +86,145 @@ func (h *twoHalves) readMembers(t *jsontree.Tree) {
 	var members []string
 	for _, n := range t.Top().Parts {
 		switch {
-		case !n.Whole:
-		case n.Name == h.v.Data:
+		case !n.Whole: // skip a member that is cut off
+		case n.Name == h.version.Data:
 			h.data = n.Value
-		case n.Name == h.v.Fields[0]:
+		case n.Name == h.version.Fields[decidingSumIndex]:
 			h.dataSum = n.Value
-		case n.Name == h.v.Fields[1]:
-			h.sum = n.Value
+		case n.Name == h.version.Fields[legacySumIndex]:
+			h.legacySum = n.Value
 		default:
 			members = append(members, string(t.Text[n.Start:n.To]))
 		}
 	}
 	if len(members) > 0 {
-		h.members = strings.Join(members, ",")
+		h.legacyMembers = strings.Join(members, ",")
 	}
 }
 
 // file returns the JSON file that has the parts in h, in the kubelet's order: the members for older kubelets, their
 // checksum, the string with the copy for newer kubelets, and the checksum of that string.
 func (h *twoHalves) file() []byte {
-	return []byte("{" + h.members + `,"` + h.v.Fields[1] + `":` + h.sum + `,"` + h.v.Data + `":` + jsontree.Quote(h.data) + `,"` + h.v.Fields[0] + `":` + h.dataSum + "}")
+	member := func(name, value string) string { return `,"` + name + `":` + value }
+	return []byte("{" + h.legacyMembers +
+		member(h.version.Fields[legacySumIndex], h.legacySum) +
+		member(h.version.Data, jsontree.Quote(h.data)) +
+		member(h.version.Fields[decidingSumIndex], h.dataSum) + "}")
 }
 
-// explainByOtherHalf rebuilds each half from the other, and proposes the result if its checksums match. If both halves
-// have the same content, it tests whether one of the stored checksums was damaged instead.
+// explainByOtherHalf explains a file that contains the state twice, for older and for newer kubelets, if one of the two
+// copies is intact. The kubelet writes both from one state, so the intact copy shows what the other one was.
 func (e *explainer) explainByOtherHalf(versions []Version) {
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
-		if !ok {
-			continue
-		}
-		const (
-			byLegacy = "the copy for older kubelets is intact and still has the original content"
-			byData   = "the copy for newer kubelets is intact and still has the original content"
-		)
-		// Rebuild the data half, with and without the members that only it has.
-		newData := h
-		for _, text := range []string{joinMembers(h.members, h.extras), h.members} {
-			newData.data = "{" + text + "}"
-			if newData.dataSum != "" && e.proposeIfAllSumsMatch(newData.file(), byLegacy) {
-				return
-			}
-		}
-		if h.data == newData.data && e.proposeResealed(h, 0, "both copies of the state have the same content") {
-			return
-		}
-		// Rebuild the legacy half from the members that the data half shares with it.
-		newLegacy := h
-		newLegacy.members = h.whole
-		if h.isData && newLegacy.sum != "" && e.proposeIfAllSumsMatch(newLegacy.file(), byData) {
-			return
-		}
-		if h.isData && h.members == h.whole && e.proposeResealed(h, 1, "the copy for newer kubelets is intact and has the same content") {
+		if ok && (e.proposeDataFromLegacy(h) || e.proposeLegacyFromData(h)) {
 			return
 		}
 	}
 }
 
-// halvesDiffer records an explanation if the file's two copies of the state, for older and for newer kubelets, have
-// different content. The file does not show which one was changed, so the copy for newer kubelets is taken as the
-// original. all says whether both checksums match.
-func (e *explainer) halvesDiffer(versions []Version, all bool) {
-	because := "only the copy for newer kubelets has a matching checksum"
-	if all {
-		because = "both checksums match, so one of them was likely recomputed after an edit"
+// proposeDataFromLegacy assumes that the copy of the state for older kubelets is intact. It tests whether the copy for
+// newer kubelets, or its checksum, was damaged. It reports whether it has recorded an explanation.
+func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
+	const evidence = "the copy for older kubelets is intact and still has the original content"
+	withExtraMembers := "{" + joinMembers(h.legacyMembers, h.dataOnlyMembers) + "}"
+	sameAsLegacy := "{" + h.legacyMembers + "}"
+	for _, data := range []string{withExtraMembers, sameAsLegacy} {
+		rebuilt := h
+		rebuilt.data = data
+		if h.dataSum != "" && e.proposeIfAllSumsMatch(rebuilt.file(), evidence) {
+			return true
+		}
+	}
+	// If the copies agree, only the stored checksum can be damaged.
+	return h.data == sameAsLegacy && e.proposeResealed(h, decidingSumIndex, "both copies of the state have the same content")
+}
+
+// proposeLegacyFromData assumes that the copy of the state for newer kubelets is intact. It tests whether the copy for
+// older kubelets, or its checksum, was damaged. It reports whether it has recorded an explanation.
+func (e *explainer) proposeLegacyFromData(h twoHalves) bool {
+	if !h.dataParses {
+		return false
+	}
+	const evidence = "the copy for newer kubelets is intact and still has the original content"
+	rebuilt := h
+	rebuilt.legacyMembers = h.sharedMembers
+	if h.legacySum != "" && e.proposeIfAllSumsMatch(rebuilt.file(), evidence) {
+		return true
+	}
+	// If the copies agree, only the stored checksum can be damaged.
+	copiesAgree := h.legacyMembers == h.sharedMembers
+	return copiesAgree && e.proposeResealed(h, legacySumIndex, "the copy for newer kubelets is intact and has the same content")
+}
+
+// explainDifferentHalves records an explanation if the file's two copies of the state, for older and for newer kubelets,
+// have different content. The file does not show which copy was changed, so the one for newer kubelets is taken as the
+// original.
+func (e *explainer) explainDifferentHalves(versions []Version, allSumsMatch bool) {
+	evidence := "only the copy for newer kubelets has a matching checksum"
+	if allSumsMatch {
+		evidence = "both checksums match, so one of them was likely recomputed after an edit"
 	}
 	for _, v := range versions {
 		h, ok := halvesOf(e.blob, v)
-		h.members = h.whole
-		if !ok || !h.isData || !e.proposeResealed(h, 1, because) {
+		if !ok || !h.dataParses {
+			continue
+		}
+		h.legacyMembers = h.sharedMembers // rebuild the copy for older kubelets from the other
+		if !e.proposeResealed(h, legacySumIndex, evidence) {
 			continue
 		}
 		x := &e.found[0]
-		if x.Kind == KindEncoding { // they only look different
+		if x.Kind == KindEncoding { // the copies differ only in order or white space
 			e.found = nil
 			return
 		}
-		x.Kind, x.Text = KindHalves, ""
+		x.Kind = KindHalves
 		x.Text = x.sentence()
 		return
 	}
 }
 
+// joinMembers joins pieces of a JSON object with commas, and skips empty pieces.
 func joinMembers(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
 // proposeIfAllSumsMatch tests whether was is the undamaged file. If all of its checksums match, it records an
-// explanation and returns true. because tells the user why the explanation is credible.
-func (e *explainer) proposeIfAllSumsMatch(was []byte, because string) bool {
+// explanation and returns true. evidence tells the user why the explanation is credible.
+func (e *explainer) proposeIfAllSumsMatch(was []byte, evidence string) bool {
 	if _, all := e.core.Good(was); !all {
 		e.tried++
 		return false
 	}
-	return e.propose(was, "", because)
+	return e.proposeOriginal(was, evidence)
 }
 
-// proposeResealed recomputes one of the two checksums in h. If both checksums of the resulting file match, it records
-// that file as the original and returns true. i is 0 for the checksum of the copy for newer kubelets, and 1 for that of
-// the copy for older ones. because tells the user why the explanation is credible.
-func (e *explainer) proposeResealed(h twoHalves, i int, because string) bool {
+// proposeResealed recomputes one of the two checksums in h, the one at sumIndex. If both checksums of the resulting file
+// match, it records that file as the original and returns true. evidence tells the user why that is credible.
+func (e *explainer) proposeResealed(h twoHalves, sumIndex int, evidence string) bool {
 	for _, v := range e.core.Read(h.file()) {
-		if v.Type != h.v.Type || i >= len(v.Sums) {
+		if v.Type != h.version.Type || sumIndex >= len(v.Sums) {
 			continue
 		}
-		sum := strconv.FormatUint(v.Sums[i].Computed, 10)
-		if i == 0 {
+		sum := strconv.FormatUint(v.Sums[sumIndex].Computed, 10)
+		if sumIndex == decidingSumIndex {
 			h.dataSum = sum
 		} else {
-			h.sum = sum
+			h.legacySum = sum
 		}
-		return e.proposeIfAllSumsMatch(h.file(), because)
+		return e.proposeIfAllSumsMatch(h.file(), evidence)
 	}
 	return false
 }
 
-// bothHalves rebuilds the legacy half of a file from its intact data half. It returns the result if that matches
-// the stored legacy checksum, and otherwise the unchanged file and false.
-func (e *explainer) bothHalves(blob []byte) (whole []byte, ok bool) {
+// repairLegacyHalf rebuilds a file's copy of the state for older kubelets from its intact copy for newer ones. If both
+// stored checksums then match, it returns the rebuilt file and true. Otherwise it returns blob and false.
+func (e *explainer) repairLegacyHalf(blob []byte) (repaired []byte, ok bool) {
 	for _, v := range e.core.Read(blob) {
-		if h, ok := halvesOf(blob, v); ok && h.isData {
-			h.members = h.whole
-			if _, all := e.core.Good(h.file()); all {
+		if h, ok := halvesOf(blob, v); ok && h.dataParses {
+			h.legacyMembers = h.sharedMembers
+			if _, allSumsMatch := e.core.Good(h.file()); allSumsMatch {
 				return h.file(), true
 			}
 		}

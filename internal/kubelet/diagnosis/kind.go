@@ -13,11 +13,11 @@ import (
 
 // Kind is a type of value, such as a UID or a cpuset. It determines which originals the search tries.
 type Kind struct {
-	letters string            // the characters that a value can contain
-	valid   func(string) bool // whether a kubelet can have written a value
-	words   []string          // usual values
-	usual   func(value string, yield func(string))
-	free    bool // any text is valid, so a damaged value does not stand out
+	letters    string            // the characters that a value can contain
+	valid      func(string) bool // whether a kubelet can have written a value
+	words      []string          // usual values
+	usual      func(value string, yield func(string))
+	isFreeText bool // any text is valid, so a damaged value does not stand out
 }
 
 const (
@@ -45,11 +45,12 @@ var (
 	numa   = &Kind{letters: digits + "-", valid: matches("0|[1-9][0-9]*|-1"), usual: upTo(8)}
 	size   = &Kind{letters: digits + "mkMGTPEinu.", valid: isQuantity}
 	blob   = &Kind{letters: digits + lower + upper + "+/", valid: isBase64}
-	text   = &Kind{letters: digits + lower + upper + "-._/:= ", valid: isPrintable, free: true,
+	text   = &Kind{letters: digits + lower + upper + "-._/:= ", valid: isPrintable, isFreeText: true,
 		words: strings.Fields("DRACheckpoint checkpoint.dra.kubelet.k8s.io/v1 v1 default Proposed InProgress Deferred Infeasible")}
 )
 
-// fits reports whether a kubelet may have written a value.
+// fits reports whether a kubelet can have written value as a value of kind k. A kind without a validity test has only
+// the values in its list of words.
 func (k *Kind) fits(value string) bool {
 	if k.valid == nil {
 		return slices.Contains(k.words, value)
@@ -63,15 +64,18 @@ func matches(pattern string) func(string) bool {
 	return func(s string) bool { return compiled().MatchString(s) }
 }
 
+// isPrintable reports whether s has only printable characters. U+FFFD does not count, because it stands for invalid UTF-8.
 func isPrintable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r == '\uFFFD' || !strconv.IsPrint(r) })
 }
 
+// isNumber reports whether s is an unsigned number as a kubelet writes it, without leading zeros.
 func isNumber(s string) bool {
 	n, err := strconv.ParseUint(s, 10, 64)
 	return err == nil && strconv.FormatUint(n, 10) == s
 }
 
+// isQuantity reports whether s is a resource quantity in the canonical form that a kubelet writes.
 func isQuantity(s string) bool {
 	q, err := quantity.Parse(s)
 	return err == nil && q.String() == s

@@ -23,66 +23,62 @@ type block struct {
 	nodes    []*node
 }
 
-// memoryIn returns the memory tables and the assigned blocks in doc. It recognises them by their members, so it works
-// for every version. Incomplete ones are left out.
+// memoryIn returns the memory tables and the assigned blocks in a memory manager's state. It recognises them by their
+// members, so it works for every version. Those that lack a member are left out.
 func memoryIn(doc *jsontree.Tree) (tables []table, blocks []block) {
 	for _, n := range doc.Nodes {
-		if total := n.Part("total"); total != nil && n.Key && n.Up.Up != nil {
-			// n is machineState[NUMA node].memoryMap[resource].
-			t := table{
-				node: n.Up.Up.Name, resource: n.Name, assignments: n.Up.Up.Part("numberOfAssignments"),
-				total: total, system: n.Part("systemReserved"), allocatable: n.Part("allocatable"),
-				reserved: n.Part("reserved"), free: n.Part("free"),
-			}
-			if t.assignments != nil && t.system != nil && t.allocatable != nil && t.reserved != nil && t.free != nil {
-				tables = append(tables, t)
-			}
+		if t, ok := asTable(n); ok {
+			tables = append(tables, t)
 		}
-		size, of, nodes := n.Part("size"), n.Part("type"), n.Part("numaAffinity")
-		if size != nil && of != nil && nodes != nil {
-			blocks = append(blocks, block{size, of.Value, nodes.Parts})
+		size, resource, affinity := n.Part("size"), n.Part("type"), n.Part("numaAffinity")
+		if size != nil && resource != nil && affinity != nil {
+			blocks = append(blocks, block{size: size, resource: resource.Value, nodes: affinity.Parts})
 		}
 	}
 	return tables, blocks
 }
 
-func number(n *node) uint64 {
+// asTable reads n as the value machineState[NUMA node].memoryMap[resource]. It returns false if n is something else,
+// or lacks one of the numbers.
+func asTable(n *node) (t table, ok bool) {
+	if !n.Key || n.Up.Up == nil || n.Part("total") == nil {
+		return t, false
+	}
+	numaNode := n.Up.Up
+	t = table{
+		node: numaNode.Name, resource: n.Name, assignments: numaNode.Part("numberOfAssignments"),
+		total: n.Part("total"), system: n.Part("systemReserved"), allocatable: n.Part("allocatable"),
+		reserved: n.Part("reserved"), free: n.Part("free"),
+	}
+	return t, t.assignments != nil && t.system != nil && t.allocatable != nil && t.reserved != nil && t.free != nil
+}
+
+// numberIn returns the unsigned number that n contains, or 0 if the value is not a number.
+func numberIn(n *node) uint64 {
 	x, _ := strconv.ParseUint(n.Value, 10, 64)
 	return x
 }
 
+// belongsTo reports whether all of the block's memory comes from t. A block on several NUMA nodes belongs to no table.
 func (b *block) belongsTo(t *table) bool {
 	return b.resource == t.resource && len(b.nodes) == 1 && b.nodes[0].Value == t.node
 }
 
+// numberChange returns the suspected change that the number at n was originally old.
 func numberChange(n *node, old uint64) change {
 	return change{what: value, at: n, old: strconv.FormatUint(old, 10)}
 }
 
-// memorySums uses the sums that must hold within a memory table, and between a table and its blocks. For each
+// tryMemoryBalance uses the sums that must hold within a memory table, and between a table and its blocks. For each
 // number, it tries the value that the other numbers imply.
-func (s *search) memorySums() {
+func (s *search) tryMemoryBalance() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
 		t := &tables[i]
-		total, system, allocatable := number(t.total), number(t.system), number(t.allocatable)
-		reserved, free := number(t.reserved), number(t.free)
-		var hugePages, inBlocks, assignments uint64
-		for _, o := range tables {
-			if o.node == t.node && t.resource == "memory" && strings.HasPrefix(o.resource, "hugepages-") {
-				hugePages += number(o.total)
-			}
-		}
-		for _, b := range blocks {
-			if b.belongsTo(t) {
-				inBlocks += number(b.size)
-			}
-			for _, n := range b.nodes {
-				if n.Value == t.node {
-					assignments++
-				}
-			}
-		}
+		total, system, allocatable := numberIn(t.total), numberIn(t.system), numberIn(t.allocatable)
+		reserved, free := numberIn(t.reserved), numberIn(t.free)
+		hugePages := t.hugePagesWithin(tables)
+		inBlocks, assignments := t.usageBy(blocks)
 		candidates := []change{
 			numberChange(t.total, allocatable+system+hugePages),
 			numberChange(t.system, total-allocatable-hugePages),
@@ -95,7 +91,7 @@ func (s *search) memorySums() {
 		}
 		for _, b := range blocks {
 			if b.belongsTo(t) {
-				others := inBlocks - number(b.size)
+				others := inBlocks - numberIn(b.size)
 				candidates = append(candidates, numberChange(b.size, reserved-others), numberChange(b.size, allocatable-free-others))
 			}
 		}
@@ -104,7 +100,7 @@ func (s *search) memorySums() {
 				s.try(c)
 			}
 		}
-		if inBlocks != reserved {
+		if inBlocks != reserved { // reserved and free may have been changed together
 			s.try(numberChange(t.reserved, inBlocks), numberChange(t.free, allocatable-inBlocks))
 		}
 		if s.stopped() {
@@ -113,9 +109,39 @@ func (s *search) memorySums() {
 	}
 }
 
-// memoryMoved tests whether the size of a block was changed together with the reserved and free memory of its NUMA
+// hugePagesWithin returns how many bytes of t's total are huge pages, which have their own tables. Only the total of
+// regular memory includes them, so the result is 0 for other tables.
+func (t *table) hugePagesWithin(tables []table) (bytes uint64) {
+	if t.resource != "memory" {
+		return 0
+	}
+	for _, other := range tables {
+		if other.node == t.node && strings.HasPrefix(other.resource, "hugepages-") {
+			bytes += numberIn(other.total)
+		}
+	}
+	return bytes
+}
+
+// usageBy returns the bytes of the blocks that lie entirely in t, and the number of blocks of any resource that use t's
+// NUMA node.
+func (t *table) usageBy(blocks []block) (bytes, assignments uint64) {
+	for _, b := range blocks {
+		if b.belongsTo(t) {
+			bytes += numberIn(b.size)
+		}
+		for _, numaNode := range b.nodes {
+			if numaNode.Value == t.node {
+				assignments++
+			}
+		}
+	}
+	return bytes, assignments
+}
+
+// tryResizedBlocks tests whether the size of a block was changed together with the reserved and free memory of its NUMA
 // node.
-func (s *search) memoryMoved() {
+func (s *search) tryResizedBlocks() {
 	tables, blocks := memoryIn(s.doc.Tree)
 	for i := range tables {
 		t := &tables[i]
@@ -126,22 +152,27 @@ func (s *search) memoryMoved() {
 				bySize[b.size.Value] = append(bySize[b.size.Value], b.size)
 			}
 		}
-		reserved, free := number(t.reserved), number(t.free)
-		for _, now := range sorted.Keys(bySize) {
-			list := bySize[now]
-			size := number(list[0])
-			nearAmount(now, func(text string) {
-				old, err := strconv.ParseUint(text, 10, 64)
-				oldReserved, oldFree := reserved-size+old, free+size-old
-				if err != nil || old == size || oldReserved > reserved+free || oldFree > reserved+free || s.stopped() {
-					return
-				}
-				try := s.tryWith(numberChange(t.reserved, oldReserved), numberChange(t.free, oldFree))
-				for _, n := range list {
-					try(change{what: value, at: n, old: text})
-				}
-			})
+		for _, size := range sorted.Keys(bySize) {
+			nearAmount(size, func(oldSize string) { s.tryOldBlockSize(t, bySize[size], oldSize) })
 		}
+	}
+}
+
+// tryOldBlockSize tests whether one block of the table t originally had oldSize bytes, with t's reserved and free memory
+// to match. sizes are the size fields of the blocks to try, which all have the same value.
+func (s *search) tryOldBlockSize(t *table, sizes []*node, oldSize string) {
+	current, reserved, free := numberIn(sizes[0]), numberIn(t.reserved), numberIn(t.free)
+	old, err := strconv.ParseUint(oldSize, 10, 64)
+	if err != nil || old == current || s.stopped() {
+		return
+	}
+	oldReserved, oldFree := reserved-current+old, free+current-old
+	if allocatable := reserved + free; oldReserved > allocatable || oldFree > allocatable {
+		return // one of the two would be negative, and has wrapped around
+	}
+	tryWithOldTable := s.tryWith(numberChange(t.reserved, oldReserved), numberChange(t.free, oldFree))
+	for _, size := range sizes {
+		tryWithOldTable(change{what: value, at: size, old: oldSize})
 	}
 }
 
@@ -175,19 +206,22 @@ var usualAmounts = sync.OnceValue(func() (list []string) {
 // digits swapped, and all of usualAmounts.
 func nearAmount(value string, yield func(string)) {
 	n, _ := strconv.ParseUint(value, 10, 64)
-	for _, by := range []uint64{2, 4, 8, 10, 1000, 1024, 1e6, mib} {
-		yield(strconv.FormatUint(n*by, 10))
-		yield(strconv.FormatUint(n/by, 10))
+	for _, factor := range []uint64{2, 4, 8, 10, 1000, 1024, 1e6, mib} {
+		yield(strconv.FormatUint(n*factor, 10))
+		yield(strconv.FormatUint(n/factor, 10))
 	}
-	for steps := uint64(1); steps <= 64; steps++ {
-		for _, unit := range []uint64{1, 4096, 1 << 16, mib, 2 * mib, gib} {
+	const maxSteps, kib = 64, 1 << 10
+	for steps := uint64(1); steps <= maxSteps; steps++ {
+		for _, unit := range []uint64{1, 4 * kib, 64 * kib, mib, 2 * mib, gib} {
 			yield(strconv.FormatUint(n+steps*unit, 10))
 			yield(strconv.FormatUint(n-min(n, steps*unit), 10))
 		}
 	}
 	for i := range value {
 		for j := i + 1; j < len(value); j++ {
-			yield(value[:i] + value[j:j+1] + value[i+1:j] + value[i:i+1] + value[j+1:])
+			swappedDigits := []byte(value)
+			swappedDigits[i], swappedDigits[j] = value[j], value[i]
+			yield(string(swappedDigits))
 		}
 	}
 	for _, old := range usualAmounts() {
@@ -197,9 +231,9 @@ func nearAmount(value string, yield func(string)) {
 
 // tryMultiples tries multiples of 1 MiB and of 1 MB as the original of each amount.
 func (s *search) tryMultiples() {
-	const most = 1 << 16
+	const multiples = 1 << 16
 	s.eachPlace(func(p *place) {
-		for i := uint64(0); i < most && !s.stopped(); i++ {
+		for i := uint64(0); i < multiples && !s.stopped(); i++ {
 			for _, unit := range [...]uint64{mib, 1e6} {
 				var buf [20]byte
 				s.tried++

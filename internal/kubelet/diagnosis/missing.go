@@ -35,27 +35,28 @@ func (s *search) tryMissingPods() {
 	if len(s.hints.PodUIDs) == 0 {
 		return
 	}
-	for _, n := range s.doc.Nodes {
-		if n.Name != "entries" || n.Key || n.Type == nil {
+	for _, entries := range s.doc.Nodes {
+		isMapOfPods := entries.Name == "entries" && !entries.Key && entries.Type != nil
+		if !isMapOfPods {
 			continue
 		}
-		pods := s.lostCPUs()
+		pods := s.podsForLostCPUs()
 		if tables, blocks := memoryIn(s.doc.Tree); len(tables) > 0 {
-			pods = s.lostMemory(leftOver(tables, blocks))
+			pods = s.podsForLostMemory(unassignedMemory(tables, blocks))
 		}
 		for _, uid := range s.hints.PodUIDs {
 			for _, pod := range pods {
 				if s.stopped() {
 					return
 				}
-				s.try(change{what: missing, at: n, name: uid, old: pod})
+				s.try(change{what: missing, at: entries, name: uid, old: pod})
 			}
 		}
 	}
 }
 
-// podOf returns the JSON of a pod's entry, in which the container names[i] has the JSON value held[i].
-func podOf(names, held []string) string {
+// podJSON returns the JSON of a pod's entry, in which the container names[i] has the JSON value held[i].
+func podJSON(names, held []string) string {
 	var list []string
 	for i, name := range names {
 		list = append(list, jsontree.Quote(name)+":"+held[i])
@@ -63,51 +64,56 @@ func podOf(names, held []string) string {
 	return "{" + strings.Join(list, ",") + "}"
 }
 
-// leftOver returns the CPUs below the highest known CPU that are in no set.
-func (c *cpuSets) leftOver() *big.Int { return subtract(cpuRange(0, c.once.BitLen()-1), c.once) }
+// unassignedMemory returns the CPUs below the highest known CPU that are in no set.
+func (c *cpuSets) unassigned() *big.Int { return subtract(cpuRange(0, c.inAny.BitLen()-1), c.inAny) }
 
-// lostCPUs returns candidates for a removed pod, as JSON. Each divides the unassigned CPUs among up to four
-// containers.
-func (s *search) lostCPUs() (pods []string) {
-	const (
-		most    = 20_000
-		longest = 64 // CPUs
-	)
+// maxContainers is the most containers that the search expects in a removed pod.
+const maxContainers = 4
+
+// podDraft is the entry of a pod that is built container by container. values[i] is the JSON for the container names[i].
+type podDraft struct{ names, values []string }
+
+// with returns a copy of p that has one more container.
+func (p podDraft) with(name, value string) podDraft {
+	return podDraft{append(slices.Clip(p.names), name), append(slices.Clip(p.values), value)}
+}
+
+// podsForLostCPUs guesses the entry of a pod that was removed from a CPU manager's state. It returns the candidates as
+// JSON. Each divides the unassigned CPUs among some of the container names in the hints.
+func (s *search) podsForLostCPUs() (pods []string) {
+	const maxCandidates, maxLostCPUs = 20_000, 64
 	c := s.cpuSets()
-	var cpus []int
-	for cpu := range c.once.BitLen() {
-		if c.once.Bit(cpu) == 0 {
-			cpus = append(cpus, cpu)
+	var lost []int
+	for cpu := range c.inAny.BitLen() {
+		if c.inAny.Bit(cpu) == 0 {
+			lost = append(lost, cpu)
 		}
 	}
-	if c.pool < 0 || len(cpus) == 0 || len(cpus) > longest {
+	if c.defaultIndex < 0 || len(lost) == 0 || len(lost) > maxLostCPUs {
 		return nil
 	}
-	containers := slices.Sorted(slices.Values(s.hints.Containers))
-	var names, held []string
-	// add gives the first n of the remaining CPUs to one of containers[first:], for every n, and recurses with the
-	// others. names and held are the containers chosen so far, and their cpusets.
-	var add func(first int, rest []int)
-	add = func(first int, rest []int) {
+	// complete adds to pods each way in which pod can give the CPUs in rest, in their order, to further containers.
+	var complete func(pod podDraft, containers []string, rest []int)
+	complete = func(pod podDraft, containers []string, rest []int) {
 		if len(rest) == 0 {
-			pods = append(pods, podOf(names, held))
+			pods = append(pods, podJSON(pod.names, pod.values))
 			return
 		}
-		for i := first; i < len(containers) && len(names) < 4 && len(pods) < most; i++ {
-			for n := 1; n <= len(rest); n++ {
-				set := new(big.Int)
-				for _, cpu := range rest[:n] {
-					set.SetBit(set, cpu, 1)
-				}
-				names, held = append(names, containers[i]), append(held, `"`+formatCPUs(set)+`"`)
-				add(i+1, rest[n:])
-				names, held = names[:len(names)-1], held[:len(held)-1]
+		for i, container := range containers {
+			if len(pod.names) >= maxContainers || len(pods) >= maxCandidates {
+				return
+			}
+			share := new(big.Int)
+			for last, cpu := range rest {
+				share.SetBit(share, cpu, 1)
+				complete(pod.with(container, `"`+formatCPUs(share)+`"`), containers[i+1:], rest[last+1:])
 			}
 		}
 	}
-	add(0, cpus)
-	slices.Reverse(cpus) // the later containers may have the lower CPUs
-	add(0, cpus)
+	containers := slices.Sorted(slices.Values(s.hints.Containers))
+	complete(podDraft{}, containers, lost)
+	slices.Reverse(lost) // the later containers may have the lower CPUs
+	complete(podDraft{}, containers, lost)
 	return pods
 }
 
@@ -125,11 +131,11 @@ func (a amounts) subtract(blocks []block) bool {
 			continue
 		}
 		key := pool{b.nodes[0].Value, b.resource}
-		if a[key] < number(b.size) {
+		if a[key] < numberIn(b.size) {
 			a.add(blocks[:i])
 			return false
 		}
-		a[key] -= number(b.size)
+		a[key] -= numberIn(b.size)
 	}
 	return true
 }
@@ -143,26 +149,28 @@ func (a amounts) areAllZero() bool {
 	return true
 }
 
+// add adds the sizes of the blocks to a. It skips blocks that span several NUMA nodes, because the file does not record
+// how they are divided.
 func (a amounts) add(blocks []block) {
 	for _, b := range blocks {
 		if len(b.nodes) == 1 {
-			a[pool{b.nodes[0].Value, b.resource}] += number(b.size)
+			a[pool{b.nodes[0].Value, b.resource}] += numberIn(b.size)
 		}
 	}
 }
 
-// leftOver returns the memory that the tables count as reserved, but that no block accounts for. It leaves out
+// unassignedMemory returns the memory that the tables count as reserved, but that no block accounts for. It leaves out
 // NUMA nodes with a block that spans several nodes, because the amount is unknown there.
-func leftOver(tables []table, blocks []block) amounts {
+func unassignedMemory(tables []table, blocks []block) amounts {
 	rest := amounts{}
 	for _, t := range tables {
-		rest[pool{t.node, t.resource}] = number(t.reserved)
+		rest[pool{t.node, t.resource}] = numberIn(t.reserved)
 	}
 	for _, b := range blocks {
 		rest.subtract([]block{b})
-		for _, n := range b.nodes {
-			if len(b.nodes) > 1 {
-				delete(rest, pool{n.Value, b.resource})
+		if len(b.nodes) > 1 {
+			for _, numaNode := range b.nodes {
+				delete(rest, pool{numaNode.Value, b.resource})
 			}
 		}
 	}
@@ -170,66 +178,68 @@ func leftOver(tables []table, blocks []block) amounts {
 	return rest
 }
 
-// lostMemory returns candidates for a removed pod, as JSON: copies of the file's other pods, and pods whose
-// containers add up to rest, the memory that no block accounts for.
-func (s *search) lostMemory(rest amounts) (pods []string) {
-	const most = 5000
+// podsForLostMemory guesses the entry of a pod that was removed from a memory manager's state. rest is the memory that
+// no block accounts for. It returns the candidates as JSON: copies of the file's other pods, and pods whose containers
+// add up to rest.
+func (s *search) podsForLostMemory(rest amounts) []string {
+	const maxCandidates = 5000
 	if len(rest) == 0 {
 		return nil
 	}
-	blocksByJSON := map[string][]block{} // candidates for the blocks of one container, by their JSON
-	file := s.doc.Tree
-	if s.doc.isDump {
-		file = s.file
+	// A container of the removed pod may have had the same blocks as another container, or all of rest.
+	pods, blocksByJSON := s.existingMemoryEntries()
+	pods = pods[:min(len(pods), maxCandidates)]
+	if restJSON, restBlocks := rest.blocks(); restJSON != "" {
+		blocksByJSON[restJSON] = restBlocks
 	}
-	_, existing := memoryIn(file)
-	seen := map[string]bool{}
-	// The blocks of one container are adjacent. Handle them together, at the first of them.
-	for i, b := range existing {
-		container := b.size.Up.Up
-		if i > 0 && existing[i-1].size.Up.Up == container {
-			continue
-		}
-		end := i
-		for end < len(existing) && existing[end].size.Up.Up == container {
-			end++
-		}
-		blocksByJSON[container.Raw] = existing[i:end]
-		if pod := container.Up.Raw; !seen[pod] && len(pods) < most {
-			seen[pod] = true
-			pods = append(pods, pod)
-		}
-	}
-	all, held := rest.blocks()
-	blocksByJSON[all] = held
-	delete(blocksByJSON, "") // rest is on several NUMA nodes
 	choices := sorted.Keys(blocksByJSON)
-	containers := slices.Sorted(slices.Values(s.hints.Containers))
-	var names, texts []string
-	// add gives one of the choices that fit into rest to one of containers[first:], and recurses until nothing is
-	// left. names and texts are the containers chosen so far, and their blocks.
-	var add func(first int)
-	add = func(first int) {
-		if len(names) > 0 && rest.areAllZero() {
-			pods = append(pods, podOf(names, texts))
+	// complete adds to pods each way in which pod can give what is left of rest to further containers.
+	var complete func(pod podDraft, containers []string)
+	complete = func(pod podDraft, containers []string) {
+		if len(pod.names) > 0 && rest.areAllZero() {
+			pods = append(pods, podJSON(pod.names, pod.values))
 			return
 		}
-		for i := first; i < len(containers) && len(names) < 4; i++ {
+		for i, container := range containers {
 			for _, choice := range choices {
-				if len(pods) >= most || s.stopped() {
+				if len(pod.names) >= maxContainers || len(pods) >= maxCandidates || s.stopped() {
 					return
 				}
-				if rest.subtract(blocksByJSON[choice]) {
-					names, texts = append(names, containers[i]), append(texts, choice)
-					add(i + 1)
-					names, texts = names[:len(names)-1], texts[:len(texts)-1]
+				if fits := rest.subtract(blocksByJSON[choice]); fits {
+					complete(pod.with(container, choice), containers[i+1:])
 					rest.add(blocksByJSON[choice])
 				}
 			}
 		}
 	}
-	add(0)
+	complete(podDraft{}, slices.Sorted(slices.Values(s.hints.Containers)))
 	return pods
+}
+
+// existingMemoryEntries returns the JSON of each distinct pod entry in a memory manager's state. It also returns the
+// blocks of each container, keyed by the JSON of that container's entry.
+func (s *search) existingMemoryEntries() (pods []string, blocksByJSON map[string][]block) {
+	inJSON := s.doc.Tree
+	if s.doc.isDump {
+		inJSON = s.file
+	}
+	_, blocks := memoryIn(inJSON)
+	blocksByJSON = map[string][]block{}
+	seen := map[string]bool{}
+	containerOf := func(b block) *node { return b.size.Up.Up }
+	for len(blocks) > 0 {
+		// The blocks of one container are adjacent.
+		container, count := containerOf(blocks[0]), 1
+		for count < len(blocks) && containerOf(blocks[count]) == container {
+			count++
+		}
+		blocksByJSON[container.Raw], blocks = blocks[:count], blocks[count:]
+		if pod := container.Up.Raw; !seen[pod] {
+			seen[pod] = true
+			pods = append(pods, pod)
+		}
+	}
+	return pods, blocksByJSON
 }
 
 // blocks returns the amounts as the blocks of one container, both as JSON and as a list. It returns nothing if
@@ -241,13 +251,15 @@ func (a amounts) blocks() (doc string, list []block) {
 		Size  uint64 `json:"size"`
 	}
 	var all []jsonBlock
-	for _, key := range slices.SortedFunc(maps.Keys(a), func(x, y pool) int { return strings.Compare(x.resource, y.resource) }) {
+	byResource := func(x, y pool) int { return strings.Compare(x.resource, y.resource) }
+	for _, key := range slices.SortedFunc(maps.Keys(a), byResource) {
 		id, _ := strconv.Atoi(key.node)
-		all = append(all, jsonBlock{[]int{id}, key.resource, a[key]})
-		if id != all[0].Nodes[0] {
+		all = append(all, jsonBlock{Nodes: []int{id}, Type: key.resource, Size: a[key]})
+		if firstID := all[0].Nodes[0]; id != firstID {
 			return "", nil
 		}
-		list = append(list, block{&node{Value: strconv.FormatUint(a[key], 10)}, key.resource, []*node{{Value: key.node}}})
+		size := &node{Value: strconv.FormatUint(a[key], 10)}
+		list = append(list, block{size: size, resource: key.resource, nodes: []*node{{Value: key.node}}})
 	}
 	b, _ := json.Marshal(all)
 	return string(b), list

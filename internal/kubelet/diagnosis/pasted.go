@@ -8,24 +8,24 @@ import (
 // explainPasted explains a file that looks as if it went through a terminal, a web page or an editor. It recovers
 // the original only if the input contains one state and its checksum matches.
 func (e *explainer) explainPasted([]Version) {
-	t := paste.Find(e.blob)
-	if t == nil {
+	pasted := paste.Find(e.blob)
+	if pasted == nil {
 		return
 	}
-	x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: t.Cause()}
-	switch {
-	case t.Ambiguous():
-		x.Evidence = []string{"ckpt cannot determine which of them is the node's current state"}
+	explainWithoutOriginal := func(evidence string) {
+		x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: pasted.Cause(), Evidence: []string{evidence}}
 		e.found = append(e.found, x)
-	case e.propose(t.Files[0], x.Text, "the checksum matches once that is undone"):
-	case t.Evident() && !e.stopped():
-		x.Evidence = []string{"the file is still not valid once that is undone"}
-		e.found = append(e.found, x)
-	default:
-		return
 	}
-	if t.Appended() {
-		x, n := &e.found[0], jsonfault.FirstObject(e.blob)
-		x.Kind, x.Offset, x.Length = KindTrailing, n, int64(len(e.blob))-n
+	if pasted.Ambiguous() {
+		explainWithoutOriginal("ckpt cannot determine which of them is the node's current state")
+	} else if recovered := e.propose(pasted.Files[0], pasted.Cause(), "the checksum matches once that is undone"); !recovered {
+		if !pasted.Evident() || e.stopped() {
+			return // without a matching checksum, the signs of pasting prove nothing
+		}
+		explainWithoutOriginal("the file is still not valid once that is undone")
+	}
+	if pasted.Appended() { // the first state file is untouched, so report the rest as trailing data
+		x, intact := &e.found[0], jsonfault.FirstObject(e.blob)
+		x.Kind, x.Offset, x.Length = KindTrailing, intact, int64(len(e.blob))-intact
 	}
 }

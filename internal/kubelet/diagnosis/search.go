@@ -18,15 +18,15 @@ type search struct {
 	hints Hints
 	deep  bool
 
-	tried uint64 // the number of plausible candidates that were tested
-	all   uint64 // the number of other candidates, such as arbitrary bytes
-	// Both list changes that make the checksum match. Those in found have a plausible original. Those in odd have
-	// an original that no kubelet is known to write.
-	found, odd [][]change
+	tried            uint64 // the number of plausible candidates that were tested
+	triedImplausible uint64 // the number of other candidates, such as arbitrary bytes
+	// Both list changes that make the checksum match. An implausible change has an original that no kubelet is
+	// known to write.
+	plausible, implausible [][]change
 
-	places []place
-	values map[*Kind][]string // the values in the document, by kind
-	buffer []sumsearch.Edit
+	places     []place
+	values     map[*Kind][]string // the values in the document, by kind
+	editBuffer []sumsearch.Edit
 }
 
 // place is a name or a value in the document that may have been changed.
@@ -34,11 +34,12 @@ type place struct {
 	*node
 	kind   *Kind
 	isName bool
-	// plain is set if the value appears literally in the text, at [from:to].
-	plain    bool
-	from, to int
+	// isVerbatim is set if the value appears literally in the text, at [from:to].
+	isVerbatim bool
+	from, to   int
 }
 
+// currentValue returns the name or value that the damaged file has at p.
 func (p *place) currentValue() string {
 	if p.isName {
 		return p.Name
@@ -55,59 +56,61 @@ var rules = []func(*search){
 	(*search).tryNullAndEmpty,
 	(*search).tryWithoutEntries,
 	(*search).tryMissingPods,
-	(*search).cpuSums,
-	(*search).memorySums,
+	(*search).tryCPUBalance,
+	(*search).tryMemoryBalance,
 	(*search).tryCharacters,
 	(*search).tryCommonValues,
 	(*search).trySwaps,
-	(*search).cpusMoved,
-	(*search).memoryMoved,
-	(*search).otherCPUs,
+	(*search).tryMovedCPUs,
+	(*search).tryResizedBlocks,
+	(*search).tryOtherCPUs,
 	(*search).tryCommonAmounts,
 }
 
 // prepare fills s.places with the names and values that the search may change. It also collects some distinct values
 // of each kind in s.values, as candidates for other places of that kind.
 func (s *search) prepare() {
-	type valueOf struct {
-		kind *Kind
-		now  string
-	}
-	s.values = map[*Kind][]string{}
-	seen := map[valueOf]bool{}
-	add := func(p place) {
-		s.places = append(s.places, p)
-		const most = 500
-		if v := (valueOf{p.kind, p.currentValue()}); !seen[v] && len(s.values[p.kind]) < most && p.kind != blob {
-			seen[v] = true
-			s.values[p.kind] = append(s.values[p.kind], v.now)
-		}
-	}
 	quotes := 1 // the width of a quotation mark, which a dump does not have
 	if s.doc.isDump {
 		quotes = 0
 	}
 	for _, n := range s.doc.Nodes {
-		name, value := kindsOf(n)
-		if name != nil {
-			add(place{node: n, kind: name, isName: true, plain: true, from: n.Start + quotes, to: n.NameEnd - quotes})
+		nameKind, valueKind := kindsOf(n)
+		if nameKind != nil {
+			p := place{node: n, kind: nameKind, isName: true, isVerbatim: true, from: n.Start + quotes, to: n.NameEnd - quotes}
+			s.places = append(s.places, p)
 		}
-		if value != nil && n.Whole {
-			p := place{node: n, kind: value, plain: s.doc.isVerbatim(n)}
-			if p.plain {
+		if valueKind != nil && n.Whole {
+			p := place{node: n, kind: valueKind, isVerbatim: s.doc.isVerbatim(n)}
+			if p.isVerbatim {
 				p.from, p.to = n.From, n.To
 				if n.Kind == '"' {
 					p.from, p.to = n.From+quotes, n.To-quotes
 				}
 			}
-			add(p)
+			s.places = append(s.places, p)
 		}
 	}
+	s.values = distinctValues(s.places)
+}
+
+// distinctValues returns, for each kind, a limited number of the distinct names and values at the places. It skips
+// binary data.
+func distinctValues(places []place) map[*Kind][]string {
+	const maxPerKind = 500
+	values := map[*Kind][]string{}
+	for _, p := range places {
+		known := values[p.kind]
+		if p.kind != blob && len(known) < maxPerKind && !slices.Contains(known, p.currentValue()) {
+			values[p.kind] = append(known, p.currentValue())
+		}
+	}
+	return values
 }
 
 func (s *search) stopped() bool { return s.ctx.Err() != nil }
 
-// eachPlace calls f for each place of the given kinds, or for every place if no kind is given.
+// eachNameAndValue calls f for each place of the given kinds, or for every place if no kind is given.
 func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 	for i := range s.places {
 		if s.stopped() {
@@ -123,10 +126,9 @@ func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 func (s *search) try(changes ...change) {
 	s.tried++
 	var ok bool
-	s.buffer, ok = s.doc.undoEdits(s.buffer[:0], changes...)
-	if ok && s.text.Fits(s.buffer...) {
-		const likely = true // a kubelet can have written the original
-		s.recordMatch(likely, changes...)
+	s.editBuffer, ok = s.doc.undoEdits(s.editBuffer[:0], changes...)
+	if ok && s.text.Fits(s.editBuffer...) {
+		s.recordPlausible(changes...)
 	}
 }
 
@@ -141,32 +143,37 @@ func (s *search) tryWith(others ...change) func(change) {
 	return func(c change) {
 		s.tried++
 		var ok bool
-		s.buffer, ok = s.doc.appendUndoEdits(s.buffer[:0], c)
-		if ok && beginning.Fits(s.buffer...) {
-			const likely = true // a kubelet can have written the original
-			s.recordMatch(likely, append(slices.Clip(others), c)...)
+		s.editBuffer, ok = s.doc.appendUndoEdits(s.editBuffer[:0], c)
+		if ok && beginning.Fits(s.editBuffer...) {
+			s.recordPlausible(append(slices.Clip(others), c)...)
 		}
 	}
 }
 
-// recordMatch records changes that make the checksum match. likely says whether a kubelet can have written the
-// original. Matches beyond a limit are dropped.
-func (s *search) recordMatch(likely bool, changes ...change) {
-	const enough = 50
-	list := &s.odd
-	if likely {
-		list = &s.found
+// recordMatch records changes that make the checksum match once they are undone. isPlausible says whether a kubelet can
+// have written the original. Matches beyond a limit are dropped.
+func (s *search) recordMatch(isPlausible bool, changes ...change) {
+	const maxMatches = 50
+	list := &s.implausible
+	if isPlausible {
+		list = &s.plausible
 	}
-	if len(*list) < enough {
+	if len(*list) < maxMatches {
 		*list = append(*list, slices.Clone(changes))
 	}
 }
 
-// tryOldValue tests whether old is the original name or value at p, and records it if so. The current value is skipped
-// only if it stands literally in the hashed text (p.plain). Otherwise, as for a quantity, the same value can have
-// several hashed forms.
+// recordPlausible records changes that make the checksum match once they are undone, and whose original a kubelet can
+// have written.
+func (s *search) recordPlausible(changes ...change) {
+	const isPlausible = true
+	s.recordMatch(isPlausible, changes...)
+}
+
+// tryOldValue tests whether old is the original name or value at p, and records a match if so.
 func (s *search) tryOldValue(p *place, old string) {
-	if p.plain && old == p.currentValue() { // an amount has several forms
+	// The current value is known to fail, unless it is hashed in another spelling. A quantity has several of those.
+	if p.isVerbatim && old == p.currentValue() {
 		return
 	}
 	s.tried++
@@ -179,11 +186,11 @@ func (s *search) tryOldValue(p *place, old string) {
 func (s *search) matchesWith(p *place, old string) bool {
 	if p.isName {
 		var ok bool
-		s.buffer, ok = s.doc.rename(s.buffer[:0], p.node, old)
-		return ok && s.text.Fits(s.buffer...)
+		s.editBuffer, ok = s.doc.rename(s.editBuffer[:0], p.node, old)
+		return ok && s.text.Fits(s.editBuffer...)
 	}
-	isLiteral := p.plain && (s.doc.isDump || p.Kind != '"' || fastsum.IsPlain(old))
-	if isLiteral {
+	needsEscapes := !s.doc.isDump && p.Kind == '"' && !fastsum.IsPlain(old)
+	if p.isVerbatim && !needsEscapes { // old would be hashed as it is
 		return s.text.Replace(p.from, p.to, old)
 	}
 	text, ok := s.doc.spell(p.node, old)
@@ -199,18 +206,19 @@ func (s *search) recordOldValue(p *place, old string) {
 	s.recordMatch(p.kind.fits(old), c)
 }
 
-// groupBySchema returns the nodes for which ask is true, grouped by their path without map keys and list indexes.
-func (s *search) groupBySchema(ask func(*node) bool) (list [][]*node) {
-	number := map[string]int{}
+// groupBySchema returns the nodes that include accepts, in one group for each field of the file. For example, the
+// cpusets of all containers form one group.
+func (s *search) groupBySchema(include func(*node) bool) (list [][]*node) {
+	groupIndex := map[string]int{}
 	for _, n := range s.doc.Nodes {
-		if n.Up == nil || isBase64Group(n) || !ask(n) {
+		if n.Up == nil || isBase64Group(n) || !include(n) {
 			continue
 		}
 		schema := schemaOf(n)
-		i, ok := number[schema]
+		i, ok := groupIndex[schema]
 		if !ok {
 			i = len(list)
-			number[schema] = i
+			groupIndex[schema] = i
 			list = append(list, nil)
 		}
 		list[i] = append(list[i], n)
@@ -218,7 +226,7 @@ func (s *search) groupBySchema(ask func(*node) bool) (list [][]*node) {
 	return list
 }
 
-// schemaOf is the path of a place without the names of entries.
+// schemaOf returns the path of n with "*" for each map key and list index, such as ".entries.*.*".
 func schemaOf(n *node) string {
 	switch {
 	case n.Up == nil:

@@ -14,12 +14,13 @@ import (
 // or if the text cannot be built.
 func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree) *search {
 	s := &search{ctx: e.ctx, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: file}
-	algorithm, head := sumsearch.FNV1a, ""
-	if text, ok := sum.Covers.(string); ok {
-		s.doc = innerDocument(v, text)
-		head = "(string)"
+	algorithm, head := sumsearch.FNV1a, "" // head is hashed before the document
+	if embeddedJSON, ok := sum.Covers.(string); ok {
+		s.doc = innerDocument(v, embeddedJSON)
 		if sum.CRC {
-			algorithm, head = sumsearch.CRC32, ""
+			algorithm = sumsearch.CRC32
+		} else {
+			head = "(string)" // the kubelet prints the string with its Go type
 		}
 	} else {
 		var err error
@@ -36,7 +37,8 @@ func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree
 	return s
 }
 
-// innerDocument parses the JSON that a file embeds in a string.
+// innerDocument parses text, the JSON that a file of version v embeds in a string. The root is named after the member
+// that holds the string, so that paths start with that name.
 func innerDocument(v Version, text string) *document {
 	d := &document{Tree: jsontree.Parse([]byte(text), v.Within[0])}
 	d.Top().Name = v.Data
@@ -53,7 +55,7 @@ func dataString(v Version, file *jsontree.Tree) *node {
 
 // undo returns the file with the changes undone, or nil if they cannot be applied to the file.
 func (s *search) undo(v Version, changes []change) []byte {
-	if !s.doc.isDump {
+	if !s.doc.isDump { // the changes were found in the embedded JSON, so replace that string
 		text := s.doc.undo(changes)
 		data := s.file.Top().Part(v.Data)
 		if text == nil || data == nil {
@@ -61,6 +63,7 @@ func (s *search) undo(v Version, changes []change) []byte {
 		}
 		return replaced(s.file.Text, data.From, data.To, jsontree.Quote(string(text)))
 	}
+	// The changes were found in a dump, the printed Go value, and must first be translated to places in the file.
 	file := &document{Tree: s.file}
 	var inFile []change
 	for _, c := range changes {
@@ -76,35 +79,37 @@ func (s *search) undo(v Version, changes []change) []byte {
 // locate takes a change that was found in a dump, the printed Go value that a checksum covers. It returns the same
 // change for d, the JSON file, or false if the file has no place for it.
 func (d *document) locate(c change) (change, bool) {
-	at := c.at
-	if isBase64Group(at) {
-		at = at.Up
+	inDump, isGroup := c.at, isBase64Group(c.at)
+	if isGroup {
+		inDump = inDump.Up // the file has a single string for all groups
 	}
-	there := d.Find(at)
+	inFile := d.Find(inDump)
 	switch {
-	case there == nil:
-		return d.leftOut(c)
-	case at != c.at: // put the group of four characters back into the whole base64 string
-		from := 4 * c.at.Index
-		c.what, c.old = asJSON, jsontree.Quote(there.Value[:from]+c.old+there.Value[min(from+4, len(there.Value)):])
+	case inFile == nil:
+		return d.restoreField(c)
+	case isGroup: // put the group's four characters back into the base64 string
+		const groupLength = 4
+		from := groupLength * c.at.Index
+		to := min(from+groupLength, len(inFile.Value))
+		c.what, c.old = asJSON, jsontree.Quote(inFile.Value[:from]+c.old+inFile.Value[to:])
 	case c.what == value:
-		c.what, c.old = asJSON, c.json()
+		c.what, c.old = asJSON, c.oldJSON()
 	}
-	c.at = there
-	if c.with != nil {
-		c.with = d.Find(c.with)
-		if c.with == nil {
+	c.at = inFile
+	if c.swappedWith != nil {
+		c.swappedWith = d.Find(c.swappedWith)
+		if c.swappedWith == nil {
 			return c, false
 		}
-		if c.with.From < there.From {
-			c.at, c.with = c.with, there
+		if c.swappedWith.From < inFile.From { // c.at must be the earlier of the two
+			c.at, c.swappedWith = c.swappedWith, inFile
 		}
 	}
 	return c, true
 }
 
-// json returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.
-func (c *change) json() string {
+// oldJSON returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.
+func (c *change) oldJSON() string {
 	switch {
 	case c.what == missing:
 		return "{" + jsontree.Quote(c.name) + ":" + c.old + "}"
@@ -114,27 +119,29 @@ func (c *change) json() string {
 	return c.old
 }
 
-// leftOut returns the change that puts back a field that is missing from the file, at the position where kubelets
-// write it. It returns false unless c gives a value to a field of a struct that is in the file and has other members.
-func (d *document) leftOut(c change) (change, bool) {
-	if c.at.Up == nil || c.at.Key || c.at.Element || c.what == added || c.what == name {
+// restoreField handles a change c to a field that the JSON file d omits. It returns the change that inserts the field
+// with its original value, at the position where a kubelet writes it. It returns false if that is not possible.
+func (d *document) restoreField(c change) (change, bool) {
+	hasOldValue := c.what != added && c.what != name
+	if c.at.Up == nil || !isField(c.at) || !hasOldValue {
 		return c, false
 	}
-	up := d.Find(c.at.Up)
-	if up == nil || len(up.Parts) == 0 || up.Type == nil || up.Type.Kind() != reflect.Struct {
+	parent := d.Find(c.at.Up)
+	isFilledStruct := parent != nil && len(parent.Parts) > 0 && parent.Type != nil && parent.Type.Kind() == reflect.Struct
+	if !isFilledStruct {
 		return c, false
 	}
-	rank := func(name string) int {
-		return slices.IndexFunc(jsonfields.Of(up.Type), func(f jsonfields.Field) bool { return f.Name == name })
+	fieldIndex := func(name string) int {
+		return slices.IndexFunc(jsonfields.Of(parent.Type), func(f jsonfields.Field) bool { return f.Name == name })
 	}
-	member := jsontree.Quote(c.at.Name) + ":" + c.json()
-	for _, n := range up.Parts {
-		if rank(n.Name) > rank(c.at.Name) {
-			return pieceChange(n.Start, n.Start, member+","), true
+	member := jsontree.Quote(c.at.Name) + ":" + c.oldJSON()
+	for _, sibling := range parent.Parts {
+		if fieldIndex(sibling.Name) > fieldIndex(c.at.Name) {
+			return pieceChange(sibling.Start, sibling.Start, member+","), true
 		}
 	}
-	end := up.To - 1
-	return pieceChange(end, end, ","+member), true
+	closingBrace := parent.To - 1
+	return pieceChange(closingBrace, closingBrace, ","+member), true
 }
 
 // undo returns the text with the changes undone. It returns nil if a change cannot be undone, or if two overlap.
@@ -148,13 +155,16 @@ func (d *document) undo(changes []change) []byte {
 		if e.From < end {
 			return nil
 		}
-		out = append(append(out, d.Text[end:e.From]...), e.New...)
-		out = append(out, d.Text[e.Copy[0]:e.Copy[1]]...)
+		unchanged, moved := d.Text[end:e.From], d.Text[e.Copy[0]:e.Copy[1]]
+		out = append(out, unchanged...)
+		out = append(out, e.New...)
+		out = append(out, moved...)
 		end = e.To
 	}
 	return append(out, d.Text[end:]...)
 }
 
+// replaced returns a copy of blob that has the text by in place of the bytes [from:to].
 func replaced(blob []byte, from, to int, by string) []byte {
 	return slices.Concat(blob[:from], []byte(by), blob[to:])
 }

@@ -31,10 +31,10 @@ func (e *explainer) explainUnknown(versions []Version) {
 		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
 	case len(versions[0].Sums) > 0: // the file decodes
 		if versions[0].Sums[0].Stored == 0 {
-			e.noChecksum(versions[0])
+			e.explainNoChecksum(versions[0])
 			return
 		}
-		e.entryMissing(versions[0])
+		e.explainMissingEntry(versions[0])
 	default: // valid JSON that does not decode
 		x.Text = "could not reconstruct a valid file"
 		var wrong *json.UnmarshalTypeError
@@ -48,43 +48,47 @@ func (e *explainer) explainUnknown(versions []Version) {
 	e.found = append(e.found, x)
 }
 
-// noChecksum explains a file without a checksum. The only original that it can offer is the current content with a
+// explainNoChecksum explains a file without a checksum. The only original that it can offer is the current content with a
 // computed checksum.
-func (e *explainer) noChecksum(v Version) {
-	sum := strconv.FormatUint(v.Sums[0].Computed, 10)
-	x := Explanation{Kind: KindValue, Path: v.Fields[0], Old: sum, Confidence: Possible, Tried: e.tried, Offset: -1,
+func (e *explainer) explainNoChecksum(v Version) {
+	field := v.Fields[decidingSumIndex]
+	sum := strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10)
+	x := Explanation{Kind: KindValue, Path: field, Old: sum, Confidence: Possible, Tried: e.tried, Offset: -1,
 		Text: "the file has no checksum, so its content cannot be verified; the computed checksum is " + sum}
-	top := e.tree(v.Type).Top()
-	if n := top.Part(v.Fields[0]); n != nil {
-		x.New, x.Offset, x.Length = n.Value, int64(n.From), int64(n.To-n.From)
-		x.Was = replaced(e.blob, n.From, n.To, sum)
-	} else if end := top.To - 1; len(top.Parts) > 0 {
-		x.Was = replaced(e.blob, end, end, ","+jsontree.Quote(v.Fields[0])+":"+sum)
+	root := e.tree(v.Type).Top()
+	if stored := root.Part(field); stored != nil { // the member exists, but holds no checksum
+		x.New, x.Offset, x.Length = stored.Value, int64(stored.From), int64(stored.To-stored.From)
+		x.Was = replaced(e.blob, stored.From, stored.To, sum)
+	} else if len(root.Parts) > 0 { // add the member at the end
+		closingBrace := root.To - 1
+		x.Was = replaced(e.blob, closingBrace, closingBrace, ","+jsontree.Quote(field)+":"+sum)
 	}
-	if decides, _ := e.core.Good(x.Was); !decides {
-		x.Was = nil // the embedded JSON cannot be read either
+	if isValid, _ := e.core.Good(x.Was); !isValid {
+		x.Was = nil // the file has other damage too, such as unreadable embedded JSON
 	}
 	e.found = append(e.found, x)
 }
 
-// entryMissing reports CPUs or reserved memory that no entry accounts for, since they suggest a removed entry.
-func (e *explainer) entryMissing(v Version) {
+// explainMissingEntry reports CPUs or reserved memory that no entry accounts for, since they suggest a removed entry.
+func (e *explainer) explainMissingEntry(v Version) {
 	s := e.newSearch(v, v.Sums[0], e.tree(v.Type))
 	if s == nil {
 		return
 	}
-	s.ctx = context.WithoutCancel(s.ctx) // it is cheap, and the search may have been stopped
-	add := func(text string) {
-		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: "an entry seems to be missing: " + text})
+	s.ctx = context.WithoutCancel(s.ctx) // these checks are cheap, so they run even if the search was stopped
+	add := func(reason string) {
+		text := "an entry seems to be missing: " + reason
+		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: text})
 	}
-	if c := s.cpuSets(); c.pool >= 0 && c.once.BitLen() > 0 {
-		if left := c.leftOver(); !isEmpty(left) {
+	if c := s.cpuSets(); c.defaultIndex >= 0 && !isEmpty(c.inAny) {
+		if left := c.unassigned(); !isEmpty(left) {
 			add(words.CPUsAre(formatCPUs(left)) + " unassigned")
 		}
 	}
 	tables, blocks := memoryIn(s.doc.Tree)
-	left := leftOver(tables, blocks)
-	for _, key := range slices.SortedFunc(maps.Keys(left), func(a, b pool) int { return strings.Compare(a.node+a.resource, b.node+b.resource) }) {
+	left := unassignedMemory(tables, blocks)
+	byName := func(a, b pool) int { return strings.Compare(a.node+a.resource, b.node+b.resource) }
+	for _, key := range slices.SortedFunc(maps.Keys(left), byName) {
 		add(fmt.Sprintf("NUMA node %s reserves %d bytes of %s that are assigned to no container", key.node, left[key], key.resource))
 	}
 }
@@ -95,18 +99,32 @@ var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 // explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
 // complete before that point. It records nothing for a file that is empty or does not look like a state file.
 func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
-	v, t := closestVersion(e.blob, versions)
-	if fault.Reason == jsonfault.Empty || len(t.Nodes) == 0 {
+	v, tree := closestVersion(e.blob, versions)
+	if fault.Reason == jsonfault.Empty || len(tree.Nodes) == 0 {
 		return
 	}
-	endsInObject := t.Top().Kind == '{' && t.End >= len(e.blob)
-	if fault.Reason != jsonfault.NUL && len(t.Nodes) == 1 && !endsInObject {
-		return // no part of it looks like a state file
+	hasMembers := len(tree.Nodes) > 1
+	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob)
+	if mayBeStateFile := hasMembers || endsInObject || fault.Reason == jsonfault.NUL; !mayBeStateFile {
+		return
 	}
-	x := Explanation{Kind: KindTruncated, Confidence: Certain, Offset: int64(t.End), Length: int64(len(e.blob) - t.End), Whole: entriesOf(t.Top())}
-	if data := dataString(v, t); data != nil {
-		x.Whole = append(x.Whole, entriesOf(innerDocument(v, decodePrefix(e.blob[data.From+1:data.To])).Top())...)
+	x := Explanation{Whole: entriesOf(tree.Top())}
+	if data := dataString(v, tree); data != nil {
+		embedded := decodePrefix(e.blob[data.From+1 : data.To])
+		x.Whole = append(x.Whole, entriesOf(innerDocument(v, embedded).Top())...)
 	}
+	x.describeBreak(e.blob, fault, tree.End)
+	x.Was = e.validPrefix(tree)
+	if x.Was != nil {
+		const evidence = "the first %d bytes and a closing bracket form a complete file with a matching checksum"
+		x.Evidence = append(x.Evidence, fmt.Sprintf(evidence, len(x.Was)-len("}")))
+	}
+	e.found = append(e.found, x)
+}
+
+// describeBreak sets the kind, confidence, position and text of x for a file whose JSON can be parsed only up to the
+// offset parsed. x.Whole must already list the entries that are complete.
+func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsed int) {
 	entries := fmt.Sprintf("%d entries are", len(x.Whole))
 	switch len(x.Whole) {
 	case 0:
@@ -114,32 +132,40 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 	case 1:
 		entries = "1 entry is"
 	}
-	x.Text = fmt.Sprintf("the file is truncated at byte %d; %s still complete", t.End, entries)
+	damageStart := parsed
 	switch {
 	case fault.Reason == jsonfault.NUL:
-		n := bytes.IndexByte(e.blob, 0)
-		x.Offset, x.Length = int64(n), int64(len(e.blob)-n)
-		x.Text = fmt.Sprintf("the file contains NUL bytes, starting at byte %d; %s still complete before that", n, entries)
-	case fault.Reason != jsonfault.Truncated && t.End < len(e.blob):
+		damageStart = bytes.IndexByte(blob, 0)
+		x.Kind, x.Confidence = KindTruncated, Certain
+		x.Text = fmt.Sprintf("the file contains NUL bytes, starting at byte %d; %s still complete before that", damageStart, entries)
+	case fault.Reason != jsonfault.Truncated && parsed < len(blob):
 		x.Kind, x.Confidence = KindByte, Possible
-		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", t.End, entries)
-	case fileEnd.Match(e.blob):
+		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", parsed, entries)
+	case fileEnd.Match(blob): // the file ends with its checksum, so nothing was cut off
+		damageStart = len(blob)
 		x.Kind, x.Confidence = KindByte, Possible
-		x.Offset, x.Length = int64(len(e.blob)), 0
-		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete", t.End, entries)
+		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete", parsed, entries)
+	default:
+		x.Kind, x.Confidence = KindTruncated, Certain
+		x.Text = fmt.Sprintf("the file is truncated at byte %d; %s still complete", parsed, entries)
 	}
-	// The legacy half of a file that breaks off in its data half is a file by itself.
-	const most = 16 // members that a kubelet's file may have
-	parts := t.Top().Parts
-	for _, n := range slices.Backward(parts[max(len(parts)-most, 0):]) {
-		was := append(bytes.Clone(e.blob[:n.To]), '}')
-		if decides, _ := e.core.Good(was); decides && n.To > 0 {
-			x.Was = was
-			x.Evidence = append(x.Evidence, fmt.Sprintf("the first %d bytes and a closing bracket form a complete file with a matching checksum", n.To))
-			break
+	x.Offset, x.Length = int64(damageStart), int64(len(blob)-damageStart)
+}
+
+// validPrefix cuts the broken file after one of its top-level members, and closes the object. It returns the longest
+// result whose checksum matches, or nil. This recovers a file that contains the state twice and breaks off in the second
+// copy, because the first copy is a valid file of an older version.
+func (e *explainer) validPrefix(tree *jsontree.Tree) []byte {
+	const maxMembers = 16 // more than a kubelet's file has
+	members := tree.Top().Parts
+	lastMembers := members[max(len(members)-maxMembers, 0):]
+	for _, member := range slices.Backward(lastMembers) {
+		closed := append(bytes.Clone(e.blob[:member.To]), '}')
+		if isValid, _ := e.core.Good(closed); isValid && member.To > 0 {
+			return closed
 		}
 	}
-	e.found = append(e.found, x)
+	return nil
 }
 
 // closestVersion parses a broken file as each version, and returns the version that fits best. Each known field counts
@@ -154,7 +180,7 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 			switch {
 			case n.Unknown, n.Whole && !ok:
 				score -= 10
-			case n.Up != nil && !n.Key && !n.Element:
+			case n.Up != nil && isField(n):
 				score++
 			}
 		}
@@ -169,11 +195,11 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 // under Data, where the device file has them. It leaves out resizeStatusEntries, which assign nothing.
 func entriesOf(top *node) (paths []string) {
 	for _, n := range top.Parts {
-		if n.Name == "Data" && n.Up.Up == nil {
+		if isTopLevel := n.Up.Up == nil; isTopLevel && n.Name == "Data" {
 			paths = append(paths, entriesOf(n)...)
 		}
 		for _, entry := range n.Parts {
-			if entry.Whole && (entry.Key || entry.Element) && n.Name != "resizeStatusEntries" {
+			if entry.Whole && !isField(entry) && n.Name != "resizeStatusEntries" {
 				paths = append(paths, entry.Path())
 			}
 		}
@@ -181,12 +207,15 @@ func entriesOf(top *node) (paths []string) {
 	return paths
 }
 
-// decodePrefix decodes as much as possible of a truncated JSON string.
+// decodePrefix decodes as much as possible of the content of a truncated JSON string, up to the first NUL byte. It
+// returns "" if the string is also damaged before its end.
 func decodePrefix(raw []byte) string {
 	if i := bytes.IndexByte(raw, 0); i >= 0 {
 		raw = raw[:i]
 	}
-	for cut := len(raw); cut > max(0, len(raw)-8); cut-- { // drop an incomplete escape sequence
+	// The text may end within an escape sequence. Drop bytes from the end until the rest decodes.
+	const maxAttempts = 8
+	for cut := len(raw); cut > max(0, len(raw)-maxAttempts); cut-- {
 		if text, ok := jsontree.Decode(raw[:cut]); ok {
 			return text
 		}

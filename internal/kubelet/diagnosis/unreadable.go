@@ -23,26 +23,29 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	if !json.Valid(e.blob) {
 		return
 	}
+	const costOfSearch = 10 // in decoded candidates
 	budget := e.decodeBudget()
+	searchIfAffordable := func(withPlaceholder []byte, target *place) {
+		budget -= costOfSearch
+		if budget >= 0 && !e.done() {
+			e.searchWithPlaceholder(withPlaceholder, target)
+		}
+	}
 	for _, v := range versions {
-		t := e.tree(v.Type)
-		for _, n := range t.Nodes {
+		fileDecodes := len(v.Sums) > 0
+		for _, n := range e.tree(v.Type).Nodes {
 			if budget < 0 || e.done() {
 				return
 			}
-			try := func(from, to int, placeholder string, isName bool) {
-				budget -= 10
-				if budget >= 0 && !e.done() {
-					e.searchWithPlaceholder(replaced(e.blob, from, to, placeholder), n, isName)
-				}
-			}
-			if len(v.Sums) == 0 { // the file was not decoded as v
+			if !fileDecodes {
 				if placeholder, ok := isDecodable(n); !ok {
-					try(n.From, n.To, placeholder, false)
+					searchIfAffordable(replaced(e.blob, n.From, n.To, placeholder), &place{node: n})
 				}
 			}
-			if _, err := strconv.Atoi(n.Name); n.Key && isNumbered(n.Up) && err != nil {
-				try(n.Start, n.NameEnd, `"999"`, true)
+			mustBeNumber := n.Key && hasNumericKeys(n.Up)
+			if _, err := strconv.Atoi(n.Name); mustBeNumber && err != nil {
+				const unusedNUMANode = `"999"`
+				searchIfAffordable(replaced(e.blob, n.Start, n.NameEnd, unusedNUMANode), &place{node: n, isName: true})
 			}
 		}
 	}
@@ -57,7 +60,8 @@ func isDecodable(n *node) (standIn string, ok bool) {
 	if n.Type == reflect.TypeFor[cpuset.CPUSet]() {
 		return `""`, isCPUSet(n.Value)
 	}
-	if _, ok := (dumpKey{n.Type, n.Value, n.Kind == '"'}).decoded(); ok {
+	current := dumpKey{typ: n.Type, value: n.Value, isString: n.Kind == '"'}
+	if _, ok := current.decoded(); ok {
 		return "", true
 	}
 	for _, standIn := range []string{`""`, `"0"`, "0", "[]", "{}"} {
@@ -68,8 +72,9 @@ func isDecodable(n *node) (standIn string, ok bool) {
 	return "", true
 }
 
-// searchWithPlaceholder searches for the original name or value of n. blob is the file with a placeholder at n.
-func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
+// searchWithPlaceholder searches for the original of damaged, a name or value that cannot be decoded. blob is the file
+// with a decodable placeholder there. The first original with a matching checksum is added to e.found.
+func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	v := e.core.Read(blob)[0]
 	if len(v.Sums) == 0 {
 		return
@@ -78,35 +83,32 @@ func (e *explainer) searchWithPlaceholder(blob []byte, n *node, isName bool) {
 	if s == nil {
 		return
 	}
-	now := n.Value
-	if isName {
-		now = n.Name
-	}
+	// Find the placeholder among the places of the checksummed text, and try other texts there.
 	s.eachPlace(func(p *place) {
-		// This cheap test rules out most places before Find is called.
-		if p.isName != isName || (p.Index != n.Index && p.Name != n.Name) {
-			return
+		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == damaged.Name)
+		if !mayBeSame {
+			return // this spares most places the slower Find
 		}
-		if inFile := s.file.Find(p.node); inFile != nil && inFile.Start == n.Start {
-			s.tryNear(p, now)
+		if inFile := s.file.Find(p.node); inFile != nil && inFile.Start == damaged.Start {
+			s.tryNear(p, damaged.currentValue())
 		}
 	})
 	if e.stopped() {
 		return
 	}
 	e.tried = s.tried
-	for _, changes := range append(s.found, s.odd...) {
-		if was := s.undo(v, changes); was != nil && e.propose(was, "", "no kubelet can decode the current value") {
+	for _, changes := range append(s.plausible, s.implausible...) {
+		if was := s.undo(v, changes); was != nil && e.proposeOriginal(was, "no kubelet can decode the current value") {
 			return
 		}
 	}
 }
 
-// tryNear tests candidates for the original name or value at p: now, which is the text in the file, every
-// single-character edit of now, and common values.
+// tryNear tests candidates for the original name or value at p, where the damaged file has the text now. It tries every
+// single-character edit of that text, the text itself, and common values.
 func (s *search) tryNear(p *place, now string) {
-	const long = 2000
-	if len(now) < long {
+	const maxLength = 2000
+	if len(now) < maxLength {
 		s.trySingleEdits(p, now, len(now))
 	}
 	s.tryOldValue(p, now)
@@ -114,69 +116,95 @@ func (s *search) tryNear(p *place, now string) {
 }
 
 // explainSyntaxError tries single-byte edits that may mend a JSON syntax error, and stops at the first one with which
-// the checksum matches. The parser often notices the damage late, so it tries the last string before the error, the
-// end of a truncated file, the brackets that are still open, and then the bytes around the error.
+// the checksum matches. The parser often notices the damage late, so the edits are not only at the error.
 func (e *explainer) explainSyntaxError([]Version) {
-	const (
-		letters      = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
-		maxFileSize  = 4 << 20
-		maxPositions = 2000
-	)
-	read, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))
+	const maxFileSize = 4 << 20
+	bytesRead, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))
 	if !broken || len(e.blob) > maxFileSize {
 		return
 	}
-	at := int(read) - 1
-	try := func(from, to int, old string) bool {
-		if from < 0 || to > len(e.blob) || e.stopped() {
-			return false
-		}
-		was := replaced(e.blob, from, to, old)
-		e.tried++
-		return json.Valid(was) && e.propose(was, "", "")
+	errorAt := int(bytesRead) - 1
+	if e.mendLastString(errorAt) {
+		return
 	}
-	tryAnyLetter := func(i int) bool {
-		for c := range len(letters) {
-			if try(i, i+1, letters[c:c+1]) {
-				return true
-			}
+	if fault := jsonfault.Find(e.blob); fault == nil || fault.Reason == jsonfault.Truncated {
+		// The file may only seem truncated, because its closing brace was overwritten.
+		if last := len(e.blob) - 1; e.blob[last] != ',' { // after a comma, more than the brace is missing
+			e.mendWith(last, last+1, "}")
 		}
+		return
+	}
+	// One of the brackets that are still open may have been another character.
+	for _, n := range slices.Backward(jsontree.Parse(e.blob, nil).Nodes) {
+		isOpen := !n.Whole && (n.Kind == '{' || n.Kind == '[')
+		if isOpen && e.mendByte(n.From) {
+			return
+		}
+	}
+	e.mendAround(errorAt)
+}
+
+// mendingBytes are the characters that are tried in place of a damaged byte of JSON.
+const mendingBytes = `{}[],:"\0123456789abcdefghijklmnopqrstuvwxyz`
+
+// mendWith tests whether the bytes [from:to] of the file were originally old. If that gives valid JSON with a matching
+// checksum, it records an explanation and returns true. It returns false for a range outside the file.
+func (e *explainer) mendWith(from, to int, old string) bool {
+	if from < 0 || to > len(e.blob) || e.stopped() {
 		return false
 	}
-	// In embedded JSON, a quotation mark that lost its backslash ends the string too early.
-	from, end := lastString(e.blob, at)
-	if try(end-1, end, `\`) || try(end, end, `\`) || tryAnyLetter(from-1) {
-		return
+	was := replaced(e.blob, from, to, old)
+	e.tried++
+	return json.Valid(was) && e.proposeOriginal(was, noEvidence)
+}
+
+// mendByte tests whether the file's byte at offset i was originally another character. It reports whether it has
+// recorded an explanation.
+func (e *explainer) mendByte(i int) bool {
+	for old := range strings.SplitSeq(mendingBytes, "") {
+		if e.mendWith(i, i+1, old) {
+			return true
+		}
+	}
+	return false
+}
+
+// mendLastString tests whether a syntax error at the offset errorAt comes from a damaged quotation mark of the last
+// string before it. It reports whether it has recorded an explanation.
+func (e *explainer) mendLastString(errorAt int) bool {
+	const maxPositions = 2000
+	from, end := lastString(e.blob, errorAt)
+	// In embedded JSON, a quotation mark whose backslash was overwritten or removed ends the string too early.
+	if e.mendWith(end-1, end, `\`) || e.mendWith(end, end, `\`) {
+		return true
+	}
+	// The opening quotation mark may have been another character.
+	if e.mendByte(from - 1) {
+		return true
 	}
 	// A string that lost its closing quotation mark runs on to the next one. Try to close it earlier.
 	canFollowString := func(i int) bool { return i < len(e.blob) && strings.IndexByte(",:}] \t\r\n", e.blob[i]) >= 0 }
 	for i := from; i < min(end, from+maxPositions) && !e.stopped(); i++ {
-		if canFollowString(i+1) && try(i, i+1, `"`) {
-			return
+		if canFollowString(i+1) && e.mendWith(i, i+1, `"`) { // the mark was overwritten
+			return true
 		}
-		if canFollowString(i) && try(i, i, `"`) {
-			return
-		}
-	}
-	if f := jsonfault.Find(e.blob); f == nil || f.Reason == jsonfault.Truncated {
-		if e.blob[len(e.blob)-1] != ',' { // after a comma, more than the closing brace is missing
-			try(len(e.blob)-1, len(e.blob), "}")
-		}
-		return
-	}
-	// A wrong bracket is noticed only later.
-	for _, n := range slices.Backward(jsontree.Parse(e.blob, nil).Nodes) {
-		if !n.Whole && (n.Kind == '{' || n.Kind == '[') && tryAnyLetter(n.From) {
-			return
+		if canFollowString(i) && e.mendWith(i, i, `"`) { // the mark was removed
+			return true
 		}
 	}
-	for _, i := range []int{at, at - 1, at - 2, at + 1} {
-		for c := range len(letters) {
-			if try(i, i+1, letters[c:c+1]) || try(i, i, letters[c:c+1]) {
+	return false
+}
+
+// mendAround tests whether one byte near the syntax error at the offset errorAt was overwritten, removed or inserted. It
+// records the first explanation that it finds.
+func (e *explainer) mendAround(errorAt int) {
+	for _, i := range []int{errorAt, errorAt - 1, errorAt - 2, errorAt + 1} {
+		for old := range strings.SplitSeq(mendingBytes, "") {
+			if e.mendWith(i, i+1, old) || e.mendWith(i, i, old) { // overwritten, or removed
 				return
 			}
 		}
-		if try(i, i+1, "") {
+		if e.mendWith(i, i+1, "") { // inserted
 			return
 		}
 	}
@@ -192,7 +220,7 @@ func lastString(blob []byte, at int) (from, end int) {
 		from = i + 1
 		for i++; i < len(blob) && blob[i] != '"'; i++ {
 			if blob[i] == '\\' {
-				i++
+				i++ // skip the escaped character
 			}
 		}
 		end = min(i, len(blob))

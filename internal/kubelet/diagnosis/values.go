@@ -6,12 +6,13 @@ import (
 
 // tryAllValues tries every candidate for the original of one place.
 func (s *search) tryAllValues(p *place) {
-	s.oneCharacter(p)
+	s.tryCharacterEdits(p)
 	s.tryMovedNames(p)
 	s.tryCommonValuesAt(p)
 	s.tryUsualValues(p)
 }
 
+// tryUsualValues tries the originals that p's kind of value suggests, such as small numbers or round amounts of memory.
 func (s *search) tryUsualValues(p *place) {
 	if p.kind.usual != nil {
 		p.kind.usual(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
@@ -21,14 +22,14 @@ func (s *search) tryUsualValues(p *place) {
 // trySuspicious searches only the values that no kubelet can have written, and the policy name. A policy has few
 // possible values and is often edited.
 func (s *search) trySuspicious() {
-	const most = 40
-	n := 0
+	const maxPlaces = 40
+	searched := 0
 	s.eachPlace(func(p *place) {
 		switch {
 		case p.kind == policy:
 			s.tryCommonValuesAt(p)
-		case !p.kind.free && n < most && !p.kind.fits(p.currentValue()):
-			n++
+		case !p.kind.isFreeText && searched < maxPlaces && !p.kind.fits(p.currentValue()):
+			searched++
 			s.tryAllValues(p)
 		}
 	})
@@ -37,7 +38,7 @@ func (s *search) trySuspicious() {
 // tryNullAndEmpty tries null, [] and {} in place of each other. It tries each value alone, all values of the same
 // field together, and all values in the file together.
 func (s *search) tryNullAndEmpty() {
-	for _, old := range jsonNothing {
+	for _, old := range emptyInJSON {
 		var all []change
 		for _, list := range s.groupBySchema(func(n *node) bool { return isNullOrEmpty(n) && n.Value != old }) {
 			var ofField []change
@@ -62,22 +63,20 @@ func (s *search) tryNullAndEmpty() {
 
 // tryWithoutEntries tests whether entries were added, by removing each entry and each run of consecutive entries.
 func (s *search) tryWithoutEntries() {
-	const longest = 64
-	for _, up := range s.doc.Nodes {
-		for i, first := range up.Parts {
-			isField := !first.Key && !first.Element
-			if s.stopped() || isField || isBase64Group(first) {
+	const maxRun = 64
+	for _, parent := range s.doc.Nodes {
+		for i, first := range parent.Parts {
+			if isEntry := !isField(first) && !isBase64Group(first); !isEntry || s.stopped() {
 				break
 			}
-			for _, last := range up.Parts[i:min(i+longest, len(up.Parts))] {
+			for _, last := range parent.Parts[i:min(i+maxRun, len(parent.Parts))] {
 				s.tried++
-				if s.text.Without(span(first, last)) {
+				if s.text.Without(removalRange(first, last)) {
 					var list []change
-					for _, n := range up.Parts[i : last.Index+1] {
+					for _, n := range parent.Parts[i : last.Index+1] {
 						list = append(list, change{what: added, at: n})
 					}
-					const likely = true // a kubelet can have written the original
-					s.recordMatch(likely, list...)
+					s.recordPlausible(list...)
 				}
 			}
 		}
@@ -90,42 +89,48 @@ func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
 	s.eachPlace(s.tryUsualValues, count, numa)
 	for _, n := range s.doc.Nodes {
-		if n.Name != "cells" && n.Name != "numaAffinity" {
-			continue
-		}
-		// Lists of NUMA nodes are short, so try every subset of the nodes 0 to 7.
-		for set := 1; set < 1<<8 && !s.stopped(); set++ {
-			var list []string
-			for i := range 8 {
-				if set>>i&1 == 1 {
-					list = append(list, digits[i:i+1])
-				}
-			}
-			s.try(change{what: asJSON, at: n, old: "[" + strings.Join(list, ",") + "]"})
+		if n.Name == "cells" || n.Name == "numaAffinity" {
+			s.tryNUMALists(n)
 		}
 	}
 }
 
+// tryNUMALists tries every subset of the NUMA nodes 0 to 7, except the empty one, as the original of the list n.
+func (s *search) tryNUMALists(n *node) {
+	const nodeCount = 8
+	for mask := 1; mask < 1<<nodeCount && !s.stopped(); mask++ {
+		var ids []string
+		for id := range nodeCount {
+			if mask&(1<<id) != 0 {
+				ids = append(ids, digits[id:id+1])
+			}
+		}
+		s.try(change{what: asJSON, at: n, old: "[" + strings.Join(ids, ",") + "]"})
+	}
+}
+
+// tryCommonValuesAt tries likely originals for p: the well-known values of its kind, the values of that kind elsewhere
+// in the file or in the hints, and the current value in another letter case or without surrounding spaces.
 func (s *search) tryCommonValuesAt(p *place) {
-	for _, list := range [][]string{p.kind.words, s.values[p.kind], s.hints.of(p.kind)} {
-		for _, old := range list {
+	current := p.currentValue()
+	respelled := []string{strings.ToLower(current), strings.ToUpper(current), strings.TrimSpace(current)}
+	for _, candidates := range [][]string{p.kind.words, s.values[p.kind], s.hints.of(p.kind), respelled} {
+		for _, old := range candidates {
 			s.tryOldValue(p, old)
 		}
-	}
-	for _, old := range []string{strings.ToLower(p.currentValue()), strings.ToUpper(p.currentValue()), strings.TrimSpace(p.currentValue())} {
-		s.tryOldValue(p, old)
 	}
 }
 
 // tryCommonAmounts tries round amounts of memory, and typing mistakes, as the original of each amount. If none fits,
 // it goes on to the slow tryMultiples, but only in a deep search or in a file with few amounts.
 func (s *search) tryCommonAmounts() {
-	n := 0
+	const fewAmounts = 60
+	amountCount := 0
 	s.eachPlace(func(p *place) {
 		s.tryUsualValues(p)
-		n++
+		amountCount++
 	}, amount)
-	if few := 60; (s.deep || n <= few) && len(s.found) == 0 {
+	if len(s.plausible) == 0 && (s.deep || amountCount <= fewAmounts) {
 		s.tryMultiples()
 	}
 }
@@ -133,11 +138,10 @@ func (s *search) tryCommonAmounts() {
 // trySwaps tests whether two values of the same field, or two map keys, were swapped. A value can be the whole entry
 // of a pod. It gives up when there are too many pairs.
 func (s *search) trySwaps() {
-	const most = 4_000_000 // pairs
-	left := most
+	pairsLeft := 4_000_000
 	for _, list := range s.groupBySchema(func(n *node) bool { return !isNullOrEmpty(n) }) {
-		left -= len(list) * len(list) / 2
-		if left < 0 {
+		pairsLeft -= len(list) * len(list) / 2
+		if pairsLeft < 0 {
 			return
 		}
 		for i, x := range list {
@@ -151,11 +155,15 @@ func (s *search) trySwaps() {
 	}
 }
 
-func (s *search) trySwap(x, y *node) {
-	if x.To <= y.From && x.Raw != y.Raw {
-		s.try(change{what: swapped, at: x, with: y})
+// trySwap tests whether the values of two nodes were swapped, and whether their map keys were. It does nothing unless
+// first ends before second starts.
+func (s *search) trySwap(first, second *node) {
+	if first.To <= second.From && first.Raw != second.Raw {
+		s.try(change{what: swapped, at: first, swappedWith: second})
 	}
-	if x.Key && !s.doc.isDump && x.To <= y.Start && x.Name != y.Name { // a dump sorts its keys
-		s.try(change{what: swappedNames, at: x, with: y})
+	// A dump prints a map sorted by key, so swapped keys look like swapped values there.
+	keysCanSwap := first.Key && !s.doc.isDump
+	if keysCanSwap && first.To <= second.Start && first.Name != second.Name {
+		s.try(change{what: swappedNames, at: first, swappedWith: second})
 	}
 }

@@ -23,7 +23,7 @@ func (x *Explanation) sentence() string {
 			where = " in " + x.Path
 		}
 		switch {
-		case strings.HasSuffix(x.Path, "AllocResp"), strings.HasSuffix(x.Path, "podList"):
+		case strings.HasSuffix(x.Path, "AllocResp"), strings.HasSuffix(x.Path, "podList"): // these may contain secrets
 			return fmt.Sprintf("one byte of %s was changed", x.Path)
 		case x.Old == "":
 			return displayValue(x.New) + " was inserted" + where
@@ -32,11 +32,12 @@ func (x *Explanation) sentence() string {
 		}
 		return displayValue(x.Old) + " was replaced by " + displayValue(x.New) + where
 	case KindKey:
-		up := strings.TrimSuffix(strings.TrimSuffix(x.Path, fmt.Sprintf("[%q]", x.New)), "."+x.New)
-		if up == x.Path || up == "" {
+		// The path ends with the new name, as ["key"] or as .field.
+		parent := strings.TrimSuffix(strings.TrimSuffix(x.Path, fmt.Sprintf("[%q]", x.New)), "."+x.New)
+		if parent == x.Path || parent == "" {
 			return fmt.Sprintf("the name %s was changed to %s", displayValue(x.Old), displayValue(x.New))
 		}
-		return fmt.Sprintf("the name %s in %s was changed to %s", displayValue(x.Old), up, displayValue(x.New))
+		return fmt.Sprintf("the name %s in %s was changed to %s", displayValue(x.Old), parent, displayValue(x.New))
 	case KindAdded:
 		switch {
 		case len(x.Also) > 0 && x.Also[0].Old == "":
@@ -71,11 +72,11 @@ func (x *Explanation) sentence() string {
 	return "the cause is unknown"
 }
 
-// displayValue shortens long values and marks empty ones.
+// displayValue returns s in quotes, for a message. A long value is cut and ends with an ellipsis.
 func displayValue(s string) string {
-	const long = 80
-	if len(s) > long {
-		s = strings.ToValidUTF8(s[:long], "") + "…"
+	const maxLength = 80
+	if len(s) > maxLength {
+		s = strings.ToValidUTF8(s[:maxLength], "") + "…"
 	}
 	return fmt.Sprintf("%q", s)
 }

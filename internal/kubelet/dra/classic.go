@@ -71,12 +71,13 @@ func classicVersion[H handle](a format.About) *format.Version[State] {
 	})
 }
 
-// OwnDump returns the dump from before claims had resource handles. It always uses the version "v1", whatever the
-// file says.
+// OwnDump returns a second text over which kubelets accept the checksum: the claims printed as they were before they had
+// resource handles. That text always has the version "v1", whatever the file says.
 func (d *classicDoc[H]) OwnDump() (string, error) {
 	all := &bareDoc{Version: "v1", Entries: bareClaims{}}
 	for _, c := range d.Entries {
-		all.Entries = append(all.Entries, bareClaim{c.DriverName, c.ClassName, c.ClaimUID, c.ClaimName, c.Namespace, c.PodUIDs, c.CDIDevices})
+		claim := bareClaim{c.DriverName, c.ClassName, c.ClaimUID, c.ClaimName, c.Namespace, c.PodUIDs, c.CDIDevices}
+		all.Entries = append(all.Entries, claim)
 	}
 	return checksum.Dump(all, types.Names)
 }
@@ -126,14 +127,14 @@ func (d *classicDoc[H]) Write(s *State) error {
 	return nil
 }
 
-// handleOf converts a Handle to the handle type of one release.
-func handleOf[H handle](plain Handle) (h H) {
-	switch h := any(&h).(type) {
+// handleOf converts a resource handle to H, the type in which one release stores it. Only v2Handle has structured data.
+func handleOf[H handle](from Handle) (stored H) {
+	switch target := any(&stored).(type) {
 	case *v1Handle:
-		*h = v1Handle{plain.DriverName, plain.Data}
+		*target = v1Handle{DriverName: from.DriverName, Data: from.Data}
 	case *v2Handle:
-		structured, _ := plain.Structured.(*structured)
-		*h = v2Handle{plain.DriverName, plain.Data, structured}
+		data, _ := from.Structured.(*structured)
+		*target = v2Handle{DriverName: from.DriverName, Data: from.Data, StructuredData: data}
 	}
-	return h
+	return stored
 }

@@ -47,7 +47,7 @@ func (c ClassicClaim) toClaim() Claim {
 	for _, h := range c.ResourceHandles {
 		drivers[h.DriverName] = DriverState{}
 	}
-	delete(drivers, "")
+	delete(drivers, "") // the claim or a handle may name no driver
 	for driver, ids := range c.CDIDevices {
 		drivers[driver] = DriverState{}
 		if len(ids) > 0 {

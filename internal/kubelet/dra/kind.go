@@ -16,10 +16,10 @@ import (
 // Kind is the kind of file.
 type Kind struct{ format.Common[State] }
 
-// Name implements [format.Kind].
+// Name returns the name of this kind of file, which is the first part of its format IDs.
 func (Kind) Name() string { return "dra" }
 
-// Files says that all releases use one file name.
+// Files returns the name under which kubelets keep the file. It is the same in all releases that have the file.
 func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "dra_manager_state", Span: release.Span{From: 27}}}
 }
@@ -113,7 +113,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 }
 
 // mostRepeated returns the device that a claim lists most often, as "pool/name", and how often. It returns "" and 0 if
-// no device is repeated. Several shares of a device, or several requests for it, are no repetition.
+// no device is repeated. Entries for different shares of a device, or for different requests, do not count as repeated.
 func (c *Claim) mostRepeated() (device string, times int) {
 	type use struct{ pool, name, share, requests string }
 	for _, driver := range c.DriverState {
@@ -124,10 +124,13 @@ func (c *Claim) mostRepeated() (device string, times int) {
 				u.share = *d.ShareID
 			}
 			count[u]++
-			if count[u] > 1 {
-				if name := u.pool + "/" + u.name; count[u] > times || (count[u] == times && name < device) {
-					device, times = name, count[u]
-				}
+			if count[u] == 1 {
+				continue
+			}
+			name := u.pool + "/" + u.name
+			winsTie := count[u] == times && name < device // so that the result does not depend on the map's order
+			if count[u] > times || winsTie {
+				device, times = name, count[u]
 			}
 		}
 	}

@@ -13,7 +13,8 @@ type State struct {
 	ClaimInfoStateList []Claim
 }
 
-// MarshalJSON writes the list that is set.
+// MarshalJSON writes the claims under the name that the file has for them: "entries" up to 1.30, and "ClaimInfoStateList"
+// from 1.31 on.
 func (s State) MarshalJSON() ([]byte, error) {
 	if s.Claims != nil {
 		return json.Marshal(map[string]any{"entries": s.Claims})
@@ -21,10 +22,8 @@ func (s State) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]any{"ClaimInfoStateList": s.ClaimInfoStateList})
 }
 
-// List returns the claims. Those of 1.30 and before are turned into the later
-// shape: the CDI ids of each driver as one device, without pool, name and
-// requests, which these releases did not write down. Their resource handles are
-// left out.
+// List returns all claims in the form of 1.31 and later. A claim of an older kubelet gets one device for each driver, with
+// only the CDI IDs, because these releases recorded no pool, name or requests. Its resource handles are left out.
 func (s State) List() []Claim {
 	list := slices.Clone(s.ClaimInfoStateList)
 	for _, c := range s.Claims {
@@ -86,7 +85,8 @@ type Handle struct {
 	Structured any    `json:"structuredData,omitempty"` // 1.30
 }
 
-// Holders yields the pods in the file.
+// Holders yields each pod that uses a claim of kubelet 1.31 or later. The container name is always empty, because claims
+// are prepared for whole pods.
 func (s *State) Holders(yield func(pod, container string)) {
 	for _, c := range s.ClaimInfoStateList {
 		for pod := range c.PodUIDs {

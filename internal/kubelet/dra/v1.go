@@ -16,4 +16,5 @@ var versionV1 = classicVersion[v1Handle](format.About{
 	Source: "pkg/kubelet/cm/dra/state of Kubernetes 1.29 (DRAManagerCheckpoint)",
 })
 
+// plain converts h to Handle, the form that is the same for all releases.
 func (h v1Handle) plain() Handle { return Handle{DriverName: h.DriverName, Data: h.Data} }

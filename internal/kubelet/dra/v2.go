@@ -45,6 +45,7 @@ type raw struct {
 // object is never set by a decoder, but its type is part of the checksum.
 type object interface{ object() }
 
+// UnmarshalJSON keeps a copy of the JSON b, unless it is null, as the kubelet's runtime.RawExtension does.
 func (r *raw) UnmarshalJSON(b []byte) error {
 	if !bytes.Equal(b, []byte("null")) {
 		r.Raw = bytes.Clone(b)
@@ -77,9 +78,10 @@ var versionV2 = classicVersion[v2Handle](format.About{
 	Source: "pkg/kubelet/cm/dra/state of Kubernetes 1.30 (DRAManagerCheckpoint)",
 })
 
+// plain converts h to Handle, the form that is the same for all releases.
 func (h v2Handle) plain() Handle {
 	out := Handle{DriverName: h.DriverName, Data: h.Data}
-	if h.StructuredData != nil {
+	if h.StructuredData != nil { // a nil pointer would make the interface value non-nil
 		out.Structured = h.StructuredData
 	}
 	return out

@@ -81,6 +81,7 @@ var v3Names = checksum.Merge(
 	checksum.Name[skip]("v1.SkipNodeOperation"),
 )
 
+// v3NamesOf returns the kubelet's names for the Go types of v3, for the releases that store each driver's state as a D.
 func v3NamesOf[D any]() checksum.Names {
 	return checksum.Merge(
 		checksum.Name[v3Data[D]]("state.CheckpointData"),
@@ -119,19 +120,23 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 
-// Sure reports whether the file sets Data to a string, which no other version does.
+// Sure reports whether the file is certainly of this version. Only v3 sets Data to a string. v3Empty does not count,
+// because Data has that default before the file is decoded.
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
+// Content returns the state in d. It first converts the claims to the types of the newest release, which has all fields.
 func (d *v3[D]) Content() *State {
 	newest := format.As[v3Data[driver137]](d.claims)
 	return &State{ClaimInfoStateList: collections.MapSlice(newest.ClaimInfoStateList, loadClaim)}
 }
 
+// loadClaim converts a claim from the form in the file to the form in a State.
 func loadClaim(c v3Claim[driver137]) Claim {
 	drivers := collections.MapValues(c.DriverState, loadDriver)
 	return Claim{string(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, drivers}
 }
 
+// loadDriver converts a driver's part of a claim from the form in the file to the form in a State.
 func loadDriver(d driver137) DriverState {
 	return DriverState{
 		Devices:            collections.MapSlice(d.Devices, loadDevice),
@@ -139,10 +144,12 @@ func loadDriver(d driver137) DriverState {
 	}
 }
 
+// loadDevice converts a device from the form in the file to the form in a State.
 func loadDevice(d device135) Device {
 	return Device{d.PoolName, d.DeviceName, (*string)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
 }
 
+// Write fills d from s. It builds the claims in the types of the newest release, and then drops the fields that D lacks.
 func (d *v3[D]) Write(s *State) error {
 	newest := v3Data[driver137]{
 		typeMeta:           typeMeta{"DRACheckpoint", "checkpoint.dra.kubelet.k8s.io/v1"},
@@ -152,11 +159,13 @@ func (d *v3[D]) Write(s *State) error {
 	return nil
 }
 
+// storeClaim converts a claim from the form in a State to the form in the newest release's file.
 func storeClaim(c Claim) v3Claim[driver137] {
 	drivers := collections.MapValues(c.DriverState, storeDriver)
 	return v3Claim[driver137]{uid(c.ClaimUID), c.ClaimName, c.Namespace, c.PodUIDs, drivers}
 }
 
+// storeDriver converts a driver's part of a claim from the form in a State to the form in the newest release's file.
 func storeDriver(d DriverState) driver137 {
 	return driver137{
 		Devices:            collections.MapSlice(d.Devices, storeDevice),
@@ -164,6 +173,7 @@ func storeDriver(d DriverState) driver137 {
 	}
 }
 
+// storeDevice converts a device from the form in a State to the form that the file has from 1.35 on.
 func storeDevice(d Device) device135 {
 	return device135{d.PoolName, d.DeviceName, (*uid)(d.ShareID), d.RequestNames, d.CDIDeviceIDs}
 }

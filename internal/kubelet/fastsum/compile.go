@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/kubeckpt/ckpt/checksum"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
 type kind uint8
@@ -24,25 +25,25 @@ const (
 // constant text before a value belongs to its node, so that it is one fragment
 // with the bracket that opens the value.
 type node struct {
-	kind    kind
-	pre     fragment // before a value; of a list or map, before one that is not empty
-	empty   fragment // an empty list or map
-	null    fragment // without a text, null is refused
-	post    byte     // after a string or key; 0: nothing
-	closing byte
+	kind         kind
+	prefix       fragment // before a value; of a list or map, before one that is not empty
+	empty        fragment // an empty list or map
+	null         fragment // without a text, null is refused
+	closingQuote byte     // after a string or key; 0: nothing
+	closing      byte
 
-	fields []field
-	late   bool // the first field is optional: what precedes a field is not constant
+	fields           []field
+	firstFieldVaries bool // the first field is optional: what precedes a field is not constant
 
-	sep     fragment // between the elements of a map
-	elem    *node    // of a map, the first of a list, behind a pointer
-	rest    *node    // further elements of a list
-	numeric bool     // keys of a map are integers
-	byValue bool     // they come in the order of their values
+	sep           fragment // between the elements of a map
+	elem          *node    // of a map, the first of a list, behind a pointer
+	rest          *node    // further elements of a list
+	numericKeys   bool     // keys of a map are integers
+	sortedByValue bool     // they come in the order of their values
 
-	signed bool
-	leaf   *Leaf
-	bytes  *byteTables
+	signed     bool
+	leaf       *Leaf
+	byteTables *byteTables
 }
 
 // field is one member of a nested object.
@@ -54,17 +55,17 @@ type field struct {
 }
 
 type compiler struct {
-	doc     *Document
-	tables  bool
-	built   map[string]fragment
-	text    bool // the text that is summed is the JSON itself
-	escaped bool // quotes in the source have a backslash
+	doc         *Document
+	buildTables bool
+	built       map[string]fragment
+	hashesJSON  bool // the text that is summed is the JSON itself
+	escaped     bool // quotes in the source have a backslash
 }
 
-// fragment prepares a constant text for hashing, with a lookup table if c.tables is set. Equal texts share one table,
+// fragment prepares a constant text for hashing, with a lookup table if c.buildTables is set. Equal texts share one table,
 // which helps to keep it in the processor's cache.
 func (c *compiler) fragment(text string) fragment {
-	if !c.tables || text == "" {
+	if !c.buildTables || text == "" {
 		return fragment{text: text}
 	}
 	f, ok := c.built[text]
@@ -76,34 +77,35 @@ func (c *compiler) fragment(text string) fragment {
 	return f
 }
 
-// brackets sets the constant texts that are hashed for the list or map n: for its start and its end, for an empty one,
+// setBrackets sets the constant texts that are hashed for the list or map n: for its start and its end, for an empty one,
 // and for null. pre is the constant text that comes before the value.
-func (c *compiler) brackets(n *node, pre, open, closing string) {
-	n.pre = c.fragment(pre + open)
+func (c *compiler) setBrackets(n *node, pre, open, closing string) {
+	n.prefix = c.fragment(pre + open)
 	n.empty = c.fragment(pre + open + closing)
 	n.null = c.fragment(pre + "<nil>")
-	if c.text {
+	if c.hashesJSON {
 		n.null = c.fragment(pre + "null")
 	}
 	n.closing = closing[0]
 }
 
-// value compiles a place that holds a t. pre is the constant text that is summed before the value. For a type that the
-// scanner cannot handle, it returns an empty node, which refuses every input.
+// value returns the node with which the scanner checks and hashes a JSON value of the Go type t. pre is the constant text
+// that is hashed before the value. For an unsupported type, it returns an empty node, which refuses every input.
 func (c *compiler) value(t reflect.Type, pre string) *node {
-	if l, ok := c.doc.Leaves[t]; ok && (c.text || l.Dump != nil) {
-		return c.quoted(&node{kind: leaf, leaf: &l}, pre)
+	// A leaf is a type that decodes itself from a string, such as a cpuset. Its Dump prints the decoded Go value.
+	if described, isLeaf := c.doc.Leaves[t]; isLeaf && (c.hashesJSON || described.Dump != nil) {
+		return c.quoted(&node{kind: leaf, leaf: &described}, pre)
 	}
-	if codesItself(t) && !c.doc.Transparent[t] {
+	if hasCustomJSON(t) && !c.doc.Transparent[t] {
 		return &node{}
 	}
 	switch t.Kind() {
 	case reflect.String:
 		return c.quoted(&node{kind: str}, pre)
 	case reflect.Int, reflect.Int64:
-		return &node{kind: integer, pre: c.fragment(pre), signed: true}
+		return &node{kind: integer, prefix: c.fragment(pre), signed: true}
 	case reflect.Uint, reflect.Uint64:
-		return &node{kind: integer, pre: c.fragment(pre)}
+		return &node{kind: integer, prefix: c.fragment(pre)}
 	case reflect.Struct:
 		return c.object(t, pre)
 	case reflect.Map:
@@ -111,130 +113,147 @@ func (c *compiler) value(t reflect.Type, pre string) *node {
 	case reflect.Slice:
 		return c.list(t, pre)
 	case reflect.Pointer:
-		if t.Elem().Kind() == reflect.Pointer {
-			return &node{}
-		}
-		if c.text {
-			return &node{kind: pointer, null: c.fragment(pre + "null"), elem: c.value(t.Elem(), pre)}
-		}
-		// The node refuses null, because the dump of a nil pointer takes its type from what is dumped after it.
-		return &node{kind: pointer, elem: c.value(t.Elem(), pre+"<*>")}
+		return c.pointer(t, pre)
 	}
 	return &node{}
 }
 
-// fieldValue compiles the value of a struct field, which a dump shows with its type.
+// pointer returns the node for a value of the pointer type t. pre is the constant text that is hashed before the value.
+// For a pointer to a pointer, it returns an empty node, which refuses every input.
+func (c *compiler) pointer(t reflect.Type, pre string) *node {
+	if t.Elem().Kind() == reflect.Pointer {
+		return &node{}
+	}
+	if c.hashesJSON {
+		return &node{kind: pointer, null: c.fragment(pre + "null"), elem: c.value(t.Elem(), pre)}
+	}
+	// The kubelet prints a pointer as <*> and its target. The node refuses null, because the printed form of a nil pointer
+	// is not constant: it takes its type from what is printed after it.
+	return &node{kind: pointer, elem: c.value(t.Elem(), pre+"<*>")}
+}
+
+// fieldValue returns the node for the value of a struct field of type t. pre is the constant text that is hashed before
+// it. If the checksum covers the printed Go value rather than JSON, the type is hashed too, as in Name:(string)value.
 func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
-	if c.text {
+	if c.hashesJSON {
 		return c.value(t, pre)
 	}
 	pre += "(" + c.doc.Names.TypeString(t) + ")"
-	if t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer {
+	if t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer { // after its type, a pointer has no <*> mark
 		return &node{kind: pointer, elem: c.value(t.Elem(), pre)}
 	}
 	return c.value(t, pre)
 }
 
 // quoted sets the constant texts that are hashed before and after the string n, and returns n. pre is the text that
-// comes before the value. The quotation marks are hashed only if the checksum covers JSON (c.text), because a printed
+// comes before the value. The quotation marks are hashed only if the checksum covers JSON (c.coveredBySum), because a printed
 // Go value has none.
 func (c *compiler) quoted(n *node, pre string) *node {
-	if c.text {
+	if c.hashesJSON {
 		pre += `"`
-		n.post = '"'
+		n.closingQuote = '"'
 	}
-	n.pre = c.fragment(pre)
+	n.prefix = c.fragment(pre)
 	return n
 }
 
-// list compiles the slice type t. pre is the constant text that is hashed before the value. A []byte, which is base64
-// in the file, is supported only if the checksum covers the printed Go value, not JSON (c.text). For an unsupported
-// type, list returns an empty node, which refuses every input.
+// list returns the node for a value of the slice type t. pre is the constant text that is hashed before the value. For
+// an unsupported type, it returns an empty node, which refuses every input.
 func (c *compiler) list(t reflect.Type, pre string) *node {
 	if t.Elem().Kind() == reflect.Uint8 {
-		if c.text || codesItself(t.Elem()) {
+		// A []byte is base64 in the file. It is supported only if the checksum covers the printed Go value.
+		if c.hashesJSON || hasCustomJSON(t.Elem()) {
 			return &node{}
 		}
 		n := &node{kind: octets}
-		if c.tables {
-			n.bytes = builtByteTables()
+		if c.buildTables {
+			n.byteTables = builtByteTables()
 		}
-		c.brackets(n, pre, "[", "]")
+		c.setBrackets(n, pre, "[", "]")
 		return n
 	}
+	// The first element hashes the opening bracket before itself, and each further one the separator.
 	n := &node{kind: list, elem: c.value(t.Elem(), pre+"["), rest: c.value(t.Elem(), c.separator())}
-	c.brackets(n, pre, "[", "]")
+	c.setBrackets(n, pre, "[", "]")
 	return n
 }
 
+// separator returns what is hashed between two elements or fields: a comma in JSON, and a space in a printed Go value.
 func (c *compiler) separator() string {
-	if c.text {
+	if c.hashesJSON {
 		return ","
 	}
 	return " "
 }
 
-// mapping compiles a map with strings or integers as keys. For other keys, it returns a node that refuses every input.
+// mapping returns the node for a value of the map type t. pre is the constant text that is hashed before the value. The
+// keys must be plain strings or integers. Otherwise it returns an empty node, which refuses every input.
 func (c *compiler) mapping(t reflect.Type, pre string) *node {
-	if codesItself(t.Key()) {
+	keyKind := t.Key().Kind()
+	numericKeys := keyKind == reflect.Int || keyKind == reflect.Int64
+	if hasCustomJSON(t.Key()) || (keyKind != reflect.String && !numericKeys) {
 		return &node{}
 	}
-	n := &node{kind: mapping}
-	switch t.Key().Kind() {
-	case reflect.String:
-	case reflect.Int, reflect.Int64:
-		n.numeric, n.byValue = true, !c.text
-	default:
-		return &node{}
+	n := &node{kind: mapping, numericKeys: numericKeys, elem: c.value(t.Elem(), ":")}
+	if c.hashesJSON { // the hashed text is {"key":value,"key":value}
+		c.setBrackets(n, pre, "{", "}")
+		n.prefix, n.sep, n.closingQuote = c.fragment(pre+`{"`), c.fragment(`,"`), '"'
+	} else { // the hashed text is map[key:value key:value]
+		c.setBrackets(n, pre, "map[", "]")
+		n.sep, n.sortedByValue = c.fragment(" "), numericKeys
 	}
-	n.elem = c.value(t.Elem(), ":")
-	if !c.text {
-		c.brackets(n, pre, "map[", "]")
-		n.sep = c.fragment(" ")
-		return n
-	}
-	c.brackets(n, pre, "{", "}")
-	n.pre, n.sep, n.post = c.fragment(pre+`{"`), c.fragment(`,"`), '"'
 	return n
 }
 
-// object compiles a struct. The constant text before each field, lead, is compiled into the node of that field. If the
-// struct has no field that always comes first (n.late), the scanner sums the opening brace and the commas itself.
+// object returns the node for a value of the struct type t. pre is the constant text that is hashed before the value.
+// For an unsupported struct, it returns an empty node, which refuses every input.
 func (c *compiler) object(t reflect.Type, pre string) *node {
 	fields, ok := membersOf(t)
-	if !c.text {
+	if !c.hashesJSON {
 		fields, ok = dumpFields(t)
 	}
 	if !ok {
 		return &node{}
 	}
-	n := &node{kind: object, closing: '}', late: len(fields) == 0 || (c.text && fields[0].OmitEmpty)}
-	lead := pre + "{"
-	if n.late {
-		n.pre, lead = c.fragment(lead), ""
+	n := &node{kind: object, closing: '}'}
+	// Each field normally hashes the brace or the separator before it, as a part of its constant text. If it is not known
+	// which field comes first, the scanner must hash those itself.
+	lead, separator := pre+"{", c.separator()
+	n.firstFieldVaries = len(fields) == 0 || (c.hashesJSON && fields[0].OmitEmpty)
+	if n.firstFieldVaries {
+		n.prefix = c.fragment(lead)
+		lead, separator = "", ""
 	}
 	for _, f := range fields {
-		m := field{name: c.name(f.Name), optional: f.OmitEmpty}
-		if c.text {
-			m.node = c.value(f.Type, lead+`"`+f.Name+`":`)
-		} else {
-			lead += t.FieldByIndex(f.Index).Name + ":"
-			m.node = c.fieldValue(f.Type, lead)
-			if f.OmitEmpty {
-				zero, ok := c.zeroDump(reflect.Zero(f.Type))
-				if !ok {
-					return &node{}
-				}
-				m.absent = c.fragment(lead + zero)
-			}
+		compiled, ok := c.field(t, f, lead)
+		if !ok {
+			return &node{}
 		}
-		n.fields = append(n.fields, m)
-		lead = c.separator()
-		if n.late {
-			lead = "" // the comma depends on what precedes
-		}
+		n.fields = append(n.fields, compiled)
+		lead = separator
 	}
 	return n
+}
+
+// field compiles f, a field of the struct type owner. lead is the constant text that is hashed before the field's name.
+// It returns false if the file may omit the field, and it is not known what is then hashed.
+func (c *compiler) field(owner reflect.Type, f jsonfields.Field, lead string) (field, bool) {
+	compiled := field{name: c.name(f.Name), optional: f.OmitEmpty}
+	if c.hashesJSON {
+		compiled.node = c.value(f.Type, lead+`"`+f.Name+`":`)
+		return compiled, true
+	}
+	// A printed Go value has the field's Go name, and shows the zero value if the file omits the field.
+	lead += owner.FieldByIndex(f.Index).Name + ":"
+	compiled.node = c.fieldValue(f.Type, lead)
+	if f.OmitEmpty {
+		zero, ok := c.zeroDump(reflect.Zero(f.Type))
+		if !ok {
+			return field{}, false
+		}
+		compiled.absent = c.fragment(lead + zero)
+	}
+	return compiled, true
 }
 
 // name returns a member's name as it stands in the file: in quotes, which are escaped in embedded JSON, and with a
@@ -249,11 +268,11 @@ func (c *compiler) name(name string) string {
 // zeroDump returns how v is printed, with its type, in the text that a checksum covers. v is the value that a field
 // keeps if the JSON omits it. zeroDump returns false if it cannot tell that text.
 func (c *compiler) zeroDump(v reflect.Value) (string, bool) {
-	if l, ok := c.doc.Leaves[v.Type()]; ok {
-		if l.Dump == nil {
+	if custom, isLeaf := c.doc.Leaves[v.Type()]; isLeaf { // a type with its own printer, such as a cpuset
+		if custom.Dump == nil {
 			return "", false
 		}
-		text, ok := l.Dump(nil, nil)
+		text, ok := custom.Dump(nil, nil) // the zero value is what an empty text decodes to
 		return "(" + c.doc.Names.TypeString(v.Type()) + ")" + string(text), ok
 	}
 	text, err := checksum.Dump(v.Interface(), c.doc.Names)

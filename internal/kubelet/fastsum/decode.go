@@ -35,12 +35,12 @@ type mapEntry struct {
 
 // form is what a type looks like in JSON.
 type form struct {
-	kind   reflect.Kind
-	custom bool // it decodes itself
-	octets bool
-	fields []jsonfields.Field // as they are written
-	forms  []*form            // of the fields
-	elem   *form
+	kind          reflect.Kind
+	decodesItself bool // it decodes itself
+	isBytes       bool
+	fields        []jsonfields.Field // as they are written
+	forms         []*form            // of the fields
+	elem          *form
 }
 
 var forms sync.Map // by type
@@ -50,11 +50,11 @@ func formOf(t reflect.Type) *form {
 	if f, ok := forms.Load(t); ok {
 		return f.(*form)
 	}
-	f := &form{kind: t.Kind(), custom: codesItself(t)}
+	f := &form{kind: t.Kind(), decodesItself: hasCustomJSON(t)}
 	switch {
-	case f.custom:
+	case f.decodesItself: // its structure does not matter
 	case f.kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
-		f.octets = true
+		f.isBytes = true
 	case f.kind == reflect.Struct:
 		f.fields = jsonfields.Of(t)
 		for _, field := range f.fields {
@@ -70,7 +70,7 @@ func formOf(t reflect.Type) *form {
 // value decodes the JSON value at d.pos into v, and moves past it. It ignores errors in numbers and base64, because
 // the scanner has checked them.
 func (d *decoder) value(f *form, v reflect.Value) {
-	if f.custom {
+	if f.decodesItself {
 		d.callUnmarshaler(v)
 		return
 	}
@@ -87,13 +87,12 @@ func (d *decoder) value(f *form, v reflect.Value) {
 		v.SetUint(n)
 		return
 	}
-	if d.src[d.pos] == 'n' {
-		d.pos += len("null")
+	if d.skipNull() {
 		v.SetZero()
 		return
 	}
 	switch {
-	case f.octets:
+	case f.isBytes:
 		b, _ := base64.StdEncoding.AppendDecode([]byte{}, []byte(d.str()))
 		v.SetBytes(b)
 	case f.kind == reflect.Struct:
@@ -108,7 +107,17 @@ func (d *decoder) value(f *form, v reflect.Value) {
 	}
 }
 
-// str reads a string, in which only quotes can be escaped.
+// skipNull reports whether the JSON value at d.pos is null. If so, it moves past the value.
+func (d *decoder) skipNull() bool {
+	if d.src[d.pos] != 'n' {
+		return false
+	}
+	d.pos += len("null")
+	return true
+}
+
+// str returns the content of the JSON string at d.pos, and moves past it. The scanner has checked that the string has no
+// escapes other than \".
 func (d *decoder) str() string {
 	rest := d.src[d.pos+1:]
 	end := strings.IndexByte(rest, '"')
@@ -143,9 +152,10 @@ func (d *decoder) escapedStr() string {
 	return text.String()
 }
 
+// number returns the text of the JSON integer at d.pos, and moves past it.
 func (d *decoder) number() string {
 	start := d.pos
-	for d.pos < len(d.src) && (d.src[d.pos] == '-' || d.src[d.pos]-'0' < 10) {
+	for d.pos < len(d.src) && (d.src[d.pos] == '-' || isDigit(d.src[d.pos])) {
 		d.pos++
 	}
 	return d.src[start:d.pos]
@@ -155,7 +165,7 @@ func (d *decoder) number() string {
 // only has to skip omitted ones.
 func (d *decoder) object(f *form, v reflect.Value) {
 	next := 0
-	d.entries(func(name string) {
+	d.eachMember(func(name string) {
 		for f.fields[next].Name != name {
 			next++
 		}
@@ -166,9 +176,9 @@ func (d *decoder) object(f *form, v reflect.Value) {
 
 // list decodes the JSON list at d.pos into the slice v, and moves past it.
 func (d *decoder) list(f *form, v reflect.Value) {
-	d.pos++
+	d.pos++ // the opening bracket
 	v.SetZero()
-	if d.src[d.pos] == ']' {
+	if d.src[d.pos] == ']' { // an empty slice has another checksum than a nil one
 		v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 		d.pos++
 		return
@@ -187,26 +197,25 @@ func (d *decoder) mapping(f *form, v reflect.Value) {
 	if v.IsNil() {
 		v.Set(reflect.MakeMap(v.Type()))
 	}
-	// Nearly all maps are these two.
+	// Nearly all maps have one of these two types, which are much faster to fill without reflection.
 	switch m := v.Addr().Interface().(type) {
 	case *map[string]string:
-		d.entries(func(key string) { (*m)[key] = d.str() })
+		d.eachMember(func(key string) { (*m)[key] = d.str() })
 		return
 	case *map[string]map[string]string:
-		d.entries(func(key string) {
-			if d.src[d.pos] == 'n' {
-				d.pos += len("null")
+		d.eachMember(func(key string) {
+			if d.skipNull() {
 				(*m)[key] = nil
 				return
 			}
 			inner := map[string]string{}
-			d.entries(func(name string) { inner[name] = d.str() })
+			d.eachMember(func(name string) { inner[name] = d.str() })
 			(*m)[key] = inner
 		})
 		return
 	}
 	key, elem := d.scratchFor(v.Type())
-	d.entries(func(name string) {
+	d.eachMember(func(name string) {
 		if key.Kind() == reflect.String {
 			key.SetString(name)
 		} else {
@@ -232,39 +241,27 @@ func (d *decoder) scratchFor(t reflect.Type) (key, elem reflect.Value) {
 	return key, elem
 }
 
-// entries reads an object, and lets value read each of its values.
-func (d *decoder) entries(value func(key string)) {
-	d.pos++
+// eachMember moves past the JSON object at d.pos. For each member, it calls readValue with d.pos at the start of the
+// value. readValue must move past that value.
+func (d *decoder) eachMember(readValue func(key string)) {
+	d.pos++ // the opening brace
 	if d.src[d.pos] == '}' {
 		d.pos++
+		return
 	}
 	for d.src[d.pos-1] != '}' {
 		key := d.str()
 		d.pos++ // the colon
-		value(key)
-		d.pos++ // the comma, or the brace
+		readValue(key)
+		d.pos++ // the comma, or the closing brace
 	}
 }
 
-// callUnmarshaler finds the end of the value at d.pos, and lets the type of v decode that text. The first error is
-// kept in d.err.
+// callUnmarshaler decodes the JSON value at d.pos into v, whose type has its own decoding method, and moves past it. The
+// first error is kept in d.err.
 func (d *decoder) callUnmarshaler(v reflect.Value) {
 	start := d.pos
-	for depth := 0; ; d.pos++ {
-		switch d.src[d.pos] {
-		case '"':
-			d.str()
-			d.pos-- // back to the closing quote, which the loop passes
-		case '{', '[':
-			depth++
-		case '}', ']':
-			depth--
-		}
-		if next := d.pos + 1; depth == 0 && (next == len(d.src) || strings.IndexByte(",}]", d.src[next]) >= 0) {
-			d.pos = next
-			break
-		}
-	}
+	d.skipValue()
 	text, into := []byte(d.src[start:d.pos]), v.Addr().Interface()
 	var err error
 	if u, ok := into.(json.Unmarshaler); ok {
@@ -273,4 +270,29 @@ func (d *decoder) callUnmarshaler(v reflect.Value) {
 		err = json.Unmarshal(text, into)
 	}
 	d.err = cmp.Or(d.err, err)
+}
+
+// skipValue moves past the JSON value at d.pos, which must be valid and have no white space.
+func (d *decoder) skipValue() {
+	depth := 0
+	for {
+		switch d.src[d.pos] {
+		case '"':
+			d.str()
+		case '{', '[':
+			depth++
+			d.pos++
+		case '}', ']':
+			depth--
+			d.pos++
+		default:
+			d.pos++
+		}
+		if depth > 0 {
+			continue
+		}
+		if d.pos == len(d.src) || strings.IndexByte(",}]", d.src[d.pos]) >= 0 {
+			return
+		}
+	}
 }

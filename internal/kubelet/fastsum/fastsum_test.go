@@ -87,7 +87,7 @@ func TestRun(t *testing.T) {
 			t.Fatalf("stored: %+v", s.Sums[0])
 		}
 	}
-	if p.program(0) == p.light {
+	if p.program(0) == p.withoutTables {
 		t.Error("the tables were never built")
 	}
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// membersOf returns the members of a struct in the order in which they are
-// written. It reports false if names collide, something other than a struct is
-// embedded, or a tag asks for more than a name and omitempty.
+// membersOf returns the JSON members of the struct t, in the order in which they are written. It returns false if the
+// scanner does not support t: a name is repeated or needs escapes, a tag has an option without omitempty, or t embeds
+// something other than a struct.
 func membersOf(t reflect.Type) ([]jsonfields.Field, bool) {
 	fields, names := jsonfields.Of(t), map[string]bool{}
 	for _, f := range fields {
 		hasOptions := strings.Contains(t.FieldByIndex(f.Index).Tag.Get("json"), ",")
-		if names[f.Name] || !IsPlain(f.Name) || hasOptions != f.OmitEmpty {
+		hasUnsupportedTag := hasOptions != f.OmitEmpty
+		if names[f.Name] || !IsPlain(f.Name) || hasUnsupportedTag {
 			return nil, false
 		}
 		names[f.Name] = true
@@ -49,7 +50,7 @@ var coders = []reflect.Type{
 	reflect.TypeFor[json.Marshaler](), reflect.TypeFor[encoding.TextMarshaler](),
 }
 
-// codesItself reports whether encoding/json leaves t to methods of its own.
-func codesItself(t reflect.Type) bool {
+// hasCustomJSON reports whether t has its own methods to encode or decode itself as JSON or text.
+func hasCustomJSON(t reflect.Type) bool {
 	return slices.ContainsFunc(coders, reflect.PointerTo(t).Implements)
 }

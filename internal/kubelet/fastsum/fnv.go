@@ -16,6 +16,7 @@ func (h sums) byte(c byte) sums {
 	return sums{(h.a ^ uint32(c)) * prime, (h.b ^ uint32(c)) * prime}
 }
 
+// text returns both FNV-1a states after hashing s.
 func (h sums) text(s string) sums {
 	for i := range len(s) {
 		h = h.byte(s[i])
@@ -33,7 +34,8 @@ type fragment struct {
 	table *[256]uint32 // nil: not built
 }
 
-// build computes the table with which add sums the whole text in one step. The package comment has the formula.
+// build computes f.power and f.table, with which the whole of f.text can be hashed in one step. Hashing a text takes an
+// FNV-1a state h to h*prime^length plus a term that depends only on the low byte of h. The table holds those terms.
 func (f *fragment) build() {
 	f.power = 1
 	for range len(f.text) {
@@ -45,7 +47,8 @@ func (f *fragment) build() {
 	}
 }
 
-// add returns h after the text of f has been summed.
+// add returns both FNV-1a states after hashing the constant text of f, starting from h. If f has a lookup table, that
+// takes one step instead of one for each byte.
 func (f *fragment) add(h sums) sums {
 	if t := f.table; t != nil {
 		return sums{f.power*h.a + t[uint8(h.a)], f.power*h.b + t[uint8(h.b)]}

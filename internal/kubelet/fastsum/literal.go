@@ -5,8 +5,8 @@ const maxDigits = 18
 
 // Marks of bytes, in plain.
 const (
-	listed   = 2 // a comma or a plus sign
-	lettered = 4 // a letter, or another byte beyond '@'
+	markSeparator = 2 // a comma or a plus sign
+	markLetter    = 4 // a letter, or another byte beyond '@'
 )
 
 // plain marks the bytes that stand for themselves in a JSON string that
@@ -25,6 +25,9 @@ const plain = "" +
 // isPlain reports whether c is a printable ASCII character that encoding/json writes without an escape.
 func isPlain(c byte) bool { return plain[c] != 0 }
 
+// isDigit reports whether c is a decimal digit. One comparison is enough, because a byte below '0' wraps around.
+func isDigit(c byte) bool { return c-'0' < 10 }
+
 // skipQuote returns the position after the quotation mark at i, or -1 if there is none. In embedded JSON, the mark
 // must have a backslash before it.
 func (s *Scanner) skipQuote(i int) int {
@@ -40,18 +43,15 @@ func (s *Scanner) skipQuote(i int) int {
 	return i + 1
 }
 
-// sumPlainBytes adds the content of a string or key to the running checksums h, from offset i up to the first byte that
-// needs an escape, such as a quote, or is not printable ASCII. It returns the offset of that byte and the new
-// checksums.
-//
-// A short text such as "0-999999" can decode into a huge value. So if the text may be a list of numbers, its cost, as
-// s.weigh estimates it, is subtracted from the remaining budget s.room.
+// sumPlainBytes adds the content of a string or key to the running checksums h. It starts at offset i, and stops at the
+// first byte that needs an escape, such as a quote, or is not printable ASCII. It returns the offset of that byte and
+// the new checksums.
 func (s *Scanner) sumPlainBytes(i int, h sums) (int, sums) {
 	src, start := s.src, i
 	var marks byte
-	for uint(i) < uint(len(src)) {
+	for uint(i) < uint(len(src)) { // the unsigned comparison spares a bounds check
 		c := src[i]
-		mark := plain[c]
+		mark := plain[c] // a set of mark bits, or 0 for a byte that is not plain
 		if mark == 0 {
 			break
 		}
@@ -59,15 +59,18 @@ func (s *Scanner) sumPlainBytes(i int, h sums) (int, sums) {
 		h = h.byte(c)
 		i++
 	}
+	// A short text such as "0-999999" can decode into a huge cpuset. Charge anything like it to the size budget.
 	if s.weigh != nil && i > start {
-		looksNumeric := marks&lettered == 0 && src[start]-'0' < 10 && src[i-1]-'0' < 10
-		if marks&listed != 0 || looksNumeric {
-			s.room -= s.weigh(src[start:i])
+		looksLikeList := marks&markSeparator != 0
+		looksNumeric := marks&markLetter == 0 && isDigit(src[start]) && isDigit(src[i-1])
+		if looksLikeList || looksNumeric {
+			s.weightLeft -= s.weigh(src[start:i])
 		}
 	}
 	return i, h
 }
 
+// bytes returns both FNV-1a states after hashing b.
 func (h sums) bytes(b []byte) sums {
 	for _, c := range b {
 		h = h.byte(c)
@@ -82,15 +85,16 @@ func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
 	if i < 0 {
 		return -1, h
 	}
-	i, h = s.sumPlainBytes(i, n.pre.add(h))
-	if n.post != 0 {
-		h = h.byte(n.post)
+	i, h = s.sumPlainBytes(i, n.prefix.add(h))
+	if n.closingQuote != 0 { // quotes are hashed only if the checksum covers JSON
+		h = h.byte(n.closingQuote)
 	}
 	return s.skipQuote(i), h
 }
 
-// integer sums a number, whose text is the same in JSON and in a dump. It returns where the number ends. It returns -1
-// for a number that may overflow, and for a spelling that encoding/json does not write, such as -0 or 01.
+// integer adds the JSON integer at offset i to the running checksums h, and returns where it ends and the new checksums.
+// The offset is -1 for a number that may overflow, for a negative one unless signed is set, and for a spelling that
+// encoding/json does not write, such as -0 or 01.
 func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	if s.at(i) == '-' {
 		if !signed || s.at(i+1) == '0' {
@@ -100,7 +104,7 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 		i++
 	}
 	src, start := s.src, i
-	for uint(i) < uint(len(src)) && src[i]-'0' < 10 {
+	for uint(i) < uint(len(src)) && isDigit(src[i]) {
 		h = h.byte(src[i])
 		i++
 	}
@@ -111,12 +115,8 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	return i, h
 }
 
-// leaf handles the JSON string at offset i, whose Go type decodes itself, such as a cpuset. It adds the string to the
-// running checksums h, and returns where it ends and the new checksums, or -1 if it cannot.
-//
-// If the checksum covers JSON, the string is hashed as it stands. If it covers a dump, which is the printed Go value,
-// the dump of the decoded value is hashed. Both can be large, so they are charged to two budgets: s.room for the
-// estimated size of decoded values, and s.leaves for the bytes of dumps.
+// leaf adds the JSON string at offset i to the running checksums h. Its Go type decodes itself, like a cpuset. leaf
+// returns where the string ends and the new checksums. The offset is -1 if the string is invalid or too large.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {
@@ -128,33 +128,43 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	}
 	text := s.src[start:i]
 	if s.weigh != nil {
-		s.room -= s.weigh(text)
+		s.weightLeft -= s.weigh(text) // the estimated size of the decoded value
 	}
 	i = s.skipQuote(i)
 	if i < 0 {
 		return -1, h
 	}
-	h = n.pre.add(h)
-	if n.post != 0 { // a closing quotation mark is summed only if the checksum covers JSON
+	h = n.prefix.add(h)
+	if hashesJSON := n.closingQuote != 0; hashesJSON { // the string is hashed as it stands
 		if !n.leaf.Valid(text) {
 			return -1, h
 		}
-		return i, h.bytes(text).byte(n.post)
+		return i, h.bytes(text).byte(n.closingQuote)
 	}
-	if known, ok := s.dumps[dumpKey{n.leaf, string(text)}]; ok {
-		return i, h.text(known)
-	}
-	out, ok := n.leaf.Dump(s.buf[:0], text)
-	s.leaves -= len(out)
-	if !ok || s.leaves < 0 {
+	h, ok := s.sumDump(n.leaf, text, h)
+	if !ok {
 		return -1, h
 	}
-	s.buf = out
-	if n.leaf.Few {
+	return i, h
+}
+
+// sumDump decodes text as the type typ, prints that Go value as the kubelet does, and adds the result to the running
+// checksums h. It returns false if text does not decode, or if the printed values of this run exceed their size budget.
+func (s *Scanner) sumDump(typ *Leaf, text []byte, h sums) (sums, bool) {
+	if cached, ok := s.dumps[dumpKey{typ, string(text)}]; ok {
+		return h.text(cached), true
+	}
+	dump, ok := typ.Dump(s.buf[:0], text)
+	s.dumpBytesLeft -= len(dump)
+	if !ok || s.dumpBytesLeft < 0 {
+		return h, false
+	}
+	s.buf = dump
+	if typ.Few { // this type has few distinct values, so a cache pays off
 		if s.dumps == nil || len(s.dumps) >= maxDumps {
 			s.dumps = make(map[dumpKey]string)
 		}
-		s.dumps[dumpKey{n.leaf, string(text)}] = string(out)
+		s.dumps[dumpKey{typ, string(text)}] = string(dump)
 	}
-	return i, h.bytes(out)
+	return h.bytes(dump), true
 }

@@ -7,63 +7,38 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// member fills m with the role that f, a member of the outermost object, has in each checksum. It can be a string that
-// a checksum covers, a struct that is dumped, one field of a dumped struct, or the stored number itself. doc is the
-// empty document, which shows what an absent member leaves.
-func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) error {
-	last := len(f.Index) - 1
-	owner, position := doc.FieldByIndex(f.Index[:last]).Type(), f.Index[last] // the struct that declares f, and where
-	used := false
-	for i, s := range c.doc.Sums {
+// compileMember fills m with the part that f, a top-level member of the file, plays in each checksum. doc is the empty
+// document, which shows the value that an omitted member keeps. It returns an error if the scanner cannot handle f.
+func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Value) error {
+	owner := doc.FieldByIndex(f.Index[:len(f.Index)-1]).Type() // the struct that declares f, which may be embedded
+	hasRole := false
+	for i, sum := range c.doc.Sums {
+		coversStruct := sum.Algorithm == Dump
 		switch {
-		case s.Algorithm != Dump:
-			if s.Member == f.Name && f.Type.Kind() == reflect.String {
-				used = true
-				m.text, m.crc = i, s.Algorithm == CRC
-				c.inner(m)
-			}
-		case s.Of == f.Type: // the checksum covers this member alone
-			used = true
-			c.beginSum(m, i, s)
-			m.ends = i
+		case !coversStruct && sum.Member == f.Name && f.Type.Kind() == reflect.String: // the checksum covers the string f
+			hasRole = true
+			m.coveredBySum, m.crc = i, sum.Algorithm == CRC
+			c.compileInner(m)
+		case coversStruct && sum.Of == f.Type: // the checksum covers the struct f
+			hasRole = true
+			c.beginSum(m, i, sum)
+			m.endsSum = i
 			m.node = c.value(f.Type, "")
-		case s.Of == owner: // the checksum covers the struct that f is a field of
-			if _, ok := dumpFields(owner); !ok {
-				return fmt.Errorf("fastsum: %v has fields that are no members", owner)
-			}
-			used = true
-			lead := " "
-			if position == 0 {
-				lead = "{"
-				c.beginSum(m, i, s)
-			}
-			lead += owner.Field(position).Name + ":"
-			if position == owner.NumField()-1 {
-				m.ends, m.closes = i, true
-			}
-			if f.Name == s.Field { // the checksum itself is dumped as 0
-				m.zero = c.fragment(lead + "(" + c.doc.Names.TypeString(f.Type) + ")0")
-				break
-			}
-			m.node = c.fieldValue(f.Type, lead)
-			if f.OmitEmpty {
-				zero, ok := c.zeroDump(doc.FieldByIndex(f.Index))
-				if !ok {
-					return fmt.Errorf("fastsum: what an absent %q leaves is not known", f.Name)
-				}
-				m.absent = c.fragment(lead + zero)
+		case coversStruct && sum.Of == owner: // the checksum covers f together with the other fields of its struct
+			hasRole = true
+			if err := c.compileCoveredField(m, f, doc, i); err != nil {
+				return err
 			}
 		}
-		if s.Field == f.Name {
-			used = true
-			m.stored = i
+		if sum.Field == f.Name { // f stores the checksum
 			if !reflect.Zero(f.Type).CanUint() {
 				return fmt.Errorf("fastsum: the sum %q is a %v", f.Name, f.Type)
 			}
-			m.bits = f.Type.Bits()
+			hasRole = true
+			m.storesSum, m.bits = i, f.Type.Bits()
 		}
 	}
-	if !used { // it is in no sum, and still has to be spelled as written
+	if !hasRole { // the scanner must still check that the member is spelled as a kubelet writes it
 		m.node = c.value(f.Type, "")
 	}
 	if m.optional && m.node == nil {
@@ -72,20 +47,54 @@ func (c *compiler) member(m *member, f jsonfields.Field, doc reflect.Value) erro
 	return nil
 }
 
-// beginSum records that the dump for s, the i-th checksum, begins at m. The seed is the sum of the type name with
-// which the dump starts, for the first and the last of s.Heads.
-func (c *compiler) beginSum(m *member, i int, s Sum) {
-	m.begins = i
-	m.seed = sums{fnvText(basis, "("+s.Heads[0]+")"), fnvText(basis, "("+s.Heads[len(s.Heads)-1]+")")}
+// compileCoveredField fills m with what the top-level member f adds to the checksum c.doc.Sums[sumIndex]. That checksum
+// covers the whole struct that declares f, printed as {First:(type)value Second:(type)value}. doc is the empty document,
+// which shows the value that f keeps if the file omits it.
+func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, doc reflect.Value, sumIndex int) error {
+	sum := c.doc.Sums[sumIndex]
+	owner, position := sum.Of, f.Index[len(f.Index)-1]
+	if _, ok := dumpFields(owner); !ok {
+		return fmt.Errorf("fastsum: %v has fields that are no members", owner)
+	}
+	lead := " "
+	if position == 0 {
+		lead = "{"
+		c.beginSum(m, sumIndex, sum)
+	}
+	lead += owner.Field(position).Name + ":"
+	if position == owner.NumField()-1 {
+		m.endsSum, m.closesStruct = sumIndex, true
+	}
+	if f.Name == sum.Field { // the checksum itself is printed as 0
+		m.dumpedAsZero = c.fragment(lead + "(" + c.doc.Names.TypeString(f.Type) + ")0")
+		return nil
+	}
+	m.node = c.fieldValue(f.Type, lead)
+	if f.OmitEmpty {
+		zero, ok := c.zeroDump(doc.FieldByIndex(f.Index))
+		if !ok {
+			return fmt.Errorf("fastsum: what an absent %q leaves is not known", f.Name)
+		}
+		m.absent = c.fragment(lead + zero)
+	}
+	return nil
 }
 
-// inner prepares the member m, a string that contains JSON with escaped quotes. It compiles each Go type that this JSON
+// beginSum records that the hashed text of sum, the i-th checksum, begins at the member m. That text starts with a Go
+// type name in parentheses. Kubelets use one or two names, so m.seed gets the hash of each.
+func (c *compiler) beginSum(m *member, i int, sum Sum) {
+	firstName, lastName := sum.Heads[0], sum.Heads[len(sum.Heads)-1]
+	m.beginsSum = i
+	m.seed = sums{fnvText(basis, "("+firstName+")"), fnvText(basis, "("+lastName+")")}
+}
+
+// compileInner prepares the member m, a string that contains JSON with escaped quotes. It compiles each Go type that this JSON
 // may have. The hashed text of a string starts with "(string)", so the hash of that prefix becomes m's start value.
-func (c *compiler) inner(m *member) {
+func (c *compiler) compileInner(m *member) {
 	in := *c
-	in.text, in.escaped = true, true
+	in.hashesJSON, in.escaped = true, true
 	for _, t := range c.doc.Inner {
-		m.inner = append(m.inner, in.value(t, ""))
+		m.innerTypes = append(m.innerTypes, in.value(t, ""))
 	}
 	seed := fnvText(basis, "(string)")
 	m.seed = sums{seed, seed}

@@ -5,12 +5,9 @@ import (
 	"sync"
 )
 
-// octets handles the JSON value at offset i, whose Go type is []byte. The file has it as base64, but the hashed text
-// has decimal numbers. octets adds those to the running checksums h, and returns where the value ends and the new
-// checksums, or -1 if it is invalid.
-//
-// Each round of the loop decodes four characters into up to three bytes. If there are lookup tables, sumGroups takes
-// over between the first group and a padded last one.
+// octets adds the JSON value at offset i, whose Go type is []byte, to the running checksums h. The file has the bytes as
+// base64, but they are hashed as decimal numbers, as in [1 2 3]. It returns where the value ends and the new checksums.
+// The offset is -1 if the value is invalid.
 func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '"' {
 		return s.sumNull(n, i, h)
@@ -19,52 +16,59 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	if s.at(i) == '"' {
 		return i + 1, n.empty.add(h)
 	}
-	h = n.pre.add(h)
-	hasTables := n.bytes != nil && s.single // the tables compute only h.a
-	for first := true; i+4 <= len(s.src); first = false {
-		q := s.src[i : i+4]
-		a, b, c, d := digit64[q[0]], digit64[q[1]], digit64[q[2]], digit64[q[3]]
-		if a == 0 || b == 0 {
-			break // 0 marks the closing quote, or another character that is not base64
+	h = n.prefix.add(h)
+	hasTables := n.byteTables != nil && s.onlyOneSum // the tables compute only the first of the two sums, h.a
+	for isFirstGroup := true; i+4 <= len(s.src); isFirstGroup = false {
+		decoded, count := decodeGroup([4]byte(s.src[i : i+4]))
+		if count == 0 {
+			break // at the closing quote, or at invalid text that is refused below
 		}
 		i += 4
-		bits := uint32(a-1)<<18 | uint32(b-1)<<12
-		count := 3
-		switch {
-		case c != 0 && d != 0:
-			bits |= uint32(c-1)<<6 | uint32(d-1)
-		case c != 0 && q[3] == '=':
-			bits |= uint32(c-1) << 6
-			count = 2
-		case q[2] == '=' && q[3] == '=':
-			count = 1
-		default:
-			return -1, h
-		}
-		if bits<<(8+8*count) != 0 {
-			return -1, h // bits that no encoder sets
-		}
-		for k := range count {
-			switch c := byte(bits >> (16 - 8*k)); {
-			case first && k == 0: // only the first number has no space before it
+		for k, c := range decoded[:count] {
+			switch {
+			case isFirstGroup && k == 0: // only the first number has no space before it
 				h = h.text(decimals[c])
 			case hasTables:
-				h.a, _ = n.bytes.step(h.a, uint8(h.a), c)
+				h.a, _ = n.byteTables.step(h.a, uint8(h.a), c)
 			default:
 				h = h.byte(' ').text(decimals[c])
 			}
 		}
-		if count < 3 {
+		if isPadded := count < len(decoded); isPadded {
 			break
 		}
-		if hasTables {
-			i, h.a = n.bytes.sumGroups(s.src, i, h.a)
+		if hasTables { // a faster loop takes all further groups that are not padded
+			i, h.a = n.byteTables.sumGroups(s.src, i, h.a)
 		}
 	}
 	if s.at(i) != '"' {
 		return -1, h
 	}
 	return i + 1, h.byte(n.closing)
+}
+
+// decodeGroup decodes four base64 characters, and returns the bytes and their number. The number is 0 unless
+// encoding/json writes the characters in just this way.
+func decodeGroup(chars [4]byte) (decoded [3]byte, count int) {
+	count = len(decoded)
+	if chars[3] == '=' {
+		count--
+		if chars[2] == '=' {
+			count--
+		}
+	}
+	var bits uint32 // 24 bits, six from each character
+	for k, char := range chars[:count+1] {
+		if base64ValuePlusOne[char] == 0 {
+			return decoded, 0
+		}
+		bits |= uint32(base64ValuePlusOne[char]-1) << (18 - 6*k)
+	}
+	decoded = [3]byte{byte(bits >> 16), byte(bits >> 8), byte(bits)}
+	if hasStrayBits := count < len(decoded) && decoded[count] != 0; hasStrayBits {
+		return decoded, 0
+	}
+	return decoded, count
 }
 
 var decimals = func() (all [256]string) {
@@ -95,8 +99,8 @@ var builtByteTables = sync.OnceValue(func() *byteTables {
 	return t
 })
 
-// digit64 holds one more than the value of a character of base64.
-var digit64 = func() (values [256]uint8) {
+// base64ValuePlusOne holds one more than the value of a character of base64.
+var base64ValuePlusOne = func() (values [256]uint8) {
 	for i, c := range "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/" {
 		values[c] = uint8(i + 1)
 	}
@@ -110,7 +114,7 @@ func (t *byteTables) sumGroups(src []byte, i int, sum uint32) (int, uint32) {
 	low := uint8(sum)
 	for ; i+4 <= len(src); i += 4 {
 		q := src[i : i+4 : i+4]
-		a, b, c, d := digit64[q[0]], digit64[q[1]], digit64[q[2]], digit64[q[3]]
+		a, b, c, d := base64ValuePlusOne[q[0]], base64ValuePlusOne[q[1]], base64ValuePlusOne[q[2]], base64ValuePlusOne[q[3]]
 		if a == 0 || b == 0 || c == 0 || d == 0 {
 			break
 		}

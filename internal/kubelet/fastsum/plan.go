@@ -71,46 +71,52 @@ type Leaf struct {
 
 // Plan sums documents of one format. It is safe for concurrent use.
 type Plan struct {
-	doc   Document
-	light *program
-	full  func() *program // with tables
-	seen  atomic.Int64    // bytes, until they have earned the tables
+	doc           Document
+	withoutTables *program
+	withTables    func() *program // with tables
+	bytesSeen     atomic.Int64    // bytes, until they have earned the tables
 }
 
 // program is a compiled document.
 type program struct {
-	members []member
-	single  bool   // no sum has a second head
-	last    string // name of the last member, which is a sum
+	members    []member
+	onlyOneSum bool   // no sum has a second head
+	lastName   string // name of the last member, which is a sum
 }
 
-// earned is how many bytes a plan sums before it builds its tables: to build
+// tablesThreshold is how many bytes a plan sums before it builds its tables: to build
 // them takes as long as to sum a tenth of that byte by byte.
-const earned = 64 << 10
+const tablesThreshold = 64 << 10
 
 // Compile returns a plan with which a [Scanner] computes the checksums of files in the format doc. Some Go types are
 // not supported, such as interfaces and most types that decode themselves. The plan refuses a file that has a value of
 // such a type. Compile returns an error if the plan would refuse every file.
 func Compile(doc Document) (*Plan, error) {
-	light, err := compile(doc, false)
+	// Lookup tables make a scan faster, but take time to build. They are built only once the plan has seen enough bytes.
+	const noTables, buildTables = false, true
+	withoutTables, err := compile(doc, noTables)
 	if err != nil {
 		return nil, err
 	}
-	full := sync.OnceValue(func() *program {
-		p, _ := compile(doc, true) // tables add no error
+	withTables := sync.OnceValue(func() *program {
+		p, _ := compile(doc, buildTables) // cannot fail, since it has succeeded without tables
 		return p
 	})
-	return &Plan{doc: doc, light: light, full: full}, nil
+	return &Plan{doc: doc, withoutTables: withoutTables, withTables: withTables}, nil
 }
 
 // program returns the program with which to scan the next n bytes. It returns the one without lookup tables until the
 // plan has seen enough bytes to make building the tables worthwhile.
 func (p *Plan) program(n int) *program {
-	if p.seen.Load() < earned && p.seen.Add(int64(n)) < earned {
-		return p.light
+	// Load comes first, so that concurrent scans stop writing to the counter once it has reached the threshold.
+	if p.bytesSeen.Load() < tablesThreshold && p.bytesSeen.Add(int64(n)) < tablesThreshold {
+		return p.withoutTables
 	}
-	return p.full()
+	return p.withTables()
 }
+
+// noSum stands in place of the index of a checksum in Document.Sums.
+const noSum = -1
 
 // member is one member of the outermost object.
 type member struct {
@@ -118,47 +124,49 @@ type member struct {
 	optional bool
 	absent   fragment // what is summed where an optional member is not there
 
-	begins int // the dump that begins here; -1: none
-	ends   int // the dump that ends here
-	seed   sums
-	closes bool // the dump ends in a brace that is not the member's own
+	beginsSum    int // the checksum whose dump begins here, or noSum
+	endsSum      int // the dump that ends here
+	seed         sums
+	closesStruct bool // the dump ends in a brace that is not the member's own
 
-	node   *node    // summed in the dump
-	stored int      // the sum whose number this is
-	zero   fragment // for which the dump has this
-	bits   int      // of the number
-	text   int      // the sum over this string
-	crc    bool
-	inner  []*node
+	node         *node    // summed in the dump
+	storesSum    int      // the sum whose number this is
+	dumpedAsZero fragment // for which the dump has this
+	bits         int      // of the number
+	coveredBySum int      // the sum over this string
+	crc          bool
+	innerTypes   []*node
 }
 
-// compile turns doc into a program. If tables is set, it builds a table for each constant text, which takes time once
-// and makes every run faster. The last member must be a checksum, because Scanner.endsIn looks for it.
+// compile turns doc, the description of a file format, into a program that the scanner can run. If tables is set, it
+// builds a lookup table for each constant text, which takes time once and makes every run faster. It returns an error
+// for an unsupported format. For example, the last member must be a checksum.
 func compile(doc Document, tables bool) (*program, error) {
 	fresh := reflect.ValueOf(doc.Fresh)
 	if fresh.Kind() != reflect.Pointer || fresh.Elem().Kind() != reflect.Struct || len(doc.Sums) > MaxSums {
 		return nil, fmt.Errorf("fastsum: no document: %T", doc.Fresh)
 	}
-	c := &compiler{doc: &doc, tables: tables, built: map[string]fragment{}}
-	p := &program{single: true}
+	c := &compiler{doc: &doc, buildTables: tables, built: map[string]fragment{}}
+	p := &program{onlyOneSum: true}
 	for _, s := range doc.Sums {
-		p.single = p.single && len(s.Heads) < 2
+		p.onlyOneSum = p.onlyOneSum && len(s.Heads) < 2
 	}
 	fields, ok := membersOf(fresh.Elem().Type())
 	if !ok || len(fields) == 0 {
 		return nil, fmt.Errorf("fastsum: the members of %T are not what its fields say", doc.Fresh)
 	}
 	for _, f := range fields {
-		m := member{name: `"` + f.Name + `":`, optional: f.OmitEmpty, begins: -1, ends: -1, stored: -1, text: -1}
-		if err := c.member(&m, f, fresh.Elem()); err != nil {
+		m := member{name: `"` + f.Name + `":`, optional: f.OmitEmpty}
+		m.beginsSum, m.endsSum, m.storesSum, m.coveredBySum = noSum, noSum, noSum, noSum
+		if err := c.compileMember(&m, f, fresh.Elem()); err != nil {
 			return nil, err
 		}
 		p.members = append(p.members, m)
 	}
 	last := p.members[len(p.members)-1]
-	if last.stored < 0 || last.optional {
+	if last.storesSum == noSum || last.optional {
 		return nil, fmt.Errorf("fastsum: the last member of %T is no sum", doc.Fresh)
 	}
-	p.last = last.name
+	p.lastName = last.name
 	return p, nil
 }

@@ -12,14 +12,14 @@ type Scanner struct {
 	// Sums are those of the last run that returned true.
 	Sums Sums
 
-	src     []byte
-	escaped bool // within a string: quotes have a backslash
-	single  bool
-	weigh   func([]byte) int
-	room    int // weight that is left
-	leaves  int // bytes of leaves' dumps that are left
-	buf     []byte
-	dumps   map[dumpKey]string // of leaves of which there are few
+	src           []byte
+	escaped       bool // within a string: quotes have a backslash
+	onlyOneSum    bool
+	weigh         func([]byte) int
+	weightLeft    int // weight that is left
+	dumpBytesLeft int // bytes of leaves' dumps that are left
+	buf           []byte
+	dumps         map[dumpKey]string // of leaves of which there are few
 }
 
 type dumpKey struct {
@@ -30,8 +30,8 @@ type dumpKey struct {
 // maxDumps bounds the dumps that a scanner keeps.
 const maxDumps = 512
 
-// maxLeaves bounds the dumps of leaves in one run: "0-999999" is a short text.
-const maxLeaves = 16 << 20
+// maxDumpBytes bounds the dumps of leaves in one run: "0-999999" is a short text.
+const maxDumpBytes = 16 << 20
 
 // Sums are the sums of a document, in the order of Document.Sums.
 type Sums [MaxSums]Found
@@ -49,17 +49,18 @@ type Found struct {
 // does not mean that the file is bad. The caller must then decode it to find out.
 func (s *Scanner) Run(p *Plan, src []byte) bool {
 	prog := p.program(len(src))
-	s.src, s.escaped, s.single = src, false, prog.single
-	// Set the two budgets that limit the size of the decoded file. s.room is for the costs that Weigh estimates.
-	// Any other string costs 1 and takes at least three bytes, so their share is subtracted at once. s.leaves is for
-	// the printed bytes of types that decode themselves, such as cpusets.
-	s.weigh, s.room, s.leaves = p.doc.Weigh, p.doc.MaxWeight-len(src)/3, maxLeaves
-	ok := s.document(prog) && (s.weigh == nil || s.room >= 0)
+	s.src, s.escaped, s.onlyOneSum = src, false, prog.onlyOneSum
+	// Two budgets limit how large the file may become when it is decoded. Weigh estimates the cost of strings that may be
+	// cpusets. Any other string costs 1 and takes at least three bytes, so their share is subtracted at once.
+	const minStringSize = 3
+	s.weigh, s.weightLeft = p.doc.Weigh, p.doc.MaxWeight-len(src)/minStringSize
+	s.dumpBytesLeft = maxDumpBytes
+	ok := s.document(prog) && (s.weigh == nil || s.weightLeft >= 0)
 	s.src = nil
 	return ok
 }
 
-// at returns the byte at i, or 0, which stands nowhere in canonical JSON.
+// at returns the byte at offset i of the file, or 0 if i is outside the file. Valid JSON never contains a 0 byte.
 func (s *Scanner) at(i int) byte {
 	if uint(i) < uint(len(s.src)) {
 		return s.src[i]
@@ -71,59 +72,61 @@ func (s *Scanner) hasTextAt(i int, text string) bool {
 	return len(s.src)-i >= len(text) && string(s.src[i:i+len(text)]) == text
 }
 
+// skipName reports whether the member name, which includes its quotes and colon, stands at offset i. A comma must come
+// before it, unless it is the first member of its object. If the name is there, skipName returns where its value starts.
+func (s *Scanner) skipName(i int, name string, isFirst bool) (valueStart int, ok bool) {
+	if !isFirst {
+		if s.at(i) != ',' {
+			return 0, false
+		}
+		i++
+	}
+	return i + len(name), s.hasTextAt(i, name)
+}
+
 // document scans the outermost object of the file, and stores its checksums in s.Sums. It reports false unless the
 // file has the members of prog in their order, and nothing else. Only optional members may be absent.
 //
-// A checksum over a dump can span several members. The member at which it begins resets the running sum h, and the
+// A checksum over a printed struct can span several members. The member at which it begins resets the running sum h, and the
 // member at which it ends stores h.
 func (s *Scanner) document(prog *program) bool {
-	if s.at(0) != '{' || !s.endsIn(prog.last) {
+	if s.at(0) != '{' || !s.endsWithNumber(prog.lastName) {
 		return false
 	}
-	i, first := 1, true
+	i, isFirst := len("{"), true
 	var h sums
 	for k := range prog.members {
 		m := &prog.members[k]
-		// j is where the name of m must stand. i advances only if the member is there.
-		j := i
-		if !first {
-			if s.at(j) == ',' {
-				j++
-			} else {
-				j = len(s.src) // without a comma no member follows, and no name matches at the end of the text
-			}
-		}
-		if m.begins >= 0 { // the index of a checksum, or -1; so is m.ends
+		if m.beginsSum != noSum {
 			h = m.seed
 		}
-		switch {
-		case !s.hasTextAt(j, m.name):
-			if !m.optional {
-				return false
-			}
-			h = m.absent.add(h) // a dump shows the field even if the JSON omits it
-		default:
-			first = false
-			i, h = s.member(m, j+len(m.name), h)
+		switch valueStart, isPresent := s.skipName(i, m.name, isFirst); {
+		case isPresent:
+			isFirst = false
+			i, h = s.member(m, valueStart, h)
 			if i < 0 {
 				return false
 			}
+		case m.optional:
+			h = m.absent.add(h) // the printed Go value shows the field even if the JSON omits it
+		default:
+			return false
 		}
-		if m.ends >= 0 {
-			if m.closes {
+		if m.endsSum != noSum {
+			if m.closesStruct {
 				h = h.byte('}')
 			}
-			s.Sums[m.ends].Computed = [MaxHeads]uint32{h.a, h.b}
+			s.Sums[m.endsSum].Computed = [MaxHeads]uint32{h.a, h.b}
 		}
 	}
 	return s.at(i) == '}' && i+1 == len(s.src)
 }
 
-// endsIn reports whether the last member of the file is a number with the given name, which includes its quotes and
+// endsWithNumber reports whether the last member of the file is a number with the given name, which includes its quotes and
 // colon. This rules out most other formats without scanning the whole file.
-func (s *Scanner) endsIn(name string) bool {
-	i := len(s.src) - 1
-	for i > 0 && s.src[i-1]-'0' < 10 {
+func (s *Scanner) endsWithNumber(name string) bool {
+	i := len(s.src) - len("}")
+	for i > 0 && isDigit(s.src[i-1]) {
 		i--
 	}
 	return i >= len(name) && string(s.src[i-len(name):i]) == name
@@ -136,23 +139,27 @@ func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 	switch {
 	case m.optional && s.isOmittable(i): // encoding/json would have left the member out
 		return -1, h
-	case m.stored >= 0: // the value is the checksum with this index
-		end, _ := s.integer(i, false, h) // a sum does not cover itself
-		n, err := strconv.ParseUint(string(s.src[i:max(i, end)]), 10, m.bits)
+	case m.storesSum != noSum:
+		const signed = false
+		end, _ := s.integer(i, signed, h) // the digits are not hashed: a checksum covers itself as 0
+		if end < 0 {
+			return -1, h
+		}
+		stored, err := strconv.ParseUint(string(s.src[i:end]), 10, m.bits)
 		if err != nil {
 			return -1, h
 		}
-		found := &s.Sums[m.stored]
-		found.Stored, found.At, found.End = n, i, end
-		return end, m.zero.add(h)
-	case m.text >= 0: // the value is the string that the checksum with this index covers
+		found := &s.Sums[m.storesSum]
+		found.Stored, found.At, found.End = stored, i, end
+		return end, m.dumpedAsZero.add(h)
+	case m.coveredBySum != noSum: // a string with embedded JSON, which has a checksum of its own
 		return s.innerDocument(m, i), h
 	}
 	return s.value(m.node, i, h)
 }
 
-// innerDocument sums the string at i, which contains JSON, and stores the result in s.Sums. The JSON must fit one of
-// the types in m.inner. It returns where the string ends, or -1 if no type fits.
+// innerDocument computes the checksum of the string at offset i, which contains JSON, and stores it in s.Sums. It tries
+// each type that this JSON may have. It returns where the string ends, or -1 if no type fits.
 func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if s.at(i) != '"' {
 		return -1
@@ -161,7 +168,7 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	s.escaped = true
 	end = -1
 	var h sums
-	for _, n := range m.inner {
+	for _, n := range m.innerTypes {
 		end, h = s.value(n, i, m.seed)
 		if end >= 0 {
 			break
@@ -171,11 +178,11 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if end < 0 || s.at(end) != '"' {
 		return -1
 	}
-	if m.crc {
+	if m.crc { // the scan has only validated the string, and its FNV sums are not needed
 		h.a = s.crc(s.src[i:end])
 		h.b = h.a
 	}
-	s.Sums[m.text].Computed = [MaxHeads]uint32{h.a, h.b}
+	s.Sums[m.coveredBySum].Computed = [MaxHeads]uint32{h.a, h.b}
 	return end + 1
 }
 

@@ -12,7 +12,7 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	case str:
 		return s.str(n, i, h)
 	case integer:
-		return s.integer(i, n.signed, n.pre.add(h))
+		return s.integer(i, n.signed, n.prefix.add(h))
 	case object:
 		return s.object(n, i, h)
 	case list:
@@ -20,7 +20,7 @@ func (s *Scanner) value(n *node, i int, h sums) (int, sums) {
 	case mapping:
 		return s.mapping(n, i, h)
 	case pointer:
-		if s.at(i) == 'n' {
+		if s.at(i) == 'n' { // null
 			return s.sumNull(n, i, h)
 		}
 		return s.value(n.elem, i, h)
@@ -61,41 +61,31 @@ func (s *Scanner) isOmittable(i int) bool {
 // object checks the JSON object at offset i against the struct that n describes, and adds it to the running checksums
 // h. It returns where the object ends and the new checksums, or -1 if it does not fit. The members must stand in the
 // order of n.fields, and only optional ones may be absent.
-//
-// The opening brace and the separators are normally part of the constant text before each field. If n.late is set, it
-// is not known beforehand which field comes first, so they are hashed here.
 func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 	if s.at(i) != '{' {
 		return -1, h
 	}
 	i++
-	if n.late {
-		h = n.pre.add(h)
+	// Each field normally hashes the brace or the separator before it. That cannot work if the first field may be absent.
+	if n.firstFieldVaries {
+		h = n.prefix.add(h)
 	}
-	first := true
+	isFirst := true
 	for k := range n.fields {
 		f := &n.fields[k]
-		// j is where the name of f must stand. i advances only if the member is there.
-		j := i
-		if !first {
-			if s.at(j) != ',' {
-				j = len(s.src) // without a comma no member follows, and no name matches at the end of the text
-			} else {
-				j++
-			}
-		}
-		if !s.hasTextAt(j, f.name) {
+		valueStart, isPresent := s.skipName(i, f.name, isFirst)
+		if !isPresent {
 			if !f.optional {
 				return -1, h
 			}
 			h = f.absent.add(h)
 			continue
 		}
-		if n.late && !first {
+		if n.firstFieldVaries && !isFirst {
 			h = h.byte(',')
 		}
-		i, first = j+len(f.name), false
-		if f.optional && s.isOmittable(i) {
+		i, isFirst = valueStart, false
+		if f.optional && s.isOmittable(i) { // encoding/json would have left the member out
 			return -1, h
 		}
 		i, h = s.value(f.node, i, h)
@@ -147,35 +137,30 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	if s.at(i) == '}' {
 		return i + 1, n.empty.add(h)
 	}
-	h = n.pre.add(h)
-	var last []byte
-	var lastNumber int64
-	for first := true; ; first = false {
+	h = n.prefix.add(h)
+	var previousKey []byte // nil before the first key
+	for {
 		i = s.skipQuote(i)
 		if i < 0 {
 			return -1, h
 		}
-		start := i
-		var number int64
-		if n.numeric {
-			i, h = s.integer(i, true, h)
-			if i < 0 {
-				return -1, h
-			}
-			number, _ = strconv.ParseInt(string(s.src[start:i]), 10, 64)
+		keyStart := i
+		if n.numericKeys {
+			const signed = true
+			i, h = s.integer(i, signed, h)
 		} else {
 			i, h = s.sumPlainBytes(i, h)
 		}
-		// encoding/json sorts keys as text. So does a dump, except that it sorts integers by value (n.byValue).
-		key := s.src[start:i]
-		switch {
-		case first:
-		case n.byValue && number <= lastNumber, !n.byValue && bytes.Compare(last, key) >= 0:
+		if i < 0 {
 			return -1, h
 		}
-		last, lastNumber = key, number
-		if n.post != 0 {
-			h = h.byte(n.post)
+		key := s.src[keyStart:i]
+		if previousKey != nil && !n.keysAscend(previousKey, key) {
+			return -1, h
+		}
+		previousKey = key
+		if n.closingQuote != 0 {
+			h = h.byte(n.closingQuote)
 		}
 		i = s.skipQuote(i)
 		if i < 0 || s.at(i) != ':' {
@@ -195,4 +180,15 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 			return -1, h
 		}
 	}
+}
+
+// keysAscend reports whether the checksum of the map n covers the key previous before the key next. JSON has its keys
+// sorted as text. So does a printed Go map, except that it sorts integers by value.
+func (n *node) keysAscend(previous, next []byte) bool {
+	if !n.sortedByValue {
+		return bytes.Compare(previous, next) < 0
+	}
+	a, _ := strconv.ParseInt(string(previous), 10, 64)
+	b, _ := strconv.ParseInt(string(next), 10, 64)
+	return a < b
 }

@@ -33,61 +33,64 @@ type Restored[S any] struct {
 	Read *Version[S] // the version that it read the file as; nil if every attempt failed
 	Held *S          // its state after reading the file
 
-	unsigned bool // it passed without a checksum
-	worded   bool // Error quotes encoding/json, whose wording depends on the Go version
+	unsigned        bool // it passed without a checksum
+	quotesJSONError bool // Error quotes encoding/json, whose wording depends on the Go version
 }
 
-// answer fills in what each kubelet does. Kubelets of one generation with the same gates share one result. The
-// exception is a refusal that quotes encoding/json, which is computed again for releases with the newer wording.
-func (j *judging[S]) answer() {
+// fillAnswers fills j.Kubelets with what each selected kubelet does with the file. Releases that read the file with
+// the same code (a generation) and have the same feature gates share one result.
+func (j *judging[S]) fillAnswers() {
 	var full *S
 	if j.Content != nil {
-		full = j.is.asWritten()
+		full = j.identified.asWritten()
 	}
-	type code struct {
-		*Generation[S]
-		release.Kubelet
+	type cacheKey struct {
+		generation *Generation[S]
+		kubelet    release.Kubelet
 	}
-	known := map[code]*Restored[S]{}
-	restored := func(g *Generation[S], since release.Minor, gates release.Gates) *Restored[S] {
-		c := code{g, release.Kubelet{Release: since, Gates: gates}}
-		if known[c] == nil {
-			known[c] = &Restored[S]{}
-			j.restore(g, c.Kubelet, full, known[c])
+	cache := map[cacheKey]*Restored[S]{}
+	resultOf := func(g *Generation[S], k release.Kubelet) *Restored[S] {
+		key := cacheKey{g, k}
+		if cache[key] == nil {
+			cache[key] = &Restored[S]{}
+			j.restore(g, k, full, cache[key])
 		}
-		return known[c]
+		return cache[key]
 	}
 	generations := j.kind.Generations()
 	for _, k := range Kubelets(j.kind, j.Question) {
 		g := generationOf(generations, k)
-		a := restored(g, g.Since, k.Gates)
-		hasNewerDecoder := g.Since < newWords && newWords <= k.Release
-		if a.Outcome == Refused && a.worded && hasNewerDecoder {
-			a = restored(g, newWords, k.Gates)
+		result := resultOf(g, release.Kubelet{Release: g.Since, Gates: k.Gates})
+		// Within a generation, later releases may be built with a Go version that words JSON errors differently.
+		hasNewerDecoder := g.Since < newJSONRelease && newJSONRelease <= k.Release
+		if result.Outcome == Refused && result.quotesJSONError && hasNewerDecoder {
+			result = resultOf(g, release.Kubelet{Release: newJSONRelease, Gates: k.Gates})
 		}
-		j.Kubelets = append(j.Kubelets, Answer[S]{k, a})
+		j.Kubelets = append(j.Kubelets, Answer[S]{k, result})
 	}
 }
 
 // Kubelets returns the kubelets that q selects and that use this kind of file, the oldest release first.
 func Kubelets[S any](kind Kind[S], q *Question) (all []release.Kubelet) {
 	for _, r := range release.All() {
-		switch {
-		case len(q.Releases) > 0 && !slices.Contains(q.Releases, r.Minor):
-		case q.Gates != nil:
+		if isSelected := len(q.Releases) == 0 || slices.Contains(q.Releases, r.Minor); !isSelected {
+			continue
+		}
+		if q.Gates != nil {
 			all = append(all, release.Configured(r.Minor, kind.Gates(), q.Gates))
-		default:
+		} else { // the feature gates are unknown, so take every combination that matters
 			all = append(all, release.Settings(r.Minor, kind.Gates())...)
 		}
 	}
-	return slices.DeleteFunc(all, func(k release.Kubelet) bool { return WrittenBy(kind, k) == nil })
+	lacksThisFile := func(k release.Kubelet) bool { return WrittenBy(kind, k) == nil }
+	return slices.DeleteFunc(all, lacksThisFile)
 }
 
 // Unreadable returns the answer of each selected kubelet for a file that cannot be opened or read: all refuse it.
 // readError returns the operating system's error for the path at which a kubelet expects the file.
 func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) error) (answers []Answer[S]) {
 	for _, k := range Kubelets(kind, q) {
-		err := readError(path(kind, k, &q.Node))
+		err := readError(expectedPath(kind, k, &q.Node))
 		refusal := &Restored[S]{}
 		refusal.setOutcome(kind, nil, err, k, &q.Node)
 		answers = append(answers, Answer[S]{Kubelet: k, Restored: refusal})
@@ -95,25 +98,25 @@ func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) er
 	return answers
 }
 
-// restore simulates a kubelet of generation g reading the file, and stores the result in a. full is the file's
-// whole content, or nil if it does not decode.
-func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, a *Restored[S]) {
-	restored, err := j.runAttempts(g, k, a)
-	a.setOutcome(j.kind, restored, err, k, &j.Node)
+// restore simulates kubelet k of generation g reading the file, and fills in result. That includes the data that the
+// kubelet ignores, and whether it still starts. full is the file's whole content, or nil if it does not decode.
+func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, result *Restored[S]) {
+	restored, err := j.runAttempts(g, k, result)
+	result.setOutcome(j.kind, restored, err, k, &j.Node)
 	if restored == nil || full == nil {
 		return
 	}
-	a.Lost = j.kind.Lost(full, restored)
-	if len(a.Lost) == 0 {
+	result.Lost = j.kind.Lost(full, restored)
+	if len(result.Lost) == 0 {
 		// The kubelet restores everything, so its state has the same faults as the file.
-		a.Stops = whatStopsKubelet(j.kind, j.faults)
+		result.Stops = whatStopsKubelet(j.kind, j.faults)
 		return
 	}
 	// The kubelet ignores a part of the file. The rest may contradict itself, or leave resources unassigned.
-	a.Outcome = Lossy
-	a.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
-	if a.Stops == "" {
-		a.Stops, a.Frees = j.kind.Without(j.Content, restored)
+	result.Outcome = Lossy
+	result.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
+	if result.Stops == "" {
+		result.Stops, result.Frees = j.kind.Without(j.Content, restored)
 	}
 }
 
@@ -139,14 +142,15 @@ func Restore[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) *Re
 	return a
 }
 
-// setOutcome records that the kubelet accepts the file and has the state held or, if err is not nil, refuses it.
+// setOutcome records what kubelet k does with a file. If err is nil, the kubelet accepts the file and has the state
+// held. Otherwise it refuses the file, and setOutcome records the messages that it may log.
 func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kubelet, node *Node) {
 	if err == nil {
 		a.Outcome, a.Held = Accepted, held
 		return
 	}
 	a.Outcome = Refused
-	words := func(err error) string { return kind.Refusal(err, k, path(kind, k, node)) }
+	logged := func(err error) string { return kind.Refusal(err, k, expectedPath(kind, k, node)) }
 	var crash Crash
 	var several OneOf
 	_, a.OtherPolicy = errors.AsType[OtherPolicy](err)
@@ -154,65 +158,71 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	case errors.As(err, &crash):
 		a.Error, a.Crashes = crash.Error(), true
 	case errors.As(err, &several):
-		a.Error = words(several[0])
+		a.Error = logged(several[0])
 		for _, other := range several[1:] {
-			a.Others = append(a.Others, words(other))
+			a.Others = append(a.Others, logged(other))
 		}
 	default:
-		a.Error = words(err)
+		a.Error = logged(err)
 	}
 }
 
 // runAttempts simulates kubelet k of generation g, which tries to read the file as one version after another. It
-// returns the state restored by the first attempt that passes, or the kubelet's error. It records details of the result
-// in a. An attempt passes if the checksum matches, or if the stored one is 0 and the kubelet then skips the check.
-func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, a *Restored[S]) (*S, error) {
+// returns the state from the first attempt whose checksum passes, or the kubelet's error. It notes in result how the
+// file was read.
+func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Restored[S]) (*S, error) {
 	var err error
 	for i := range g.Attempts {
-		try := &g.Attempts[i]
-		r := j.asVersion(try.Version)
-		unchecked := r.err == nil && r.stored == 0 && try.ZeroPasses
-		if _, ok := r.matchingTypeName(orTextName(try.Sums)); ok || unchecked {
+		attempt := &g.Attempts[i]
+		r := j.asVersion(attempt.Version)
+		skipsCheck := r.err == nil && r.stored == 0 && attempt.ZeroPasses
+		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
+		if sumMatches || skipsCheck {
 			if err = r.versionTagError(); err != nil {
 				continue
 			}
-			a.unsigned = unchecked || r.blank
-			return j.restoreAttempt(g, try, k, r, a)
+			result.unsigned = skipsCheck || r.lacksChecksum
+			return j.restoreAttempt(g, attempt, k, r, result)
 		}
-		failed := error(checksum.ErrCorruptCheckpoint)
+		var failure error = checksum.ErrCorruptCheckpoint
 		if r.err != nil {
-			a.worded = true
-			failed = errors.New(kubeletErrorText(r.errorOf(k), try.names()))
+			result.quotesJSONError = true
+			failure = errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
 		}
-		// The kubelet does not fall back to an older version once it has seen that the file has a data half.
-		if r.version.legacy != nil && r.isCertain() {
-			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failed)
+		// Once the kubelet has seen that the file contains the state twice, it does not fall back to an older version.
+		if storesStateTwice := r.version.legacy != nil; storesStateTwice && r.isCertain() {
+			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failure)
 		}
-		if i == 0 || !g.FirstError {
-			err = failed
+		if i == 0 || !g.FirstError { // some generations report the first failure, and the others the last
+			err = failure
 		}
 	}
 	return nil, err
 }
 
-// restoreAttempt returns the state of kubelet k after the attempt try has passed its checksum. It decodes the content
-// of r, migrates it if the attempt says so, and restores it. It records in a which version was read.
-func (j *judging[S]) restoreAttempt(g *Generation[S], try *Attempt[S], k release.Kubelet, r *reading[S], a *Restored[S]) (*S, error) {
-	a.Read = try.Version
+// restoreAttempt returns the state that kubelet k has once the file has passed the checksum test of one attempt. r is
+// the file as the attempt's version. The content is decoded, migrated if the attempt says so, and restored. The version
+// is noted in result.
+func (j *judging[S]) restoreAttempt(
+	g *Generation[S], attempt *Attempt[S], k release.Kubelet, r *reading[S], result *Restored[S],
+) (*S, error) {
+	result.Read = attempt.Version
 	content, err := r.decodedContent()
 	if err != nil {
-		a.worded = true
-		return nil, &InnerError{kubeletErrorText(r.errorOf(k), try.names())}
+		result.quotesJSONError = true
+		return nil, &InnerError{kubeletErrorText(r.decodeErrorOf(k), attempt.names())}
 	}
-	canonical := r.asWritten() == content
+	isCanonical := r.asWritten() == content
 	node := j.Node
-	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content)) // of the half that this kubelet reads
-	if try.Migrate != nil {
-		left, _ := j.asVersion(g.Attempts[0].Version).decodedContent()
-		content, err = try.Migrate(content, left, &node)
+	// If the configured policy is unknown, assume the one in the content that this kubelet reads.
+	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content))
+	if attempt.Migrate != nil {
+		// Some kubelets keep what their first, failed attempt has decoded.
+		leftover, _ := j.asVersion(g.Attempts[0].Version).decodedContent()
+		content, err = attempt.Migrate(content, leftover, &node)
 		if err != nil {
 			return nil, err
 		}
 	}
-	return j.kind.Restore(content, canonical, k, &node)
+	return j.kind.Restore(content, isCanonical, k, &node)
 }

@@ -18,7 +18,7 @@ func As[To, From any](from From) (to To) {
 	if same, ok := any(from).(To); ok {
 		return same
 	}
-	text, _ := json.Marshal(from) // plain data marshals, and decodes as any release's
+	text, _ := json.Marshal(from) // neither step can fail: the releases' types differ only in which fields they have
 	json.Unmarshal(text, &to)
 	return to
 }

@@ -46,30 +46,32 @@ func (r *reading[S]) typeDamage() *Damage {
 	return d
 }
 
-// Finding says what is wrong with blob, and what to do.
+// Finding returns the finding that reports the damage d of the file blob. It concerns the whole file, so it has no path.
 func (d *Damage) Finding(blob []byte) finding.Finding {
-	at, size := d.Offset, len(blob)
+	offset, size := d.Offset, len(blob)
 	switch d.Reason {
 	case DamageEmpty:
 		return finding.Empty.At("")
 	case DamageNUL:
-		return finding.NUL.At("", at, size)
+		return finding.NUL.At("", offset, size)
 	case DamageTruncated:
 		return finding.Truncated.At("", size)
 	case DamageTrailing:
-		return finding.Trailing.At("", int64(size)-at, at, size)
+		return finding.Trailing.At("", int64(size)-offset, offset, size)
 	case DamageTooLarge:
 		return finding.CPUCount.At("", d.Error)
 	case DamageType:
 		return finding.WrongType.At("", strings.TrimPrefix(d.Error, "json: "))
 	}
-	if strings.HasPrefix(string(blob), "\xef\xbb\xbf") {
+	const byteOrderMark = "\xef\xbb\xbf"
+	if strings.HasPrefix(string(blob), byteOrderMark) {
 		return finding.ByteOrderMark.At("")
 	}
-	return syntaxRow(blob, at).At("", d.Error, at, size)
+	return syntaxRow(blob, offset).At("", d.Error, offset, size)
 }
 
-// syntaxRow returns the row for a syntax error at offset. It recognises common mistakes of editing by hand.
+// syntaxRow returns the kind of finding for a syntax error at offset. It recognises common mistakes of editing by hand:
+// a comment, a trailing comma, and single or curly quotes.
 func syntaxRow(blob []byte, offset int64) finding.Row {
 	if offset >= int64(len(blob)) {
 		return finding.NotJSON

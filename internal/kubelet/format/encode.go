@@ -10,8 +10,8 @@ func (v *Version[S]) Encode(content *S) ([]byte, error) {
 		return nil, err
 	}
 	if in, ok := doc.(InString[S]); ok {
-		text, into := in.Inner()
-		inner, err := json.Marshal(into)
+		text, embedded := in.Inner()
+		inner, err := json.Marshal(embedded)
 		if err != nil {
 			return nil, err
 		}

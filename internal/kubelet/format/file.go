@@ -20,111 +20,124 @@ type File[S any] struct {
 	faults   []finding.Finding // the findings of that check
 
 	// exact is set if the file is byte for byte what a kubelet writes in some version.
-	exact    *reading[S]
-	compared bool // the search for an exact version has run
-	// For an exact file with two halves, older is the legacy half as a file of its own, and repeated is the text
-	// that the data half is expected to start with. For other files, older is the whole file.
-	older    []byte
-	repeated string
+	exact         *reading[S]
+	exactSearched bool // the search for an exact version has run
+	// For an exact file with two halves, legacyFile is the legacy half as a file of its own, and legacyPrefix is the
+	// text that the data half is expected to start with. For other files, legacyFile is the whole file.
+	legacyFile   []byte
+	legacyPrefix string
 }
 
 // Open begins to read a file of kind k.
 func Open[S any](k Kind[S], blob []byte) *File[S] {
-	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, older: blob}
+	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, legacyFile: blob}
 }
 
 // OpenPlainly is like Open, but turns off the fast path for exact files. Tests check that both give the same
 // results.
 func OpenPlainly[S any](k Kind[S], blob []byte) *File[S] {
 	f := Open(k, blob)
-	f.compared = true
+	f.exactSearched = true
 	return f
 }
 
 // AsWritten reports whether the file is byte for byte what a kubelet writes, and its checksum matches.
 func (f *File[S]) AsWritten() bool {
-	if !f.compared {
+	if !f.exactSearched {
 		f.findExact()
 	}
 	return f.exact != nil && f.exact.hasValidChecksum()
 }
 
 // findExact looks for a version in which the file is byte for byte what a kubelet writes, and stores that reading in
-// f.exact. It prefers the first one whose checksum matches.
-//
-// If the file contains the state twice, it also stores the copy for older kubelets. f.older is that copy as a file of
-// its own, and f.repeated is its text up to the checksum.
+// f.exact. It takes the first such version whose checksum matches, or else the first one.
 func (f *File[S]) findExact() {
-	f.compared = true
+	f.exactSearched = true
 	for _, v := range f.kind.Versions() {
 		r := f.scan(v)
 		if r == nil {
 			continue
 		}
-		if f.exact == nil || r.hasValidChecksum() {
-			f.exact = r
-		}
 		if r.hasValidChecksum() {
+			f.exact = r
 			break
 		}
+		if f.exact == nil {
+			f.exact = r
+		}
 	}
-	if r := f.exact; r != nil && r.version.legacy != nil {
-		f.repeated = string(f.blob[:r.legacy.at-len(`,"checksum":`)])
-		f.older = append(bytes.Clone(f.blob[:r.legacy.end]), '}') // the rest is unknown to older versions
+	if f.exact == nil || f.exact.version.legacy == nil {
+		return
 	}
+	// The file contains the state twice. The copy for older kubelets comes first and ends with its checksum. Cut it out,
+	// so that it can be scanned as a file of an older version.
+	legacySum := f.exact.legacy
+	f.legacyPrefix = string(f.blob[:legacySum.at-len(`,"checksum":`)])
+	f.legacyFile = append(bytes.Clone(f.blob[:legacySum.end]), '}')
 }
 
 // scan computes the checksums of the file as version v without decoding it, and returns that reading. It returns nil
 // unless the file is spelled exactly as a kubelet writes v. Once a file is known to contain the state twice, only the
-// copy for older kubelets (f.older) is scanned.
+// copy for older kubelets (f.legacyFile) is scanned.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
-	if !v.Scan(&f.scanner, f.older) {
+	if !v.Scan(&f.scanner, f.legacyFile) {
 		return nil
 	}
-	found := &f.scanner.Sums
-	r := f.reading(v)
-	r.stored, r.spelled = found[0].Stored, true
-	for i, name := range orTextName(v.Sums[0].Names) {
-		r.sums[name] = uint64(found[0].Computed[i])
+	deciding, legacy := &f.scanner.Sums[0], &f.scanner.Sums[1]
+	r := f.newReading(v)
+	r.stored, r.isExactSpelling = deciding.Stored, true
+	for i, typeName := range orTextName(v.Sums[0].Names) { // the checksum depends on the Go type name that is hashed
+		r.sums[typeName] = uint64(deciding.Computed[i])
 	}
 	if v.legacy != nil {
-		r.legacy = &legacySum{stored: found[1].Stored, computed: uint64(found[1].Computed[0]), at: found[1].At, end: found[1].End}
+		r.legacy = &legacySum{stored: legacy.Stored, computed: uint64(legacy.Computed[0]), at: legacy.At, end: legacy.End}
 	}
 	return r
 }
 
-func (f *File[S]) reading(v *Version[S]) *reading[S] {
+// newReading returns an empty reading of the file as version v, and stores it in the cache f.readings.
+func (f *File[S]) newReading(v *Version[S]) *reading[S] {
 	r := &reading[S]{file: f, version: v, sums: map[string]uint64{}}
 	f.readings[v] = r
 	return r
 }
 
-// asVersion returns the reading of the file as version v, and caches it. There are shortcuts if the file is byte for
-// byte what a kubelet writes in some version (f.exact). One of them applies if v is an earlier release's variant of
-// another version: the result may then be the reading of that other version.
+// asVersion returns the file read as version v. A decoding error is in the result's field err. The results are cached.
 func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
-	r := f.readings[v]
-	if r != nil {
+	if cached := f.readings[v]; cached != nil {
+		return cached
+	}
+	if r := f.shortcutTo(v); r != nil {
 		return r
 	}
-	if f.exact != nil {
-		if slices.Contains(f.exact.version.older, v) {
-			return f.exact // no type can be wrong in it, and Restore ignores what v does not know
-		}
-		if r := f.scan(v); r != nil {
-			return r
-		}
-		// If the file decodes for a newer release, it also decodes for the older ones.
-		for _, newer := range f.kind.Versions() {
-			if slices.Contains(newer.older, v) {
-				if r := f.asVersion(newer); r.err == nil && r.exactWithin() != nil {
-					return r
-				}
-			}
-		}
-	}
-	r = f.reading(v)
+	r := f.newReading(v)
 	r.decode()
 	r.stored = v.storedChecksum(r.document)
 	return r
+}
+
+// shortcutTo returns a reading that can serve as version v without a full decoding, or nil. There is one only if the
+// file is byte for byte what a kubelet writes in some version, which f.exact then holds.
+//
+// Earlier releases may know a version with fewer fields. A file that decodes with all fields also decodes as such an
+// older variant, so the reading with all fields can stand in for it. Kind.Restore later drops the extra fields.
+func (f *File[S]) shortcutTo(v *Version[S]) *reading[S] {
+	if f.exact == nil {
+		return nil
+	}
+	if slices.Contains(f.exact.version.olderVariants, v) {
+		return f.exact
+	}
+	if r := f.scan(v); r != nil {
+		return r
+	}
+	for _, newer := range f.kind.Versions() {
+		if !slices.Contains(newer.olderVariants, v) {
+			continue
+		}
+		if r := f.asVersion(newer); r.err == nil && r.reusableInner() != nil {
+			return r
+		}
+	}
+	return nil
 }

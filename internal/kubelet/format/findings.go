@@ -21,10 +21,10 @@ func (j *judging[S]) collectFindings() {
 	if j.Damage != nil {
 		j.report(j.Damage.Finding(j.blob))
 	} else {
-		j.findInSums()
-		j.findOddities()
+		j.reportChecksums()
+		j.reportOddities()
 	}
-	j.findInAnswers()
+	j.reportOutcomes()
 	j.Findings = append(j.Findings, j.faults...)
 	slices.SortStableFunc(j.Findings, finding.WorstFirst)
 }
@@ -48,33 +48,40 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 	return found
 }
 
-// findInSums adds findings for embedded JSON that does not decode, and for checksums that are missing or do not match.
-func (j *judging[S]) findInSums() {
-	names := j.is.typeNames()
-	if j.is.badInner != nil {
-		j.report(finding.Inner.At(j.Version.Sums[0].Member, kubeletErrorText(j.is.badInner, names)))
+// reportChecksums adds findings for embedded JSON that does not decode, and for checksums that are missing or do not match.
+func (j *judging[S]) reportChecksums() {
+	file, names := j.identified, j.identified.typeNames()
+	if file.innerErr != nil {
+		j.report(finding.Inner.At(j.Version.Sums[0].Member, kubeletErrorText(file.innerErr, names)))
 	}
-	if j.is.err != nil {
-		j.report(finding.InnerOfAll.At("", kubeletErrorText(j.is.err, names)))
+	if file.err != nil {
+		j.report(finding.InnerOfAll.At("", kubeletErrorText(file.err, names)))
 	}
-	switch c := j.Checksums[0]; {
-	case j.State == Unsigned:
-		j.report(finding.Unsigned.At(c.Field))
-	case j.State == Other || c.OK:
-	case c.Stored == 0:
-		j.report(finding.NoChecksum.At(c.Field, c.Computed))
-	case j.is.err == nil && j.reportKubeletBug(c):
-	default:
-		j.findMismatch(c)
-	}
-	if len(j.Checksums) > 1 && j.is.err == nil {
-		j.findInHalves(j.Checksums[1])
+	j.reportDecidingChecksum(j.Checksums[0])
+	if hasLegacyHalf := len(j.Checksums) > 1; hasLegacyHalf && file.err == nil {
+		j.reportLegacyHalf(j.Checksums[1])
 	}
 }
 
-// findMismatch reports a checksum that does not match. If an unknown field may be the reason, it also reports that
+// reportDecidingChecksum adds a finding if c, the checksum that the newest kubelet checks, is missing or does not match.
+func (j *judging[S]) reportDecidingChecksum(c Checksum) {
+	switch {
+	case j.State == Unsigned:
+		j.report(finding.Unsigned.At(c.Field))
+	case c.OK || j.State == Other: // in the state Other, the checksum matters to no selected kubelet
+	case c.Stored == 0:
+		j.report(finding.NoChecksum.At(c.Field, c.Computed))
+	default:
+		isExplained := j.identified.err == nil && j.reportKubeletBug(c)
+		if !isExplained {
+			j.reportMismatch(c)
+		}
+	}
+}
+
+// reportMismatch reports a checksum that does not match. If an unknown field may be the reason, it also reports that
 // the checksum cannot be verified.
-func (j *judging[S]) findMismatch(c Checksum) {
+func (j *judging[S]) reportMismatch(c Checksum) {
 	path := j.newFieldInChecksum()
 	if path == "" {
 		j.report(finding.Mismatch.At(c.Field, c.Stored, c.Computed))
@@ -84,18 +91,17 @@ func (j *judging[S]) findMismatch(c Checksum) {
 	j.report(finding.Unverifiable.At(path))
 }
 
-// newFieldInChecksum returns the path of an unknown field that the file's writer would have included in the
-// checksum, or "". Such a checksum cannot be verified, because a dump contains the field's Go name and type, and
-// the file does not. A checksum over a string can always be verified.
+// newFieldInChecksum returns the path of an unknown field that a newer kubelet may have included in the checksum, or "".
+// Such a checksum cannot be verified: it covers the field's Go name and type, which the file does not show.
 func (j *judging[S]) newFieldInChecksum() string {
 	sum := &j.Version.Sums[0]
-	coversText := len(sum.Names) == 0
-	spelledAsWritten := j.is == j.exact // the file is spelled as a kubelet writes it, so it has no unknown field
-	if coversText || j.is.err != nil || spelledAsWritten {
+	coversText := len(sum.Names) == 0           // a checksum over a string can always be verified
+	spelledAsWritten := j.identified == j.exact // the file is spelled as a kubelet writes it, so it has no unknown field
+	if coversText || j.identified.err != nil || spelledAsWritten {
 		return ""
 	}
-	file := j.oddities(j.is)[0] // the file itself, without its embedded JSON
-	if file.misspelled {        // the unknown field is damage, not the work of a newer kubelet
+	file := j.oddities(j.identified)[0] // the file itself, without its embedded JSON
+	if file.misspelled {                // the unknown field is damage, not the work of a newer kubelet
 		return ""
 	}
 	for _, path := range file.newFields {
@@ -109,61 +115,63 @@ func (j *judging[S]) newFieldInChecksum() string {
 // reportKubeletBug checks whether the checksum fails because of a known kubelet bug, in which the kubelet writes a
 // file that it cannot read back. If so, it adds a finding and returns true.
 func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
-	doc, ok := j.is.document.(Rewritten)
+	doc, ok := j.identified.document.(Rewritten)
 	if !ok {
 		return false
 	}
-	doc.Others(func(other any, why string) bool {
-		text, err := j.Version.text(0, other.(Document[S]), j.Version.Sums[0].Names[0])
-		found = err == nil && text.Sum == c.Stored
-		if found {
-			j.report(finding.KubeletsFault(strings.Join(Writers(j.kind, j.Version), ", ")).At(c.Field, why))
+	// Test whether the stored checksum belongs to another Go value that is written as the same JSON.
+	for other, difference := range doc.Others {
+		sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
+		if err == nil && sum.Sum == c.Stored {
+			writers := strings.Join(Writers(j.kind, j.Version), ", ")
+			j.report(finding.KubeletsFault(writers).At(c.Field, difference))
+			return true
 		}
-		return !found
-	})
-	return found
+	}
+	return false
 }
 
-// findInHalves checks the legacy half of a file: its checksum, and whether it agrees with the data half.
-func (j *judging[S]) findInHalves(legacy Checksum) {
+// reportLegacyHalf adds findings for the copy of the state that a file has for older kubelets: if its checksum, legacy,
+// is missing or wrong, and for each member in which it differs from the copy for newer kubelets.
+func (j *judging[S]) reportLegacyHalf(legacy Checksum) {
 	switch {
 	case legacy.Stored == 0:
 		j.report(finding.LegacyNoChecksum.At(legacy.Field))
 	case !legacy.OK:
 		j.report(finding.LegacyMismatch.At(legacy.Field, legacy.Stored, legacy.Computed))
 	}
-	for _, path := range j.halvesDiffer() {
+	for _, path := range j.differingMembers() {
 		j.report(finding.HalvesDiffer.At(path))
 	}
 }
 
-// halvesDiffer compares the file's two copies of the state, for older and for newer kubelets. It returns the names of
+// differingMembers compares the file's two copies of the state, for older and for newer kubelets. It returns the names of
 // the members that both have and that differ.
-func (j *judging[S]) halvesDiffer() (paths []string) {
-	j.is.decode()
-	doc := j.is.document.(Halves[S])
-	_, into := doc.Inner()
-	old, whole := reflect.ValueOf(doc.Legacy()).Elem(), reflect.ValueOf(into).Elem()
-	for _, m := range jsonfields.Of(old.Type()) {
-		to := jsonfields.Find(whole.Type(), m.Name)
-		if to == nil {
-			continue // its checksum
+func (j *judging[S]) differingMembers() (paths []string) {
+	j.identified.decode()
+	doc := j.identified.document.(Halves[S])
+	_, embedded := doc.Inner()
+	olderCopy, newerCopy := reflect.ValueOf(doc.Legacy()).Elem(), reflect.ValueOf(embedded).Elem()
+	for _, m := range jsonfields.Of(olderCopy.Type()) {
+		counterpart := jsonfields.Find(newerCopy.Type(), m.Name)
+		if counterpart == nil {
+			continue // m is the checksum, which only the older copy has
 		}
-		a, b := old.FieldByIndex(m.Index), whole.FieldByIndex(to.Index)
-		if len(lostPaths(a, b)) > 0 || len(lostPaths(b, a)) > 0 {
+		older, newer := olderCopy.FieldByIndex(m.Index), newerCopy.FieldByIndex(counterpart.Index)
+		if len(lostPaths(older, newer)) > 0 || len(lostPaths(newer, older)) > 0 {
 			paths = append(paths, m.Name)
 		}
 	}
 	return paths
 }
 
-// findOddities reports irregularities that encoding/json accepts silently, such as unknown or duplicate keys.
-func (j *judging[S]) findOddities() {
-	if spelledAsWritten := j.is == j.exact; spelledAsWritten {
+// reportOddities reports irregularities that encoding/json accepts silently, such as unknown or duplicate keys.
+func (j *judging[S]) reportOddities() {
+	if spelledAsWritten := j.identified == j.exact; spelledAsWritten {
 		return // a kubelet writes no such irregularities
 	}
 	total := 0
-	for _, w := range j.oddities(j.is) {
+	for _, w := range j.oddities(j.identified) {
 		j.Findings = append(j.Findings, w.found...)
 		total += w.total
 	}
@@ -172,127 +180,139 @@ func (j *judging[S]) findOddities() {
 	}
 }
 
-// findInAnswers adds the findings that follow from what the kubelets do: that they refuse the file, cannot read its
-// version, or ignore a part of it. If a file is damaged or its deciding checksum is wrong, that has its own finding,
-// and the refusals are not reported again.
-func (j *judging[S]) findInAnswers() {
-	usable := false // the file is intact, and in a format that the selected kubelets read
-	switch hasWriter := j.Version != nil && j.hasWriter(j.Version); {
-	case j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK:
-		j.findRefusals() // a damaged legacy half is only a warning, but these kubelets read it
-	case j.Damage != nil || j.State == Corrupt:
+// reportOutcomes adds the findings that follow from what the kubelets do: that they refuse the file, cannot read its
+// version, or ignore a part of it.
+func (j *judging[S]) reportOutcomes() {
+	isBroken := j.Damage != nil || j.State == Corrupt
+	onlyLegacyHalfIsCorrupt := j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK
+	hasWriter := j.Version != nil && j.hasWriter(j.Version)
+	var usableContent *S // stays nil unless the file is intact, and in a format that the selected kubelets read
+	switch {
+	case onlyLegacyHalfIsCorrupt: // that alone is only a warning, but the selected kubelets read this half
+		j.reportRefusals()
+	case isBroken: // the damage has its own finding, so the refusals are not reported again
 	case j.State == Other && !hasWriter:
 		j.report(finding.PreRelease.At("", j.Version.Title))
-	case j.State == Other && j.good:
+	case j.State == Other && j.sumMatches:
 		j.report(finding.NoReader.At("", j.kind.Name()+"/"+j.Version.Name, strings.Join(Writers(j.kind, j.Version), ", ")))
 	default:
-		usable = true
-		j.findRefusals()
+		usableContent = j.Content
+		j.reportRefusals()
 	}
-	j.findIgnored()
+	j.reportIgnored()
 	if j.anyRefused() {
-		content := j.Content
-		if !usable {
-			content = nil
-		}
-		j.kind.Refused(content, &j.Node, j.report)
+		j.kind.Refused(usableContent, &j.Node, j.report)
 		if j.kind.Dispensable() {
 			j.report(finding.StartsEmpty.At(""))
 		}
 	}
 }
 
-// findIgnored reports the data that an explicitly selected kubelet ignores. If there are several such kubelets, it
-// reports the first one for which that does harm, or else the first one.
-func (j *judging[S]) findIgnored() {
-	var chosen *Answer[S]
+// reportIgnored adds a finding if an explicitly selected kubelet accepts the file, but ignores some of its data. If that
+// does harm, the finding says how, and names a feature gate that would avoid it.
+func (j *judging[S]) reportIgnored() {
+	const maxListed = 3
+	kubelet := j.worstLossyKubelet()
+	if kubelet == nil || len(j.Releases) == 0 {
+		return
+	}
+	path := kubelet.Lost[0]
+	ignored := strings.Join(kubelet.Lost[:min(len(kubelet.Lost), maxListed)], ", ")
+	if more := len(kubelet.Lost) - maxListed; more > 0 {
+		ignored += fmt.Sprintf(" and %d more", more)
+	}
+	stopsEveryKubelet := whatStopsKubelet(j.kind, j.faults) != "" // such a fault has its own finding
+	if kubelet.harmless() || stopsEveryKubelet {
+		j.report(finding.Ignores.At(path, kubelet.Release, ignored))
+		return
+	}
+	who, gateHint := "kubelet "+kubelet.Release.String(), ""
+	if gate := j.gateFor(kubelet); gate != "" {
+		who += " without " + gate
+		gateHint = ", or turn on that feature gate"
+	}
+	if kubelet.Frees != "" {
+		row := finding.IgnoresAndFrees
+		row.Hint += gateHint
+		j.report(row.At(path, who, kubelet.Frees, ignored))
+		return
+	}
+	row := finding.IgnoresAndStops
+	row.Hint += gateHint
+	j.report(row.At(path, who, ignored, kubelet.Stops))
+}
+
+// worstLossyKubelet returns a kubelet that ignores some data of the file, or nil if none does. It prefers the first one
+// for which that does harm. If the feature gates are unknown, it considers only kubelets with the default gates.
+func (j *judging[S]) worstLossyKubelet() (worst *Answer[S]) {
 	for i := range j.Kubelets {
 		next := &j.Kubelets[i]
 		if next.Outcome != Lossy {
 			continue
 		}
-		askedFor := len(next.Changed()) == 0 || j.Gates != nil // it has the default gates, or the configured ones
-		worse := chosen == nil || (chosen.harmless() && !next.harmless())
-		if askedFor && worse {
-			chosen = next
+		hasExpectedGates := j.Gates != nil || len(next.Changed()) == 0
+		isWorse := worst == nil || (worst.harmless() && !next.harmless())
+		if hasExpectedGates && isWorse {
+			worst = next
 		}
 	}
-	if chosen == nil || len(j.Releases) == 0 {
-		return
-	}
-	ignored := strings.Join(chosen.Lost[:min(len(chosen.Lost), 3)], ", ")
-	if more := len(chosen.Lost) - 3; more > 0 {
-		ignored += fmt.Sprintf(" and %d more", more)
-	}
-	if chosen.harmless() || whatStopsKubelet(j.kind, j.faults) != "" { // a fault that stops every kubelet has its own finding
-		j.report(finding.Ignores.At(chosen.Lost[0], chosen.Release, ignored))
-		return
-	}
-	who := "kubelet " + chosen.Release.String()
-	row := finding.IgnoresAndStops
-	if chosen.Frees != "" {
-		row = finding.IgnoresAndFrees
-	}
-	if gate := j.gateFor(chosen); gate != "" {
-		who += " without " + gate
-		row.Hint += ", or turn on that feature gate"
-	}
-	if chosen.Frees != "" {
-		j.report(row.At(chosen.Lost[0], who, chosen.Frees, ignored))
-	} else {
-		j.report(row.At(chosen.Lost[0], who, ignored, chosen.Stops))
-	}
+	return worst
 }
 
 // harmless reports whether the kubelet starts, and running pods keep their assignments.
 func (a *Answer[S]) harmless() bool { return a.Stops == "" && a.Frees == "" }
 
-// gateFor returns a feature gate with which a's release reads the file without harm, or "".
-func (j *judging[S]) gateFor(a *Answer[S]) string {
+// gateFor returns a feature gate that would help the kubelet harmed: with only that gate on, the same release reads the
+// file without harm. It returns "" if there is none.
+func (j *judging[S]) gateFor(harmed *Answer[S]) string {
 	for i := range j.Kubelets {
-		b := &j.Kubelets[i]
-		if names := b.Gates.Names(); b.Release == a.Release && b.Outcome != Refused && b.harmless() && len(names) == 1 {
-			return names[0]
+		other := &j.Kubelets[i]
+		readsWithoutHarm := other.Outcome != Refused && other.harmless()
+		gatesOn := other.Gates.Names()
+		if other.Release == harmed.Release && readsWithoutHarm && len(gatesOn) == 1 {
+			return gatesOn[0]
 		}
 	}
 	return ""
 }
 
-// anyRefused reports whether a selected kubelet refuses the file. Release 1.13 counts only if it is the only one
-// selected.
+// anyRefused reports whether a selected kubelet refuses the file. A refusal by release 1.13 is too old to matter, so it
+// counts only if no other kubelet is selected.
 func (j *judging[S]) anyRefused() bool {
 	return slices.ContainsFunc(j.Kubelets, func(a Answer[S]) bool {
-		return a.Outcome == Refused && (a.Release != ancient || len(j.Kubelets) == 1)
+		return a.Outcome == Refused && (a.Release != ancientRelease || len(j.Kubelets) == 1)
 	})
 }
 
-// ancient is release 1.13, which is too old for its refusal to need a finding.
-const ancient = 13
+// ancientRelease is release 1.13, which is too old for its refusal to need a finding.
+const ancientRelease = 13
 
-// findRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does. It quotes the
-// oldest kubelet that refuses it, but 1.13 only if there is no other.
-func (j *judging[S]) findRefusals() {
-	refused, crash := 0, false
-	var first *Answer[S]
+// reportRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does. It quotes the
+// error of the oldest kubelet that refuses it.
+func (j *judging[S]) reportRefusals() {
+	refusals, anyCrashes := 0, false
+	var quoted *Answer[S]
 	for i := range j.Kubelets {
-		if a := &j.Kubelets[i]; a.Outcome == Refused {
-			refused++
-			crash = crash || a.Crashes
-			if first == nil || first.Release == ancient {
-				first = a
-			}
+		kubelet := &j.Kubelets[i]
+		if kubelet.Outcome != Refused {
+			continue
+		}
+		refusals++
+		anyCrashes = anyCrashes || kubelet.Crashes
+		if quoted == nil || quoted.Release == ancientRelease { // any later release is more useful to quote
+			quoted = kubelet
 		}
 	}
-	someAccept := refused < len(j.Kubelets)
-	if refused == 0 || (someAccept && len(j.Releases) == 0) {
+	allRefuse, releasesWereNamed := refusals == len(j.Kubelets), len(j.Releases) > 0
+	if refusals == 0 || (!allRefuse && !releasesWereNamed) {
 		return
 	}
 	row := finding.Refused
 	switch {
-	case crash:
+	case anyCrashes:
 		row = finding.Crash
 	case !j.Checksums[0].OK:
 		row = row.Hinting("the file's checksum does not match either; run ckpt explain for details")
 	}
-	j.report(row.At("", first.Release, first.Error))
+	j.report(row.At("", quoted.Release, quoted.Error))
 }

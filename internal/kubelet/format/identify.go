@@ -16,21 +16,19 @@ func (f *File[S]) damage() *Damage {
 	return nil
 }
 
-// Good reports whether the file is a version of its kind with a good checksum.
+// Good reports whether the file decodes as a version of its kind, and the checksum that the newest kubelet checks matches.
 func (f *File[S]) Good() bool {
-	return f.AsWritten() || (f.damage() == nil && f.identify().good)
+	return f.AsWritten() || (f.damage() == nil && f.identify().sumMatches)
 }
 
 // identity is what a file was found to be.
 type identity[S any] struct {
-	is   *reading[S] // nil: nothing fits
-	name string      // the Go type name that the checksum is computed with
-	good bool        // the checksum matches
+	identified *reading[S] // nil: nothing fits
+	typeName   string      // the Go type name that the checksum is computed with
+	sumMatches bool        // the checksum matches
 }
 
-// identify finds the file's version. It prefers the version that the file clearly claims to be, then one whose
-// checksum matches, and then one that merely decodes. Among equals, it chooses the one with the fewest unknown
-// fields.
+// identify returns the file's version, and whether its checksum matches. The result is computed once and cached.
 func (f *File[S]) identify() *identity[S] {
 	if f.identity == nil {
 		id := f.searchIdentity()
@@ -44,7 +42,7 @@ func (f *File[S]) identify() *identity[S] {
 // The result is empty if no version fits.
 func (f *File[S]) searchIdentity() identity[S] {
 	if f.AsWritten() {
-		return identity[S]{is: f.exact, name: f.exact.goodName(), good: true}
+		return identity[S]{identified: f.exact, typeName: f.exact.validTypeName(), sumMatches: true}
 	}
 	var withValidChecksum, decodable []*reading[S]
 	for _, v := range f.kind.Versions() {
@@ -59,28 +57,32 @@ func (f *File[S]) searchIdentity() identity[S] {
 			withValidChecksum = append(withValidChecksum, r)
 		}
 	}
-	best := f.bestFit(withValidChecksum)
+	valid := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
-		// The older half of a file may by itself be a good file of an older
-		// version. It is still what it claims to be.
-		r := f.asVersion(v)
-		if !r.isCertain() {
-			continue
-		}
-		// A matching checksum wins if its version can also recognise itself (tells), or leaves no more fields unknown.
-		fitsBetter := best == nil || (!best.version.tells && f.countUnknown(r) < f.countUnknown(best))
-		if fitsBetter {
-			return identity[S]{is: r, name: v.Sums[0].AllNames()[0]}
+		if r := f.asVersion(v); r.isCertain() && f.claimOutweighs(r, valid) {
+			return identity[S]{identified: r, typeName: v.Sums[0].AllNames()[0]}
 		}
 	}
-	if best != nil {
-		return identity[S]{is: best, name: best.goodName(), good: true}
+	if valid != nil {
+		return identity[S]{identified: valid, typeName: valid.validTypeName(), sumMatches: true}
 	}
-	best = f.bestFit(decodable)
-	if best == nil {
-		return identity[S]{}
+	if closest := f.bestFit(decodable); closest != nil {
+		return identity[S]{identified: closest, typeName: closest.version.Sums[0].AllNames()[0]}
 	}
-	return identity[S]{is: best, name: best.version.Sums[0].AllNames()[0]}
+	return identity[S]{}
+}
+
+// claimOutweighs reports whether the version that the file claims to be is a better answer than the version whose
+// checksum matches. valid is nil if no checksum matches. Both can apply to a file that contains the state twice: if its
+// newer copy is damaged, its older copy is still a valid file of an older version.
+func (f *File[S]) claimOutweighs(claimed, valid *reading[S]) bool {
+	if valid == nil {
+		return true
+	}
+	if valid.version.selfIdentifying {
+		return false // the checksum matches for a version that is just as recognisable
+	}
+	return f.countUnknown(claimed) < f.countUnknown(valid)
 }
 
 // bestFit returns the first of the readings with the fewest unknown fields, or nil if there are none.
@@ -94,26 +96,25 @@ func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
 	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.countUnknown(a), f.countUnknown(b)) })
 }
 
-// checksums returns the stored and computed checksums of r. The deciding one is computed with the Go type name
-// given.
-func (f *File[S]) checksums(r *reading[S], name string) (all []Checksum) {
+// checksums returns the stored and the computed value of each checksum of r. The first is the one that the newest
+// kubelet checks. It is computed with typeName, the Go type name at the start of the hashed text.
+func (f *File[S]) checksums(r *reading[S], typeName string) (all []Checksum) {
 	for i := range r.version.Sums {
-		s := &r.version.Sums[i]
-		c := Checksum{Field: s.Field, Algorithm: s.Algorithm(), Authoritative: i == 0}
-		if i > 0 {
-			name = s.AllNames()[0]
-			old := r.sumOfLegacy()
-			c.Stored, c.Computed = old.stored, old.computed
-		} else {
-			c.Stored, c.Computed = r.stored, r.sum(name)
+		sum := &r.version.Sums[i]
+		c := Checksum{Field: sum.Field, Algorithm: sum.Algorithm(), Authoritative: i == decidingSum}
+		if i == decidingSum {
+			c.TypeName, c.Stored, c.Computed = typeName, r.stored, r.sum(typeName)
+		} else { // the checksum of the file's copy for older kubelets
+			legacy := r.sumOfLegacy()
+			c.TypeName, c.Stored, c.Computed = sum.AllNames()[0], legacy.stored, legacy.computed
 		}
-		if !s.CRC {
-			c.TypeName = name
+		if sum.CRC {
+			c.TypeName = "" // a CRC covers no type name
 		}
-		if r.blank {
-			c.Stored = 0
+		if r.lacksChecksum {
+			c.Stored = 0 // r.stored is only the default of an empty document
 		}
-		c.OK = c.Computed == c.Stored && !r.blank
+		c.OK = c.Computed == c.Stored && !r.lacksChecksum
 		all = append(all, c)
 	}
 	return all

@@ -84,16 +84,18 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if j.Damage == nil {
 		j.findVersion()
 	}
-	if j.Content != nil && j.Content != j.checked {
-		j.checked, j.faults = j.Content, Faults(j.kind, j.Content)
+	if j.Content != nil && j.Content != f.checked { // the faults are cached, since a file is often judged several times
+		f.checked, f.faults = j.Content, Faults(j.kind, j.Content)
 	}
-	if j.Damage == nil || j.Damage.Reason != DamageTooLarge {
-		j.answer()
+	tooLargeToDecode := j.Damage != nil && j.Damage.Reason == DamageTooLarge
+	if !tooLargeToDecode {
+		j.fillAnswers()
 	}
 	j.State = j.state()
 	if j.State != OK && j.Content != nil {
-		if c, ok := any(j.Content).(careful[S]); ok {
-			j.Content = c.Careful()
+		// Without a valid checksum, a secret may stand where a name should. Keep only what is safe to show.
+		if content, ok := any(j.Content).(careful[S]); ok {
+			j.Content = content.Careful()
 		}
 	}
 	j.collectFindings()
@@ -108,21 +110,22 @@ type careful[S any] interface{ Careful() *S }
 // no version fits, it sets j.Damage instead.
 func (j *judging[S]) findVersion() {
 	j.identity = *j.identify()
-	if j.is == nil {
+	if j.identified == nil { // report why the file does not decode as the likeliest version
 		j.Damage = j.asVersion(j.kind.Versions()[0]).typeDamage()
 		return
 	}
-	j.Version = j.is.version
-	if j.is.err == nil {
-		j.Content, _ = j.is.decodedContent()
+	j.Version = j.identified.version
+	if j.identified.err == nil {
+		j.Content, _ = j.identified.decodedContent()
 		if j.Content != nil {
 			j.Policy = j.kind.Policy(j.Content)
 		}
 	}
-	j.Checksums = j.checksums(j.is, j.name)
+	j.Checksums = j.checksums(j.identified, j.typeName)
 }
 
-// state sums up the verdict as a State.
+// state returns whether the file is valid, corrupt, damaged, without a checksum, or of a format that no selected kubelet
+// reads. j.Kubelets must be filled in.
 func (j *judging[S]) state() State {
 	if j.Damage != nil {
 		return Damaged
@@ -146,11 +149,11 @@ func (j *judging[S]) state() State {
 		unsigned = unsigned || (a.Read != nil && a.unsigned)
 	}
 	switch {
-	case j.good && (triesVersion || isRead):
+	case j.sumMatches && (triesVersion || isRead):
 		return OK
 	case !triesVersion && !isRead && !triesLegacy:
 		return Other
-	case !j.good && unsigned:
+	case !j.sumMatches && unsigned:
 		return Unsigned
 	}
 	return Corrupt

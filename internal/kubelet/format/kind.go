@@ -90,7 +90,7 @@ type Kind[S any] interface {
 // value.
 type Common[S any] struct{}
 
-// Approximate returns nil: all versions record the same things.
+// Approximate returns nil: by default, all versions of a file record the same things, so no conversion is approximate.
 func (Common[S]) Approximate(*S, *Version[S], *Version[S]) (*S, []Loss) { return nil, nil }
 
 // Gates returns the empty set: by default, no feature gate changes how a kubelet reads the file.
@@ -150,7 +150,7 @@ type Attempt[S any] struct {
 	Migrate func(read, left *S, node *Node) (*S, error)
 }
 
-// names returns the names of Go types in this kubelet's errors.
+// names returns the names that our Go types have in the error messages of the kubelet that makes this attempt.
 func (a *Attempt[S]) names() checksum.Names {
 	return checksum.Merge(a.Version.types.Names, checksum.Names{a.Version.typ: a.Type})
 }
@@ -187,9 +187,9 @@ const (
 	ExampleContainer = "a172cedcae47474b615c54d510a5d84a8dea3032e958587430b413538be3f333"
 )
 
-// path returns where kubelet k keeps a file of this kind. If k has several such files, path chooses the one whose name
+// expectedPath returns where kubelet k keeps a file of this kind. If k has several such files, path chooses the one whose name
 // occurs in node.File, or else the first.
-func path[S any](kind Kind[S], k release.Kubelet, node *Node) string {
+func expectedPath[S any](kind Kind[S], k release.Kubelet, node *Node) string {
 	var found FileName
 	for _, f := range kind.Files() {
 		if f.Span.Has(k.Release) && (found.Name == "" || strings.Contains(node.File, f.Name)) {

@@ -24,31 +24,23 @@ func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kube
 	if len(paths) == 0 {
 		return nil
 	}
-	dropped := func(k release.Kubelet) map[string]bool { // nil: k refuses the content
-		held := Restore(kind, content, k, node).Held
-		if held == nil {
-			return nil
-		}
-		set := map[string]bool{}
-		for _, path := range kind.Lost(content, held) {
-			set[path] = true
-		}
-		return set
-	}
-	unexplained := dropped(target)
+	unexplained := droppedBy(kind, content, target, node)
 	reasons := map[string]string{}
 	// The first kubelet from the target's release on that keeps a path gives the reason for it.
 	for _, k := range Kubelets(kind, &Question{}) {
 		if k.Release < target.Release || len(unexplained) == 0 {
 			continue
 		}
-		stillDropped := dropped(k)
+		stillDropped := droppedBy(kind, content, k, node)
+		if stillDropped == nil { // k refuses the content
+			continue
+		}
 		reason := fmt.Sprintf("only kubelet %s and later keep it", k.Release)
 		if k.Release == target.Release {
 			reason = fmt.Sprintf("kubelet %s keeps it only with %s", k.Release, strings.Join(k.Gates.Names(), " and "))
 		}
 		for path := range unexplained {
-			if stillDropped != nil && !stillDropped[path] {
+			if !stillDropped[path] {
 				reasons[path] = reason
 				delete(unexplained, path)
 			}
@@ -60,6 +52,20 @@ func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kube
 	return losses
 }
 
+// droppedBy returns the set of the paths in content that kubelet k loses when it restores it. It returns nil if k
+// refuses the content.
+func droppedBy[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) map[string]bool {
+	held := Restore(kind, content, k, node).Held
+	if held == nil {
+		return nil
+	}
+	dropped := map[string]bool{}
+	for _, path := range kind.Lost(content, held) {
+		dropped[path] = true
+	}
+	return dropped
+}
+
 // BothHalves helps to compare the two copies of the state in a file. legacy is the copy that blob has for older
 // kubelets, and agreeing is what that copy would be if it were written from content. Both are nil if v stores the state
 // only once.
@@ -68,23 +74,25 @@ func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, e
 	if !ok {
 		return nil, nil, nil
 	}
-	twin := v.New().(Halves[S]).Legacy()
-	err = errors.Join(json.Unmarshal(blob, stored), twin.Write(content))
-	return stored.Legacy().Content(), twin.Content(), err
+	rewritten := v.New().(Halves[S]).Legacy()
+	err = errors.Join(json.Unmarshal(blob, stored), rewritten.Write(content))
+	return stored.Legacy().Content(), rewritten.Content(), err
 }
 
 // quotedKey is a step of a path into a map.
 var quotedKey = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]?`)
 
-// Contradiction returns the loss of a value that differs between the two halves of a file. It rewrites a path such
-// as a["b"].c as a.b.c.
+// Contradiction describes what a conversion loses if a file's two copies of the state differ at path. legacy is the
+// value for older kubelets, and data is the value for newer ones, which is kept. A path such as a["b"].c is rewritten as
+// a.b.c.
 func Contradiction(path, legacy, data string) Loss {
 	dotted := quotedKey.ReplaceAllStringFunc(path, func(step string) string {
 		key, _ := strconv.Unquote(strings.Trim(step, "[]"))
 		return "." + key
 	})
 	short := func(value string) string {
-		if len(value) > 60 {
+		const maxShown = 60
+		if len(value) > maxShown {
 			return "something else"
 		}
 		return cmp.Or(value, "nothing")

@@ -24,49 +24,53 @@ func Lost[S any](full, held *S) []string {
 	return paths
 }
 
-// missing is the result for a value that is lost entirely: one empty relative path.
-var missing = []string{""}
+// allLost is the result for a value that is lost entirely: one empty relative path.
+var allLost = []string{""}
 
 // lostPaths returns the paths of the data in full that is missing from held, or different there. The paths are relative
-// and start with "." or "[". If the whole value is lost, the result is a single empty path (the variable missing).
+// and start with "." or "[". If the whole value is lost, the result is allLost, a single empty path.
 func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {
 	case !hasContent(full):
 		return nil
 	case !held.IsValid() || full.Type() != held.Type():
-		return missing
+		return allLost
+	case isMarshaler(full.Type()): // such as a quantity, whose Go values can differ although their JSON is the same
+		return allLostUnless(reflect.DeepEqual(full.Interface(), held.Interface()) || bytes.Equal(asJSON(full), asJSON(held)))
 	}
-	same := false
-	switch {
-	case isMarshaler(full.Type()):
-		same = reflect.DeepEqual(full.Interface(), held.Interface()) || bytes.Equal(asJSON(full), asJSON(held))
-	case full.Kind() == reflect.Map:
+	switch full.Kind() {
+	case reflect.Map:
 		return lostEntries(full, held)
-	case full.Kind() == reflect.Struct:
+	case reflect.Struct:
 		isWritten := func(m jsonfields.Field) bool { return !omits(held, m) }
-		if !slices.ContainsFunc(jsonfields.ByName(held.Type()), isWritten) {
-			return missing
+		if heldIsEmpty := !slices.ContainsFunc(jsonfields.ByName(held.Type()), isWritten); heldIsEmpty {
+			return allLost
 		}
 		return lostMembers(full, held)
-	case full.Kind() != reflect.Slice:
-		same = full.Equal(held)
-	case isBytes(full):
-		same = bytes.Equal(full.Bytes(), held.Bytes())
-	default:
+	case reflect.Slice:
+		if isBytes(full) {
+			return allLostUnless(bytes.Equal(full.Bytes(), held.Bytes()))
+		}
 		return lostElements(full, held)
 	}
-	if same {
+	return allLostUnless(full.Equal(held))
+}
+
+// allLostUnless returns the lost paths of a value that is compared as a whole: none if it is unchanged, and otherwise
+// the single empty path that stands for the value itself.
+func allLostUnless(isUnchanged bool) []string {
+	if isUnchanged {
 		return nil
 	}
-	return missing
+	return allLost
 }
 
 // lostMembers compares the structs full and held, and returns the paths of the data that held lacks or has changed.
 func lostMembers(full, held reflect.Value) (all []string) {
 	for _, m := range jsonfields.ByName(full.Type()) {
 		if !omits(full, m) {
-			all = appendSubpaths("."+m.Name, lostPaths(full.FieldByIndex(m.Index), held.FieldByIndex(m.Index)), all)
+			all = appendPrefixed(all, "."+m.Name, lostPaths(full.FieldByIndex(m.Index), held.FieldByIndex(m.Index)))
 		}
 	}
 	return all
@@ -79,7 +83,7 @@ func lostEntries(full, held reflect.Value) (all []string) {
 		return nil
 	}
 	if held.Len() == 0 {
-		return missing
+		return allLost
 	}
 	lostByKey := map[string][]string{}
 	for it := full.MapRange(); it.Next(); {
@@ -88,7 +92,7 @@ func lostEntries(full, held reflect.Value) (all []string) {
 		}
 	}
 	for _, key := range sorted.Keys(lostByKey) {
-		all = appendSubpaths("."+key, lostByKey[key], all)
+		all = appendPrefixed(all, "."+key, lostByKey[key])
 	}
 	return all
 }
@@ -98,29 +102,30 @@ func lostEntries(full, held reflect.Value) (all []string) {
 func lostElements(full, held reflect.Value) (all []string) {
 	switch {
 	case full.Len() != held.Len():
-		return missing
+		return allLost
 	case full.Pointer() == held.Pointer():
 		return nil
 	}
 	for i := range full.Len() {
-		all = appendSubpaths("["+strconv.Itoa(i)+"]", lostPaths(full.Index(i), held.Index(i)), all)
+		all = appendPrefixed(all, "["+strconv.Itoa(i)+"]", lostPaths(full.Index(i), held.Index(i)))
 	}
 	return all
 }
 
-// appendSubpaths appends each path in lost to all, with the prefix part.
-func appendSubpaths(part string, lost, all []string) []string {
-	for _, path := range lost {
-		all = append(all, part+path)
+// appendPrefixed appends each of the paths to all, with prefix before it.
+func appendPrefixed(all []string, prefix string, paths []string) []string {
+	for _, path := range paths {
+		all = append(all, prefix+path)
 	}
 	return all
 }
 
-// hasContent reports whether v contains any data other than null and empty values. v must come from resolve.
+// hasContent reports whether v contains any data other than null and empty maps and lists. The caller must already have
+// followed pointers and interfaces with resolve.
 func hasContent(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Slice:
-		return v.Len() > 0 || isBytes(v)
+		return v.Len() > 0 || isBytes(v) // an empty []byte is written as a string, which counts as data
 	case reflect.Map:
 		for it := v.MapRange(); it.Next(); {
 			if hasContent(resolve(it.Value())) {
@@ -149,7 +154,7 @@ func resolve(v reflect.Value) reflect.Value {
 	return v
 }
 
-// omits reports whether encoding/json leaves the member of v out.
+// omits reports whether encoding/json leaves the field m of the struct v out, because it is empty and has omitempty.
 func omits(v reflect.Value, m jsonfields.Field) bool {
 	if !m.OmitEmpty {
 		return false
@@ -166,7 +171,7 @@ func omits(v reflect.Value, m jsonfields.Field) bool {
 
 func isMarshaler(t reflect.Type) bool { return t.Implements(reflect.TypeFor[json.Marshaler]()) }
 
-// isBytes reports whether a list is written as a string.
+// isBytes reports whether the slice v is a []byte, which JSON has as a base64 string rather than as a list.
 func isBytes(v reflect.Value) bool { return v.Type().Elem().Kind() == reflect.Uint8 }
 
 // asJSON returns v as JSON. It ignores the error, because the content of a state file can always be encoded.

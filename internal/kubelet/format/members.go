@@ -6,24 +6,25 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// copyMembers copies each JSON member of the struct from to the member of the same name in the struct into. It
-// skips empty maps, which the file may not have set. If the two members have incompatible types, it calls differs
-// instead.
-func copyMembers(into, from reflect.Value, differs func(name string, said reflect.Value)) {
-	for _, m := range jsonfields.ByName(from.Type()) {
-		to := jsonfields.Find(into.Type(), m.Name)
-		if to == nil {
+// copyMembers copies each JSON member of the struct from to the member of the same name in the struct into. For a member
+// whose two types are incompatible, it calls onMismatch with the name and the source value instead.
+func copyMembers(into, from reflect.Value, onMismatch func(name string, source reflect.Value)) {
+	for _, sourceField := range jsonfields.ByName(from.Type()) {
+		targetField := jsonfields.Find(into.Type(), sourceField.Name)
+		if targetField == nil {
 			continue
 		}
-		said, target := from.FieldByIndex(m.Index), into.FieldByIndex(to.Index)
+		source, target := from.FieldByIndex(sourceField.Index), into.FieldByIndex(targetField.Index)
+		if source.Kind() == reflect.Map && source.Len() == 0 && !source.IsNil() {
+			continue // an empty map may come from the document's constructor rather than from the file
+		}
 		switch {
-		case said.Kind() == reflect.Map && said.Len() == 0 && !said.IsNil():
-		case m.Type == to.Type:
-			target.Set(said)
-		case said.CanUint() && target.CanUint() && !target.OverflowUint(said.Uint()):
-			target.SetUint(said.Uint())
+		case sourceField.Type == targetField.Type:
+			target.Set(source)
+		case source.CanUint() && target.CanUint() && !target.OverflowUint(source.Uint()): // such as a checksum
+			target.SetUint(source.Uint())
 		default:
-			differs(m.Name, said)
+			onMismatch(sourceField.Name, source)
 		}
 	}
 }
@@ -35,23 +36,24 @@ func firstEntriesOnly(v reflect.Value) reflect.Value {
 	case v.Kind() == reflect.Slice && v.Len() > 0 && !isBytes(v):
 		return v.Slice(0, 1)
 	case v.Kind() == reflect.Map && v.Len() > 0 && v.Type().Key().Kind() == reflect.String:
-		var first reflect.Value
+		var lowestKey reflect.Value
 		for it := v.MapRange(); it.Next(); {
-			if key := it.Key(); (!first.IsValid() || key.String() < first.String()) && hasContent(it.Value()) {
-				first = key
+			isLower := !lowestKey.IsValid() || it.Key().String() < lowestKey.String()
+			if isLower && hasContent(it.Value()) {
+				lowestKey = it.Key()
 			}
 		}
-		one := reflect.MakeMap(v.Type())
-		if first.IsValid() {
-			one.SetMapIndex(first, v.MapIndex(first))
+		sample := reflect.MakeMap(v.Type())
+		if lowestKey.IsValid() {
+			sample.SetMapIndex(lowestKey, v.MapIndex(lowestKey))
 		}
-		return one
+		return sample
 	case v.Kind() == reflect.Struct && !isMarshaler(v.Type()):
-		c := reflect.New(v.Type()).Elem()
+		sample := reflect.New(v.Type()).Elem()
 		for _, m := range jsonfields.ByName(v.Type()) {
-			c.FieldByIndex(m.Index).Set(firstEntriesOnly(v.FieldByIndex(m.Index)))
+			sample.FieldByIndex(m.Index).Set(firstEntriesOnly(v.FieldByIndex(m.Index)))
 		}
-		return c
+		return sample
 	}
 	return v
 }

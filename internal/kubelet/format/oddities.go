@@ -17,19 +17,20 @@ import (
 // walker reads valid JSON alongside the Go type that it decodes into. It reports what encoding/json accepts
 // silently: unknown fields, wrong case, duplicate keys and invalid UTF-8.
 type walker struct {
-	in          *jsontext.Decoder
-	err         error                 // ends the walk
-	transparent map[reflect.Type]bool // types whose methods do what their tags say
-	found       []finding.Finding
-	total       int      // findings, also those past the limit
-	unknown     int      // members that no field takes
-	newFields   []string // the paths of the first of them
-	misspelled  bool     // one of them is a known field with a damaged name
+	in           *jsontext.Decoder
+	err          error                 // ends the walk
+	transparent  map[reflect.Type]bool // types whose methods do what their tags say
+	found        []finding.Finding
+	total        int      // findings, also those past the limit
+	unknownCount int      // members that no field takes
+	newFields    []string // the paths of the first of them
+	misspelled   bool     // one of them is a known field with a damaged name
 }
 
 // maxOddities bounds the findings of one file.
 const maxOddities = 20
 
+// report counts a finding, and keeps it unless there are already maxOddities.
 func (w *walker) report(f finding.Finding) {
 	w.total++
 	if len(w.found) < maxOddities {
@@ -83,11 +84,10 @@ func (w *walker) members(t reflect.Type, path string) {
 		case reflect.Map:
 			elem = t.Elem()
 		case reflect.Struct:
-			switch m := jsonfields.Find(t, key); {
-			case m == nil:
+			if m := jsonfields.Find(t, key); m == nil {
 				unknown = append(unknown, key)
 				w.report(finding.UnknownField.At(at, key))
-			default:
+			} else {
 				if m.Name != key {
 					w.report(finding.KeyCase.At(at, m.Name, key))
 				}
@@ -103,12 +103,15 @@ func (w *walker) members(t reflect.Type, path string) {
 	w.noteUnknown(t, path, unknown, seen)
 }
 
-// noteUnknown records keys, the members of the JSON object at path for which the struct t has no field. present has the
-// names that the object does contain. If a key resembles the name of an absent field, it is more likely damaged than
-// new, and w.misspelled is set.
+// noteUnknown records keys, the unknown members of the JSON object at path, which decodes into the struct t. present is
+// the set of the object's member names. noteUnknown sets w.misspelled if a key looks like a damaged name of an absent
+// field.
 func (w *walker) noteUnknown(t reflect.Type, path string, keys []string, present map[string]bool) {
-	w.unknown += len(keys)
-	for _, key := range keys[:min(len(keys), maxOddities-len(w.newFields))] {
+	w.unknownCount += len(keys)
+	for _, key := range keys {
+		if len(w.newFields) >= maxOddities {
+			return
+		}
 		w.newFields = append(w.newFields, Join(path, key))
 		for _, m := range jsonfields.ByName(t) {
 			if !present[m.Name] && isMisspelling(key, m.Name) {
@@ -162,15 +165,15 @@ func (f *File[S]) oddities(r *reading[S]) (all []*walker) {
 	return all
 }
 
-// countUnknown counts the members that no field of r's document takes.
+// countUnknown returns how many JSON members of the file are unknown to the version of the reading r.
 func (f *File[S]) countUnknown(r *reading[S]) (n int) {
 	for _, w := range f.oddities(r) {
-		n += w.unknown
+		n += w.unknownCount
 	}
 	return n
 }
 
-// Join returns the path of a member.
+// Join returns the dotted path of the member key in the object at path. An empty path is the top of the file.
 func Join(path, key string) string {
 	if path == "" {
 		return key

@@ -12,22 +12,22 @@ import (
 
 // reading is the file as one version reads it.
 type reading[S any] struct {
-	file    *File[S]
-	version *Version[S]
-	stored  uint64            // the checksum that decides
-	sums    map[string]uint64 // the computed checksum, by Go type name
-	legacy  *legacySum        // the checksum of the legacy half; nil until it is needed
-	spelled bool              // the file, or its legacy half, is exact for this version
+	file            *File[S]
+	version         *Version[S]
+	stored          uint64            // the checksum that decides
+	sums            map[string]uint64 // the computed checksum, by Go type name
+	legacy          *legacySum        // the checksum of the legacy half; nil until it is needed
+	isExactSpelling bool              // the file, or its legacy half, is exact for this version
 
 	document Document[S] // nil until somebody needs it; half-filled if err is set
 	err      error
-	// blank is set if the file has no checksum, so that the kubelet keeps the default checksum of an empty
+	// lacksChecksum is set if the file has no checksum, so that the kubelet keeps the default checksum of an empty
 	// document.
-	blank bool
+	lacksChecksum bool
 
 	content   *S
 	canonical *S // content as a kubelet writes it
-	badInner  error
+	innerErr  error
 }
 
 // legacySum is the checksum of the older half of a file.
@@ -36,99 +36,112 @@ type legacySum struct {
 	at, end          int // where it stands in an exact file
 }
 
-// decode decodes the file as r's version into r.document, unless that has been done. It sets r.err, and sets r.blank if
-// the file has no checksum of its own. It uses encoding/json only if no faster way applies. The faster ways need a file
-// that is byte for byte what a kubelet writes in some version, which f.exact then holds.
+// decode decodes the file as r's version into r.document, unless that has been done. It stores a failure in r.err, with
+// the prefix that a kubelet adds. It also sets r.lacksChecksum.
 func (r *reading[S]) decode() {
 	if r.document != nil {
 		return
 	}
-	f, v := r.file, r.version
-	r.document = v.New()
-	switch {
-	case f.exact == r:
-		r.err = fastsum.Decode(string(f.blob), r.document)
-	case f.exact != nil && r.copyFromExact(f.exact): // the call has filled the document
-	case r.spelled:
-		r.err = fastsum.Decode(string(f.older), r.document)
-	default:
-		r.err = oldjson.Unmarshal(f.blob, r.document)
-	}
-	if r.err == nil && v.Prefilled && f.exact == nil {
-		// New has stored a checksum. Decode into a document without it, to see whether the file has its own.
+	v := r.version
+	r.fillDocument()
+	if r.err == nil && v.Prefilled && r.file.exact == nil {
+		// v.New has stored a default checksum. Decode into a zero document, to see whether the file has its own.
 		bare := reflect.New(v.typ).Interface().(Document[S])
-		r.blank = oldjson.Unmarshal(f.blob, bare) == nil && v.storedChecksum(bare) == 0
+		r.lacksChecksum = oldjson.Unmarshal(r.file.blob, bare) == nil && v.storedChecksum(bare) == 0
 	}
-	r.err = withWords(v.outerWords, r.err)
+	r.err = withPrefix(v.fileErrorPrefix, r.err)
 	if halves, ok := r.document.(Halves[S]); ok && r.err == nil {
-		r.err = withWords(v.innerWords, r.decodeInner(halves))
+		r.err = withPrefix(v.innerErrorPrefix, r.decodeDataHalf(halves))
 	}
 }
 
-// decodeInner decodes the data half of a file with two halves. If the data half starts with the same text as the
-// legacy half, it copies those members and decodes only the rest.
-func (r *reading[S]) decodeInner(doc Halves[S]) error {
+// fillDocument sets r.document and r.err by decoding the outer JSON of the file in the fastest way that applies. The
+// fast ways need a file that is byte for byte what a kubelet writes in some version. file.exact is then its reading.
+func (r *reading[S]) fillDocument() {
+	file := r.file
+	r.document = r.version.New()
+	if file.exact == r {
+		r.err = fastsum.Decode(string(file.blob), r.document)
+		return
+	}
+	if file.exact != nil && r.copyFromExact(file.exact) {
+		return
+	}
+	if r.isExactSpelling { // the file, or its copy for older kubelets, is also what a kubelet writes in r's version
+		r.err = fastsum.Decode(string(file.legacyFile), r.document)
+		return
+	}
+	r.err = oldjson.Unmarshal(file.blob, r.document)
+}
+
+// decodeDataHalf decodes the embedded JSON of a file that contains the state twice: at the top level for older kubelets,
+// and in a string for newer ones. The top level of doc must already be decoded.
+func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	text, into := doc.Inner()
-	if r.file.exact != r {
+	if spelledAsWritten := r.file.exact == r; !spelledAsWritten {
 		return oldjson.Unmarshal([]byte(*text), into)
 	}
-	rest, ok := strings.CutPrefix(*text, r.file.repeated)
-	if !ok {
+	rest, repeatsLegacyHalf := strings.CutPrefix(*text, r.file.legacyPrefix)
+	if !repeatsLegacyHalf {
 		return fastsum.Decode(*text, into)
 	}
+	// Copy the repeated members instead of decoding them again. They have the same types, so none can mismatch.
 	copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(doc.Legacy()).Elem(), nil)
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact fills r.document by copying from exact, a reading of the same file as the version in which a kubelet
-// wrote it. That avoids decoding the file again. It returns true if the caller need not decode the file.
-//
-// A member that has another Go type in r's version cannot be copied. A small sample of it is decoded instead, and the
-// error is stored in r.err. If the sample gives no error, copyFromExact returns false.
-func (r *reading[S]) copyFromExact(exact *reading[S]) bool {
+// copyFromExact avoids decoding the file again. It fills r.document by copying from exact, the reading of the version
+// in which a kubelet wrote the file. It returns true if r is now final: it has the document, or the decoding error in
+// r.err. It returns false if the caller must decode the file after all.
+func (r *reading[S]) copyFromExact(exact *reading[S]) (isFinal bool) {
 	exact.decode()
-	known := true
-	copyMembers(reflect.ValueOf(r.document).Elem(), reflect.ValueOf(exact.document).Elem(), func(name string, said reflect.Value) {
-		// All entries have one type, and an error names no entry.
-		text, err := json.Marshal(map[string]any{name: firstEntriesOnly(said).Interface()})
+	allCopied := true
+	// A member with another Go type in r's version cannot be copied, and most likely does not decode. A small sample
+	// gives the same error as the whole member, because all entries have one type and the error names no entry.
+	decodeSample := func(name string, member reflect.Value) {
+		allCopied = false
+		sample, err := json.Marshal(map[string]any{name: firstEntriesOnly(member).Interface()})
 		if err == nil && r.err == nil {
-			r.err = oldjson.Unmarshal(text, r.version.New())
+			r.err = oldjson.Unmarshal(sample, r.version.New())
 		}
-		known = r.err != nil
-	})
-	if !known {
-		r.document = r.version.New()
 	}
-	return known
+	copyMembers(reflect.ValueOf(r.document).Elem(), reflect.ValueOf(exact.document).Elem(), decodeSample)
+	if allCopied || r.err != nil {
+		return true
+	}
+	r.document = r.version.New()
+	return false
 }
 
 // decodedContent returns the file's content as r's version. If decoding the file failed halfway, it returns the part
 // that was decoded, and r.err says why. The error that it returns is only about embedded JSON.
 func (r *reading[S]) decodedContent() (*S, error) {
-	if r.content != nil || r.badInner != nil {
-		return r.content, r.badInner
+	if r.content != nil || r.innerErr != nil {
+		return r.content, r.innerErr
 	}
 	r.decode()
+	// For a file that contains the state twice, decode has already handled the embedded JSON.
 	if in, ok := r.document.(InString[S]); ok && r.version.legacy == nil {
-		r.badInner = withWords(r.version.innerWords, r.decodeWithin(in))
-		if r.badInner != nil {
-			return nil, r.badInner
+		r.innerErr = withPrefix(r.version.innerErrorPrefix, r.decodeEmbedded(in))
+		if r.innerErr != nil {
+			return nil, r.innerErr
 		}
 	}
 	r.content = r.document.Content()
 	return r.content, nil
 }
 
-// decodeWithin decodes the string that has the content. If another version has already decoded the same string into
-// members of the same types, it copies those instead.
-func (r *reading[S]) decodeWithin(doc InString[S]) error {
+// decodeEmbedded decodes the JSON that doc embeds in a string. If the file was already decoded as another version with
+// the same embedded JSON and the same member types, it copies that result instead.
+func (r *reading[S]) decodeEmbedded(doc InString[S]) error {
 	text, into := doc.Inner()
-	if r.file.exact == r {
+	if spelledAsWritten := r.file.exact == r; spelledAsWritten {
 		return fastsum.Decode(*text, into)
 	}
-	if decoded := r.exactWithin(); decoded != nil {
+	if decoded := r.reusableInner(); decoded != nil {
 		sameTypes := true
-		copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(decoded).Elem(), func(string, reflect.Value) { sameTypes = false })
+		onMismatch := func(string, reflect.Value) { sameTypes = false }
+		copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(decoded).Elem(), onMismatch)
 		if sameTypes {
 			return nil
 		}
@@ -136,23 +149,28 @@ func (r *reading[S]) decodeWithin(doc InString[S]) error {
 	return oldjson.Unmarshal([]byte(*text), into)
 }
 
-// exactWithin lets r reuse embedded JSON that is already decoded. r.file.exact is the reading of the version, if any,
-// in which the file is byte for byte what a kubelet writes. If it has the same embedded JSON as r, exactWithin returns
-// the decoded value. Otherwise, and for files that contain the state twice, it returns nil.
-func (r *reading[S]) exactWithin() any {
-	doc, ok := r.document.(InString[S])
-	exact := r.file.exact
-	if !ok || exact == nil || r.version.legacy != nil || exact.version.legacy != nil {
+// reusableInner returns the decoded embedded JSON of another reading of the file, if r has the same embedded JSON and so
+// need not decode it again. It returns nil if there is nothing to reuse.
+func (r *reading[S]) reusableInner() any {
+	doc, hasEmbeddedJSON := r.document.(InString[S])
+	exact := r.file.exact // the reading of the version in which a kubelet wrote the file, if there is one
+	if !hasEmbeddedJSON || exact == nil {
 		return nil
 	}
-	exact.decodedContent()
-	if same, ok := exact.document.(InString[S]); ok {
-		text, _ := doc.Inner()
-		if whole, into := same.Inner(); *text == *whole {
-			return into
-		}
+	if storesStateTwice := r.version.legacy != nil || exact.version.legacy != nil; storesStateTwice {
+		return nil
 	}
-	return nil
+	exact.decodedContent() // fills exact.document
+	exactDoc, hasEmbeddedJSON := exact.document.(InString[S])
+	if !hasEmbeddedJSON {
+		return nil
+	}
+	text, _ := doc.Inner()
+	exactText, decoded := exactDoc.Inner()
+	if *text != *exactText {
+		return nil
+	}
+	return decoded
 }
 
 // asWritten returns the content in the form that a kubelet writes.
@@ -203,42 +221,44 @@ func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 // sum returns the computed value of the checksum that the newest kubelet checks. name is the Go type name with which
 // the hashed text starts. The results are cached.
 func (r *reading[S]) sum(name string) uint64 {
-	sum, known := r.sums[name]
-	if !known {
-		r.decode()
-		if r.exactWithin() != nil && r.version.Sums[0].CRC == r.file.exact.version.Sums[0].CRC {
-			return r.file.exact.sum(name) // of the same text
-		}
-		text, err := r.version.text(0, r.document, name)
-		if err != nil {
-			panic(err) // decoded JSON has no part that could not be hashed
-		}
-		sum = text.Sum
-		r.sums[name] = sum
+	if cached, ok := r.sums[name]; ok {
+		return cached
 	}
-	return sum
+	r.decode()
+	// If the version in which a kubelet wrote the file hashes the same embedded JSON in the same way, take its result.
+	if exact := r.file.exact; r.reusableInner() != nil && r.version.Sums[0].CRC == exact.version.Sums[0].CRC {
+		return exact.sum(name)
+	}
+	computed, err := r.version.computeSum(decidingSum, r.document, name)
+	if err != nil {
+		panic(err) // decoded JSON has no part that could not be hashed
+	}
+	r.sums[name] = computed.Sum
+	return computed.Sum
 }
 
-// sumOfLegacy returns the checksum of the older half.
+// sumOfLegacy returns the stored and the computed checksum of the file's copy of the state for older kubelets. r's
+// version must have such a copy. The result is cached.
 func (r *reading[S]) sumOfLegacy() *legacySum {
 	if r.legacy == nil {
 		r.decode()
-		text, _ := r.version.text(1, r.document, r.version.Sums[1].Names[0])
-		r.legacy = &legacySum{stored: text.Stored, computed: text.Sum}
+		typeName := r.version.Sums[legacyHalfSum].Names[0]
+		result, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
+		r.legacy = &legacySum{stored: result.Stored, computed: result.Sum}
 	}
 	return r.legacy
 }
 
-// goodName returns the Go type name with which the computed checksum equals the stored one, or "" if there is none.
-func (r *reading[S]) goodName() string {
+// validTypeName returns the Go type name with which the computed checksum equals the stored one, or "" if there is none.
+func (r *reading[S]) validTypeName() string {
 	name, _ := r.matchingTypeName(r.version.Sums[0].AllNames())
 	return name
 }
 
 // hasValidChecksum reports whether the checksum that the newest kubelet checks matches. It returns false if the file
-// has no checksum (r.blank) or stores 0, which some kubelets treat as no checksum.
+// has no checksum (r.lacksChecksum) or stores 0, which some kubelets treat as no checksum.
 func (r *reading[S]) hasValidChecksum() bool {
-	if r.stored == 0 || r.blank {
+	if r.stored == 0 || r.lacksChecksum {
 		return false
 	}
 	_, ok := r.matchingTypeName(r.version.Sums[0].AllNames())
@@ -248,10 +268,12 @@ func (r *reading[S]) hasValidChecksum() bool {
 // isCertain reports whether the file is certainly of r's version, whether or not its checksum matches.
 func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
-		return r.version.legacy != nil // only an exact file is not decoded yet
+		// Decoding was skipped, so the file is spelled exactly as this version is written. That is unmistakable only
+		// for a version that contains the state twice.
+		return r.version.legacy != nil
 	}
 	switch doc := r.document.(type) {
-	case Halves[S]:
+	case Halves[S]: // only such a version has the embedded copy of the state, or a checksum for it
 		text, _ := doc.Inner()
 		return *text != "" || r.stored != 0
 	case Sure:

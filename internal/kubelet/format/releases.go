@@ -6,8 +6,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// generationOf returns the generation, a range of releases with the same code, that kubelet k belongs to. It returns
-// nil if k does not use this kind of file.
+// generationOf returns the generation, a range of releases with the same code, that kubelet k belongs to. That is the
+// last one in all that has started by k's release, and whose feature gate, if any, k has on. It returns nil if k does
+// not use this kind of file.
 func generationOf[S any](all []Generation[S], k release.Kubelet) (found *Generation[S]) {
 	for i := range all {
 		if g := &all[i]; g.Since <= k.Release && (g.Gate == 0 || k.On(g.Gate)) {
@@ -33,16 +34,17 @@ func WrittenBy[S any](kind Kind[S], k release.Kubelet) *Version[S] {
 	return nil
 }
 
-// Readers returns the release ranges that try to read v, as text. unchecked are those that skip the check if the
-// stored checksum is 0.
+// Readers returns the release ranges that try to read version v, as text such as "1.18–1.36". unchecked are the ranges
+// among them that accept a stored checksum of 0 without checking it.
 func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
-	whoTries := func(onlyUnchecked bool) []string {
-		isAttempt := func(a Attempt[S]) bool { return a.Version.Name == v.Name && (a.ZeroPasses || !onlyUnchecked) }
-		tries := func(g *Generation[S]) bool { return slices.ContainsFunc(g.Attempts, isAttempt) }
-		const nameGatesOff = true // a range that needs a gate to be off gets "without GATE"
-		return describeGenerations(k.Generations(), nameGatesOff, tries)
+	reads := func(g *Generation[S]) bool {
+		return slices.ContainsFunc(g.Attempts, func(a Attempt[S]) bool { return a.Version.Name == v.Name })
 	}
-	return whoTries(false), whoTries(true)
+	readsUnchecked := func(g *Generation[S]) bool {
+		return slices.ContainsFunc(g.Attempts, func(a Attempt[S]) bool { return a.Version.Name == v.Name && a.ZeroPasses })
+	}
+	const nameGatesOff = true // a range that needs a gate to be off gets "without GATE"
+	return describeGenerations(k.Generations(), nameGatesOff, reads), describeGenerations(k.Generations(), nameGatesOff, readsUnchecked)
 }
 
 // Writers returns the release ranges that write v, as text such as "1.18–1.36".
@@ -51,10 +53,10 @@ func Writers[S any](k Kind[S], v *Version[S]) []string {
 	return describeGenerations(k.Generations(), nameGatesOff, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
-// describeGenerations returns the release ranges of the generations for which does is true, and merges adjacent
-// ranges. A range that needs a feature gate gets "with GATE". If nameGatesOff is set, a range that needs a gate to be
-// off gets "without GATE".
-func describeGenerations[S any](all []Generation[S], nameGatesOff bool, does func(*Generation[S]) bool) []string {
+// describeGenerations returns the release ranges of the generations that include accepts, and merges adjacent ranges.
+// A range that needs a feature gate gets "with GATE". If nameGatesOff is set, a range that needs a gate to be off gets
+// "without GATE".
+func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include func(*Generation[S]) bool) []string {
 	ranges := []string{}
 	var pending *release.Span // the range that the next generation may still extend
 	flush := func() {
@@ -65,18 +67,13 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, does fun
 	}
 	for i := range all {
 		g := &all[i]
-		if !does(g) {
+		if !include(g) {
 			continue
 		}
-		// The span ends before the next generation. It stays open if no known release has a later one.
-		span := release.Span{From: g.Since}
-		known := release.All()
-		if next := slices.IndexFunc(all, func(h Generation[S]) bool { return h.Since > g.Since }); next >= 0 && all[next].Since <= known[len(known)-1].Minor {
-			span.To = all[next].Since - 1
-		}
-		// The same releases with the gate set otherwise.
-		twin := slices.IndexFunc(all, func(h Generation[S]) bool { return h.Since == g.Since && h.Gate != g.Gate })
-		dependsOnGate := twin >= 0 && !does(&all[twin])
+		span := g.span(all)
+		// The twin is the generation of the same releases with the other setting of a feature gate.
+		twin := slices.IndexFunc(all, func(other Generation[S]) bool { return other.Since == g.Since && other.Gate != g.Gate })
+		dependsOnGate := twin >= 0 && !include(&all[twin])
 		switch {
 		case dependsOnGate && g.Gate != 0:
 			flush()
@@ -84,7 +81,7 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, does fun
 		case dependsOnGate && nameGatesOff:
 			flush()
 			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
-		case pending != nil && pending.Has(span.From): // its twin has covered these releases
+		case pending != nil && pending.Has(span.From): // the twin has already covered these releases
 		case pending != nil && pending.To+1 == span.From:
 			pending.To = span.To
 		default:
@@ -94,4 +91,16 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, does fun
 	}
 	flush()
 	return ranges
+}
+
+// span returns the releases of g, which end before the next of all generations starts. The span has no end if no known
+// release belongs to a later generation.
+func (g *Generation[S]) span(all []Generation[S]) release.Span {
+	known := release.All()
+	newest := known[len(known)-1].Minor
+	next := slices.IndexFunc(all, func(other Generation[S]) bool { return other.Since > g.Since })
+	if next < 0 || all[next].Since > newest {
+		return release.Span{From: g.Since}
+	}
+	return release.Span{From: g.Since, To: all[next].Since - 1}
 }

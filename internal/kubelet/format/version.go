@@ -81,6 +81,12 @@ type Sum struct {
 	Own   string // the type name of a Dumper's special dump, if there is one
 }
 
+// The positions of the checksums in Version.Sums.
+const (
+	decidingSum   = 0 // the checksum that the newest kubelet checks
+	legacyHalfSum = 1 // the checksum of the copy for older kubelets, in a file that contains the state twice
+)
+
 // Version is one on-disk version.
 type Version[S any] struct {
 	About
@@ -93,42 +99,51 @@ type Version[S any] struct {
 	// empty.
 	Prefilled bool
 
-	types  *Types
-	typ    reflect.Type  // the struct that New makes
-	tells  bool          // the document can be sure that a file is of this version
-	tagged bool          // the file names its version
-	legacy *Version[S]   // the version of the legacy half, or nil
-	older  []*Version[S] // what earlier releases know of the document in the string
-	plan   func() *fastsum.Plan
+	types           *Types
+	typ             reflect.Type  // the struct that New makes
+	selfIdentifying bool          // the document can be sure that a file is of this version
+	tagged          bool          // the file names its version
+	legacy          *Version[S]   // the version of the legacy half, or nil
+	olderVariants   []*Version[S] // what earlier releases know of the document in the string
+	plan            func() *fastsum.Plan
 
 	// The kubelet's prefixes for an error in the file, and for an error in its embedded JSON.
-	outerWords, innerWords string
+	fileErrorPrefix, innerErrorPrefix string
 }
 
-// Plain returns a version whose document is the JSON of the file.
-func Plain[S any](a About, t *Types, s Sum, fresh func() Document[S]) *Version[S] {
-	v := &Version[S]{About: a, New: fresh, Sums: []Sum{s}, types: t}
+// Plain returns a version whose state is stored directly in the file's JSON, with one checksum. newDocument makes the
+// empty struct that the file is decoded into.
+func Plain[S any](about About, types *Types, sum Sum, newDocument func() Document[S]) *Version[S] {
+	v := &Version[S]{About: about, New: newDocument, Sums: []Sum{sum}, types: types}
 	return v.initialized()
 }
 
 // Within returns a version whose content is JSON embedded in a string. The kubelet decodes that string after it
 // has checked the checksum, and words is the prefix of its error. older lists the variants of this version in
 // earlier releases, which know fewer members.
-func Within[S any](a About, t *Types, s Sum, words string, fresh func() InString[S], older ...*Version[S]) *Version[S] {
-	v := &Version[S]{About: a, Sums: []Sum{s}, types: t, innerWords: words, older: older}
-	v.New = func() Document[S] { return fresh() }
+func Within[S any](about About, types *Types, sum Sum, words string, newDocument func() InString[S], older ...*Version[S]) *Version[S] {
+	v := &Version[S]{About: about, Sums: []Sum{sum}, types: types, innerErrorPrefix: words, olderVariants: older}
+	v.New = func() Document[S] { return newDocument() }
 	return v.initialized()
 }
 
-// InHalves returns a version with two halves, of which the legacy half has the version legacy. manager is the
-// owner's name in the kubelet's errors, such as "cpu manager".
-func InHalves[S any](a About, legacy *Version[S], manager string, fresh func() Halves[S]) *Version[S] {
-	old := legacy.Sums[0]
-	old.Names, old.Own = old.Names[:1], ""
-	failed := "failed to deserialize " + manager + " checkpoint"
-	v := &Version[S]{About: a, types: legacy.types, legacy: legacy, outerWords: failed + ": ", innerWords: failed + " data: ",
-		Sums: []Sum{{Field: "dataChecksum", Member: "data"}, old}}
-	v.New = func() Document[S] { return fresh() }
+// InHalves returns a version that stores the state twice: as the members of the version legacy, for older kubelets, and
+// as JSON in the string "data", for newer ones. Each copy has its own checksum. manager is the owner's name in the
+// kubelet's errors, such as "cpu manager".
+func InHalves[S any](about About, legacy *Version[S], manager string, newDocument func() Halves[S]) *Version[S] {
+	// The checksum of the older copy is always computed with the type name that is used for writing.
+	olderSum := legacy.Sums[decidingSum]
+	olderSum.Names, olderSum.Own = olderSum.Names[:1], ""
+	failure := "failed to deserialize " + manager + " checkpoint"
+	v := &Version[S]{
+		About:            about,
+		New:              func() Document[S] { return newDocument() },
+		Sums:             []Sum{{Field: "dataChecksum", Member: "data"}, olderSum},
+		types:            legacy.types,
+		legacy:           legacy,
+		fileErrorPrefix:  failure + ": ",
+		innerErrorPrefix: failure + " data: ",
+	}
 	return v.initialized()
 }
 
@@ -137,49 +152,58 @@ func (v *Version[S]) initialized() *Version[S] {
 	empty := v.New()
 	v.typ = reflect.TypeOf(empty).Elem()
 	v.Prefilled = v.storedChecksum(empty) != 0
-	_, sure := empty.(Sure)
 	_, v.tagged = empty.(Tagged)
-	v.tells = sure || v.legacy != nil
+	_, recognisesItself := empty.(Sure)
+	storesStateTwice := v.legacy != nil
+	v.selfIdentifying = recognisesItself || storesStateTwice
 	v.plan = sync.OnceValue(v.compile)
 	return v
 }
 
-// compile builds the plan with which package fastsum scans exact files of this version.
+// compile builds the plan with which package fastsum computes the checksums of a file of this version, without decoding
+// the file.
 func (v *Version[S]) compile() *fastsum.Plan {
-	described, doc := *v.types, v.New()
-	described.Fresh = doc
-	_, described.Inner = v.Types()
-	for i, s := range v.Sums {
-		sum := fastsum.Sum{Field: s.Field, Member: s.Member, Of: v.typ}
-		typePrefix := "*" // a whole document is dumped through a pointer
-		switch member := jsonfields.Find(v.typ, s.Member); {
-		case s.CRC:
-			sum.Algorithm = fastsum.CRC
-		case i > 0: // the checksum of the legacy half
-			sum.Of = v.legacy.typ
-		case s.Member == "": // it covers the whole document
-		case member.Type.Kind() == reflect.String:
-			sum.Algorithm = fastsum.Text
-		default: // it covers a struct, which is dumped as a value
-			sum.Of, typePrefix = member.Type, ""
-		}
-		for _, name := range s.Names {
-			sum.Heads = append(sum.Heads, typePrefix+name)
-		}
-		described.Sums = append(described.Sums, sum)
+	description := *v.types
+	description.Fresh = v.New()
+	_, description.Inner = v.Types()
+	for i := range v.Sums {
+		description.Sums = append(description.Sums, v.describeSum(i))
 	}
-	plan, err := fastsum.Compile(described)
+	plan, err := fastsum.Compile(description)
 	if err != nil {
 		panic(v.Name + ": " + err.Error()) // a mistake in the description, which any test finds
 	}
 	return plan
 }
 
+// describeSum tells package fastsum how the i-th checksum of v is computed: with which algorithm, over which Go type,
+// and with which type names at the start of the hashed text.
+func (v *Version[S]) describeSum(i int) fastsum.Sum {
+	s := v.Sums[i]
+	sum := fastsum.Sum{Field: s.Field, Member: s.Member, Of: v.typ}
+	typePrefix := "*" // the kubelet prints a whole document through a pointer
+	switch member := jsonfields.Find(v.typ, s.Member); {
+	case s.CRC:
+		sum.Algorithm = fastsum.CRC
+	case i == legacyHalfSum:
+		sum.Of = v.legacy.typ
+	case s.Member == "": // the checksum covers the whole document
+	case member.Type.Kind() == reflect.String:
+		sum.Algorithm = fastsum.Text
+	default: // the checksum covers a struct, which is printed as a value
+		sum.Of, typePrefix = member.Type, ""
+	}
+	for _, name := range s.Names {
+		sum.Heads = append(sum.Heads, typePrefix+name)
+	}
+	return sum
+}
+
 // Scan reports whether blob is spelled exactly as a kubelet writes version v. If so, s.Sums has its stored and computed
 // checksums. This is much faster than decoding.
 func (v *Version[S]) Scan(s *fastsum.Scanner, blob []byte) bool { return s.Run(v.plan(), blob) }
 
-// field returns the field of a document for a member of its JSON.
+// field returns the struct field of doc that has the given JSON name.
 func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 	return reflect.ValueOf(doc).Elem().FieldByIndex(jsonfields.Find(v.typ, name).Index)
 }
@@ -211,14 +235,14 @@ type Text struct {
 	Sum, Stored           uint64
 }
 
-// text computes the i-th checksum of doc with the given Go type name, and returns it with the text that it covers.
-func (v *Version[S]) text(i int, doc Document[S], name string) (t Text, err error) {
+// computeSum computes the i-th checksum of doc with the given Go type name, and returns it with the text that it covers.
+func (v *Version[S]) computeSum(i int, doc Document[S], name string) (t Text, err error) {
 	s := &v.Sums[i]
 	t = Text{Field: s.Field, TypeName: name, Stored: v.field(doc, s.Field).Uint()}
 	switch covers := v.Covers(i, doc); {
 	case s.CRC:
 		t.Text = covers.(string)
-	case name != "" && name == s.Own:
+	case name != "" && name == s.Own: // with this type name, kubelets hash a text that only the document can build
 		t.Text, err = doc.(Dumper).OwnDump()
 	default:
 		t.Text, err = checksum.Dump(covers, v.dumpNames(covers, name))
@@ -227,7 +251,8 @@ func (v *Version[S]) text(i int, doc Document[S], name string) (t Text, err erro
 	return t, err
 }
 
-// dumpNames returns the printed type names for a dump of covers, with name as the name of its own type.
+// dumpNames returns the names with which the kubelet prints our Go types when it hashes the value covers. The type of
+// covers itself gets the given name.
 func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 	t := reflect.TypeOf(covers)
 	if t.Kind() == reflect.Pointer {
@@ -239,7 +264,7 @@ func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 // seal computes the checksums of doc and stores them in it.
 func (v *Version[S]) seal(doc Document[S]) error {
 	for i := range v.Sums {
-		t, err := v.text(i, doc, v.Sums[i].AllNames()[0])
+		t, err := v.computeSum(i, doc, v.Sums[i].AllNames()[0])
 		if err != nil {
 			return err
 		}
@@ -248,7 +273,7 @@ func (v *Version[S]) seal(doc Document[S]) error {
 	return nil
 }
 
-// Algorithm names how the checksum is taken.
+// Algorithm returns the name of the checksum's algorithm, as ckpt prints it.
 func (s *Sum) Algorithm() string {
 	if s.CRC {
 		return "crc32-ieee"

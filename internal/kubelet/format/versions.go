@@ -21,17 +21,17 @@ type Layout struct {
 // Layouts returns the file as each version of its kind. likely has the identified version and those that fit
 // equally well. others has the rest.
 func (f *File[S]) Layouts() (likely, others []Layout) {
-	var is *reading[S]
+	var identified *reading[S]
 	if f.damage() == nil {
-		is = f.identify().is
+		identified = f.identify().identified
 	}
-	if is != nil {
-		likely = append(likely, is.version.layout(f.Covered(is.version)))
+	if identified != nil {
+		likely = append(likely, identified.version.layout(f.Covered(identified.version)))
 	}
 	for _, v := range f.kind.Versions() {
 		switch {
-		case is != nil && f.asVersion(v) == is:
-		case is != nil && f.fitsAsWell(v, is):
+		case identified != nil && f.asVersion(v) == identified: // already listed above
+		case identified != nil && f.fitsAsWell(v, identified):
 			likely = append(likely, v.layout(f.Covered(v)))
 		default:
 			others = append(others, v.layout(nil))
@@ -40,12 +40,14 @@ func (f *File[S]) Layouts() (likely, others []Layout) {
 	return likely, others
 }
 
-// fitsAsWell reports whether version v fits the file as well as is, the reading of the version that was identified. The
-// file must decode as v with equally many unknown fields, and some release must write v. Neither version may be one
-// that recognises its own files for certain (tells).
-func (f *File[S]) fitsAsWell(v *Version[S], is *reading[S]) bool {
+// fitsAsWell reports whether the file may equally be of version v as of the identified version. That is so if a kubelet
+// writes v, and the file decodes as v with equally many unknown fields.
+func (f *File[S]) fitsAsWell(v *Version[S], identified *reading[S]) bool {
 	r := f.asVersion(v)
-	return r.err == nil && f.hasWriter(v) && !is.version.tells && !v.tells && f.countUnknown(r) == f.countUnknown(is)
+	if identified.version.selfIdentifying || v.selfIdentifying {
+		return false // a file of such a version cannot be mistaken for another
+	}
+	return r.err == nil && f.hasWriter(v) && f.countUnknown(r) == f.countUnknown(identified)
 }
 
 // layout describes the structure of v: its Go types, the members that store checksums, and the member with embedded
@@ -67,18 +69,18 @@ func (f *File[S]) AllGood() bool {
 	if !f.Good() {
 		return false
 	}
-	is := f.identify().is
-	if len(is.version.Sums) < 2 {
+	identified := f.identify().identified
+	if len(identified.version.Sums) < 2 {
 		return true
 	}
-	old := is.sumOfLegacy()
-	return old.stored == old.computed
+	legacy := identified.sumOfLegacy()
+	return legacy.stored == legacy.computed
 }
 
 // Types returns the Go type of the document, and the types of its embedded JSON, the newest first.
 func (v *Version[S]) Types() (document reflect.Type, within []reflect.Type) {
-	for _, like := range append([]*Version[S]{v}, v.older...) {
-		if in, ok := like.New().(InString[S]); ok {
+	for _, variant := range append([]*Version[S]{v}, v.olderVariants...) {
+		if in, ok := variant.New().(InString[S]); ok {
 			_, into := in.Inner()
 			within = append(within, reflect.TypeOf(into).Elem())
 		}
@@ -100,18 +102,19 @@ type Covered struct {
 func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	r := f.asVersion(v)
 	r.decode()
-	if _, ok := r.document.(InString[S]); r.err != nil && !ok {
+	// A checksum over a string can be computed even if the JSON in that string does not decode.
+	if _, hasEmbeddedJSON := r.document.(InString[S]); r.err != nil && !hasEmbeddedJSON {
 		return nil
 	}
 	for i := range v.Sums {
 		s, covers := &v.Sums[i], v.Covers(i, r.document)
-		text, _ := v.text(i, r.document, s.AllNames()[0])
+		text, _ := v.computeSum(i, r.document, s.AllNames()[0])
 		c := Covered{
 			Stored: text.Stored, Computed: text.Sum, CRC: s.CRC,
 			Covers: covers, Names: v.dumpNames(covers, text.TypeName), Member: s.Member,
 		}
-		if i == 0 && c.Stored == v.storedChecksum(v.New()) {
-			c.Stored = 0 // the file has none
+		if i == decidingSum && c.Stored == v.storedChecksum(v.New()) {
+			c.Stored = 0 // this is only the default of an empty document, so the file has no checksum
 		}
 		all = append(all, c)
 	}
@@ -131,7 +134,7 @@ func (f *File[S]) As(v *Version[S]) (*S, error) {
 // version.
 func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	if v == nil {
-		r := f.identify().is
+		r := f.identify().identified
 		if r == nil {
 			return nil, nil, fmt.Errorf("no %s format fits the file", f.kind.Name())
 		}
@@ -145,7 +148,7 @@ func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	var all []Text
 	for i := range v.Sums {
 		for _, name := range v.Sums[i].AllNames() {
-			text, err := v.text(i, r.document, name)
+			text, err := v.computeSum(i, r.document, name)
 			if err != nil {
 				return v, nil, err
 			}

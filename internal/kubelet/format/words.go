@@ -37,59 +37,71 @@ type InnerError struct{ Text string }
 
 func (e *InnerError) Error() string { return e.Text }
 
-// staged is an error with the prefix that a kubelet adds to it.
-type staged struct {
-	words string
-	err   error
+// prefixedError is an error with the prefix that a kubelet adds to it.
+type prefixedError struct {
+	prefix string
+	err    error
 }
 
-// withWords adds the prefix words to err. It returns nil if err is nil.
-func withWords(words string, err error) error {
+// withPrefix wraps err in an error whose text starts with prefix. It returns nil if err is nil.
+func withPrefix(prefix string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &staged{words, err}
+	return &prefixedError{prefix, err}
 }
 
-func (e *staged) Error() string { return e.words + e.err.Error() }
-func (e *staged) Unwrap() error { return e.err }
+func (e *prefixedError) Error() string { return e.prefix + e.err.Error() }
+func (e *prefixedError) Unwrap() error { return e.err }
 
-// kubeletErrorText returns the text of a JSON error as a kubelet prints it, whose Go types
-// have other names than ours.
+// kubeletErrorText returns the text of a JSON error as a kubelet prints it. A type error mentions Go types, so our type
+// names are replaced by the kubelet's, which are in names.
 func kubeletErrorText(err error, names checksum.Names) string {
-	if s, ok := err.(*staged); ok {
-		return s.words + kubeletErrorText(s.err, names)
+	if prefixed, ok := err.(*prefixedError); ok {
+		return prefixed.prefix + kubeletErrorText(prefixed.err, names)
 	}
-	short := func(part string) string { // a type without its package
-		for t, printed := range names {
-			if t.Name() == part {
-				return printed[strings.LastIndexByte(printed, '.')+1:]
-			}
-		}
-		return part
+	if typeErr, ok := errors.AsType[newTypeError](err); ok && typeErr.Type != nil {
+		return newTypeErrorText(typeErr, names)
 	}
-	// An error of the Go 1.27 decoder words itself. Only the type names in it are replaced.
-	if te, ok := errors.AsType[newTypeError](err); ok && te.Type != nil {
-		printed := *te.UnmarshalTypeError
-		printed.Struct = short(te.Struct)
-		reason := ""
-		if te.Err != nil {
-			reason, printed.Err = ": "+te.Err.Error(), nil
-		}
-		return strings.TrimSuffix(printed.Error(), te.Type.String()) + names.TypeString(te.Type) + reason
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && typeErr.Type != nil {
+		return oldTypeErrorText(typeErr, names)
 	}
-	// An error of the older decoder is put together here, in that decoder's words.
-	te, ok := errors.AsType[*json.UnmarshalTypeError](err)
-	if !ok || te.Type == nil {
-		return err.Error()
+	return err.Error()
+}
+
+// newTypeErrorText returns the message of a type error of Go 1.27's JSON decoder, with the kubelet's type names.
+func newTypeErrorText(err newTypeError, names checksum.Names) string {
+	renamed := *err.UnmarshalTypeError
+	renamed.Struct = kubeletTypeName(err.Struct, names)
+	// Without its cause, the message ends with the name of the expected type, which can then be replaced.
+	cause := ""
+	if err.Err != nil {
+		cause, renamed.Err = ": "+err.Err.Error(), nil
 	}
-	text := "json: cannot unmarshal " + te.Value + " into Go "
-	if te.Struct == "" && te.Field == "" {
-		return text + "value of type " + names.TypeString(te.Type)
+	return strings.TrimSuffix(renamed.Error(), err.Type.String()) + names.TypeString(err.Type) + cause
+}
+
+// oldTypeErrorText returns the message that encoding/json had for a type error before Go 1.27, with the kubelet's type
+// names.
+func oldTypeErrorText(err *json.UnmarshalTypeError, names checksum.Names) string {
+	text := "json: cannot unmarshal " + err.Value + " into Go "
+	if err.Struct == "" && err.Field == "" {
+		return text + "value of type " + names.TypeString(err.Type)
 	}
-	path := append([]string{te.Struct}, strings.Split(te.Field, ".")...)
+	path := append([]string{err.Struct}, strings.Split(err.Field, ".")...)
 	for i, part := range path {
-		path[i] = short(part)
+		path[i] = kubeletTypeName(part, names) // an embedded struct appears in the path under its type name
 	}
-	return text + "struct field " + strings.Join(path, ".") + " of type " + names.TypeString(te.Type)
+	return text + "struct field " + strings.Join(path, ".") + " of type " + names.TypeString(err.Type)
+}
+
+// kubeletTypeName returns the kubelet's name for our Go type ourName, without its package. If names has no such type, it
+// returns ourName.
+func kubeletTypeName(ourName string, names checksum.Names) string {
+	for t, qualified := range names {
+		if t.Name() == ourName {
+			return qualified[strings.LastIndexByte(qualified, '.')+1:]
+		}
+	}
+	return ourName
 }

@@ -18,6 +18,15 @@ const (
 	Fixed32
 )
 
+// The field numbers within an entry of a map.
+const (
+	KeyNumber   = 1
+	ValueNumber = 2
+)
+
+// SplitTag returns the two parts of the tag with which a protobuf field begins.
+func SplitTag(tag uint64) (number uint64, wire int) { return tag >> 3, int(tag & 7) }
+
 var (
 	errNegative = errors.New("proto: negative length found during unmarshaling")
 	errOverflow = errors.New("proto: integer overflow")
@@ -34,7 +43,7 @@ type Reader struct {
 	Data []byte
 	At   int
 
-	field int // where the last tag begins
+	fieldStart int // where the last tag begins
 }
 
 // EachField reads the fields of a protobuf message, and calls read with the field number and wire type of each. read
@@ -42,13 +51,15 @@ type Reader struct {
 func (r *Reader) EachField(message string, read func(number int32, wire int) error) error {
 	for r.At < len(r.Data) {
 		tag, err := r.tag()
-		number, wire := int32(tag>>3), int(tag&7) // the upper half of tag is lost
+		fullNumber, wire := SplitTag(tag)
+		number := int32(fullNumber) // gogo/protobuf drops the upper bits too
 		switch {
 		case err != nil:
 			return err
 		case wire == EndGroup:
 			return fmt.Errorf("proto: %s: wiretype end group for non-group", message)
 		case number <= 0:
+			// gogo/protobuf prints the whole tag in place of the wire type.
 			return fmt.Errorf("proto: %s: illegal tag %d (wire type %d)", message, number, tag)
 		}
 		if err := read(number, wire); err != nil {
@@ -71,8 +82,9 @@ func (r *Reader) Entry(read func(number int32, value []byte) error) error {
 		if err != nil {
 			return err
 		}
-		number := int32(tag >> 3)
-		if number != 1 && number != 2 {
+		fullNumber, _ := SplitTag(tag)
+		number := int32(fullNumber)
+		if number != KeyNumber && number != ValueNumber {
 			if err := r.skipWithin(end); err != nil {
 				return err
 			}
@@ -90,9 +102,9 @@ func (r *Reader) Entry(read func(number int32, value []byte) error) error {
 	return nil
 }
 
-// tag reads the tag of a protobuf field, and remembers in r.field where the field starts.
+// tag reads the tag of a protobuf field, and remembers in r.fieldStart where the field starts.
 func (r *Reader) tag() (uint64, error) {
-	r.field = r.At
+	r.fieldStart = r.At
 	return r.Varint()
 }
 
@@ -119,7 +131,7 @@ func (r *Reader) End() (int, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case int64(n) < 0 || end < 0:
+	case int64(n) < 0 || end < 0: // the length or the offset overflows
 		return 0, errNegative
 	case end > int64(len(r.Data)):
 		return 0, io.ErrUnexpectedEOF
@@ -127,7 +139,7 @@ func (r *Reader) End() (int, error) {
 	return int(end), nil
 }
 
-// Bytes reads a value that has a length. The result is a slice of r.Data.
+// Bytes reads a length-prefixed protobuf value, such as a string or a nested message. The result is a slice of r.Data.
 func (r *Reader) Bytes() ([]byte, error) {
 	end, err := r.End()
 	if err != nil {
@@ -143,12 +155,12 @@ func (r *Reader) Skip() error { return r.skipWithin(len(r.Data)) }
 
 // skipWithin moves past the protobuf field whose tag was read last. It fails if the field ends after the offset limit.
 func (r *Reader) skipWithin(limit int) error {
-	size, err := fieldSize(r.Data[r.field:])
-	end := int64(r.field) + size
+	size, err := fieldSize(r.Data[r.fieldStart:])
+	end := int64(r.fieldStart) + size
 	switch {
 	case err != nil:
 		return err
-	case end < 0:
+	case end < 0: // the offset overflows
 		return errNegative
 	case end > int64(limit):
 		return io.ErrUnexpectedEOF
@@ -168,7 +180,7 @@ func fieldSize(data []byte) (size int64, err error) {
 			return 0, err
 		}
 		var length uint64
-		switch wire := tag & 7; wire {
+		switch _, wire := SplitTag(tag); wire {
 		case Varint:
 			_, err = r.Varint()
 		case Fixed64:

@@ -57,7 +57,7 @@ func Parse(text []byte, t reflect.Type) *Tree {
 	return p.Tree
 }
 
-// Complete reports whether the text is one whole value.
+// Complete reports whether the text is exactly one JSON value that was read to its end.
 func (t *Tree) Complete() bool { return len(t.Nodes) > 0 && t.Nodes[0].Whole && t.End == len(t.Text) }
 
 // Top returns the root node. If the text has no value, it returns an empty node.
@@ -79,7 +79,7 @@ func (n *Node) Part(name string) *Node {
 	return nil
 }
 
-// Add makes m the last part of n.
+// Add appends m to the children of n, and sets m's parent and index.
 func (n *Node) Add(m *Node) {
 	m.Up, m.Index = n, len(n.Parts)
 	n.Parts = append(n.Parts, m)
@@ -116,11 +116,14 @@ func (t *Tree) find(n *Node) (all []*Node) {
 		return []*Node{t.Top()}
 	}
 	for _, up := range t.find(n.Up) {
-		if n.Element && n.Index < len(up.Parts) && up.Parts[n.Index].Element {
-			all = append(all, up.Parts[n.Index])
+		if n.Element { // an element of a list is found by its index, and a member of an object by its name
+			if n.Index < len(up.Parts) && up.Parts[n.Index].Element {
+				all = append(all, up.Parts[n.Index])
+			}
+			continue
 		}
 		for _, p := range up.Parts {
-			if !n.Element && !p.Element && p.Name == n.Name {
+			if !p.Element && p.Name == n.Name {
 				all = append(all, p)
 			}
 		}
@@ -153,12 +156,13 @@ func (p *parser) accept(c byte) bool {
 // reached, n is not added to the tree.
 func (p *parser) value(n *Node, depth int) bool {
 	p.skipSpace()
-	if p.End >= len(p.Text) || strings.IndexByte(",]}:", p.Text[p.End]) >= 0 || depth > maxDepth || len(p.Nodes) > maxNodes {
+	startsValue := p.End < len(p.Text) && strings.IndexByte(",]}:", p.Text[p.End]) < 0
+	if !startsValue || depth > maxDepth || len(p.Nodes) > maxNodes {
 		return false
 	}
 	p.Nodes = append(p.Nodes, n)
 	n.From = p.End
-	if n.Up == nil || n.Element {
+	if hasName := n.Up != nil && !n.Element; !hasName {
 		n.Start, n.NameEnd = n.From, n.From
 	}
 	for n.Type != nil && n.Type.Kind() == reflect.Pointer {
@@ -173,11 +177,7 @@ func (p *parser) value(n *Node, depth int) bool {
 	case '"':
 		n.Whole = p.skipString()
 	default:
-		for p.End < len(p.Text) && strings.IndexByte(" \t\r\n,]}:\"", p.Text[p.End]) < 0 {
-			p.End++
-		}
-		// A number or a word at the end of the text may go on.
-		n.Whole = p.End < len(p.Text) && json.Valid(p.Text[n.From:p.End])
+		n.Whole = p.skipLiteral()
 	}
 	n.To = p.End
 	n.Raw = p.text[n.From:n.To]
@@ -192,46 +192,52 @@ func (p *parser) value(n *Node, depth int) bool {
 	return n.Whole
 }
 
-// readChildren reads the members of an object, or the elements of a list, and reports whether it reached the closing
-// bracket end.
-func (p *parser) readChildren(up *Node, end byte, depth int) bool {
-	p.End++
-	if p.accept(end) {
+// readChildren reads the members of an object, or the elements of a list, and adds them to parent. closing is the
+// bracket that ends it. readChildren reports whether it reached that bracket.
+func (p *parser) readChildren(parent *Node, closing byte, depth int) bool {
+	p.End++ // the opening bracket
+	if p.accept(closing) {
 		return true
 	}
 	for {
-		n := &Node{Up: up, Element: end == ']'}
-		if !n.Element {
-			p.skipSpace()
-			if p.End >= len(p.Text) || p.Text[p.End] != '"' {
-				return false
+		child := &Node{Up: parent, Element: closing == ']'}
+		if child.Element {
+			if parent.Type != nil && parent.Type.Kind() == reflect.Slice {
+				child.Type = parent.Type.Elem()
 			}
-			n.Start = p.End
-			if !p.skipString() {
-				return false
-			}
-			n.NameEnd = p.End
-			n.resolveName(Unquote(p.Text[n.Start+1 : n.NameEnd-1]))
-			if !p.accept(':') {
-				return false
-			}
-		} else if up.Type != nil && up.Type.Kind() == reflect.Slice {
-			n.Type = up.Type.Elem()
+		} else if !p.readName(child) {
+			return false
 		}
-		count := len(p.Nodes)
-		whole := p.value(n, depth+1)
-		if len(p.Nodes) > count { // a value has at least begun
-			up.Add(n)
+		nodesBefore := len(p.Nodes)
+		isWhole := p.value(child, depth+1)
+		if hasBegun := len(p.Nodes) > nodesBefore; hasBegun {
+			parent.Add(child)
 		}
 		switch {
-		case !whole:
+		case !isWhole:
 			return false
-		case p.accept(end):
+		case p.accept(closing):
 			return true
 		case !p.accept(','):
 			return false
 		}
 	}
+}
+
+// readName reads the name of an object's member into n, and moves past the colon after it. It reports whether both are
+// there.
+func (p *parser) readName(n *Node) bool {
+	p.skipSpace()
+	if p.End >= len(p.Text) || p.Text[p.End] != '"' {
+		return false
+	}
+	n.Start = p.End
+	if !p.skipString() {
+		return false
+	}
+	n.NameEnd = p.End
+	n.resolveName(Unquote(p.Text[n.Start+1 : n.NameEnd-1]))
+	return p.accept(':')
 }
 
 // resolveName sets the name and the Go type of n, a member of a JSON object. It marks n as a map key, or as unknown if
@@ -240,7 +246,7 @@ func (n *Node) resolveName(name string) {
 	n.Name, n.Written = name, name
 	t := n.Up.Type
 	switch {
-	case t == nil:
+	case t == nil: // the object's type is unknown
 	case t.Kind() == reflect.Map:
 		n.Key, n.Type = true, t.Elem()
 	case t.Kind() == reflect.Struct:
@@ -267,6 +273,17 @@ func (p *parser) skipString() bool {
 	return false
 }
 
+// skipLiteral moves past the number or word at p.End, and reports whether it is valid and complete. One that reaches the
+// end of the text may have been cut, and does not count as complete.
+func (p *parser) skipLiteral() bool {
+	const delimiters = " \t\r\n,]}:\""
+	start := p.End
+	for p.End < len(p.Text) && strings.IndexByte(delimiters, p.Text[p.End]) < 0 {
+		p.End++
+	}
+	return p.End < len(p.Text) && json.Valid(p.Text[start:p.End])
+}
+
 // Unquote decodes what stands between the quotation marks of a string. What does
 // not decode is returned as it stands.
 func Unquote(raw []byte) string {
@@ -291,7 +308,7 @@ func Decode(raw []byte) (string, bool) {
 	return s, err == nil
 }
 
-// Quote spells a string as kubelets do.
+// Quote returns s as a JSON string, with the same quotes and escapes as in a kubelet's file.
 func Quote(s string) string {
 	b, _ := json.Marshal(s) // of a string, it cannot fail
 	return string(b)

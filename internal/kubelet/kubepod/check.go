@@ -11,8 +11,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
 )
 
-// CheckSpec returns an error for the first field in the spec of a pod that no known release has, that is nested in
-// the wrong way, or that is not the amount it should be. The spec is a value of a [yamldoc.Document].
+// CheckSpec checks the spec of a pod in a manifest. It returns an error for the first field that no known release has, that
+// is nested in the wrong way, or that is an invalid quantity. spec is a value of a [yamldoc.Document], and at is its path
+// for the error.
 func CheckSpec(spec any, at *yamldoc.Path) error { return podField("spec").checkValue(spec, at) }
 
 // CheckMetadata returns an error for the first field in the metadata of an object that no known release has, or that is
@@ -26,23 +27,28 @@ func CheckMetadata(metadata any, at *yamldoc.Path) error {
 var removedFields = []string{"PodResourceClaim.source", "PodSpec.workloadRef"}
 
 // podField returns the top-level field of a pod that has the given JSON name, such as "spec".
-func podField(name string) *field { return podList().jsonFields()["items"].of.jsonFields()[name] }
+func podField(name string) *field {
+	pod := podList().jsonFields()["items"].nested
+	return pod.jsonFields()[name]
+}
 
-// jsonFields returns the fields by their names in JSON, with those of embedded messages.
+// jsonFields returns the fields of m by their JSON names. A field with the JSON name "-" is an embedded message, whose own
+// fields are listed in its place.
 func (m *message) jsonFields() map[string]*field {
 	fields := map[string]*field{}
 	for i := range m.fields {
 		f := &m.fields[i]
 		if f.json != "-" {
 			fields[f.json] = f
-		} else if f.of != nil {
-			maps.Copy(fields, f.of.jsonFields())
+		} else if f.nested != nil {
+			maps.Copy(fields, f.nested.jsonFields())
 		}
 	}
 	return fields
 }
 
-// checkValue checks all that a field holds: one element, a list or a map of them.
+// checkValue returns an error if value, a part of a decoded manifest, does not fit the field f. Depending on f, it must be
+// a single element, a list or a map. A null value always fits. at is the value's path for the error.
 func (f *field) checkValue(value any, at *yamldoc.Path) error {
 	list, isList := value.([]any)
 	members, isMap := value.(map[string]any)
@@ -71,11 +77,13 @@ func (f *field) checkValue(value any, at *yamldoc.Path) error {
 	return f.checkElement(value, at)
 }
 
-// checkElement checks one value of the field's type.
+// checkElement returns an error if value, a part of a decoded manifest, does not fit the element type of f. Of the scalar
+// types, it checks only quantities in detail. at is the value's path for the error.
 func (f *field) checkElement(value any, at *yamldoc.Path) error {
 	_, isList := value.([]any)
 	members, isMap := value.(map[string]any)
-	wantsScalar := f.of == nil || slices.Contains([]string{"Quantity", "Timestamp", "IntOrString"}, f.typ)
+	// A few protobuf messages are written as a single value in JSON.
+	wantsScalar := f.nested == nil || slices.Contains([]string{"Quantity", "Timestamp", "IntOrString"}, f.typ)
 	switch {
 	case f.typ == "FieldsV1": // any JSON
 		return nil
@@ -93,9 +101,11 @@ func (f *field) checkElement(value any, at *yamldoc.Path) error {
 	case !isMap:
 		return fmt.Errorf("%s must be a mapping", at)
 	}
-	return f.of.checkMembers(members, at)
+	return f.nested.checkMembers(members, at)
 }
 
+// checkMembers returns an error for the first member of an object in a manifest that is not a field of m, or that does not
+// fit its field. Fields that only older releases have are accepted unchecked. at is the object's path for the error.
 func (m *message) checkMembers(members map[string]any, at *yamldoc.Path) error {
 	fields := m.jsonFields()
 	for _, name := range sorted.Keys(members) {
@@ -116,8 +126,9 @@ func (m *message) checkMembers(members map[string]any, at *yamldoc.Path) error {
 // hintForUnknown says what may have been meant by a name that is not among fields.
 func hintForUnknown(name string, fields map[string]*field) string {
 	const longestName, mostTypos = 64, 2
+	allowedTypos := min(mostTypos, len(name)/3) // with more, a short name would resemble almost any other
 	for _, known := range sorted.Keys(fields) {
-		if len(name) <= longestName && words.Distance(name, known) <= min(mostTypos, len(name)/3) {
+		if len(name) <= longestName && words.Distance(name, known) <= allowedTypos {
 			return "did you mean " + known + "?"
 		}
 	}

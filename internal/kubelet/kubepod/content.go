@@ -7,9 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/gogo"
 )
 
-// identifying lists the text fields that identify pods and resources. Any other text in a pod may be secret, such
+// identifyingFields lists the text fields that identify pods and resources. Any other text in a pod may be secret, such
 // as the value of a variable, an argument or an annotation.
-var identifying = []string{"Name", "Namespace", "UID", "Medium", "Request", "ResourceName", "RestartPolicy", "QOSClass"}
+var identifyingFields = []string{"Name", "Namespace", "UID", "Medium", "Request", "ResourceName", "RestartPolicy", "QOSClass"}
 
 // Content classifies a text in an encoded PodList.
 type Content int
@@ -31,27 +31,33 @@ func EachText(list []byte, visit func([]byte, Content)) { podList().eachText(lis
 // each message or map entry, it also calls visit with the bytes that could not be parsed, as Malformed. Normally there
 // are none.
 func (m *message) eachText(b []byte, visit func([]byte, Content)) {
-	visitField := func(number int32, value []byte) {
-		f := m.field(number)
-		if f == nil || f.shape != mapping {
-			f.eachText(value, visit)
-			return
+	unparsed := eachField(b, func(number int32, value []byte) {
+		if f := m.field(number); f != nil && f.shape == mapping {
+			f.eachTextInEntry(value, visit)
+		} else {
+			f.eachText(value, visit) // f may be nil
 		}
-		visit(eachField(value, func(number int32, value []byte) {
-			if number != 1 { // the key
-				f.eachText(value, visit)
-			}
-		}), Malformed)
-	}
-	visit(eachField(b, visitField), Malformed)
+	})
+	visit(unparsed, Malformed)
+}
+
+// eachTextInEntry calls visit for each text in the value of entry, one protobuf entry of the map field f. It then calls
+// visit with the bytes that could not be parsed, as Malformed.
+func (f *field) eachTextInEntry(entry []byte, visit func([]byte, Content)) {
+	unparsed := eachField(entry, func(number int32, value []byte) {
+		if number != gogo.KeyNumber {
+			f.eachText(value, visit)
+		}
+	})
+	visit(unparsed, Malformed)
 }
 
 // eachText calls visit for each text in value, the protobuf encoding of the field f, and says whether the text may be
 // secret (FreeText). f is nil for an unknown field, whose whole value counts as free text.
 func (f *field) eachText(value []byte, visit func([]byte, Content)) {
 	switch {
-	case f != nil && f.of != nil:
-		f.of.eachText(value, visit)
+	case f != nil && f.nested != nil:
+		f.nested.eachText(value, visit)
 	case f == nil || f.isFreeText():
 		visit(value, FreeText)
 	case !f.isNumber():
@@ -67,11 +73,14 @@ func eachField(b []byte, visit func(number int32, value []byte)) (rest []byte) {
 		rest = b[r.At:]
 		var value []byte
 		tag, err := r.Varint()
-		switch {
-		case err != nil:
-		case tag&7 == gogo.Varint:
+		if err != nil {
+			return rest
+		}
+		number, wire := gogo.SplitTag(tag)
+		switch wire {
+		case gogo.Varint:
 			_, err = r.Varint()
-		case tag&7 == gogo.Bytes:
+		case gogo.Bytes:
 			value, err = r.Bytes()
 		default:
 			return rest // no pod has such a field
@@ -79,22 +88,23 @@ func eachField(b []byte, visit func(number int32, value []byte)) (rest []byte) {
 		if err != nil {
 			return rest
 		}
-		visit(int32(tag>>3), value)
+		visit(int32(number), value)
 	}
 	return nil
 }
 
-// isFreeText reports whether a field is text other than an amount or what identifies a pod.
+// isFreeText reports whether the scalar field f can hold arbitrary text, which may be secret. Numbers, quantities and
+// identifiers such as a pod's name cannot.
 func (f *field) isFreeText() bool {
-	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifying, f.name)
+	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifyingFields, f.name)
 }
 
-// describing are the endings of the text fields that no answer needs, but that hold a name or one of a few constants.
-var describing = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
+// harmlessSuffixes are the endings of the text fields that no answer needs, but that hold a name or one of a few constants.
+var harmlessSuffixes = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
 
 // isDescriptive reports whether the field can be shown without revealing a secret. That is so if it holds a nested
 // message, a number, an amount, an identifier, a name or a constant.
 func (f *field) isDescriptive() bool {
-	describes := slices.ContainsFunc(describing, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
-	return f.of != nil || !f.isFreeText() || describes
+	describes := slices.ContainsFunc(harmlessSuffixes, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
+	return f.nested != nil || !f.isFreeText() || describes
 }

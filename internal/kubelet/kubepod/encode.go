@@ -10,7 +10,7 @@ import (
 
 // Encode returns a PodList in protobuf, byte for byte as a kubelet writes it.
 func Encode(pods []*Object) []byte {
-	list := &Object{of: podList()}
+	list := &Object{message: podList()}
 	for _, pod := range pods {
 		list.memberNamed("Items").set(pod)
 	}
@@ -20,7 +20,7 @@ func Encode(pods []*Object) []byte {
 // encode appends o to dst in protobuf, with its fields in the order of their numbers. Like the kubelet, it writes the
 // zero value for an unset field, unless the field is a pointer, a list or a map.
 func (o *Object) encode(dst []byte) []byte {
-	for _, f := range o.of.byNumber {
+	for _, f := range o.message.byNumber {
 		switch v := o.get(f.name).(type) {
 		case []any:
 			for _, element := range v {
@@ -28,11 +28,12 @@ func (o *Object) encode(dst []byte) []byte {
 			}
 		case map[string]any:
 			for _, key := range sorted.Keys(v) {
-				// A map entry is a message with the key as field 1 and the value as field 2.
-				entry := appendBytes(nil, 1, []byte(key))
-				value := *f
-				value.number = 2
-				dst = appendBytes(dst, f.number, value.encode(entry, v[key]))
+				// A map entry is a nested message with two fields, the key and the value.
+				valueField := *f
+				valueField.number = gogo.ValueNumber
+				entry := appendBytes(nil, gogo.KeyNumber, []byte(key))
+				entry = valueField.encode(entry, v[key])
+				dst = appendBytes(dst, f.number, entry)
 			}
 		default:
 			if v != nil || f.shape == plain {
@@ -51,7 +52,7 @@ func (f *field) encode(dst []byte, value any) []byte {
 	case quantity.Quantity:
 		return appendBytes(dst, f.number, []byte(v.String()))
 	case *Object:
-		if f.of.name == "Timestamp" && len(v.members) == 0 {
+		if f.nested.name == "Timestamp" && len(v.members) == 0 { // Kubernetes writes an unset time without its fields
 			return appendBytes(dst, f.number, nil)
 		}
 		return appendBytes(dst, f.number, v.encode(nil))
@@ -63,13 +64,18 @@ func (f *field) encode(dst []byte, value any) []byte {
 	case int64:
 		return appendNumber(dst, f.number, uint64(v))
 	}
+	return f.encodeZero(dst)
+}
+
+// encodeZero appends the protobuf field f with the zero value of its type.
+func (f *field) encodeZero(dst []byte) []byte {
 	switch {
 	case f.isNumber():
 		return appendNumber(dst, f.number, 0)
 	case f.typ == "amount":
 		return f.encode(dst, quantity.Quantity{})
-	case f.of != nil:
-		return f.encode(dst, &Object{of: f.of})
+	case f.nested != nil:
+		return f.encode(dst, &Object{message: f.nested})
 	}
 	return appendBytes(dst, f.number, nil)
 }
@@ -77,10 +83,12 @@ func (f *field) encode(dst []byte, value any) []byte {
 // tagOf returns the protobuf tag with which a field begins. It combines the field number and the wire type.
 func tagOf(field int32, wire uint64) uint64 { return uint64(field)<<3 | wire }
 
+// appendNumber appends a protobuf field with the given field number and the varint n.
 func appendNumber(dst []byte, field int32, n uint64) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(dst, tagOf(field, gogo.Varint)), n)
 }
 
+// appendBytes appends a protobuf field with the given field number and the length-prefixed value b.
 func appendBytes(dst []byte, field int32, b []byte) []byte {
 	dst = binary.AppendUvarint(dst, tagOf(field, gogo.Bytes))
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)

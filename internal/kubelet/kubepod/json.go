@@ -13,9 +13,10 @@ import (
 // be secret, which is any text other than a name or a constant.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
-// append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API.
+// append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API. If hide is
+// not empty, it stands in for each text that may be secret.
 func (o *Object) append(dst []byte, hide string) []byte {
-	switch o.of.name {
+	switch o.message.name {
 	case "Quantity":
 		return appendValue(dst, o.Amount(), hide)
 	case "Timestamp":
@@ -25,7 +26,8 @@ func (o *Object) append(dst []byte, hide string) []byte {
 		seconds, _ := o.get("Seconds").(int64)
 		return appendValue(dst, time.Unix(seconds, 0).UTC().Format(time.RFC3339), hide)
 	case "IntOrString":
-		if isString, _ := o.get("Type").(int64); isString == 1 {
+		const typeString = 1 // intstr.String
+		if typ, _ := o.get("Type").(int64); typ == typeString {
 			return appendValue(dst, o.Text("StrVal"), hide)
 		}
 		number, _ := o.get("IntVal").(int64)
@@ -34,7 +36,7 @@ func (o *Object) append(dst []byte, hide string) []byte {
 	dst = append(dst, '{')
 	start := len(dst)
 	dst = o.appendMembers(dst, hide)
-	if len(dst) > start { // without the last comma
+	if len(dst) > start { // drop the comma after the last member
 		dst = dst[:len(dst)-1]
 	}
 	return append(dst, '}')
@@ -44,8 +46,8 @@ func (o *Object) append(dst []byte, hide string) []byte {
 // name "-") are written as members of o. It leaves out unset fields, and non-pointer fields with a zero value. If hide
 // is not empty, it stands in for each text that may be secret.
 func (o *Object) appendMembers(dst []byte, hide string) []byte {
-	for i := range o.of.fields {
-		f := &o.of.fields[i]
+	for i := range o.message.fields {
+		f := &o.message.fields[i]
 		value := o.get(f.name)
 		if value == nil {
 			continue
@@ -54,18 +56,17 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 			dst = inner.appendMembers(dst, hide)
 			continue
 		}
-		start := len(dst)
-		dst = appendValue(dst, f.json, "")
-		dst = append(dst, ':')
-		before := len(dst)
 		if hide != "" && !f.isDescriptive() {
-			value = hidden(value, hide)
+			value = masked(value, hide)
 		}
+		memberStart := len(dst)
+		dst = appendName(dst, f.json)
+		valueStart := len(dst)
 		dst = appendValue(dst, value, hide)
-		text := string(dst[before:])
+		text := string(dst[valueStart:])
 		isZero := text == `""` || text == "0" || text == "false" || text == "{}" || text == "null"
-		if f.shape == plain && isZero {
-			dst = dst[:start]
+		if f.shape == plain && isZero { // take the member back
+			dst = dst[:memberStart]
 			continue
 		}
 		dst = append(dst, ',')
@@ -73,9 +74,9 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	return dst
 }
 
-// hidden returns value with its text replaced by the placeholder hide. An empty string stays empty, and a list becomes
+// masked returns value with its text replaced by the placeholder hide. An empty string stays empty, and a list becomes
 // a single placeholder. In a map, each value is replaced and the keys are kept.
-func hidden(value any, hide string) any {
+func masked(value any, hide string) any {
 	texts, isMap := value.(map[string]any)
 	switch {
 	case value == "":
@@ -113,7 +114,7 @@ func appendValue(dst []byte, value any, hide string) []byte {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			dst = append(appendValue(dst, key, ""), ':')
+			dst = appendName(dst, key)
 			dst = appendValue(dst, v[key], hide)
 		}
 		return append(dst, '}')
@@ -121,4 +122,11 @@ func appendValue(dst []byte, value any, hide string) []byte {
 		text, _ := json.Marshal(v) // a string, a bool or an amount
 		return append(dst, text...)
 	}
+}
+
+// appendName appends the name of a JSON member to dst, in quotes and followed by a colon.
+func appendName(dst []byte, name string) []byte {
+	quoted, _ := json.Marshal(name) // a string always encodes
+	dst = append(dst, quoted...)
+	return append(dst, ':')
 }

@@ -31,8 +31,8 @@ type field struct {
 	name   string // in Go
 	json   string // "-": its members are those of the message around it
 	shape  shape
-	typ    string   // of the value, or of the elements: string, amount, bool, int32, int64 or a message
-	of     *message // the message that typ names, or nil
+	typ    string   // nested the value, or of the elements: string, amount, bool, int32, int64 or a message
+	nested *message // the message that typ names, or nil
 }
 
 // shape says how often a field has a value.
@@ -71,7 +71,7 @@ var podList = sync.OnceValue(func() *message {
 				}
 			}
 			if f.typ[0] <= 'Z' {
-				f.of = get(f.typ)
+				f.nested = get(f.typ)
 			}
 			m.fields = append(m.fields, f)
 		}
@@ -85,6 +85,7 @@ var podList = sync.OnceValue(func() *message {
 	return all["PodList"]
 })
 
+// field returns the field of m that has the given protobuf field number, or nil.
 func (m *message) field(number int32) *field {
 	at, ok := slices.BinarySearchFunc(m.byNumber, number, func(f *field, n int32) int { return cmp.Compare(f.number, n) })
 	if !ok {

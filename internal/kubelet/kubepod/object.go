@@ -24,7 +24,7 @@ func (o *Object) Text(name string) string { s, _ := o.get(name).(string); return
 // Object returns the nested object in the field with the given Go name, or nil if it is not set.
 func (o *Object) Object(name string) *Object { inner, _ := o.get(name).(*Object); return inner }
 
-// List returns a member that is a list of objects.
+// List returns the objects in the list field with the given Go name. The result is empty if the field is not set.
 func (o *Object) List(name string) []*Object {
 	list, _ := o.get(name).([]any)
 	all := make([]*Object, len(list))
@@ -47,7 +47,7 @@ func (o *Object) Amounts(name string) map[quantity.Resource]quantity.Quantity {
 	return all
 }
 
-// Amount returns the value of an object of type Quantity.
+// Amount returns the value of a Quantity message, whose only field is called String_. It returns zero if that is not set.
 func (o *Object) Amount() quantity.Quantity { q, _ := o.get("String_").(quantity.Quantity); return q }
 
 // Time returns the value of an object of type Timestamp, in whole seconds. It returns the zero time if there is
@@ -61,17 +61,17 @@ func (o *Object) Time() time.Time {
 }
 
 // NewPod returns an empty pod.
-func NewPod() *Object { return (&Object{of: podList()}).Append("Items") }
+func NewPod() *Object { return (&Object{message: podList()}).Append("Items") }
 
 // memberNamed returns the member for the field with the given Go name, and adds it if o has none yet. It panics if the
 // message has no such field, because the names come from the code and never from input.
 func (o *Object) memberNamed(name string) *member {
-	for i := range o.of.fields {
-		if f := &o.of.fields[i]; f.name == name {
+	for i := range o.message.fields {
+		if f := &o.message.fields[i]; f.name == name {
 			return o.member(f)
 		}
 	}
-	panic("kubepod: " + o.of.name + " has no field " + name)
+	panic("kubepod: " + o.message.name + " has no field " + name)
 }
 
 // Add returns the nested object in the field with the given Go name. It first creates the object if the field is not
@@ -87,15 +87,15 @@ func (o *Object) Add(name string) *Object {
 // object is added at its end. Otherwise it replaces the field's value.
 func (o *Object) Append(name string) *Object {
 	m := o.memberNamed(name)
-	inner := &Object{of: m.of}
+	inner := &Object{message: m.nested}
 	m.set(inner)
 	return inner
 }
 
-// SetText sets a member that is a string.
+// SetText sets the string field with the given Go name.
 func (o *Object) SetText(name, text string) { o.memberNamed(name).set(text) }
 
-// SetAmounts sets a member that is a map of amounts.
+// SetAmounts sets the field with the given Go name to a map of resource quantities. It does nothing if amounts is nil.
 func (o *Object) SetAmounts(name string, amounts map[quantity.Resource]quantity.Quantity) {
 	if amounts == nil {
 		return
@@ -103,12 +103,12 @@ func (o *Object) SetAmounts(name string, amounts map[quantity.Resource]quantity.
 	m := o.memberNamed(name)
 	entries := map[string]any{}
 	for key, q := range amounts {
-		amount := &Object{of: m.of}
+		amount := &Object{message: m.nested}
 		amount.SetAmount(q)
 		entries[string(key)] = amount
 	}
 	m.value = entries
 }
 
-// SetAmount sets the value of an object of type Quantity.
+// SetAmount sets the value of a Quantity message, whose only field is called String_.
 func (o *Object) SetAmount(q quantity.Quantity) { o.memberNamed("String_").set(q) }

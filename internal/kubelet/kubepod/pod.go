@@ -9,7 +9,7 @@ import (
 
 // Object is a message: a pod, or part of one. A nil Object has nothing in it.
 type Object struct {
-	of      *message
+	message *message
 	members []member
 }
 
@@ -26,27 +26,27 @@ const maxMembers = 2_000_000 // 110 pods have some 20,000
 
 // Pods decodes a PodList in protobuf, and returns its pods. It returns the same errors as a kubelet, or [ErrTooLarge].
 func Pods(list []byte) ([]*Object, error) {
-	o, room := &Object{of: podList()}, maxMembers
-	if err := o.read(list, &room); err != nil {
+	o, budget := &Object{message: podList()}, maxMembers
+	if err := o.read(list, &budget); err != nil {
 		return nil, err
 	}
 	return o.List("Items"), nil
 }
 
-// read decodes the protobuf message b and adds its fields to o. It skips unknown fields. room is how many more values
+// read decodes the protobuf message b and adds its fields to o. It skips unknown fields. budget is how many more values
 // may be decoded, which limits the memory use.
-func (o *Object) read(b []byte, room *int) error {
+func (o *Object) read(b []byte, budget *int) error {
 	r := &gogo.Reader{Data: b}
-	return r.EachField(o.of.name, func(number int32, wire int) error {
-		f := o.of.field(number)
+	return r.EachField(o.message.name, func(number int32, wire int) error {
+		f := o.message.field(number)
 		if f == nil {
 			return r.Skip()
 		}
-		return o.member(f).read(r, wire, room)
+		return o.member(f).read(r, wire, budget)
 	})
 }
 
-// member returns the member of a field, which it adds if there is none yet.
+// member returns the place where o stores the value of the field f. It adds an empty one if there is none yet.
 func (o *Object) member(f *field) *member {
 	for i := range o.members {
 		if o.members[i].field == f {
@@ -57,34 +57,34 @@ func (o *Object) member(f *field) *member {
 	return &o.members[len(o.members)-1]
 }
 
-// read reads one occurrence of m's protobuf field from r, whose tag has the wire type wire. room is how many more
+// read reads one occurrence of m's protobuf field from r, whose tag has the wire type wire. budget is how many more
 // values may be decoded, which limits the memory use.
-func (m *member) read(r *gogo.Reader, wire int, room *int) error {
-	*room--
+func (m *member) read(r *gogo.Reader, wire int, budget *int) error {
+	*budget--
 	isPacked := m.isNumber() && m.shape == repeated && wire == gogo.Bytes
 	switch {
-	case *room < 0:
+	case *budget < 0:
 		return ErrTooLarge
-	case isPacked:
+	case isPacked: // several numbers behind one length
 		end, err := r.End()
 		for r.At < end && err == nil {
-			err = m.readNumber(r, room)
+			err = m.readNumber(r, budget)
 		}
 		return err
 	case m.isNumber() && wire == gogo.Varint:
-		return m.readNumber(r, room)
+		return m.readNumber(r, budget)
 	case m.isNumber() || wire != gogo.Bytes:
 		return gogo.WrongType(wire, m.name)
 	case m.shape == mapping:
-		return m.readEntry(r, room)
+		return m.readEntry(r, budget)
 	}
 	b, err := r.Bytes()
 	if err != nil {
 		return err
 	}
-	old, _ := m.value.(*Object)
-	v, err := m.decode(b, old, room)
-	m.set(v)
+	existing, _ := m.value.(*Object) // protobuf merges a message that occurs twice
+	value, err := m.decode(b, existing, budget)
+	m.set(value)
 	return err
 }
 
@@ -97,11 +97,11 @@ func (m *member) set(value any) {
 	m.value = value
 }
 
-// readNumber reads one protobuf varint from r into m. room is how many more values may be decoded, which limits the
+// readNumber reads one protobuf varint from r into m. budget is how many more values may be decoded, which limits the
 // memory use. readNumber decrements it.
-func (m *member) readNumber(r *gogo.Reader, room *int) error {
-	*room--
-	if *room < 0 {
+func (m *member) readNumber(r *gogo.Reader, budget *int) error {
+	*budget--
+	if *budget < 0 {
 		return ErrTooLarge
 	}
 	n, err := r.Varint()
@@ -116,36 +116,40 @@ func (m *member) readNumber(r *gogo.Reader, room *int) error {
 	return err
 }
 
-// decode returns the value of the field f, given its protobuf bytes b: a quantity, a string or a nested message. If the
-// message has occurred before, its fields are merged into before, as protobuf requires. Only a Timestamp is replaced.
-// room is how many more values may be decoded, which limits the memory use.
-func (f *field) decode(b []byte, before *Object, room *int) (any, error) {
+// decode returns the value of the field f, given its protobuf bytes b: a quantity, a string or a nested message. existing
+// is the message from an earlier occurrence of the field, or nil. As protobuf requires, the new fields are merged into it,
+// except that a Timestamp is replaced. budget is how many more values may be decoded, which limits the memory use.
+func (f *field) decode(b []byte, existing *Object, budget *int) (any, error) {
 	switch {
 	case f.typ == "amount":
 		return quantity.Parse(string(b))
-	case f.of == nil:
+	case f.nested == nil:
 		return string(b), nil
-	case before == nil || f.of.name == "Timestamp":
-		before = &Object{of: f.of}
+	case existing == nil || f.nested.name == "Timestamp":
+		existing = &Object{message: f.nested}
 	}
-	return before, before.read(b, room)
+	return existing, existing.read(b, budget)
 }
 
-// readEntry reads one entry of a protobuf map from r, and adds it to m. room is how many more values may be decoded,
+// readEntry reads one entry of a protobuf map from r, and adds it to m. budget is how many more values may be decoded,
 // which limits the memory use.
-func (m *member) readEntry(r *gogo.Reader, room *int) error {
+func (m *member) readEntry(r *gogo.Reader, budget *int) error {
 	entries, _ := m.value.(map[string]any)
 	if entries == nil {
 		entries = map[string]any{}
 		m.value = entries
 	}
 	key := ""
-	value, _ := m.decode(nil, nil, room) // an empty text or message
+	decodeValue := func(b []byte) (any, error) {
+		var existing *Object // none: a repeated value replaces the earlier one
+		return m.decode(b, existing, budget)
+	}
+	value, _ := decodeValue([]byte{}) // an entry without a value has an empty text or message
 	err := r.Entry(func(number int32, b []byte) (err error) {
-		if number == 1 {
+		if number == gogo.KeyNumber {
 			key = string(b)
 		} else {
-			value, err = m.decode(b, nil, room)
+			value, err = decodeValue(b)
 		}
 		return err
 	})

@@ -18,18 +18,18 @@ import (
 // comparison of groups is not linear in it.
 const maxNodes = 1024
 
-// Check looks at the sums of each table, and compares the machine state with the
-// one that the assignments lead to.
+// Check reports what is wrong with the content of s. It tests that the numbers in each memory table add up, and that the
+// machine state agrees with the blocks that are assigned to containers.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	if s.PolicyName == "" {
 		report(finding.NoPolicy.At("policyName"))
 	}
 	if s.PolicyName == "None" && !s.hasNullTable() {
-		// The policy None does not check the content, so its faults are only warnings.
-		found := report
+		// The policy None does not check the content, so its faults are only warnings. A null table crashes any policy.
+		reportAsIs := report
 		report = func(f finding.Finding) {
 			f.Severity, f.Hint = finding.Warning, finding.NotRead
-			found(f)
+			reportAsIs(f)
 		}
 	}
 	switch {
@@ -56,39 +56,41 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// check looks at the sums within a node's tables. They are taken modulo 2^64, as
-// the kubelet takes them.
+// check reports the memory tables of the NUMA node id whose numbers do not add up. Free and reserved memory must make the
+// allocatable memory. That and the system's reservation must make the total, which for regular memory also includes the
+// huge pages. The sums may overflow, as they do in the kubelet.
 func (node *Node) check(id int, report func(finding.Finding)) {
-	var huge uint64
+	var hugePages uint64
 	for name, t := range node.MemoryMap {
 		if strings.HasPrefix(string(name), "hugepages-") {
-			huge += t.TotalMemSize
+			hugePages += t.TotalMemSize
 		}
 	}
 	for _, name := range sorted.Keys(node.MemoryMap) {
 		t := node.MemoryMap[name]
-		parts, hugePart := t.Allocatable+t.SystemReserved, ""
+		allocatable, total := t.Free+t.Reserved, t.Allocatable+t.SystemReserved
 		if name == "memory" {
-			parts += huge
+			total += hugePages
 		}
-		if t.Free+t.Reserved == t.Allocatable && parts == t.TotalMemSize {
+		if allocatable == t.Allocatable && total == t.TotalMemSize {
 			continue
 		}
-		at := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
-		if sum := t.Free + t.Reserved; sum != t.Allocatable {
-			by, direction := difference(sum, t.Allocatable)
-			size := sizeFormat(t.Free, t.Reserved, sum, by, t.Allocatable)
-			report(finding.NotAllocatable.At(at, name, id, size(t.Free), size(t.Reserved), size(sum),
-				size(by)+direction, size(t.Allocatable)))
+		path := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
+		if allocatable != t.Allocatable {
+			gap, moreOrLess := difference(allocatable, t.Allocatable)
+			show := sizeFormat(t.Free, t.Reserved, allocatable, gap, t.Allocatable)
+			report(finding.NotAllocatable.At(path, name, id, show(t.Free), show(t.Reserved), show(allocatable),
+				show(gap)+moreOrLess, show(t.Allocatable)))
 		}
-		if parts != t.TotalMemSize {
-			by, direction := difference(parts, t.TotalMemSize)
-			size := sizeFormat(t.Allocatable, t.SystemReserved, huge, parts, by, t.TotalMemSize)
+		if total != t.TotalMemSize {
+			gap, moreOrLess := difference(total, t.TotalMemSize)
+			show := sizeFormat(t.Allocatable, t.SystemReserved, hugePages, total, gap, t.TotalMemSize)
+			plusHugePages := ""
 			if name == "memory" {
-				hugePart = " + huge pages " + size(huge)
+				plusHugePages = " + huge pages " + show(hugePages)
 			}
-			report(finding.NotTotal.At(at, name, id, size(t.Allocatable), size(t.SystemReserved), hugePart, size(parts),
-				size(by)+direction, size(t.TotalMemSize)))
+			report(finding.NotTotal.At(path, name, id, show(t.Allocatable), show(t.SystemReserved), plusHugePages, show(total),
+				show(gap)+moreOrLess, show(t.TotalMemSize)))
 		}
 	}
 }
@@ -120,75 +122,92 @@ type group struct {
 	name quantity.Resource
 }
 
+// tally adds up blocks of memory: how many use each NUMA node, and how many bytes they take from each group of nodes.
+type tally struct {
+	assignments map[int]int
+	reserved    map[group]uint64
+}
+
 // isConsistent is a fast test that there is nothing to report. It is true if each block spans exactly one group of
-// NUMA nodes, and the blocks of each group add up to the numbers in the machine state.
+// NUMA nodes, and the blocks of each group add up to the numbers in the machine state. False only means that the full
+// check is needed.
 func (s *State) isConsistent() bool {
-	assignments := make(map[int]int, len(s.MachineState))
-	reserved := make(map[group]uint64, 2*len(s.MachineState))
-	// fits adds blocks to the two tallies above. It fails unless each block lists exactly the group that its nodes are
-	// in.
-	fits := func(blocks []Block) bool {
-		for i := range blocks {
-			b := &blocks[i]
-			for _, id := range b.NUMAAffinity {
-				node := s.MachineState[id]
-				if node == nil || node.MemoryMap[b.Type] == nil || !slices.Equal(node.Cells, b.NUMAAffinity) {
-					return false
-				}
-				assignments[id]++
-			}
-			if len(b.NUMAAffinity) == 0 || !isRising(b.NUMAAffinity) {
-				return false
-			}
-			g := group{b.NUMAAffinity[0], b.Type}
-			reserved[g] += b.Size
-			if reserved[g] < b.Size {
-				return false // the sum overflows
-			}
-		}
-		return true
-	}
+	machine := s.MachineState
+	sums := tally{assignments: make(map[int]int, len(machine)), reserved: make(map[group]uint64, 2*len(machine))}
 	for pod, containers := range s.Entries {
-		if held := s.PodEntries[pod].MemoryBlocks; len(held) > 0 {
-			if !fits(held) {
+		if podBlocks := s.PodEntries[pod].MemoryBlocks; len(podBlocks) > 0 {
+			if !sums.add(podBlocks, machine) {
 				return false
 			}
 			continue // the containers' blocks are parts of the pod's
 		}
 		for _, blocks := range containers {
-			if !fits(blocks) {
+			if !sums.add(blocks, machine) {
 				return false
 			}
 		}
 	}
-	// Take what each node reserves from the tally of its group. Nothing may be left in the end.
-	for id, node := range s.MachineState {
-		if node == nil || node.NumberOfAssignments != assignments[id] || len(node.Cells) == 0 || !isRising(node.Cells) {
+	for id, node := range machine {
+		if node == nil || !sums.subtract(id, node) {
 			return false
-		}
-		standsAlone := len(node.Cells) == 1 && node.Cells[0] == id
-		if assignments[id] == 0 && !standsAlone {
-			return false
-		}
-		for name, t := range node.MemoryMap {
-			g := group{node.Cells[0], name}
-			if t.Free+t.Reserved != t.Allocatable || t.Reserved > t.Allocatable || t.Reserved > reserved[g] {
-				return false
-			}
-			reserved[g] -= t.Reserved
 		}
 	}
-	for _, more := range reserved {
-		if more != 0 {
+	for _, unaccounted := range sums.reserved {
+		if unaccounted != 0 {
 			return false
 		}
 	}
 	return true
 }
 
-func isRising(list []int) bool {
-	for i := range list[1:] {
-		if list[i] >= list[i+1] {
+// add counts the blocks in t. It returns false unless each block lists, in ascending order, exactly the group that its
+// NUMA nodes are in according to machine.
+func (t *tally) add(blocks []Block, machine Nodes) bool {
+	for i := range blocks {
+		b := &blocks[i]
+		if len(b.NUMAAffinity) == 0 || !isStrictlyAscending(b.NUMAAffinity) {
+			return false
+		}
+		for _, id := range b.NUMAAffinity {
+			node := machine[id]
+			if node == nil || node.MemoryMap[b.Type] == nil || !slices.Equal(node.Cells, b.NUMAAffinity) {
+				return false
+			}
+			t.assignments[id]++
+		}
+		g := group{node: b.NUMAAffinity[0], name: b.Type}
+		t.reserved[g] += b.Size
+		if t.reserved[g] < b.Size {
+			return false // the sum overflows
+		}
+	}
+	return true
+}
+
+// subtract takes the memory that the NUMA node id records as reserved from the tally of its group. It returns false if the
+// node's numbers contradict each other or the tally.
+func (t *tally) subtract(id int, node *Node) bool {
+	if node.NumberOfAssignments != t.assignments[id] || len(node.Cells) == 0 || !isStrictlyAscending(node.Cells) {
+		return false
+	}
+	standsAlone := len(node.Cells) == 1 && node.Cells[0] == id
+	if t.assignments[id] == 0 && !standsAlone { // only a block can join nodes into a group
+		return false
+	}
+	for name, table := range node.MemoryMap {
+		g := group{node: node.Cells[0], name: name}
+		addsUp := table.Reserved <= table.Allocatable && table.Free+table.Reserved == table.Allocatable
+		if !addsUp || table.Reserved > t.reserved[g] {
+			return false
+		}
+		t.reserved[g] -= table.Reserved
+	}
+	return true
+}
+
+func isStrictlyAscending(list []int) bool {
+	for i := 1; i < len(list); i++ {
+		if list[i-1] >= list[i] {
 			return false
 		}
 	}
@@ -198,78 +217,93 @@ func isRising(list []int) bool {
 // checkAssignments assigns all blocks on an empty machine, as the static policy does when it starts. It then
 // reports where the result differs from the file's machine state.
 func (s *State) checkAssignments(report func(finding.Finding)) {
-	fresh := make(Nodes, len(s.MachineState))
+	expected := make(Nodes, len(s.MachineState))
 	for id, node := range s.MachineState {
 		if node == nil {
 			report(finding.NullNode.At(fmt.Sprintf("machineState.%d", id)))
 			return
 		}
-		empty := &Node{MemoryMap: make(map[quantity.Resource]*Table, len(node.MemoryMap)), Cells: []int{id}}
-		for name, t := range node.MemoryMap {
-			c := *t
-			c.Free, c.Reserved = c.Allocatable, 0
-			empty.MemoryMap[name] = &c
-		}
-		fresh[id] = empty
+		expected[id] = node.withoutAssignments(id)
 	}
-	allAssigned := true
-	for _, pod := range sorted.Keys(s.Entries) {
-		if held := s.PodEntries[pod].MemoryBlocks; len(held) > 0 {
-			if !fresh.assignBlocks(held, format.Join("podEntries", pod), report) {
-				allAssigned = false
-			}
-			continue // the containers' blocks are parts of the pod's
-		}
-		for _, name := range sorted.Keys(s.Entries[pod]) {
-			path := format.Join(format.Join("entries", pod), name)
-			if !fresh.assignBlocks(s.Entries[pod][name], path, report) {
-				allAssigned = false
-			}
-		}
-	}
-	if !allAssigned {
+	if !expected.assignAll(s, report) {
 		return
 	}
 	var differences []finding.Finding
-	s.MachineState.compare(fresh, func(f finding.Finding) { differences = append(differences, f) })
-	if differences != nil {
-		if by, ok := s.imbalance(fresh); ok && s.isBetweenWrites(by, fresh) {
-			differences = []finding.Finding{finding.Interrupted.At("machineState", describeNodes(by.group))}
-		}
+	s.MachineState.compare(expected, func(f finding.Finding) { differences = append(differences, f) })
+	if len(differences) == 0 {
+		return
+	}
+	// If the differences show that the kubelet was stopped in the middle of an update, report only that.
+	if diff, ok := s.imbalance(expected); ok && s.isBetweenWrites(diff, expected) {
+		report(finding.Interrupted.At("machineState", describeNodes(diff.group)))
+		return
 	}
 	for _, f := range differences {
 		report(f)
 	}
 }
 
+// withoutAssignments returns a copy of the NUMA node id in which all allocatable memory is free, and which is in a group
+// of its own.
+func (node *Node) withoutAssignments(id int) *Node {
+	empty := &Node{MemoryMap: make(map[quantity.Resource]*Table, len(node.MemoryMap)), Cells: []int{id}}
+	for name, table := range node.MemoryMap {
+		unused := *table
+		unused.Free, unused.Reserved = table.Allocatable, 0
+		empty.MemoryMap[name] = &unused
+	}
+	return empty
+}
+
+// assignAll reserves the blocks of every pod of s on the NUMA nodes. If some blocks cannot be assigned, it reports why,
+// goes on with the others, and returns false.
+func (nodes Nodes) assignAll(s *State, report func(finding.Finding)) bool {
+	allAssigned := true
+	for _, pod := range sorted.Keys(s.Entries) {
+		if podBlocks := s.PodEntries[pod].MemoryBlocks; len(podBlocks) > 0 {
+			if !nodes.assignBlocks(podBlocks, format.Join("podEntries", pod), report) {
+				allAssigned = false
+			}
+			continue // the containers' blocks are parts of the pod's
+		}
+		for _, name := range sorted.Keys(s.Entries[pod]) {
+			path := format.Join(format.Join("entries", pod), name)
+			if !nodes.assignBlocks(s.Entries[pod][name], path, report) {
+				allAssigned = false
+			}
+		}
+	}
+	return allAssigned
+}
+
 // assignBlocks reserves the memory of each block on its NUMA nodes, filling one node after the other. It reports a
 // finding and returns false if a block names an unknown node or resource, or too many nodes. Memory that does not fit
 // is left out without a finding.
 func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding.Finding)) bool {
-	for i, b := range blocks {
+	for i, block := range blocks {
 		at := fmt.Sprintf("%s[%d]", path, i)
-		if len(b.NUMAAffinity) > maxNodes {
-			report(finding.ManyNodesOfOne.At(at, len(b.NUMAAffinity), maxNodes))
+		if len(block.NUMAAffinity) > maxNodes {
+			report(finding.ManyNodesOfOne.At(at, len(block.NUMAAffinity), maxNodes))
 			return false
 		}
-		want := b.Size
-		for _, id := range b.NUMAAffinity {
+		remaining := block.Size
+		for _, id := range block.NUMAAffinity {
 			node := nodes[id]
 			if node == nil {
 				report(finding.UnknownNode.At(at, id))
 				return false
 			}
 			node.NumberOfAssignments++
-			node.Cells = b.NUMAAffinity
-			t := node.MemoryMap[b.Type]
-			if t == nil {
-				report(finding.UnknownResource.At(at, id, b.Type))
+			node.Cells = block.NUMAAffinity
+			table := node.MemoryMap[block.Type]
+			if table == nil {
+				report(finding.UnknownResource.At(at, id, block.Type))
 				return false
 			}
-			n := min(want, t.Free)
-			t.Reserved += n
-			t.Free -= n
-			want -= n
+			taken := min(remaining, table.Free)
+			table.Reserved += taken
+			table.Free -= taken
+			remaining -= taken
 		}
 	}
 	return true
@@ -281,14 +315,15 @@ func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding
 func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 	seen := map[int]bool{}
 	for _, id := range sorted.Keys(nodes) {
-		g, w := nodes[id], want[id]
+		actual, expected := nodes[id], want[id]
 		path := fmt.Sprintf("machineState.%d", id)
-		if g.NumberOfAssignments != w.NumberOfAssignments {
-			report(finding.WrongAssignmentCount.At(path+".numberOfAssignments", id, g.NumberOfAssignments, w.NumberOfAssignments))
+		if actual.NumberOfAssignments != expected.NumberOfAssignments {
+			report(finding.WrongAssignmentCount.At(path+".numberOfAssignments",
+				id, actual.NumberOfAssignments, expected.NumberOfAssignments))
 		}
-		group := slices.Sorted(slices.Values(w.Cells))
-		if !slices.Equal(slices.Sorted(slices.Values(g.Cells)), group) {
-			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, g.Cells), describeGroup(id, w.Cells)))
+		group := slices.Sorted(slices.Values(expected.Cells))
+		if !slices.Equal(slices.Sorted(slices.Values(actual.Cells)), group) {
+			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, actual.Cells), describeGroup(id, expected.Cells)))
 			continue
 		}
 		if seen[id] { // the sums of this group have been compared
@@ -297,12 +332,13 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 		for _, member := range group {
 			seen[member] = true
 		}
-		for _, name := range sorted.Keys(g.MemoryMap) {
-			if got, want := nodes.reserved(group, name), want.reserved(group, name); got != want {
-				by, direction := difference(want, got)
-				size := sizeFormat(got, want, by)
+		for _, name := range sorted.Keys(actual.MemoryMap) {
+			recorded, assigned := nodes.reservedOn(group, name), want.reservedOn(group, name)
+			if recorded != assigned {
+				gap, moreOrLess := difference(assigned, recorded)
+				show := sizeFormat(recorded, assigned, gap)
 				report(finding.MachineState.At(path+".memoryMap."+string(name)+".reserved",
-					size(got), name, describeNodes(group), size(want), size(by)+direction))
+					show(recorded), name, describeNodes(group), show(assigned), show(gap)+moreOrLess))
 			}
 		}
 	}
@@ -325,7 +361,8 @@ func describeNodes(ids []int) string {
 	return words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + words.And(names...)
 }
 
-func (nodes Nodes) reserved(group []int, name quantity.Resource) (sum uint64) {
+// reservedOn returns how many bytes of the resource name are reserved on the NUMA nodes in group, in total.
+func (nodes Nodes) reservedOn(group []int, name quantity.Resource) (sum uint64) {
 	for _, id := range group {
 		if node := nodes[id]; node != nil && node.MemoryMap[name] != nil {
 			sum += node.MemoryMap[name].Reserved

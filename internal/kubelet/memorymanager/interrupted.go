@@ -1,7 +1,6 @@
 package memorymanager
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -21,100 +20,134 @@ type imbalance struct {
 	reserved    map[quantity.Resource]int64
 }
 
-// isBetweenWrites reports whether the imbalance is one that occurs between the two writes.
-// booked is the machine state computed from the blocks of all pods.
-func (s *State) isBetweenWrites(by imbalance, booked Nodes) bool {
+// isBetweenWrites reports whether diff is what a kubelet leaves if it is stopped in the middle of an update. It saves the
+// machine state and the entries of the pods in two separate writes. booked is the machine state that the entries imply,
+// and diff is how the file's machine state differs from that.
+func (s *State) isBetweenWrites(diff imbalance, booked Nodes) bool {
 	switch {
-	case by.assignments > 0: // a container is counted, but is not listed yet or no longer listed
-		for _, size := range by.reserved {
-			if size < 0 {
-				return false
-			}
-		}
-		// A container has one block for each resource. It reserves nothing new only if it reuses another's memory.
-		fitsOneContainer := len(by.reserved) <= by.assignments && by.assignments <= len(s.MachineState[by.node].MemoryMap)
-		reservesMemory := len(by.reserved) > 0
-		canReuseMemory := booked[by.node].NumberOfAssignments > 0
-		return fitsOneContainer && (reservesMemory || canReuseMemory)
-	case by.assignments == 0: // a container is taking over the memory of an init container
-		for _, containers := range s.Entries {
-			// Both containers list the memory, so the blocks hold the missing amount at least twice.
-			if len(containers) > 1 && by.isCoveredBy(slices.Concat(slices.Collect(maps.Values(containers))...), 2) {
-				return true
-			}
-		}
-		return false
+	case diff.assignments > 0:
+		return s.countsUnlistedContainer(diff, booked)
+	case diff.assignments < 0:
+		return s.listsUncountedPod(diff)
 	}
-	for pod, held := range s.PodEntries { // a pod is listed, but not counted yet
-		if len(s.Entries[pod]) > 0 && len(held.MemoryBlocks) == -by.assignments && by.isCoveredBy(held.MemoryBlocks, 1) {
+	return s.listsReusedMemoryTwice(diff)
+}
+
+// countsUnlistedContainer reports whether the surplus diff in the machine state can be the memory of a single container
+// that has no entry yet, or has none any more. booked is the machine state that the entries imply.
+func (s *State) countsUnlistedContainer(diff imbalance, booked Nodes) bool {
+	for _, surplus := range diff.reserved {
+		if surplus < 0 {
+			return false
+		}
+	}
+	// A container has one block for each resource that it uses, and each block counts as an assignment.
+	resourcesOnNode := len(s.MachineState[diff.node].MemoryMap)
+	fitsOneContainer := len(diff.reserved) <= diff.assignments && diff.assignments <= resourcesOnNode
+	// A container reserves nothing new only if it reuses the memory of another one.
+	reservesMemory := len(diff.reserved) > 0
+	canReuseMemory := booked[diff.node].NumberOfAssignments > 0
+	return fitsOneContainer && (reservesMemory || canReuseMemory)
+}
+
+// listsUncountedPod reports whether the shortfall diff in the machine state can be the pod-level memory of one pod, which
+// has an entry but is not counted yet.
+func (s *State) listsUncountedPod(diff imbalance) bool {
+	missingAssignments := -diff.assignments
+	for pod, entry := range s.PodEntries {
+		hasContainers := len(s.Entries[pod]) > 0
+		if hasContainers && len(entry.MemoryBlocks) == missingAssignments && diff.isCoveredBy(entry.MemoryBlocks, 1) {
 			return true
 		}
 	}
 	return false
 }
 
-// isCoveredBy reports whether the machine state counts too little, and the blocks on the group add up to at least
-// times the missing amount.
-func (by *imbalance) isCoveredBy(blocks []Block, times int64) bool {
-	held := map[quantity.Resource]int64{}
-	for _, b := range blocks {
-		if slices.Equal(slices.Sorted(slices.Values(b.NUMAAffinity)), by.group) {
-			held[b.Type] += int64(b.Size)
+// listsReusedMemoryTwice reports whether the shortfall diff in the machine state can be memory that a container is taking
+// over from an init container. For a moment, both containers list that memory, while the machine state counts it once.
+func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
+	const timesListed = 2
+	for _, containers := range s.Entries {
+		var blocks []Block
+		for _, ofContainer := range containers {
+			blocks = append(blocks, ofContainer...)
+		}
+		if len(containers) > 1 && diff.isCoveredBy(blocks, timesListed) {
+			return true
 		}
 	}
-	for name, size := range by.reserved {
-		if size > 0 || held[name] < -size*times {
+	return false
+}
+
+// isCoveredBy reports whether the blocks can account for the memory that the machine state fails to count on diff's group
+// of NUMA nodes. For each resource, the blocks on that group must add up to at least factor times the shortfall. It
+// returns false if the machine state counts too much of any resource.
+func (diff *imbalance) isCoveredBy(blocks []Block, factor int64) bool {
+	inBlocks := map[quantity.Resource]int64{}
+	for _, b := range blocks {
+		if slices.Equal(slices.Sorted(slices.Values(b.NUMAAffinity)), diff.group) {
+			inBlocks[b.Type] += int64(b.Size)
+		}
+	}
+	for name, surplus := range diff.reserved {
+		shortfall := -surplus
+		if surplus > 0 || inBlocks[name] < factor*shortfall {
 			return false
 		}
 	}
 	return true
 }
 
-// imbalance returns the difference between the machine state and booked. ok is true only if exactly one group of NUMA
-// nodes differs, and the number of assignments is off by the same amount on all of its nodes.
-func (s *State) imbalance(booked Nodes) (by imbalance, ok bool) {
-	var miscounted []int
-	seen := map[int]bool{}
+// imbalance returns how the file's machine state differs from booked, the machine state that the entries imply. ok is true
+// only if one update can explain it: exactly one group of NUMA nodes differs, and the number of assignments is off by the
+// same amount on all of its nodes.
+func (s *State) imbalance(booked Nodes) (diff imbalance, ok bool) {
+	var miscounted []int // the nodes whose number of assignments is off
+	compared := map[int]bool{}
+	extraAssignments := func(id int) int { return s.MachineState[id].NumberOfAssignments - booked[id].NumberOfAssignments }
 	for _, id := range sorted.Keys(s.MachineState) {
-		got, want := s.MachineState[id], booked[id]
-		if len(got.Cells) > maxNodes {
-			return by, false
+		if len(s.MachineState[id].Cells) > maxNodes {
+			return diff, false
 		}
-		group, bookedGroup := slices.Sorted(slices.Values(got.Cells)), slices.Sorted(slices.Values(want.Cells))
-		extraAssignments := got.NumberOfAssignments - want.NumberOfAssignments
-		switch {
-		case extraAssignments != 0:
+		group := slices.Sorted(slices.Values(s.MachineState[id].Cells))
+		bookedGroup := slices.Sorted(slices.Values(booked[id].Cells))
+		extra := extraAssignments(id)
+		if extra != 0 {
 			miscounted = append(miscounted, id)
-		case !slices.Equal(group, bookedGroup):
-			return by, false
+		} else if !slices.Equal(group, bookedGroup) { // a group changes only together with its assignments
+			return diff, false
 		}
-		if seen[id] {
+		if compared[id] {
 			continue
 		}
-		if extraAssignments < 0 { // the machine state does not count the blocks yet, so only they show the group
+		if extra < 0 { // the machine state does not count the blocks yet, so only they show the group
 			group = bookedGroup
 		}
 		for _, member := range group {
-			seen[member] = true
+			compared[member] = true
 		}
-		reserved := map[quantity.Resource]int64{}
-		for name := range got.MemoryMap {
-			if d := int64(s.MachineState.reserved(group, name) - booked.reserved(group, name)); d != 0 {
-				reserved[name] = d
-			}
-		}
-		if extraAssignments == 0 && len(reserved) == 0 {
+		surplus := s.MachineState.surplusOver(booked, id, group)
+		if extra == 0 && len(surplus) == 0 {
 			continue
 		}
-		if by.group != nil { // a second group differs
-			return by, false
+		if diff.group != nil { // a second group differs
+			return diff, false
 		}
-		by = imbalance{id, group, extraAssignments, reserved}
+		diff = imbalance{node: id, group: group, assignments: extra, reserved: surplus}
 	}
-	for _, id := range miscounted {
-		if s.MachineState[id].NumberOfAssignments-booked[id].NumberOfAssignments != by.assignments {
-			return by, false
+	offByOtherAmount := slices.ContainsFunc(miscounted, func(id int) bool { return extraAssignments(id) != diff.assignments })
+	affectsWholeGroup := miscounted == nil || slices.Equal(miscounted, diff.group)
+	return diff, diff.group != nil && affectsWholeGroup && !offByOtherAmount
+}
+
+// surplusOver returns how many more bytes nodes reserves than booked on a group of NUMA nodes, for each resource of the
+// node id. A shortfall is negative, and resources without a difference are left out.
+func (nodes Nodes) surplusOver(booked Nodes, id int, group []int) map[quantity.Resource]int64 {
+	surplus := map[quantity.Resource]int64{}
+	for name := range nodes[id].MemoryMap {
+		if bytes := int64(nodes.reservedOn(group, name) - booked.reservedOn(group, name)); bytes != 0 {
+			surplus[name] = bytes
 		}
 	}
-	return by, by.group != nil && (miscounted == nil || slices.Equal(miscounted, by.group))
+	return surplus
 }

@@ -12,10 +12,10 @@ import (
 // Kind is the kind of file.
 type Kind struct{ format.Common[State] }
 
-// Name implements [format.Kind].
+// Name returns the name of this kind of file, which is the first part of its format IDs.
 func (Kind) Name() string { return "memory" }
 
-// Files says that all releases use one file name.
+// Files returns the name under which kubelets keep the file. It is the same in all releases that have the file.
 func (Kind) Files() []format.FileName {
 	return []format.FileName{{Name: "memory_manager_state", Span: release.Span{From: 21}}}
 }
@@ -34,7 +34,7 @@ func (Kind) Signs() []string { return []string{`"Static"`, `"None"`, "memoryMap"
 // Gates returns the feature gate that changes how a kubelet reads the file: the one for pod-level memory.
 func (Kind) Gates() release.Gates { return release.PodLevelResourceManagers }
 
-// Policy implements [format.Kind].
+// Policy returns the name of the policy under which s was written.
 func (Kind) Policy(s *State) string { return s.PolicyName }
 
 // Generations returns the ranges of releases that read the file with the same code, the oldest first. They follow the

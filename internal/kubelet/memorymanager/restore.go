@@ -19,8 +19,8 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("[memorymanager] configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
 	}
-	if _, err := afterKubeletCopy(s, nil, nil); err != nil {
-		return nil, err
+	if s.hasNullTable() {
+		return nil, errNullTable
 	}
 	held := *s
 	if !canonical {
@@ -32,14 +32,19 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	return &held, nil
 }
 
-// afterKubeletCopy simulates the kubelet's deep copy of the state, which panics if a memory table is null.
+// errNullTable is the panic of a kubelet that copies a state with a null memory table.
+const errNullTable = format.Crash("panic: runtime error: invalid memory address or nil pointer dereference")
+
+// afterKubeletCopy is a migration that changes nothing. It stands for the kubelet's deep copy of the state, which panics
+// if a memory table is null.
 func afterKubeletCopy(s, _ *State, _ *format.Node) (*State, error) {
 	if s.hasNullTable() {
-		return nil, format.Crash("panic: runtime error: invalid memory address or nil pointer dereference")
+		return nil, errNullTable
 	}
 	return s, nil
 }
 
+// hasNullTable reports whether a NUMA node has null in place of the memory table of some resource.
 func (s *State) hasNullTable() bool {
 	for _, node := range s.MachineState {
 		if node == nil {
@@ -54,15 +59,18 @@ func (s *State) hasNullTable() bool {
 	return false
 }
 
-// keepPods returns read, the state that kubelet 1.36 has read as an older version, with the pod entries of left. left
-// is what an earlier, failed attempt to read the file has decoded, or nil. This reproduces a bug: that kubelet does not
-// clear the pod entries between its attempts. Like the kubelet, it fails if a memory table is null.
-func keepPods(read, left *State, _ *format.Node) (*State, error) {
+// keepPods is a migration that reproduces a bug of kubelet 1.36, which does not clear the pod entries between its attempts
+// to read the file. It returns read, the state from the attempt that passed, with the pod entries of leftover. leftover is
+// what the first, failed attempt has decoded, or nil. Like the kubelet, it fails if a memory table is null.
+func keepPods(read, leftover *State, _ *format.Node) (*State, error) {
 	out := *read
-	if left != nil {
-		out.PodEntries = left.PodEntries
+	if leftover != nil {
+		out.PodEntries = leftover.PodEntries
 	}
-	return afterKubeletCopy(&out, nil, nil)
+	if out.hasNullTable() {
+		return nil, errNullTable
+	}
+	return &out, nil
 }
 
 // Canonical returns s with nil maps and lists replaced by empty ones, as in the kubelet's cache.
@@ -73,6 +81,8 @@ func (Kind) Canonical(s *State) *State {
 	return s.withoutNils()
 }
 
+// hasNoNils reports whether s is free of the nil maps and lists that the kubelet replaces by empty ones when it reads the
+// file.
 func (s *State) hasNoNils() bool {
 	if s.MachineState == nil || s.Entries == nil {
 		return false
@@ -100,13 +110,15 @@ func (s *State) hasNoNils() bool {
 	return true
 }
 
+// withoutNils returns a copy of s in which nil maps and lists are empty instead, as in the kubelet's own copy of the
+// state. Null NUMA nodes stay nil, and so does PodEntries if it has no entries.
 func (s *State) withoutNils() *State {
 	out := &State{PolicyName: s.PolicyName, MachineState: make(Nodes, len(s.MachineState)), Entries: make(Containers, len(s.Entries))}
 	for id, node := range s.MachineState {
 		if node != nil {
-			c := *node
-			c.Cells = append([]int{}, node.Cells...)
-			node = &c
+			nodeCopy := *node
+			nodeCopy.Cells = append([]int{}, node.Cells...)
+			node = &nodeCopy
 		}
 		out.MachineState[id] = node
 	}

@@ -40,25 +40,27 @@ func (d *v2) Write(s *State) error {
 	return nil
 }
 
-// Others yields variants of d in which pods without blocks have an empty list instead of nil. Both give the same
-// JSON, but different checksums.
+// Others yields other Go values from which a kubelet may have computed the checksum, each with a description of the
+// difference. In them, pods without blocks have an empty list instead of nil, which gives the same JSON.
 func (d *v2) Others(yield func(any, string) bool) {
-	var without []string
+	var blockless []string
 	for _, pod := range sorted.Keys(d.PodEntries) {
 		if d.PodEntries[pod].MemoryBlocks == nil {
-			without = append(without, pod)
+			blockless = append(blockless, pod)
 		}
 	}
-	without = without[:min(len(without), 8)] // 255 subsets
-	for subset := 1; subset < 1<<len(without); subset++ {
-		c := *d
-		c.PodEntries = maps.Clone(d.PodEntries)
-		for i, pod := range without {
+	// Any subset of these pods may have had the empty list. The bits of subset select the pods.
+	const maxPods = 8
+	blockless = blockless[:min(len(blockless), maxPods)]
+	for subset := 1; subset < 1<<len(blockless); subset++ {
+		variant := *d
+		variant.PodEntries = maps.Clone(d.PodEntries)
+		for i, pod := range blockless {
 			if subset&(1<<i) != 0 {
-				c.PodEntries[pod] = Pod{[]Block{}}
+				variant.PodEntries[pod] = Pod{[]Block{}}
 			}
 		}
-		if !yield(&c, "the checksum covers an empty list for a pod without memory blocks, but the file leaves the list out") {
+		if !yield(&variant, "the checksum covers an empty list for a pod without memory blocks, but the file leaves the list out") {
 			return
 		}
 	}

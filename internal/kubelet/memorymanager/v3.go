@@ -41,11 +41,13 @@ func (d *v3) Legacy() format.Document[State] { return &d.v1 }
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3) Inner() (*string, any) { return &d.Data, &d.whole }
 
+// Content returns the state in the embedded JSON, which is complete. It ignores the copy for older kubelets.
 func (d *v3) Content() *State {
 	s := State(d.whole)
 	return &s
 }
 
+// Write stores s twice: in full for the embedded JSON, and in the members of v1 for older kubelets.
 func (d *v3) Write(s *State) error {
 	d.whole = v3Data{s.PolicyName, collections.EmptyIfNil(s.MachineState), s.Entries, s.PodEntries}
 	return d.v1.Write(s)

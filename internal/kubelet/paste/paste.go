@@ -24,11 +24,11 @@ type Text struct {
 	// Incomplete is set if the input has more JSON, which is broken or beyond the limits of the search.
 	Incomplete bool
 
-	edits   edits
-	fenced  bool
-	ahead   bool // other text comes before the first file
-	between bool
-	behind  bool
+	edits       edits
+	fenced      bool
+	textBefore  bool // other text comes before the first file
+	textBetween bool
+	textAfter   bool
 }
 
 // MaxSize is the largest input that is searched. The search makes several copies of it.
@@ -38,65 +38,74 @@ const MaxSize = 4 << 20
 // after failed attempts.
 const maxObjects, maxRescan = 5000, 16 << 20
 
-// opening is a brace that may start an object with members: not an empty one, not one within a
+// objectStart is a brace that may start an object with members: not an empty one, not one within a
 // JSON string, and not that of ${VAR} or {cpu,memory} in a command.
-var opening = regexp.MustCompile(`\{[^}\\\w.]`)
+var objectStart = regexp.MustCompile(`\{[^}\\\w.]`)
 
-// Find returns the state files in blob. It returns nil if blob is valid JSON, has no such file,
-// or shows other damage: broken JSON in front, binary data, or the end of an older file behind
-// a newer one.
+// Find returns the state files in blob, a text that may have been pasted or edited. It returns nil if blob is valid JSON
+// or has no state file. It also returns nil if the signs point to damage on disk rather than to pasting.
 func Find(blob []byte) *Text {
 	if len(blob) > MaxSize || json.Valid(blob) {
 		return nil
 	}
 	t := &Text{}
-	text := t.decode(blob)
-	var around [][]byte // what comes before each file, and after the last
-	lastFileEnd, budget := 0, len(text)+maxRescan
-	for at, n := 0, 0; ; n++ {
-		match := opening.FindIndex(text[at:])
-		if match == nil {
-			break
-		}
-		if n == maxObjects || budget < 0 {
-			t.Incomplete = true
-			break
-		}
-		start := at + match[0]
-		lineStart := at + bytes.LastIndexByte(text[at:start], '\n') + 1
-		object, length, undone := objectAt(text[start:], text[lineStart:start])
-		if object == nil {
-			t.Incomplete = t.Incomplete || member.Match(text[start:])
-			if t.Incomplete && t.Files == nil {
-				return nil // with one wrong bracket, the end of a file looks like a file
-			}
-			at = start + 1
-			budget -= len(text[start:])
-			continue
-		}
-		at = start + length
-		if hasChecksum(object) {
-			t.Files = append(t.Files, object)
-			around = append(around, text[lastFileEnd:start])
-			lastFileEnd = at
-			t.edits.add(undone)
-		}
-	}
+	around := t.collectFiles(t.decode(blob))
 	if t.Files == nil || isBinary(around[0]) {
 		return nil
 	}
-	tail := bytes.TrimSpace(text[lastFileEnd:])
-	t.classifySurroundings(append(around, text[lastFileEnd:]))
-	// This is damage on disk, not pasting: binary data or the end of an older file follows an untouched file.
-	if t.Appended() && len(t.Files) == 1 && !t.Incomplete && (isBinary(tail) || olderEnd.Match(tail)) {
+	t.classifySurroundings(around)
+	// On disk, an untouched file can be followed by binary data, or by the end of the older file that it overwrote.
+	tail := bytes.TrimSpace(around[len(around)-1])
+	isOneUntouchedFile := t.Appended() && len(t.Files) == 1 && !t.Incomplete
+	if isOneUntouchedFile && (isBinary(tail) || olderEnd.Match(tail)) {
 		return nil
 	}
 	return t
 }
 
+// collectFiles adds each JSON object in text that has a checksum to t.Files. It returns the text before each of these
+// files, followed by the text after the last. It sets t.Incomplete if it meets broken JSON or reaches its limits. Broken
+// JSON before the first file ends the search.
+func (t *Text) collectFiles(text []byte) (around [][]byte) {
+	position, lastFileEnd := 0, 0
+	rescanBudget := len(text) + maxRescan
+	for objects := 0; ; objects++ {
+		match := objectStart.FindIndex(text[position:])
+		if match == nil {
+			break
+		}
+		if objects == maxObjects || rescanBudget < 0 {
+			t.Incomplete = true
+			break
+		}
+		start := position + match[0]
+		object, length, undone := objectAt(text[start:], lastLine(text[position:start]))
+		if object == nil {
+			t.Incomplete = t.Incomplete || firstMember.Match(text[start:])
+			if t.Incomplete && t.Files == nil {
+				break // with one wrong bracket, the end of a file looks like a file
+			}
+			position = start + 1
+			rescanBudget -= len(text[start:])
+			continue
+		}
+		position = start + length
+		if hasChecksum(object) {
+			t.Files = append(t.Files, object)
+			around = append(around, text[lastFileEnd:start])
+			lastFileEnd = position
+			t.edits.add(undone)
+		}
+	}
+	return append(around, text[lastFileEnd:])
+}
+
+// lastLine returns what follows the last line break in text, or all of text if it has none.
+func lastLine(text []byte) []byte { return text[bytes.LastIndexByte(text, '\n')+1:] }
+
 var (
-	// member distinguishes broken JSON from a brace in a shell command.
-	member = regexp.MustCompile(`^\{\s*"\w+"\s*:`)
+	// firstMember distinguishes broken JSON from a brace in a shell command.
+	firstMember = regexp.MustCompile(`^\{\s*"\w+"\s*:`)
 	// olderEnd is what remains of a longer file that was overwritten in place.
 	olderEnd = regexp.MustCompile(`(^|[\d"}\]]\s*)\}$`)
 	fence    = regexp.MustCompile("(```|~~~)[`~]*\\w*")
@@ -106,16 +115,17 @@ var (
 
 func isBinary(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
 
-// objectAt returns the object that text starts with as valid JSON, and how many bytes of text it takes. made counts
-// the edits that had to be undone. The object is nil if it cannot be mended. margin is what precedes it on its line.
-func objectAt(text, margin []byte) (object []byte, length int, made edits) {
+// objectAt returns the object that text starts with as valid JSON, and how many bytes of text it takes. undone counts
+// the edits, such as comments or wrapped lines, that had to be undone. The object is nil if it cannot be mended. margin
+// is the text before the object on its line, which later lines may repeat.
+func objectAt(text, margin []byte) (object []byte, length int, undone edits) {
 	if n := int(jsonfault.FirstObject(text)); n > 0 {
-		return text[:n:n], n, made
+		return text[:n:n], n, undone
 	}
 	s := scanner{rest: text, margin: margin}
 	var compact bytes.Buffer
 	if !s.object() || json.Compact(&compact, s.out) != nil {
-		return nil, 0, made
+		return nil, 0, undone
 	}
 	return compact.Bytes(), len(text) - len(s.rest), s.edits
 }
@@ -130,35 +140,39 @@ func hasChecksum(object []byte) bool {
 func (t *Text) decode(blob []byte) []byte {
 	switch encoding := charset.Detect(blob); {
 	case encoding.IsUTF16():
-		t.edits[reencoded]++
+		t.edits[savedAsUTF16]++
 	case encoding == charset.MarkedUTF8:
-		t.edits[marked]++
+		t.edits[byteOrderMark]++
 	}
 	blob = charset.Decode(blob)
 	if escape.Match(blob) {
-		blob = escape.ReplaceAllFunc(blob, func([]byte) []byte { t.edits[coloured]++; return nil })
+		blob = escape.ReplaceAllFunc(blob, func([]byte) []byte {
+			t.edits[coloured]++
+			return nil
+		})
 	}
 	return blob
 }
 
-// classifySurroundings classifies the text before each file, and after the last.
+// classifySurroundings notes in t whether there is a Markdown code fence, and whether other text comes before, between or
+// after the files. around is the text before each file, followed by the text after the last.
 func (t *Text) classifySurroundings(around [][]byte) {
 	for i, text := range around {
 		t.fenced = t.fenced || fence.Match(text)
 		switch {
-		case len(bytes.Trim(fence.ReplaceAll(text, nil), " \t\r\n")) == 0:
+		case len(bytes.Trim(fence.ReplaceAll(text, nil), " \t\r\n")) == 0: // only fences and white space
 		case i == 0:
-			t.ahead = true
+			t.textBefore = true
 		case i == len(around)-1:
-			t.behind = true
+			t.textAfter = true
 		default:
-			t.between = true
+			t.textBetween = true
 		}
 	}
 }
 
 // Appended reports whether the input starts with an untouched state file, so that any extra text was appended to it.
-func (t *Text) Appended() bool { return !t.ahead && !t.fenced && t.edits == edits{} }
+func (t *Text) Appended() bool { return !t.textBefore && !t.fenced && t.edits == edits{} }
 
 // Ambiguous reports whether the input may stand for more than one state.
 func (t *Text) Ambiguous() bool {
@@ -172,40 +186,42 @@ func (t *Text) Evident() bool {
 	for _, n := range t.edits {
 		total += n
 	}
-	return len(t.Files) > 1 || t.fenced || t.ahead || t.behind || total > 1 || t.edits[reencoded]+t.edits[marked] > 0
+	hasExtraText := len(t.Files) > 1 || t.fenced || t.textBefore || t.textAfter
+	wasReencoded := t.edits[savedAsUTF16] > 0 || t.edits[byteOrderMark] > 0
+	return hasExtraText || wasReencoded || total > 1
 }
 
 // Cause describes how the input differs from a plain state file, in one sentence without a full stop. It quotes
 // nothing from the input, because text from a terminal may contain secrets.
 func (t *Text) Cause() string {
 	var parts []string
-	it := "the JSON"
+	subject := "the JSON"
 	switch n := len(t.Files); {
 	case n > 1 && t.Ambiguous():
 		parts = append(parts, fmt.Sprintf("the file contains %d state files in a row", n))
-		it = "them"
+		subject = "them"
 	case n > 1:
 		parts = append(parts, fmt.Sprintf("the file contains the same state %d times", n))
-		it = "the copies"
+		subject = "the copies"
 	}
 	if t.fenced {
-		parts = append(parts, "a Markdown code fence surrounds "+it)
+		parts = append(parts, "a Markdown code fence surrounds "+subject)
 	}
 	where := ""
 	switch {
-	case t.ahead && t.behind:
+	case t.textBefore && t.textAfter:
 		where = "before and after"
-	case t.ahead:
+	case t.textBefore:
 		where = "before"
-	case t.behind:
+	case t.textAfter:
 		where = "after"
-	case t.between:
+	case t.textBetween:
 		where = "between"
 	}
 	if t.Incomplete {
-		parts = append(parts, "text that may be part of another state file comes "+where+" "+it)
+		parts = append(parts, "text that may be part of another state file comes "+where+" "+subject)
 	} else if where != "" {
-		parts = append(parts, "other text, such as a shell prompt, comes "+where+" "+it)
+		parts = append(parts, "other text, such as a shell prompt, comes "+where+" "+subject)
 	}
 	for e, n := range t.edits {
 		if n > 0 {

@@ -8,27 +8,27 @@ import (
 
 // What editors, terminals and web pages do to JSON.
 const (
-	reencoded = iota
-	marked
+	savedAsUTF16 = iota
+	byteOrderMark
 	coloured
 	prefixed
 	commented
-	comma
+	trailingComma
 	wrapped
 	spaced
 	requoted
 )
 
 var editNames = [...]string{
-	reencoded: "the file was saved as UTF-16",
-	marked:    "the file starts with a byte order mark",
-	coloured:  "terminal colour codes were added",
-	prefixed:  "each line has a prefix",
-	commented: "comments were added",
-	comma:     "a comma was added before a closing bracket",
-	wrapped:   "long lines were wrapped",
-	spaced:    "non-breaking or invisible spaces were added",
-	requoted:  "plain double quotes were replaced by other quotation marks",
+	savedAsUTF16:  "the file was saved as UTF-16",
+	byteOrderMark: "the file starts with a byte order mark",
+	coloured:      "terminal colour codes were added",
+	prefixed:      "each line has a prefix",
+	commented:     "comments were added",
+	trailingComma: "a comma was added before a closing bracket",
+	wrapped:       "long lines were wrapped",
+	spaced:        "non-breaking or invisible spaces were added",
+	requoted:      "plain double quotes were replaced by other quotation marks",
 }
 
 // edits counts the occurrences of each kind of edit.
@@ -54,18 +54,21 @@ type scanner struct {
 	edits  edits
 }
 
+// next consumes the first character of the remaining input, and returns it.
 func (s *scanner) next() rune {
 	r, n := utf8.DecodeRune(s.rest)
 	s.rest = s.rest[n:]
 	return r
 }
 
+// skip consumes prefix if the remaining input starts with it, and reports whether it did.
 func (s *scanner) skip(prefix string) (found bool) {
 	s.rest, found = bytes.CutPrefix(s.rest, []byte(prefix))
 	return found
 }
 
-// object copies the object at the start of s.rest to s.out. It reports whether it reached the closing brace.
+// object copies the JSON object at the start of s.rest to s.out. On the way it undoes what an editor or a terminal may
+// have done, and counts that in s.edits. It reports whether it reached the closing brace.
 func (s *scanner) object() bool {
 	for depth := 0; len(s.rest) > 0; {
 		switch r := s.next(); {
@@ -73,10 +76,7 @@ func (s *scanner) object() bool {
 			depth++
 			s.out = append(s.out, byte(r))
 		case r == '}' || r == ']':
-			if out, found := bytes.CutSuffix(bytes.TrimRight(s.out, " \t"), []byte(",")); found {
-				s.out = out
-				s.edits[comma]++
-			}
+			s.dropTrailingComma()
 			s.out = append(s.out, byte(r))
 			depth--
 			if depth == 0 {
@@ -86,15 +86,14 @@ func (s *scanner) object() bool {
 			s.copyString(r)
 		case r == '\r' || r == '\n':
 			s.joinLines()
-			// A line break between tokens is valid JSON. It counts as an edit only within a number or a word.
-			if len(s.rest) > 0 && strings.IndexByte(literals, s.rest[0]) >= 0 && strings.IndexByte(literals, s.out[len(s.out)-1]) >= 0 {
+			if s.isWithinLiteral() { // a line break between two tokens is valid JSON, and not an edit
 				s.edits[wrapped]++
 			}
-		case r == '#' || (r == '/' && s.skip("/")):
+		case r == '#' || (r == '/' && s.skip("/")): // a comment up to the end of the line
 			line, _, _ := bytes.Cut(s.rest, []byte("\n"))
 			s.rest = s.rest[len(line):]
 			s.edits[commented]++
-		case r == '/' && s.skip("*"):
+		case r == '/' && s.skip("*"): // a block comment
 			_, s.rest, _ = bytes.Cut(s.rest, []byte("*/"))
 			s.edits[commented]++
 		case strings.ContainsRune(oddSpaces, r):
@@ -106,6 +105,21 @@ func (s *scanner) object() bool {
 		}
 	}
 	return false
+}
+
+// dropTrailingComma removes a comma at the end of the output, with the blanks after it, and counts that as an edit.
+func (s *scanner) dropTrailingComma() {
+	if out, found := bytes.CutSuffix(bytes.TrimRight(s.out, " \t"), []byte(",")); found {
+		s.out = out
+		s.edits[trailingComma]++
+	}
+}
+
+// isWithinLiteral reports whether the scanner is in the middle of a number or of true, false or null. The output must
+// not be empty.
+func (s *scanner) isWithinLiteral() bool {
+	isLiteral := func(c byte) bool { return strings.IndexByte(literals, c) >= 0 }
+	return len(s.rest) > 0 && isLiteral(s.rest[0]) && isLiteral(s.out[len(s.out)-1])
 }
 
 // copyString copies the string that the quotation mark open has started. It joins wrapped lines, and writes plain
@@ -134,6 +148,7 @@ func (s *scanner) copyString(open rune) {
 	}
 }
 
+// writeQuote writes a plain double quote in place of the quotation mark r. If r is another mark, that counts as an edit.
 func (s *scanner) writeQuote(r rune) {
 	if r != '"' {
 		s.edits[requoted]++
@@ -152,7 +167,7 @@ func (s *scanner) joinLines() (blanks string) {
 		}
 	}
 	out, rest := bytes.TrimRight(s.out, " \t"), bytes.TrimLeft(s.rest, " \t")
-	blanks = string(s.out[len(out):]) + string(s.rest[:len(s.rest)-len(rest)])
+	blanksBefore, blanksAfter := s.out[len(out):], s.rest[:len(s.rest)-len(rest)]
 	s.out, s.rest = out, rest
-	return blanks
+	return string(blanksBefore) + string(blanksAfter)
 }

@@ -27,11 +27,12 @@ func Readable(blob []byte) []byte {
 		return nil
 	}
 	text := new(Text).decode(blob)
-	at := fileStart.FindIndex(text)
-	if at == nil {
+	match := fileStart.FindIndex(text)
+	if match == nil {
 		return nil
 	}
-	s := scanner{rest: text[at[0]:], margin: text[bytes.LastIndexByte(text[:at[0]], '\n')+1 : at[0]]}
+	start := match[0]
+	s := scanner{rest: text[start:], margin: lastLine(text[:start])}
 	isClosed := s.object()
 	fault := jsonfault.Find(s.out)
 	if fault == nil {
@@ -45,14 +46,26 @@ func Readable(blob []byte) []byte {
 	if hasEnd && !isElided {
 		return nil // the file is not truncated, but damaged in another way
 	}
-	// If the cut is in the embedded JSON, close the string, and then close the JSON in it.
-	if m := dataString.FindSubmatch(s.out); m != nil {
-		var inner string
-		if json.Unmarshal(append(bytes.TrimRight(s.out[len(m[0])-1:], `\`), '"'), &inner) == nil {
-			return wrapData(string(m[1]), closeAfterValue([]byte(inner)))
-		}
+	if name, embedded, ok := cutEmbeddedJSON(s.out); ok {
+		return wrapData(name, closeAfterValue(embedded))
 	}
 	return closeAfterValue(s.out)
+}
+
+// cutEmbeddedJSON handles a file that was truncated within the string that embeds its JSON. It returns the name of that
+// member and the part of the embedded JSON that is left. It returns false for any other file.
+func cutEmbeddedJSON(file []byte) (name string, embedded []byte, ok bool) {
+	match := dataString.FindSubmatch(file)
+	if match == nil {
+		return "", nil, false
+	}
+	openingQuote := len(match[0]) - 1
+	unclosed := bytes.TrimRight(file[openingQuote:], `\`) // a backslash at the end would escape the closing quote
+	var content string
+	if json.Unmarshal(append(unclosed, '"'), &content) != nil {
+		return "", nil, false
+	}
+	return string(match[1]), []byte(content), true
 }
 
 // wrapData returns a file that has a document within the string called name.
@@ -68,6 +81,7 @@ func wrapData(name string, document []byte) []byte {
 func closeAfterValue(text []byte) []byte {
 	text = bytes.TrimSpace(text)
 	if bytes.HasSuffix(text, []byte(`"`)) {
+		// CloseTruncated drops a last value that may be incomplete. A comma shows that the string is complete.
 		if closed := jsonfault.CloseTruncated(append(bytes.Clone(text), ',')); json.Valid(closed) {
 			return closed
 		}

@@ -57,17 +57,20 @@ type Kubelet struct {
 // On reports whether a gate is on.
 func (k Kubelet) On(gate Gates) bool { return k.Gates&gate != 0 }
 
-// Changed returns the gates whose setting differs from the default of k's release.
+// Changed returns the setting, by name, of each feature gate in which k differs from the default of its release. It leaves
+// out gates that do not yet affect how that release reads its files.
 func (k Kubelet) Changed() map[string]bool {
 	changed := map[string]bool{}
 	for _, g := range gates {
-		if on := k.On(g.Gates); on != g.onIn(k.Release) && g.Matters <= k.Release {
-			changed[g.Name] = on
+		isOn, affectsFiles := k.On(g.Gates), g.Matters <= k.Release
+		if affectsFiles && isOn != g.onIn(k.Release) {
+			changed[g.Name] = isOn
 		}
 	}
 	return changed
 }
 
+// onIn reports whether the gate is on by default in release m.
 func (g *Gate) onIn(m Minor) bool { return g.On > 0 && g.On <= m }
 
 // Label returns a short name for tables, such as "1.37[PX]". Each letter is a gate that differs from its default.
@@ -84,36 +87,41 @@ func (k Kubelet) Label() string {
 	return k.Release.String() + "[" + letters + "]"
 }
 
-// Configured returns the kubelet of release m with the gate settings in set. Only the gates in of are taken from
-// set. All others keep their defaults.
-func Configured(m Minor, of Gates, set map[string]bool) Kubelet {
+// Configured returns the kubelet of release m with the feature gates of a configuration. settings has those by name. Only
+// the gates in relevant are taken from there, and all others keep their defaults. A gate that does not yet affect how
+// release m reads its files always counts as off.
+func Configured(m Minor, relevant Gates, settings map[string]bool) Kubelet {
 	k := Kubelet{Release: m}
 	for _, g := range gates {
-		on, isSet := set[g.Name]
-		if !isSet || of&g.Gates == 0 {
-			on = g.onIn(m)
+		if affectsFiles := g.Matters <= m; !affectsFiles {
+			continue
 		}
-		if on && g.Matters <= m {
+		isOn := g.onIn(m)
+		isRelevant := relevant&g.Gates != 0
+		if setting, isSet := settings[g.Name]; isSet && isRelevant {
+			isOn = setting
+		}
+		if isOn {
 			k.Gates |= g.Gates
 		}
 	}
 	return k
 }
 
-// Settings returns a kubelet of release m for each combination of the gates in of. The default combination comes
-// first.
-func Settings(m Minor, of Gates) (all []Kubelet) {
-	usual := Configured(m, 0, nil).Gates
+// Settings returns a kubelet of release m for each on/off combination of the relevant feature gates. The default
+// combination comes first. Gates that do not yet affect how release m reads its files are not varied.
+func Settings(m Minor, relevant Gates) (all []Kubelet) {
+	var noSettings map[string]bool
+	all = append(all, Configured(m, relevant, noSettings))
 	for _, g := range gates {
-		if g.Matters > m {
-			of &^= g.Gates
+		isRelevant, affectsFiles := relevant&g.Gates != 0, g.Matters <= m
+		if !isRelevant || !affectsFiles {
+			continue
+		}
+		// Repeat each combination so far with this gate flipped.
+		for i := range len(all) {
+			all = append(all, Kubelet{Release: m, Gates: all[i].Gates ^ g.Gates})
 		}
 	}
-	// changed runs through all subsets of the bits in of. They are the gates that differ from their default.
-	for changed := Gates(0); ; changed = (changed - of) & of {
-		all = append(all, Kubelet{m, usual ^ changed})
-		if changed == of {
-			return all
-		}
-	}
+	return all
 }

@@ -13,8 +13,8 @@ type Minor int
 
 func (m Minor) String() string { return "1." + strconv.Itoa(int(m)) }
 
-// Parse reads a release or a version: 1.35, v1.35, 1.35.4 and v1.35.4-rc.1+build
-// are all 35.
+// Parse returns the minor release of a Kubernetes version: 1.35, v1.35, 1.35.4 and v1.35.4-rc.1+build all give 35. It
+// returns false for any other form.
 func Parse(version string) (m Minor, ok bool) {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(version, "v"), "1.")
 	if !ok {
@@ -25,14 +25,16 @@ func Parse(version string) (m Minor, ok bool) {
 	return Minor(n), err == nil && n >= 0
 }
 
-// PatchOf returns the patch number of a version: 4 for v1.35.4-eks-1 and 1.35.4+k3s1.
+// PatchOf returns the patch number of a version, such as 4 for v1.35.4-eks-1 or 1.35.4+k3s1. It returns false if the
+// version has none.
 func PatchOf(version string) (patch int, ok bool) {
 	_, rest, _ := strings.Cut(version, ".")
 	_, rest, ok = strings.Cut(rest, ".")
 	if !ok {
 		return 0, false
 	}
-	patch, err := strconv.Atoi(strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789")))
+	afterDigits := strings.TrimLeft(rest, "0123456789")
+	patch, err := strconv.Atoi(strings.TrimSuffix(rest, afterDigits))
 	return patch, err == nil
 }
 

@@ -6,7 +6,7 @@ type Span struct {
 	From, To Minor
 }
 
-// Has reports whether m lies in s.
+// Has reports whether the release m lies in s, including both ends. A span whose To is 0 has no upper end.
 func (s Span) Has(m Minor) bool { return s.From <= m && (s.To == 0 || m <= s.To) }
 
 func (s Span) String() string {

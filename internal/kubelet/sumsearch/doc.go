@@ -6,8 +6,8 @@
 // stand there, a text with the wanted sum is found, without hashing the rest:
 //
 //	text    p o l i c y = s t a t i x …
-//	fwd     ├──────────────────────▶ h        state that the bytes before lead to
-//	back                              g ◀──┤  state that the bytes after need
+//	stateAt ├──────────────────────▶ h        state that the bytes before lead to
+//	neededAt                          g ◀──┤  state that the bytes after need
 //	OneByte                         h ─c─▶ g  is there such a byte c?
 //
 // For FNV-1a there are also jumps: a stretch of n bytes turns a state h into

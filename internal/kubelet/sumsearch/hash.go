@@ -43,6 +43,7 @@ func (a Algorithm) finalize(sum uint32) uint32 {
 	return sum
 }
 
+// step returns the state of the hash after it has hashed the byte c in the state h.
 func (a Algorithm) step(h uint32, c byte) uint32 {
 	if a == CRC32 {
 		return crcTable[byte(h)^c] ^ h>>8
@@ -53,9 +54,12 @@ func (a Algorithm) step(h uint32, c byte) uint32 {
 // stepBack returns the state that the hash had before it hashed the byte c and reached the state h.
 func (a Algorithm) stepBack(h uint32, c byte) uint32 {
 	if a == CRC32 {
-		i := crcByTop[h>>24]
-		return (h^crcTable[i])<<8 | uint32(i^c)
+		// A step computes crcTable[index] ^ before>>8, with index = byte(before) ^ c. The top byte of the result comes
+		// from the table entry alone, and so reveals the index.
+		index := crcByTop[h>>24]
+		return (h^crcTable[index])<<8 | uint32(index^c)
 	}
+	// A step computes (before ^ c) * fnvPrime. Multiplying by fnvInverse undoes the multiplication.
 	return h*fnvInverse ^ uint32(c)
 }
 
@@ -69,13 +73,16 @@ var crcShifts = func() (list [32]uint32) {
 	return list
 }()
 
-// crcMul multiplies two polynomials modulo that of the CRC.
+// crcMul returns the product of two polynomials modulo the CRC-32 polynomial. As in package crc32, the highest bit of a
+// number is the coefficient of x^0.
 func crcMul(a, b uint32) (product uint32) {
 	for bit := uint32(1) << 31; bit != 0; bit >>= 1 {
 		if a&bit != 0 {
 			product ^= b
 		}
-		b = b>>1 ^ crc32.IEEE*(b&1)
+		// Multiply b by x. If that gives a term x^32, reduce it with the polynomial.
+		overflow := b & 1
+		b = b>>1 ^ crc32.IEEE*overflow
 	}
 	return product
 }
@@ -83,6 +90,7 @@ func crcMul(a, b uint32) (product uint32) {
 // crcShift takes h, the XOR of two CRC-32 states, and returns their XOR after both have hashed the same n bytes. The
 // result does not depend on which bytes those are.
 func crcShift(h uint32, n int) uint32 {
+	// crcShifts[k] is the factor for 2^k bytes, so apply one for each bit of n.
 	for k := 0; n > 0; k, n = k+1, n>>1 {
 		if n&1 != 0 {
 			h = crcMul(crcShifts[k], h)
@@ -91,13 +99,15 @@ func crcShift(h uint32, n int) uint32 {
 	return h
 }
 
-// solve returns the byte that takes the hash from the state h to the state g, and whether there is such a byte.
-func (a Algorithm) solve(h, g uint32) (byte, bool) {
+// solve returns the byte that takes the hash from the state before to the state after, and whether there is such a byte.
+func (a Algorithm) solve(before, after uint32) (byte, bool) {
 	if a == CRC32 {
-		g ^= h >> 8
-		i := crcByTop[g>>24]
-		return i ^ byte(h), crcTable[i] == g
+		// A step computes after = crcTable[byte(before)^c] ^ before>>8. A table entry is identified by its top byte.
+		entry := after ^ before>>8
+		index := crcByTop[entry>>24]
+		return index ^ byte(before), crcTable[index] == entry
 	}
-	c := g*fnvInverse ^ h
+	// A step computes after = (before ^ c) * fnvPrime. Multiplying by fnvInverse undoes the multiplication.
+	c := after*fnvInverse ^ before
 	return byte(c), c < 256
 }

@@ -6,45 +6,54 @@ package sumsearch
 type jump struct {
 	power, inverse uint32
 	table          [256]uint32 // by the old low byte
-	low            [256]uint8  // the old low byte by the new one
+	lowBefore      [256]uint8  // the old low byte by the new one
 }
 
-// do returns the FNV-1a state after hashing all bytes that j covers, starting from the state h. It takes one step.
-func (j *jump) do(h uint32) uint32 { return (h&^255)*j.power + j.table[h&255] }
+// do returns the FNV-1a state after hashing all bytes that j covers, starting from the state h. It takes one step: the
+// upper bits of h are only multiplied by a power of the prime, and the effect of the low byte is in a table.
+func (j *jump) do(h uint32) uint32 {
+	upperBits, lowByte := h&^0xff, h&0xff
+	return upperBits*j.power + j.table[lowByte]
+}
 
-// undo is the inverse of do. Given the FNV-1a state h after the bytes that j covers, it returns the state before them.
+// undo returns the FNV-1a state before the bytes that j covers, given the state h after them. Hashing those bytes
+// computes h = upperBits*j.power + j.table[lowByte] from the two parts of the earlier state.
 func (j *jump) undo(h uint32) uint32 {
-	l := j.low[h&255]
-	return (h-j.table[l])*j.inverse | uint32(l)
+	lowByte := j.lowBefore[h&0xff] // the low byte of h depends only on the earlier low byte
+	upperBits := (h - j.table[lowByte]) * j.inverse
+	return upperBits | uint32(lowByte)
 }
 
 const (
-	maxJumps  = 1 << 14 // of 1.3 kB
-	longest   = 4 << 20 // text that is hashed 256 times to prepare them
-	shortCRC  = 200     // bytes are hashed faster than multiplied
-	leastSpan = 32      // bytes between two jumps
+	maxJumps        = 1 << 14 // of 1.3 kB
+	maxTextForJumps = 4 << 20 // text that is hashed 256 times to prepare them
+	shortCRC        = 200     // bytes are hashed faster than multiplied
+	minSpan         = 32      // bytes between two jumps
 )
 
-// Pass returns the hash's state after bytes [a:b] of the text, starting from the state h. It avoids hashing a long
+// Pass returns the hash's state after the bytes [a:b] of the text, starting from the state h. It avoids hashing a long
 // range byte by byte.
-//
-// A CRC is linear, so only the difference between h and the known state at a has to be carried forward. For FNV-1a,
-// t.jumps holds the precomputed effect of the text from its start up to every t.span-th byte. Undoing the jump near a
-// and applying the jump near b leaves the effect of the bytes between them.
 func (t *Text) Pass(a, b int, h uint32) uint32 {
-	if t.alg == CRC32 {
-		if b-a <= shortCRC {
-			return hashFrom(t.alg, h, t.Bytes[a:b])
-		}
-		return crcShift(h^t.fwd[a], b-a) ^ t.fwd[b]
+	length := b - a
+	switch {
+	case t.alg == CRC32 && length > shortCRC:
+		// A CRC is linear, so only the difference between h and the known state at a has to be carried to b.
+		return crcShift(h^t.stateAt[a], length) ^ t.stateAt[b]
+	case t.alg != CRC32 && length >= 3*minSpan && len(t.Bytes) <= maxTextForJumps:
+		return t.passByJumps(a, b, h)
 	}
-	if b-a < 3*leastSpan || len(t.Bytes) > longest {
-		return hashFrom(t.alg, h, t.Bytes[a:b])
-	}
+	return hashFrom(t.alg, h, t.Bytes[a:b])
+}
+
+// passByJumps returns the FNV-1a state after the bytes [a:b] of the text, starting from the state h. t.jumps[n] is the
+// precomputed effect of the text's first n*t.span bytes. Undoing one jump and applying a later one leaves the effect of
+// the bytes between them, so only the two ends of the range are hashed.
+func (t *Text) passByJumps(a, b int, h uint32) uint32 {
 	if t.jumps == nil {
-		t.prepare()
+		t.prepareJumps()
 	}
-	first, last := (a+t.span-1)/t.span, b/t.span
+	first := (a + t.span - 1) / t.span // the first jump that ends at or after a
+	last := b / t.span                 // the last jump that ends at or before b
 	if first >= last {
 		return hashFrom(t.alg, h, t.Bytes[a:b])
 	}
@@ -53,13 +62,13 @@ func (t *Text) Pass(a, b int, h uint32) uint32 {
 	return hashFrom(t.alg, h, t.Bytes[last*t.span:b])
 }
 
-// prepare fills t.jumps, which let Pass skip long ranges. The n-th jump is the effect of the first n*t.span bytes of
+// prepareJumps fills t.jumps, which let Pass skip long ranges. The n-th jump is the effect of the first n*t.span bytes of
 // the text on an FNV-1a state. That effect depends on the state's low byte, so the text is hashed in 256 lanes, one for
 // each low byte.
-func (t *Text) prepare() {
-	t.span = max(leastSpan, len(t.Bytes)/maxJumps)
+func (t *Text) prepareJumps() {
+	t.span = max(minSpan, len(t.Bytes)/maxJumps)
 	t.jumps = make([]jump, len(t.Bytes)/t.span+1)
-	power, inverse := uint32(1), uint32(1)
+	power, inverse := uint32(1), uint32(1) // fnvPrime to the number of bytes so far, and the factor that undoes it
 	var lanes [256]uint32
 	for i := range lanes {
 		lanes[i] = uint32(i)
@@ -68,9 +77,12 @@ func (t *Text) prepare() {
 		j := &t.jumps[n]
 		j.power, j.inverse, j.table = power, inverse, lanes
 		for i, h := range lanes {
-			j.low[h&255] = uint8(i)
+			j.lowBefore[h&0xff] = uint8(i)
 		}
-		for _, c := range t.Bytes[n*t.span : min((n+1)*t.span, len(t.Bytes))] {
+		// Advance all lanes to the next jump.
+		from := n * t.span
+		to := min(from+t.span, len(t.Bytes))
+		for _, c := range t.Bytes[from:to] {
 			for i, h := range lanes {
 				lanes[i] = (h ^ uint32(c)) * fnvPrime
 			}

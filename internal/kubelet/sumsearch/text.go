@@ -4,9 +4,9 @@ package sumsearch
 type Text struct {
 	Bytes []byte // not to be changed
 
-	alg  Algorithm
-	fwd  []uint32 // fwd[i]: the state before byte i
-	need []uint32 // need[i]: the state before byte i from which the rest leads to the sum
+	alg      Algorithm
+	stateAt  []uint32 // stateAt[i]: the state before byte i
+	neededAt []uint32 // neededAt[i]: the state before byte i from which the rest leads to the sum
 
 	jumps []jump
 	span  int // bytes between two jumps
@@ -22,19 +22,21 @@ type Edit struct {
 // New prepares a search in text. sum is the wanted checksum of head followed by text. The result needs eight bytes
 // of memory for each byte of text.
 func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
-	t := &Text{Bytes: text, alg: alg, fwd: make([]uint32, len(text)+1), need: make([]uint32, len(text)+1)}
+	t := &Text{Bytes: text, alg: alg, stateAt: make([]uint32, len(text)+1), neededAt: make([]uint32, len(text)+1)}
+	// Forwards: the state that the hash has before each byte.
 	h := hashFrom(alg, alg.initialState(), head)
 	for i, c := range text {
-		t.fwd[i] = h
+		t.stateAt[i] = h
 		h = alg.step(h, c)
 	}
-	t.fwd[len(text)] = h
+	t.stateAt[len(text)] = h
+	// Backwards: the state that the hash needs before each byte, so that the rest of the text leads to sum.
 	h = alg.finalize(sum)
 	for i := len(text) - 1; i >= 0; i-- {
-		t.need[i+1] = h
+		t.neededAt[i+1] = h
 		h = alg.stepBack(h, text[i])
 	}
-	t.need[0] = h
+	t.neededAt[0] = h
 	return t
 }
 
@@ -42,7 +44,7 @@ func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 // position and must not overlap. The test takes about as long as hashing the inserted text.
 func (t *Text) Fits(edits ...Edit) bool {
 	if len(edits) == 0 {
-		return t.fwd[0] == t.need[0]
+		return t.stateAt[0] == t.neededAt[0]
 	}
 	return t.With(edits[:1]...).Fits(edits[1:]...)
 }
@@ -57,9 +59,9 @@ type Beginning struct {
 // With hashes the text up to the end of the last edit, with the edits applied. The caller can then test many further
 // edits with [Beginning.Fits], without hashing that part again.
 func (t *Text) With(edits ...Edit) Beginning {
-	b := Beginning{t, t.fwd[0], 0}
+	b := Beginning{t: t, state: t.stateAt[0]}
 	if len(edits) > 0 {
-		b.end, b.state = edits[0].From, t.fwd[edits[0].From]
+		b.end, b.state = edits[0].From, t.stateAt[edits[0].From]
 	}
 	b.add(edits)
 	return b
@@ -69,9 +71,10 @@ func (t *Text) With(edits ...Edit) Beginning {
 func (b *Beginning) add(edits []Edit) {
 	for i := range edits {
 		e := &edits[i]
-		b.state = hashFrom(b.t.alg, b.t.Pass(b.end, e.From, b.state), e.New)
-		if e.Copy[0] < e.Copy[1] {
-			b.state = b.t.Pass(e.Copy[0], e.Copy[1], b.state)
+		b.state = b.t.Pass(b.end, e.From, b.state) // the unchanged text before the edit
+		b.state = hashFrom(b.t.alg, b.state, e.New)
+		if copyFrom, copyTo := e.Copy[0], e.Copy[1]; copyFrom < copyTo {
+			b.state = b.t.Pass(copyFrom, copyTo, b.state)
 		}
 		b.end = e.To
 	}
@@ -81,23 +84,25 @@ func (b *Beginning) add(edits []Edit) {
 // The given edits must come later in the text.
 func (b Beginning) Fits(edits ...Edit) bool {
 	b.add(edits)
-	return b.state == b.t.need[b.end]
+	return b.state == b.t.neededAt[b.end]
 }
 
 // Replace reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
-func (t *Text) Replace(a, b int, s string) bool { return hashFrom(t.alg, t.fwd[a], s) == t.need[b] }
+func (t *Text) Replace(a, b int, s string) bool {
+	return hashFrom(t.alg, t.stateAt[a], s) == t.neededAt[b]
+}
 
 // ReplaceBytes reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
 func (t *Text) ReplaceBytes(a, b int, s []byte) bool {
-	return hashFrom(t.alg, t.fwd[a], s) == t.need[b]
+	return hashFrom(t.alg, t.stateAt[a], s) == t.neededAt[b]
 }
 
 // Without reports whether the text has the wanted checksum once the bytes [a:b] are removed.
-func (t *Text) Without(a, b int) bool { return t.fwd[a] == t.need[b] }
+func (t *Text) Without(a, b int) bool { return t.stateAt[a] == t.neededAt[b] }
 
 // OneByte returns the single byte that gives the text its wanted checksum when it replaces the bytes [a:b], and whether
 // there is one. With b == a+1 it finds a byte that was changed, and with b == a one that was lost.
-func (t *Text) OneByte(a, b int) (byte, bool) { return t.alg.solve(t.fwd[a], t.need[b]) }
+func (t *Text) OneByte(a, b int) (byte, bool) { return t.alg.solve(t.stateAt[a], t.neededAt[b]) }
 
 // hashFrom returns the state of the hash alg after it has hashed s, starting from the state h.
 func hashFrom[T ~string | ~[]byte](alg Algorithm, h uint32, s T) uint32 {

@@ -49,6 +49,7 @@ type Error struct {
 	Release, Refusal string                 // a kubelet that refuses it, and its error
 }
 
+// Error describes the reason, followed by the first fault and a kubelet's refusal if there are any.
 func (e *Error) Error() string {
 	text := map[string]string{
 		Nothing:     "the file has no damage that can be repaired",

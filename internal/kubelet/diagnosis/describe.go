@@ -1,0 +1,211 @@
+package diagnosis
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+)
+
+// describe sets the kind, path and values of x from a list of differences, which must not be empty. One difference
+// becomes the main one, and the others go into x.Also.
+//
+// If the only difference is in a value that may contain secrets, x shows at most the changed bytes, and describe returns
+// their offset within the value. Otherwise it returns 0.
+func (x *Explanation) describe(list []difference) (offsetInValue int) {
+	x.Kind = kindOfDifferences(list)
+	switch x.Kind {
+	case KindKey:
+		removed, added := list[0].was, list[1].now
+		x.Path, x.Old, x.New = added.Path(), removed.Written, added.Written
+		return 0
+	case KindPair:
+		// The file lists the shared resources before the containers, but the change to a container should be named first.
+		slices.Reverse(list)
+		if list[0].was == nil {
+			x.Kind = KindAdded
+		}
+	}
+	var changes []Change
+	for _, d := range list {
+		c := d.change()
+		if x.Kind == KindAdded && d.was == nil {
+			c.New = "" // the path of an added entry is enough
+		}
+		changes = append(changes, c)
+	}
+	x.Path, x.Old, x.New = changes[0].Path, changes[0].Old, changes[0].New
+	x.Also = append(x.Also, changes[1:]...)
+	if onlyQuotesDiffer := x.Kind == KindValue && x.Old == x.New; onlyQuotesDiffer {
+		x.Text = "the quotes around the value of " + x.Path + " were removed"
+		if list[0].now.Kind == '"' {
+			x.Text = "the value of " + x.Path + " was put in quotes"
+		}
+	}
+	if len(list) == 1 && isSecret(list[0].either()) {
+		return x.narrowToChangedBytes()
+	}
+	return 0
+}
+
+// kindOfDifferences returns the kind of explanation that sums up a list of differences, which must not be empty. It
+// returns KindPair for several differences that follow no pattern.
+func kindOfDifferences(list []difference) string {
+	allAdded, allMissing, allNullOrEmpty := true, true, true
+	for _, d := range list {
+		allAdded = allAdded && d.was == nil
+		allMissing = allMissing && d.now == nil
+		allNullOrEmpty = allNullOrEmpty && d.isInBothFiles() && isNullOrEmpty(d.was) && isNullOrEmpty(d.now)
+	}
+	first := list[0]
+	// KindNull also stands for a struct field that only one of the two files writes.
+	emptyFieldAdded := allAdded && len(list) == 1 && isField(first.now) && isNullOrEmpty(first.now)
+	fieldLeftOut := allMissing && isField(first.was)
+	switch {
+	case len(list) == 2 && first.isRenamed(list[1]):
+		return KindKey
+	case len(list) == 2 && first.isExchanged(list[1]):
+		return KindSwapped
+	case allNullOrEmpty || emptyFieldAdded || fieldLeftOut:
+		return KindNull
+	case allAdded:
+		return KindAdded
+	case allMissing:
+		return KindMissing
+	case len(list) == 1:
+		return KindValue
+	}
+	return KindPair
+}
+
+// narrowToChangedBytes keeps a secret value out of x. It cuts x.Old and x.New down to the bytes that differ, and clears
+// both if those are many. It returns the offset of the first changed byte within the value.
+func (x *Explanation) narrowToChangedBytes() (offsetInValue int) {
+	const maxShown = 8
+	from, oldEnd, newEnd := differingRange(x.Old, x.New)
+	x.Kind, x.Old, x.New = KindByte, x.Old[from:oldEnd], x.New[from:newEnd]
+	if len(x.Old)+len(x.New) > maxShown {
+		x.Old, x.New = "", ""
+	}
+	return from
+}
+
+// located is a name or a value together with its position in the file.
+type located struct {
+	*node
+	isName   bool
+	from, to int // without quotation marks
+}
+
+// eachNameAndValue calls yield for each name and value of a file of version v, including those of its embedded JSON.
+func eachNameAndValue(blob []byte, v Version, yield func(located)) {
+	// offsetInFile converts an offset in the tree's text to an offset in blob.
+	walk := func(tree *jsontree.Tree, offsetInFile func(int) int) {
+		const quote = len(`"`)
+		for _, n := range tree.Nodes {
+			if hasName := n.NameEnd > n.Start+quote; hasName {
+				yield(located{node: n, isName: true, from: offsetInFile(n.Start + quote), to: offsetInFile(n.NameEnd - quote)})
+			}
+			from, to := n.From, n.To
+			if n.Kind == '"' && n.Whole {
+				from, to = from+quote, to-quote
+			}
+			yield(located{node: n, from: offsetInFile(from), to: offsetInFile(to)})
+		}
+	}
+	file := jsontree.Parse(blob, v.Type)
+	walk(file, func(i int) int { return i })
+	if data := dataString(v, file); data != nil && data.Whole {
+		contentStart, escaped := data.From+len(`"`), quotedOffsets(data.Value)
+		walk(innerDocument(v, data.Value).Tree, func(i int) int { return contentStart + escaped[i] })
+	}
+}
+
+// quotedOffsets maps the offset of each character of text, and of its end, to the offset that it has once text is
+// escaped as the content of a JSON string.
+func quotedOffsets(text string) []int {
+	offsets, escapedLength := make([]int, len(text)+1), 0
+	for i, r := range text {
+		offsets[i] = escapedLength
+		escapedLength += len(jsontree.Quote(string(r))) - len(`""`)
+	}
+	offsets[len(text)] = escapedLength
+	return offsets
+}
+
+// locate sets x.Offset and x.Length to the position of x.Path in the file: of its name for KindKey, and otherwise of its
+// value. For KindByte, it narrows them to the changed bytes, which start at offsetInValue.
+func (x *Explanation) locate(blob []byte, v Version, offsetInValue int) {
+	wantsName := x.Kind == KindKey
+	eachNameAndValue(blob, v, func(item located) {
+		alreadyFound := x.Offset >= 0
+		if alreadyFound || item.isName != wantsName || item.Path() != x.Path {
+			return
+		}
+		x.Offset, x.Length = int64(item.from), int64(item.to-item.from)
+		if x.Kind == KindByte {
+			x.Offset, x.Length = int64(item.from+offsetInValue), int64(len(x.New))
+		}
+	})
+}
+
+// pinpoint fills in x for a damaged file, now, that cannot be parsed. It describes the one range of bytes in which that
+// file differs from its original, was. If the range lies within one name or value, x shows all of that name or value.
+func (x *Explanation) pinpoint(was, now []byte, v Version) {
+	const maxShown = 40
+	from, wasEnd, nowEnd := differingRange(was, now)
+	x.Offset, x.Length = int64(from), int64(nowEnd-from)
+	var around *located
+	around, x.Path = innermostAround(was, v, from, wasEnd)
+	unescaped := func(text []byte) string {
+		if v.Data != "" && strings.HasPrefix(x.Path, v.Data+".") { // embedded JSON is escaped twice
+			text = []byte(jsontree.Unquote(text))
+		}
+		return jsontree.Unquote(text)
+	}
+	switch {
+	case bytes.IndexByte(now[from:nowEnd], 0) >= 0:
+		x.Kind, x.Path = KindTruncated, v.Data
+		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
+	case around != nil && !around.isName && isSecret(around.node): // show none of the value
+		x.Kind = KindByte
+	case around != nil:
+		x.Kind = KindValue
+		if around.isName {
+			x.Kind = KindKey
+		}
+		growth := nowEnd - wasEnd
+		oldText, newText := was[around.from:around.to], now[around.from:around.to+growth]
+		x.Old, x.New = unescaped(oldText), unescaped(newText)
+		x.Offset, x.Length = int64(around.from), int64(len(newText))
+	case wasEnd-from <= maxShown && nowEnd-from <= maxShown:
+		x.Kind, x.Old, x.New = KindByte, unescaped(was[from:wasEnd]), unescaped(now[from:nowEnd])
+	default: // only a second copy of the state in the file can have restored so many bytes
+		x.Kind = KindHalves
+		x.Text = "one of the two copies of the state in the file is damaged, and can be restored from the other"
+	}
+}
+
+// innermostAround returns the smallest name or scalar value of a file that contains the bytes [from:to], and its path.
+// It returns nil if there is none. The path is then that of the string with the embedded JSON if the bytes lie in that
+// string, and otherwise empty.
+func innermostAround(blob []byte, v Version, from, to int) (found *located, path string) {
+	smallest := len(blob)
+	eachNameAndValue(blob, v, func(item located) {
+		size := item.to - item.from
+		if contains := item.from <= from && to <= item.to; !contains || size > smallest {
+			return
+		}
+		isTopLevel := item.Up != nil && item.Up.Up == nil
+		isScalar := len(item.Parts) == 0 && item.Kind != '{' && item.Kind != '['
+		switch {
+		case !item.isName && isTopLevel && item.Name == v.Data:
+			path = v.Data
+		case item.isName || isScalar:
+			found, path, smallest = &item, item.Path(), size
+		}
+	})
+	return found, path
+}
