@@ -30,6 +30,8 @@ const (
 	// maxHeld bounds one node with its state files and all its names.
 	maxHeld = 64 << 20
 	maxPath = 4096 // the limit of Linux
+	// keepNoNode is the limit that makes yieldWaiting go through its whole queue.
+	keepNoNode = 0
 )
 
 // NodesInArchive yields the nodes whose files are in an archive, or in several that follow
@@ -70,67 +72,74 @@ type archive struct {
 // no further archive should be read.
 func (a *archive) yieldNodes(members unpack.Reader) bool {
 	for {
-		h, err := members.Next()
+		header, err := members.Next()
 		if err == io.EOF {
-			a.current = ""
-			if !a.yieldWaiting(0) {
-				return false
-			}
-			if a.firstIgnored != nil && !a.yield(Options{}, a.firstIgnored) {
-				return false
-			}
-			return a.yieldRemaining()
+			return a.finishArchive()
 		}
 		if err == nil {
-			err = a.addMember(h, members)
+			err = a.addMember(header, members)
 		}
 		if err != nil {
-			if a.yieldWaiting(0) {
+			if a.yieldWaiting(keepNoNode) { // the nodes before the damage can still be checked
 				a.yield(Options{}, err)
 			}
 			return false
 		}
-		window := maxWaiting
-		if len(a.nodeParents) > 0 { // a node has been yielded early, so the archive has outgrown maxWaiting
-			window = maxStreaming
+		maxBytes := maxWaiting
+		hasYieldedEarly := len(a.nodeParents) > 0
+		if hasYieldedEarly {
+			maxBytes = maxStreaming
 		}
-		if !a.yieldWaiting(window) || !a.makeRoom() {
+		if !a.yieldWaiting(maxBytes) || !a.makeRoom() {
 			return false
 		}
 	}
 }
 
-// addMember adds the member h, whose content is in src, to the archive in memory. If the member suggests a node, it queues
-// that node for yielding. It skips the metadata of macOS.
+// finishArchive is called after the last member of an archive. It yields the queued nodes, then the error about the first
+// skipped member, and then the nodes that were never queued. It returns false if the consumer has stopped.
+func (a *archive) finishArchive() bool {
+	a.current = "" // no more files can follow, so the last node need not wait either
+	if !a.yieldWaiting(keepNoNode) {
+		return false
+	}
+	if a.firstIgnored != nil && !a.yield(Options{}, a.firstIgnored) {
+		return false
+	}
+	return a.yieldRemaining()
+}
+
+// addMember adds one member of a tar file, whose content is in src, to the archive in memory. If the member's path shows
+// that it belongs to a node, that node is queued for yielding. The metadata of macOS is skipped.
 //
 // A member that cannot be added is skipped too, and the first such case is described in a.firstIgnored. addMember returns
 // an error only if reading src fails; the archive cannot be read any further then.
-func (a *archive) addMember(h *tar.Header, src io.Reader) error {
-	h.Name = path.Clean("/" + h.Name)
-	if isWithin(h.Name, "/"+finderMetadata) {
+func (a *archive) addMember(header *tar.Header, src io.Reader) error {
+	header.Name = path.Clean("/" + header.Name)
+	if isWithin(header.Name, "/"+finderMetadata) {
 		return nil
 	}
-	if len(h.Name) > maxPath {
+	if len(header.Name) > maxPath {
 		if a.firstIgnored == nil {
-			a.firstIgnored = fmt.Errorf("%.64q… was skipped: the limit for a path is %d bytes", h.Name, maxPath)
+			a.firstIgnored = fmt.Errorf("%.64q… was skipped: the limit for a path is %d bytes", header.Name, maxPath)
 		}
 		return nil
 	}
-	a.current = h.Name
-	content, err := contentToHold(h, src)
+	a.current = header.Name
+	content, err := contentToHold(header, src)
 	if err != nil {
 		return err
 	}
 	a.nested = a.nested || content.Gap == errNested
-	switch err := a.Add(h, content); {
+	switch err := a.Add(header, content); {
 	case err == nil:
-		a.queueIfNode(h.Name)
-	case a.firstIgnored != nil: // only the first is reported
-	case !errors.Is(err, input.ErrTaken):
-		a.firstIgnored = fmt.Errorf("%q %w", h.Name, err)
-	default:
+		a.queueIfNode(header.Name)
+	case a.firstIgnored != nil: // only the first skipped member is reported
+	case errors.Is(err, input.ErrTaken): // the member's node has already been yielded
 		a.firstIgnored = fmt.Errorf("%q comes long after the other files of its node and was ignored; "+
-			"pack the files of each node together", h.Name)
+			"pack the files of each node together", header.Name)
+	default:
+		a.firstIgnored = fmt.Errorf("%q %w", header.Name, err)
 	}
 	return nil
 }
@@ -141,20 +150,21 @@ func (a *archive) addMember(h *tar.Header, src io.Reader) error {
 // The queue only serves to yield nodes early and in order. So nothing is lost when it is full: yieldRemaining finds the
 // other nodes at the end.
 func (a *archive) queueIfNode(name string) {
-	dir, _, found := strings.Cut(name+"/", node.StateDir+"/")
+	dir, _, inKubeletDir := strings.Cut(name+"/", node.StateDir+"/")
 	switch {
-	case found:
+	case inKubeletDir:
 		dir = path.Clean("/" + dir)
 	case isStateName(path.Base(name)) || strings.HasSuffix(name, manifestFile):
 		dir = path.Dir(name)
 	default:
 		return
 	}
-	n := len(a.waiting)
-	if n > 0 && a.waiting[n-1] == dir { // the usual case, which needs no search
+	queued := len(a.waiting)
+	if queued > 0 && a.waiting[queued-1] == dir { // the usual case, which needs no search
 		return
 	}
-	if n <= 2*maxBehind && !slices.Contains(a.waiting, dir) {
+	isFull := queued > 2*maxBehind
+	if !isFull && !slices.Contains(a.waiting, dir) {
 		a.waiting = append(a.waiting, dir)
 	}
 }
@@ -165,25 +175,30 @@ func isWithin(name, dir string) bool {
 }
 
 // yieldWaiting passes the oldest nodes in the queue a.waiting to the consumer, which frees their memory. It goes on until
-// the archive holds at most maxBytes bytes and the queue has at most maxBehind nodes. If maxBytes is 0, it goes through the
-// whole queue.
+// the archive holds at most maxBytes bytes and the queue has at most maxBehind nodes. If maxBytes is keepNoNode, it goes
+// through the whole queue. A queued directory that turns out to be in no node is dropped from the queue.
 //
 // The node of the member that was read last (a.current) always stays, because more of its files may follow. The result is
 // false if the consumer has stopped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
-	holdsTooMuch := func() bool { return maxBytes == 0 || a.Held() > maxBytes || len(a.waiting) > maxBehind }
+	holdsTooMuch := func() bool { return maxBytes == keepNoNode || a.Held() > maxBytes || len(a.waiting) > maxBehind }
 	for i := 0; i < len(a.waiting) && holdsTooMuch(); {
-		if isWithin(a.current, a.waiting[i]) {
+		dir := a.waiting[i]
+		if isWithin(a.current, dir) {
 			i++
 			continue
 		}
-		one, ok := a.enclosingNode(a.waiting[i])
-		if ok && isWithin(a.current, one.Root) && !slices.Contains(a.waiting[:i], one.Root) {
-			a.waiting[i] = one.Root // it is part of the current node, which stays queued once, by its root
+		owner, isInNode := a.enclosingNode(dir)
+		isInCurrentNode := isInNode && isWithin(a.current, owner.Root)
+		if isInCurrentNode && !slices.Contains(a.waiting[:i], owner.Root) {
+			a.waiting[i] = owner.Root // the current node stays in the queue, but only once, as its root directory
 			continue
 		}
 		a.waiting = slices.Delete(a.waiting, i, i+1)
-		if ok && !isWithin(a.current, one.Root) && !a.takeAndYield(one) {
+		if !isInNode || isInCurrentNode {
+			continue
+		}
+		if !a.takeAndYield(owner) {
 			return false
 		}
 	}
@@ -205,19 +220,21 @@ func (a *archive) takeAndYield(found Options) bool {
 // whole directories. If it has to drop a directory with state files, it yields an error that says so. It returns false if
 // the consumer has stopped, or if nothing of the archive remains.
 func (a *archive) makeRoom() bool {
-	// Trim visits all files, so it runs again only after the archive has grown by another maxOrdinary bytes.
+	// Trim visits all files, so it runs again only after the archive has grown by another maxOrdinary bytes. a.trimmed is
+	// the size after the last trim, or less if nodes have been yielded since.
 	a.trimmed = min(a.trimmed, a.Held())
 	if a.Held() > max(a.trimmed, maxWaiting)+maxOrdinary {
 		a.Trim(input.Ordinary, maxOrdinary)
 		a.Trim(input.Preferred, maxPreferred)
 		a.trimmed = a.Held()
 	}
-	const least = maxHeld / 8 // the bytes that one Shed must free
+	// Shed drops the files up to a priority from one directory. It returns that directory, or "" if it has dropped nothing.
+	const minFreed = maxHeld / 8
 	for a.Held() > maxHeld {
-		if a.Shed(input.Ordinary, least) != "" || a.Shed(input.Preferred, least) != "" {
+		if a.Shed(input.Ordinary, minFreed) != "" || a.Shed(input.Preferred, minFreed) != "" {
 			continue
 		}
-		dir := a.Shed(input.Essential, least)
+		dir := a.Shed(input.Essential, minFreed)
 		err := fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)
 		nothingRemains := len(dir) <= 1 // dir is "" or "/"
 		if !a.yield(Options{}, err) || nothingRemains {
@@ -230,12 +247,12 @@ func (a *archive) makeRoom() bool {
 // yieldRemaining is called at the end of an archive. It searches what is still in memory like a directory, and yields the
 // nodes that it finds, or an error if there are none. It returns false if the consumer has stopped.
 func (a *archive) yieldRemaining() bool {
-	if one, ok := a.nodeAtRoot("/"); ok {
-		return a.takeAndYield(one)
+	if rootNode, ok := a.nodeAtRoot("/"); ok {
+		return a.takeAndYield(rootNode)
 	}
-	found, hasNode := a.findNodesBelow("/", 0)
-	if !hasNode { // it may be one of several archives in a row
-		where := ""
+	found, hasNode := a.findNodesBelow("/", startDepth)
+	if !hasNode {
+		where := "" // the archive may be one of several in a row, and its top directory tells which
 		hint := "; to read a log or a single file in the archive, unpack it first"
 		if names, _ := a.files.Names("/"); len(names) == 1 {
 			where = fmt.Sprintf(" in %q", names[0])
@@ -245,12 +262,12 @@ func (a *archive) yieldRemaining() bool {
 		}
 		return a.yield(Options{}, fmt.Errorf("no node was found%s: no directory has var/lib/kubelet%s", where, hint))
 	}
-	for _, f := range found {
-		if f.archive != "" {
-			f.err = fmt.Errorf("%q %w", f.archive, errNested)
+	for _, m := range found {
+		if m.archive != "" {
+			m.err = fmt.Errorf("%q %w", m.archive, errNested)
 		}
 		// Nothing changes the archive any more, so these nodes can share it.
-		if !a.yield(f.node, f.err) {
+		if !a.yield(m.node, m.err) {
 			return false
 		}
 	}

@@ -28,7 +28,7 @@ func (o *once[T]) get(read func() (T, error)) (T, error) {
 	return o.value, o.err
 }
 
-// cache returns opts.Cache, or an empty one.
+// cache returns the cache of the inputs that many nodes share. If the caller has given none, it returns a new, empty one.
 func (opts Options) cache() *Cache { return cmp.Or(opts.Cache, new(Cache)) }
 
 // readOutsideRoot reads a file of this machine, whatever the node's root is. For the path "-" it reads standard input.

@@ -34,15 +34,13 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	seen := map[string]bool{}
 	for _, dir := range dirs {
 		resolved, _ := r.files.resolve(dir)
-		if resolved == "" || !seen[resolved] {
-			seen[resolved] = true
-			scanned = append(scanned, scan.readDir(dir))
+		if resolved != "" && seen[resolved] { // a link, such as /var/run/cdi, leads to a directory that was already read
+			continue
 		}
+		seen[resolved] = true
+		scanned = append(scanned, scan.readDir(dir))
 	}
-	// A copy may have /etc and leave out /run. On a node, a boot leaves /run without the directory.
-	hasDynamicDir := slices.ContainsFunc(dynamicCDIDirs, r.files.isDir)
-	showsDynamicDir := hasDynamicDir || (r.absenceIsConclusive() && r.files.isDir("/run"))
-	sawAllFiles := scan.found.Unread == nil && showsDynamicDir
+	sawAllFiles := r.seesDynamicCDIFiles() && scan.found.Unread == nil
 	for _, id := range ids {
 		device := dradriver.FindCDIDevice(id, scanned, sawAllFiles)
 		if device.Definition == dradriver.DefinitionUnknown {
@@ -56,6 +54,16 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	return scan.found
 }
 
+// seesDynamicCDIFiles reports whether ckpt would see the CDI files that drivers write to /run/cdi, if there were any. A copy
+// of a node may have left that directory out. On a running system, a missing directory only means that no driver has
+// created it since the boot.
+func (r driverReader) seesDynamicCDIFiles() bool {
+	if slices.ContainsFunc(dynamicCDIDirs, r.files.isDir) {
+		return true
+	}
+	return r.absenceIsConclusive() && r.files.isDir("/run")
+}
+
 // cdiScan reads directories of CDI files.
 type cdiScan struct {
 	files nodeFiles
@@ -63,7 +71,8 @@ type cdiScan struct {
 	found dradriver.Evidence
 }
 
-// readDir returns the files of dir that define each CDI device, by the device's ID.
+// readDir reads the CDI files in dir. It returns, for each device ID, the paths of the files that define that device. If dir
+// exists but cannot be listed, it is recorded in s.found.Unread.
 func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 	devices := dradriver.CDIDirectory{}
 	names, err := s.files.names(dir)
@@ -86,7 +95,7 @@ func (s *cdiScan) readDir(dir string) dradriver.CDIDirectory {
 func (s *cdiScan) readSpec(file string) []string {
 	c, err := s.specs.ReadFile(s.files.pathInRoot(file), nil)
 	switch {
-	case IsMissing(err): // its claim has just been released
+	case IsMissing(err): // the driver has just deleted the file, because its DRA claim was released
 		return nil
 	case err != nil || len(c.Bytes) > maxCDIFile:
 		s.found.Unread = append(s.found.Unread, file)

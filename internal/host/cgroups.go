@@ -55,11 +55,12 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 	return found
 }
 
-// reservedCgroupNames returns the values of kubeReservedCgroup and systemReservedCgroup, both before and after
-// Options.Settings are applied. It leaves out masked values.
+// reservedCgroupNames returns the distinct values of kubeReservedCgroup and systemReservedCgroup. It takes them from both
+// the node's own configuration and the simulated one, which has the user's --set options applied. It leaves out a value
+// that is masked as a possible secret, or would be masked when printed.
 func (r cgroupReader) reservedCgroupNames() (names []string) {
 	release := r.snap.Kubelet.Release
-	if release == "" {
+	if release == "" { // assume the newest release
 		known := startup.Releases()
 		release = known[len(known)-1]
 	}
@@ -80,7 +81,9 @@ func (r cgroupReader) cgroupFault(cgroup string) node.CgroupFault {
 	switch {
 	case err == nil:
 		return r.cgroupV2Fault(cgroup, strings.Fields(string(available)))
-	case !IsMissing(err) || r.showsPodsInCgroupV2(): // a copy may leave the file out
+	case !IsMissing(err):
+		return node.CgroupFault{Unreadable: true}
+	case r.showsPodsInCgroupV2(): // the node has cgroup v2, but this copy of it has left the file out
 		return node.CgroupFault{Unreadable: true}
 	}
 	return r.cgroupV1Fault(cgroup)
@@ -104,14 +107,15 @@ func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.Cgro
 	}
 	enabled := strings.Fields(string(text))
 	lacking := lackingControllers(enabled, available)
-	if lacking == nil || path.Dir(cgroup) != "/" {
+	isTopLevel := path.Dir(cgroup) == "/"
+	if lacking == nil || !isTopLevel {
 		return node.CgroupFault{Controllers: lacking}
 	}
 	// The kubelet first creates the cgroup of all pods, which enables every controller for all cgroups at the top level.
 	// So a controller that is not yet enabled for that level is not a fault.
-	passedOn, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
+	topLevelControllers, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
 	if err == nil {
-		lacking = lackingControllers(enabled, strings.Fields(string(passedOn)))
+		lacking = lackingControllers(enabled, strings.Fields(string(topLevelControllers)))
 	} else if !IsMissing(err) {
 		return node.CgroupFault{Unreadable: true}
 	}
@@ -185,8 +189,16 @@ func (r cgroupReader) cgroupsOfNextStart() func(cgroup string) bool {
 	mayCreateAny := slices.ContainsFunc(unit.Hooks, r.mayCreateCgroups)
 	return func(cgroup string) bool {
 		name := path.Base(cgroup)
-		startsWithUnit := func(other string) bool { return strings.Contains(node.Systemd.Path(other)+"/", "/"+name+"/") }
-		return mayCreateAny || name == r.snap.Service || slices.ContainsFunc(unit.Slices, startsWithUnit)
+		if mayCreateAny || name == r.snap.Service {
+			return true
+		}
+		for _, slice := range unit.Slices {
+			// systemd also starts the parents of a slice, so the cgroup may be any element of the slice's path.
+			if strings.Contains(node.Systemd.Path(slice)+"/", "/"+name+"/") {
+				return true
+			}
+		}
+		return false
 	}
 }
 
@@ -206,8 +218,8 @@ func (r cgroupReader) mayCreateCgroups(command systemd.Command) bool {
 		if !path.IsAbs(word) {
 			continue
 		}
-		content, _ := files.Read(word) // most words are no file
-		isScript := !slices.Contains(content, 0)
+		content, _ := files.Read(word)           // most words are no file
+		isScript := !slices.Contains(content, 0) // only a binary has NUL bytes
 		if isScript && mentionsCgroups(string(content)) {
 			return true
 		}

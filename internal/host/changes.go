@@ -17,7 +17,8 @@ func lastStart(files nodeFiles) time.Time {
 	return files.modTime(node.StateDir + "/device-plugins/kubelet.sock")
 }
 
-// configPaths returns the files from which the kubelet gets its configuration and flags.
+// configPaths returns the sorted paths of the files from which the kubelet gets its configuration and flags. They include
+// the directory of drop-in files, if there is one.
 func (r *reader) configPaths() (paths []string) {
 	for _, f := range r.snap.Source.Files() {
 		paths = append(paths, f.Name)

@@ -37,7 +37,7 @@ var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 // Collect reads a node, and packs the files and facts that it has read into an archive, with secrets masked. Reading
 // that archive gives the same snapshot.
 func Collect(ctx context.Context, opts Options) (*Collection, error) {
-	opts.Whole = true
+	opts.Whole = true // the archive must serve any later question about the node
 	opts.ShowSecrets = false
 	r, err := newReader(opts)
 	if err != nil {
@@ -47,42 +47,43 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return nil, fmt.Errorf("%q is already the output of ckpt collect", opts.Root)
 	}
 	recording := input.NewRecording(maxState)
-	r.files.root.Tap = recording
-	n, err := r.readAll(ctx)
+	r.files.root.Tap = recording // from here on, each file that is read is recorded for the archive
+	snap, err := r.readAll(ctx)
 	switch {
 	case err != nil:
 		return nil, err
-	case n.Gaps.Denied() != nil:
-		return nil, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", n.Gaps.Denied().Path)
-	case n.NoKubelet():
-		return nil, fmt.Errorf("there is no kubelet: %s does not exist", n.HostDir)
+	case snap.Gaps.Denied() != nil:
+		return nil, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", snap.Gaps.Denied().Path)
+	case snap.NoKubelet():
+		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
-	safeName := cmp.Or(unsafeInName.ReplaceAllString(n.Name, "_"), "node")
-	c := &Collection{Snapshot: n, Top: fmt.Sprintf("%.200s", safeName)}
+	safeName := cmp.Or(unsafeInName.ReplaceAllString(snap.Name, "_"), "node")
+	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		masked := r.maskFile(ctx, name, content)
 		if !bytes.Equal(masked, content) {
-			c.Masked = append(c.Masked, name)
+			collection.Masked = append(collection.Masked, name)
 		}
 		return masked
 	})
-	slices.Sort(c.Masked)
-	m := manifest.Manifest{Masked: c.Masked, Facts: r.facts, Index: recording.Index()}
-	c.Archive, err = packArchive(m, c.Top, recording)
+	slices.Sort(collection.Masked)
+	metadata := manifest.Manifest{Masked: collection.Masked, Facts: r.facts, Index: recording.Index()}
+	collection.Archive, err = packArchive(metadata, collection.Top, recording)
 	if ctx.Err() != nil {
-		return c, ctx.Err()
+		return collection, ctx.Err()
 	}
-	return c, err
+	return collection, err
 }
 
 // maskFile returns the content of a collected file with its secrets masked.
 func (r *reader) maskFile(ctx context.Context, name string, content []byte) []byte {
 	isConfig := slices.ContainsFunc(r.snap.Source.Files(), func(f config.File) bool { return path.Join("/", f.Name) == name })
 	switch {
-	case isConfig: // masked below, wherever it is and whatever its name
+	case isConfig: // a file that the kubelet reads as its configuration is masked as such, whatever its path
+		return secret.Config(content)
 	case looksLikeStateFile(name):
 		return maskState(ctx, name, content)
-	case isWithin(name, "/sys") || path.Dir(name) == "/proc":
+	case isWithin(name, "/sys") || path.Dir(name) == "/proc": // these describe the machine, and hold no secrets
 		return content
 	}
 	return secret.Config(content) // this masks the whole content of a file of an unknown kind
@@ -95,8 +96,9 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 	return secret.StateFile(ctx, name, content)
 }
 
-// MaskAlike makes the state files of nodes comparable. If any node comes from ckpt collect, which has masked its files,
-// it masks the files of the other nodes too, and returns true.
+// MaskAlike makes the state files of nodes comparable, and reports whether they are masked. ckpt collect masks the secrets
+// in the files that it packs, so such a file would differ from an unmasked copy of itself. If any node comes from ckpt
+// collect, MaskAlike therefore masks the files of the other nodes too, in place.
 func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 	if !slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected }) {
 		return false

@@ -27,38 +27,50 @@ const (
 // Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
 // only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
-	if r.opts.Only == "" && len(r.opts.Gates) > 0 { // a single manager gets the gates directly, whether or not its release has them
+	// When a whole kubelet is simulated, the user's feature gates become one of its flags. When only one manager is
+	// simulated, they stay in Input.Gates, and apply whether or not the release has them.
+	simulatesOneManager := r.opts.Only != ""
+	if !simulatesOneManager && len(r.opts.Gates) > 0 {
 		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
 		r.snap.Input.Gates = nil
 		r.snap.AskedGates = r.opts.Gates
 	}
-	r.snap.Source = config.Source{Line: line, Part: r.opts.Only != "", Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
+	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
 	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
 	if err := r.readDropIns(); err != nil {
 		r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), err)
 	}
 	r.findRuntime()
+	// A kubelet that runs with this configuration evidently knows all its feature gates, even those that upstream lacks.
 	checker := crossChecker{r.snap, r.files, r.opts}
-	if checker.runsWithCurrentConfig() { // the kubelet runs with these gates, so it has them even if upstream does not
+	if checker.runsWithCurrentConfig() {
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}
 	r.snap.OwnSource = r.snap.Source
 	r.snap.Configured = r.snap.Source.Config()
 	r.snap.Input.Config = r.snap.Configured
+	return r.applySettings(line)
+}
+
+// applySettings applies the user's --set options to Snapshot.Source, and stores the configuration that results in
+// Snapshot.Input.Config. original is the kubelet's command line before these options. It fails for a setting that is invalid,
+// or that would make the kubelet read other files than those that ckpt reads.
+func (r *reader) applySettings(original config.Line) error {
+	if len(r.opts.Settings) == 0 {
+		return nil
+	}
 	for _, setting := range r.opts.Settings {
 		if err := r.snap.Source.Change(setting, r.snap.Input.Releases); err != nil {
 			return &SettingError{setting, err}
 		}
-		if !readsSameFiles(r.snap.Source.Line, line) {
+		if !readsSameFiles(r.snap.Source.Line, original) {
 			err := errors.New("a setting cannot change which files are read; use --config, --config-dir or --kubelet-flags for that")
 			return &SettingError{setting, err}
 		}
 	}
-	if len(r.opts.Settings) > 0 {
-		r.snap.Input.Config = r.snap.Source.Config()
-	}
+	r.snap.Input.Config = r.snap.Source.Config()
 	return nil
 }
 
@@ -88,52 +100,65 @@ func (r *reader) readsConfigFile() bool {
 	case r.snap.Source.Line.NoConfig:
 		return false
 	}
-	// A kubelet without --config reads no file, but ckpt may not know all of its flags.
+	// A kubelet without --config reads no file. But the known flags may be incomplete if no service was found, or if the
+	// user has given the flags for a node that is not of a known distribution.
 	flagsMayBePartial := r.snap.Origin == node.Presumed || (r.opts.Flags != nil && r.snap.Distribution == "")
 	return r.snap.Source.Line.Config != "" || flagsMayBePartial
 }
 
-// readConfigFile reads the kubelet's configuration file into Snapshot.Source.Main. If ckpt cannot read the file and the
-// kubelet would fail in the same way, the kubelet's error is stored there instead, so that the simulated start fails too.
-// Any other failure adds a gap, or only a note if no flag names the file and the defaults can be assumed.
+// readConfigFile reads the kubelet's configuration file into Snapshot.Source.Main, with secrets masked. If no flag names a
+// file, it tries the usual path. If the file cannot be read, recordConfigError decides what that means for the node.
 func (r *reader) readConfigFile() {
 	if !r.readsConfigFile() {
 		return
 	}
-	presumed := r.opts.Config == "" && r.snap.Source.Line.Config == ""
 	name := cmp.Or(r.opts.Config, r.snap.Source.Line.Config, node.ConfigFile)
 	read := r.files.readFile
 	namedByCaller := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
-	if namedByCaller { // only such a file may be outside the root
+	if namedByCaller { // only such a file may be outside the node's root
 		read = r.readUserFile
 	}
 	blob, err := read(name)
 	if err == nil {
 		err = config.CheckSize(config.File{Name: name, Bytes: blob})
 	}
-	fault := "" // the kubelet's own message, if it cannot read the file either
-	switch {
-	case err == nil:
-	case presumed && r.snap.Source.Line.Misspells("--config"):
-		return // the kubelet exits because of the misspelled flag, and a gap would hide that answer
-	case presumed && IsMissing(err):
-		installed := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir)
-		if installed && r.opts.Flags == nil {
-			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no systemd unit shows the kubelet's configuration", name))
-			return
-		}
-		r.addNote("%s does not exist, so ckpt assumes the default configuration; use --config to name another file", name)
-		return
-	default:
-		if r.opts.Config == "" && r.snap.Source.Line.Config != "" {
-			fault = r.kubeletOpenError("open", name, err)
-		}
-		if fault == "" {
-			r.snap.Gaps.Add(gap.Config, name, err)
+	kubeletError := ""
+	if err != nil {
+		kubeletError = r.recordConfigError(name, err)
+		if kubeletError == "" {
 			return
 		}
 	}
-	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: fault}
+	// A file with an Err makes the simulated start fail with that message.
+	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: kubeletError}
+}
+
+// recordConfigError handles err, the failure to read the kubelet's configuration file name. If the kubelet would fail to read
+// the file too, it returns the kubelet's error message. Otherwise it returns "", and normally adds a gap: a record that this
+// part of the node is unknown.
+func (r *reader) recordConfigError(name string, err error) (kubeletError string) {
+	namedByCaller := r.opts.Config != ""
+	namedByKubelet := !namedByCaller && r.snap.Source.Line.Config != ""
+	pathIsGuessed := !namedByCaller && !namedByKubelet
+	if pathIsGuessed && r.snap.Source.Line.Misspells("--config") {
+		return "" // the kubelet exits because of the misspelled flag, and a gap would hide that answer
+	}
+	if pathIsGuessed && IsMissing(err) {
+		kubeletInstalled := r.snap.Kubelet.Version != "" || r.files.isDir(r.snap.Dir)
+		if kubeletInstalled && r.opts.Flags == nil {
+			r.snap.Gaps.Add(gap.Config, name, fmt.Errorf("there is no %s, and no systemd unit shows the kubelet's configuration", name))
+		} else {
+			r.addNote("%s does not exist, so ckpt assumes the default configuration; use --config to name another file", name)
+		}
+		return ""
+	}
+	if namedByKubelet {
+		kubeletError = r.kubeletOpenError("open", name, err)
+	}
+	if kubeletError == "" {
+		r.snap.Gaps.Add(gap.Config, name, err)
+	}
+	return kubeletError
 }
 
 // kubeletOpenError returns the message that the kubelet would print when it reads the file name, given that ckpt has failed
@@ -147,7 +172,7 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 		if !errors.Is(err, errno) {
 			continue
 		}
-		if errno == syscall.EISDIR {
+		if errno == syscall.EISDIR { // a directory can be opened, and only reading it fails
 			op = "read"
 		}
 		return (&fs.PathError{Op: op, Path: name, Err: errno}).Error()
@@ -170,7 +195,7 @@ func (r *reader) readDropIns() error {
 		return nil
 	}
 	if err != nil {
-		if r.opts.ConfigDir == "" {
+		if r.opts.ConfigDir == "" { // the kubelet itself reads this directory, so it may fail in the same way
 			r.snap.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
 		}
 		if r.snap.Source.Dir.Err != "" {
@@ -185,22 +210,30 @@ func (r *reader) readDropIns() error {
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 && !r.snap.Live && !r.opts.isConfigOverridden() {
+	copyMayLackFiles := len(names) == 0 && !r.snap.Live
+	if copyMayLackFiles && !r.opts.isConfigOverridden() {
 		r.snap.Omitted = append(r.snap.Omitted, "a drop-in in "+dir)
 	}
+	return r.readDropInFiles(names)
+}
+
+// readDropInFiles reads the drop-in files with these paths into Snapshot.Source.DropIns, with secrets masked. If the kubelet
+// could not read a file either, the file is stored with the kubelet's error message. For any other failure, or if the files
+// are too large, it stores nothing and returns an error.
+func (r *reader) readDropInFiles(names []string) error {
 	files := r.files.root.WithQuota(config.MaxSize, "drop-in files")
 	files.Limit = config.MaxSize
 	var dropIns []config.File
 	for _, name := range names {
 		c, err := files.ReadFile(name, nil)
-		fault := ""
+		kubeletError := ""
 		if err != nil {
-			fault = r.kubeletOpenError("open", name, err)
-			if fault == "" {
+			kubeletError = r.kubeletOpenError("open", name, err)
+			if kubeletError == "" {
 				return err
 			}
 		}
-		dropIns = append(dropIns, config.File{Name: name, Bytes: c.Bytes, Err: fault})
+		dropIns = append(dropIns, config.File{Name: name, Bytes: c.Bytes, Err: kubeletError})
 	}
 	if err := config.CheckSize(dropIns...); err != nil {
 		return err
@@ -222,8 +255,8 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	}
 	for to, from := range sorted.All(r.snap.Copied) {
 		switch {
-		case path.Dir(to) != dir: // copied elsewhere
-		case path.Ext(to) == ".conf":
+		case path.Dir(to) != dir: // this copy does not go into dir
+		case path.Ext(to) == ".conf": // a single file
 			sources[to] = from
 		default: // a whole directory
 			copied, err := listDropIns(r.files, from+"/")
@@ -250,9 +283,11 @@ var errNoDirectory = errors.New("not a directory")
 // listDropIns returns the paths of the drop-in files below dir, in the kubelet's order. A drop-in is anything whose
 // name ends in .conf and that is not a directory. A link to a directory is not followed.
 func listDropIns(files nodeFiles, dir string) (names []string, err error) {
-	// The kubelet follows a link only if the path ends with a slash.
-	if info, err := files.root.Lstat(dir); err == nil && !info.IsDir() && !strings.HasSuffix(dir, "/") {
-		if path.Ext(dir) == ".conf" {
+	info, err := files.root.Lstat(dir)
+	isFileOrLink := err == nil && !info.IsDir()
+	followsLink := strings.HasSuffix(dir, "/") // the kubelet follows a link only if the path ends with a slash
+	if isFileOrLink && !followsLink {
+		if path.Ext(dir) == ".conf" { // the kubelet then takes dir itself for its only drop-in
 			return []string{dir}, nil
 		}
 		return nil, errNoDirectory

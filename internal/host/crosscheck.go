@@ -35,13 +35,14 @@ var errWindows = errors.New("the kubelet runs on Windows, and ckpt simulates onl
 // simulation cannot be trusted. It skips a check if an earlier gap already rules out the simulation.
 func (ch crossChecker) crossCheck() {
 	for _, check := range []func(){ch.checkRelease, ch.checkWindows} {
-		if !ch.snap.Gaps.Has(gap.Model) {
+		if !ch.snap.Gaps.Has(gap.Model) { // nothing says yet that ckpt cannot model this kind of kubelet
 			check()
 		}
 	}
 	checks := []func(){ch.checkOmittedConfig, ch.checkGatedDropIns, ch.checkMovedDir, ch.checkVendorSettings, ch.checkSimulation}
 	for _, check := range checks {
-		if ch.snap.FilesOnlyGap() == nil {
+		canSimulateStart := ch.snap.FilesOnlyGap() == nil
+		if canSimulateStart {
 			check()
 		}
 	}
@@ -50,12 +51,14 @@ func (ch crossChecker) crossCheck() {
 // checkRelease adds a gap if the node's kubelet is older or newer than all releases that ckpt can simulate. It adds none if
 // the caller has asked for particular releases, since those are then simulated instead.
 func (ch crossChecker) checkRelease() {
-	if ch.snap.Kubelet.Version == "" || ch.snap.Kubelet.Release != "" || len(ch.snap.Input.Releases) > 0 {
+	isUnsupported := ch.snap.Kubelet.Version != "" && ch.snap.Kubelet.Release == "" // only a supported version has a Release
+	if !isUnsupported || len(ch.snap.Input.Releases) > 0 {
 		return
 	}
 	all := startup.Releases()
 	age := "older"
-	if (kubelet.Span{From: all[0]}).Has(ch.snap.Kubelet.Version) {
+	sinceOldest := kubelet.Span{From: all[0]}
+	if sinceOldest.Has(ch.snap.Kubelet.Version) {
 		age = "newer"
 	}
 	err := fmt.Errorf("the kubelet is %s than the releases that this ckpt knows (%s to %s)", age, all[0], all[len(all)-1])
@@ -90,27 +93,28 @@ func (ch crossChecker) missingSetting() string {
 	// A damaged file may have had any policy.
 	hadStaticCPU := staticCPUState(ch.snap) != nil || ch.snap.IsBroken(startup.CPUManagerState)
 	hadStaticMemory := recordedMemoryPolicy(ch.snap) == config.MemoryPolicyStatic || ch.snap.IsBroken(startup.MemoryManagerState)
-	c := ch.snap.Configured
+	cfg := ch.snap.Configured
 	if ch.snap.Kubelet.Release != "" {
-		c = c.In(ch.snap.Kubelet.Release)
+		cfg = cfg.In(ch.snap.Kubelet.Release)
 	}
-	reservesNoCPU := c.ReservedSystemCPUs+c.KubeReserved["cpu"]+c.SystemReserved["cpu"] == ""
+	reservesNoCPU := cfg.ReservedSystemCPUs+cfg.KubeReserved["cpu"]+cfg.SystemReserved["cpu"] == ""
 	switch {
-	case c.Unreadable:
-		// An unset variable leaves a flag such as --v=${LEVEL} without its value.
+	case cfg.Unreadable:
+		// The kubelet refuses its configuration. The cause may be an unset variable, which leaves a flag such as
+		// --v=${LEVEL} without its value.
 		hasEmptyFlag := slices.ContainsFunc(ch.snap.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
-		fault := c.Refusals[0].Faults[0]
-		isInFlags := fault.File == "" && fault.Path == ""
-		if hasEmptyFlag && isInFlags {
+		firstFault := cfg.Refusals[0].Faults[0]
+		faultIsInFlags := firstFault.File == "" && firstFault.Path == ""
+		if hasEmptyFlag && faultIsInFlags {
 			return "the value of a flag"
 		}
-	case hadStaticCPU && c.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
+	case hadStaticCPU && cfg.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
 		return "cpuManagerPolicy"
-	case hadStaticCPU && c.StaticCPU() && reservesNoCPU:
+	case hadStaticCPU && cfg.StaticCPU() && reservesNoCPU:
 		return "the reserved CPUs"
-	case hadStaticMemory && c.MemoryManagerPolicy == config.MemoryPolicyNone && !ch.snap.Source.Sets("memoryManagerPolicy"):
+	case hadStaticMemory && cfg.MemoryManagerPolicy == config.MemoryPolicyNone && !ch.snap.Source.Sets("memoryManagerPolicy"):
 		return "memoryManagerPolicy"
-	case hadStaticMemory && c.StaticMemory() && len(c.ReservedMemory) == 0:
+	case hadStaticMemory && cfg.StaticMemory() && len(cfg.ReservedMemory) == 0:
 		return "reservedMemory"
 	}
 	return ""
@@ -124,17 +128,19 @@ func (ch crossChecker) checkGatedDropIns() {
 	if gated == nil || ch.opts.isConfigOverridden() {
 		return
 	}
-	applied := ch.snap.Source.Dir != nil // the installed release uses the directory
-	span := kubelet.Span{From: gated.From}
-	differs := slices.ContainsFunc(ch.snap.Input.Releases, func(release string) bool { return span.Has(release) != applied })
-	if applied && !differs { // readDropIns has listed them
+	installedUsesDir := ch.snap.Source.Dir != nil
+	releasesUsingDir := kubelet.Span{From: gated.From}
+	differsFromInstalled := func(release string) bool { return releasesUsingDir.Has(release) != installedUsesDir }
+	if !slices.ContainsFunc(ch.snap.Input.Releases, differsFromInstalled) {
+		if !installedUsesDir {
+			// ckpt collect packs only what has been looked at, and its archive may be checked for another release.
+			_, _ = listDropIns(ch.files, gated.Dir)
+		}
 		return
 	}
-	names, err := listDropIns(ch.files, gated.Dir) // even if no release needs them, so that ckpt collect packs them
-	if !differs {
-		return
-	}
-	if input.IsGap(err) || (err != nil && isDir(ch.files.root, gated.Dir)) {
+	names, err := listDropIns(ch.files, gated.Dir)
+	mayHaveUnseenFiles := input.IsGap(err) || (err != nil && isDir(ch.files.root, gated.Dir))
+	if mayHaveUnseenFiles {
 		ch.snap.Gaps.Add(gap.Config, gated.Dir, err)
 	}
 	for _, name := range names {
@@ -149,30 +155,35 @@ func (ch crossChecker) checkGatedDropIns() {
 }
 
 // checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories are
-// in the default place instead, the flag was changed, and checkMovedDir adds a gap.
-//
-// If Guaranteed pods run and no pod has a directory in either place, it sets Snapshot.StrayPods. A copy of a node may
-// simply have left the directories out. There it needs a second sign: a container with exclusive CPUs, although no static
-// policy is in use.
+// in /var/lib/kubelet instead, the flag was changed, and checkMovedDir adds a gap. If they are in neither place, the pods
+// may have been started with yet another --root-dir, which it records in Snapshot.StrayPods.
 func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
 	}
-	hasPods := func(dir string) bool {
-		return slices.ContainsFunc(slices.Concat(ch.snap.Running.Pods, ch.snap.Running.Shared), func(p running.Pod) bool {
-			return ch.files.isDir(path.Join(dir, "pods", p.UID))
-		})
-	}
+	guaranteedPods := ch.snap.Running.Pods
 	switch {
-	case hasPods(ch.snap.Dir): // nothing has moved
-	case hasPods(node.StateDir):
+	case ch.hasDirOfRunningPod(ch.snap.Dir): // nothing has moved
+	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
-	case ch.snap.Live && len(ch.snap.Running.Pods) > 0:
+	case ch.snap.Live && len(guaranteedPods) > 0:
 		ch.snap.StrayPods = true
-	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")): // a copy may leave out its content, so a second sign is needed
-		ch.snap.StrayPods = !mayUseStaticPolicy(ch.snap) && slices.ContainsFunc(ch.snap.Running.Pods, hasPinnedContainer)
+	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")):
+		// A copy of a node may simply have left the pods' directories out, so a second sign is needed: a container has
+		// exclusive CPUs, although no static policy is in use.
+		ch.snap.StrayPods = !mayUseStaticPolicy(ch.snap) && slices.ContainsFunc(guaranteedPods, hasPinnedContainer)
 	}
+}
+
+// hasDirOfRunningPod reports whether rootDir, a possible --root-dir of the kubelet, has the directory of any running pod.
+func (ch crossChecker) hasDirOfRunningPod(rootDir string) bool {
+	for _, pod := range slices.Concat(ch.snap.Running.Pods, ch.snap.Running.Shared) {
+		if ch.files.isDir(path.Join(rootDir, "pods", pod.UID)) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasPinnedContainer reports whether the pod has a running container that is restricted to exactly as many CPUs as it has
@@ -190,7 +201,7 @@ func (ch crossChecker) runsWithCurrentConfig() bool {
 		return false
 	}
 	files := ch.snap.Source.Files()
-	if ch.snap.Source.Dir != nil {
+	if ch.snap.Source.Dir != nil { // the time of the drop-in directory shows whether a file was deleted
 		files = append(slices.Clip(files), *ch.snap.Source.Dir)
 	}
 	return !slices.ContainsFunc(files, func(f config.File) bool { return ch.files.changedAfter(f.Name, process.Started) })
@@ -229,17 +240,17 @@ func (ch crossChecker) addMaybePatchedGap(err error) {
 // strictReservation are the releases that can keep reserved CPUs out of the shared pool.
 var strictReservation = kubelet.Span{From: "1.32"}
 
-// mayBePatched reports whether a vendor may have patched the node's kubelet to keep the reserved CPUs out of the shared
-// pool. That is possible for a vendor's build, and for a distribution that accepts any feature gate. It is also possible in
-// a release from before upstream offered this as an option.
-//
-// The result is false if the release is unknown, if the caller has named one, or if ckpt has found neither the kubelet's
-// service nor its process.
+// mayBePatched reports whether a vendor may have patched the node's kubelet to keep the reserved CPUs out of the pool of
+// CPUs that all containers share. It is false if the user has named the release to simulate, or if too little is known about
+// the kubelet.
 func (ch crossChecker) mayBePatched() bool {
-	if ch.snap.Kubelet.Release == "" || ch.opts.isReleaseNamed() || ch.snap.Origin == node.Presumed {
+	foundServiceOrProcess := ch.snap.Origin != node.Presumed
+	if ch.snap.Kubelet.Release == "" || ch.opts.isReleaseNamed() || !foundServiceOrProcess {
 		return false
 	}
-	return launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.snap.Vendor.AnyGate || !strictReservation.Has(ch.snap.Kubelet.Release)
+	isVendorKubelet := launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.snap.Vendor.AnyGate
+	upstreamOffersOption := strictReservation.Has(ch.snap.Kubelet.Release) // before that, only a patch could do it
+	return isVendorKubelet || !upstreamOffersOption
 }
 
 // checkSimulation simulates the start of the node's own kubelet, to see whether the simulation fits this kubelet. If it
@@ -253,34 +264,43 @@ func (ch crossChecker) checkSimulation() {
 		return
 	}
 	unassigned := ch.unassignedCPUs()
-	if !kubeletAccepts && unassigned.IsEmpty() {
+	if !kubeletAccepts && unassigned.IsEmpty() { // a patch would show as CPUs that the state file leaves out
 		return
 	}
 	in := ch.snap.Input
 	in.Releases = []string{ch.snap.Kubelet.Release}
 	in.Config = ch.snap.Configured
 	results, err := startup.Start(in)
-	if err != nil || results[0].Error == "" || len(in.Machine.Offline) > 0 { // offline CPUs may explain a refusal without a patch
+	refused := err == nil && results[0].Error != ""
+	if !refused || len(in.Machine.Offline) > 0 { // offline CPUs may explain a refusal without a patch
 		return
 	}
-	result := results[0]
-	switch result.Stage {
+	switch result := results[0]; result.Stage {
 	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew:
 		if kubeletAccepts {
 			ch.addRunsAnywayGap("a configuration", result.Error)
 		}
 	case startup.StageCPUStart:
-		c := ch.snap.Configured.In(ch.snap.Kubelet.Release)
-		reserved := cpulist.Set(result.ReservedCPUs)
-		strictlyReserved := !c.SharesReserved() && unassigned.IsSubsetOf(reserved)
-		switch {
-		case unassigned.IsEmpty() || !c.StaticCPU() || strictlyReserved: // the refusal has another cause
-		case kubeletAccepts && ch.omittedByKubelet(unassigned.Difference(reserved)):
-			ch.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
-		case ch.mayBePatched() && unassigned.Equals(reserved):
-			ch.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",
-				startup.CPUManagerState, reserved))
-		}
+		ch.checkRefusedCPUState(result, unassigned, kubeletAccepts)
+	}
+}
+
+// checkRefusedCPUState adds a gap if the simulated start, whose outcome is result, has refused a cpu_manager_state that a
+// patched kubelet may have written. unassigned are the online CPUs that the file does not mention. kubeletAccepts says that
+// the real kubelet runs with the current configuration.
+func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cpuset.CPUSet, kubeletAccepts bool) {
+	cfg := ch.snap.Configured.In(ch.snap.Kubelet.Release)
+	reserved := cpulist.Set(result.ReservedCPUs)
+	explainedByConfig := !cfg.SharesReserved() && unassigned.IsSubsetOf(reserved) // as with the option strict-cpu-reservation
+	if unassigned.IsEmpty() || !cfg.StaticCPU() || explainedByConfig {
+		return // the file was refused for another reason than the CPUs that it leaves out
+	}
+	switch {
+	case kubeletAccepts && ch.omittedByKubelet(unassigned.Difference(reserved)):
+		ch.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
+	case ch.mayBePatched() && unassigned.Equals(reserved):
+		ch.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",
+			startup.CPUManagerState, reserved))
 	}
 }
 
@@ -294,20 +314,21 @@ func (ch crossChecker) addRunsAnywayGap(subject, refusal string) {
 // unassignedCPUs returns the online CPUs that cpu_manager_state does not mention, neither in the shared pool nor for a pod.
 // The result is empty unless that file is intact and is for the static policy.
 func (ch crossChecker) unassignedCPUs() cpuset.CPUSet {
-	st := staticCPUState(ch.snap)
-	if st == nil || ch.snap.IsBroken(startup.CPUManagerState) { // no kubelet wrote a broken file
+	state := staticCPUState(ch.snap)
+	if state == nil || ch.snap.IsBroken(startup.CPUManagerState) { // no kubelet wrote a broken file
 		return cpuset.New()
 	}
-	known := []cpuset.CPUSet{cpulist.Set(st.DefaultCPUSet)}
-	for _, containers := range st.Entries {
+	mentioned := []cpuset.CPUSet{cpulist.Set(state.DefaultCPUSet)}
+	for _, containers := range state.Entries {
 		for _, list := range containers {
-			known = append(known, cpulist.Set(list))
+			mentioned = append(mentioned, cpulist.Set(list))
 		}
 	}
-	for _, list := range st.PodEntries {
-		known = append(known, cpulist.Set(list))
+	for _, list := range state.PodEntries {
+		mentioned = append(mentioned, cpulist.Set(list))
 	}
-	return cpuset.New(ch.snap.Input.Machine.Online()...).Difference(cpuset.New().Union(known...))
+	online := cpuset.New(ch.snap.Input.Machine.Online()...)
+	return online.Difference(cpuset.New().Union(mentioned...))
 }
 
 // omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state, as a

@@ -13,7 +13,8 @@ import (
 // Snapshot.DeviceNodesErr.
 func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
 	st := r.snap.DeviceState()
-	if !r.snap.Kubelet.Running || r.opts.Archive != nil || st == nil || len(st.RegisteredDevices) == 0 {
+	hasDevices := st != nil && len(st.RegisteredDevices) > 0
+	if !r.snap.Kubelet.Running || r.opts.Archive != nil || !hasDevices {
 		return nil
 	}
 	socket, err := r.files.resolve(path.Join(r.snap.Dir, podresources.Socket))

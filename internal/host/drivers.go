@@ -27,33 +27,34 @@ const writeTime = 100 * time.Millisecond
 var driverFiles = []string{"checkpoint.json", "claims"}
 
 // readDrivers reads the checkpoints of DRA drivers into Snapshot.Drivers, and their sockets and CDI files into
-// Snapshot.ClaimEvidence.
+// Snapshot.ClaimEvidence. It does nothing if the caller needs only one kind of state file.
 //
-// Call it after readState and before readRunning. A pod that is then found running has had its claims during the whole
-// read.
+// Call it after readState and before readRunning. If a pod is still running afterwards, its DRA claims cannot have been
+// released while the drivers' files were being read.
 func (r *reader) readDrivers(ctx context.Context) {
 	if !r.opts.Whole && r.opts.Only != "" {
 		return
 	}
 	drivers := driverReader{r.snap, r.files, r.opts}
-	cdiIDs := drivers.claimedCDIDevices()
+	cdiIDsByDriver := drivers.claimedCDIDevices()
 	var unread []string
 	checkpoints := recordOrReplay(r, &r.facts.Drivers, func() (found map[string]dradriver.Checkpoint) {
-		found, unread = drivers.driverCheckpoints(cdiIDs)
-		drivers.omitClaimsInFlight(found, cdiIDs)
+		found, unread = drivers.driverCheckpoints(cdiIDsByDriver)
+		drivers.omitClaimsInFlight(found, cdiIDsByDriver)
 		return found
 	})
 	r.snap.Drivers = map[string]dradriver.Checkpoint{}
-	for file, d := range checkpoints {
-		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = d
-		if _, isClaimed := cdiIDs[d.Driver]; !isClaimed && len(d.Claims) > 0 {
-			cdiIDs[d.Driver] = nil // the key alone makes claimEvidence look for this driver's socket
+	for file, checkpoint := range checkpoints {
+		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = checkpoint
+		_, kubeletHasClaims := cdiIDsByDriver[checkpoint.Driver]
+		if !kubeletHasClaims && len(checkpoint.Claims) > 0 {
+			cdiIDsByDriver[checkpoint.Driver] = nil // the key alone makes claimEvidence look for this driver's socket
 		}
 	}
 	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
-		e := drivers.claimEvidence(ctx, cdiIDs)
-		e.Unread = append(e.Unread, unread...)
-		return e
+		evidence := drivers.claimEvidence(ctx, cdiIDsByDriver)
+		evidence.Unread = append(evidence.Unread, unread...)
+		return evidence
 	})
 }
 
@@ -78,11 +79,11 @@ func (r driverReader) claimedCDIDevices() map[string][]string {
 	return byDriver
 }
 
-// driverCheckpoints reads the checkpoints of DRA drivers below plugins/, and returns them by their path in the
-// kubelet's directory.
+// driverCheckpoints reads the checkpoints of DRA drivers below plugins/. found has them by their path in the kubelet's
+// directory, with secrets masked.
 //
-// claimed is the result of claimedCDIDevices. Its keys are certainly DRA drivers, while any other directory may belong
-// to another kind of plugin. unread are the files of the drivers in claimed that could not be read.
+// Other kinds of plugins have directories there too. The keys of claimed are the drivers that the kubelet's claims name, so
+// only their directories certainly belong to DRA drivers. unread lists the files in those directories that could not be read.
 func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[string]dradriver.Checkpoint, unread []string) {
 	found = map[string]dradriver.Checkpoint{}
 	files := r.files.root.WithQuota(input.MaxSize, "checkpoints of drivers")
@@ -90,12 +91,12 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 		_, isDriver := claimed[driver]
 		for _, name := range driverFiles {
 			file := path.Join("plugins", driver, name)
-			d, err := r.readCheckpoint(files, path.Join(r.snap.Dir, file), isDriver)
+			checkpoint, err := r.readCheckpoint(files, path.Join(r.snap.Dir, file), isDriver)
 			if isDriver && err != nil && !IsMissing(err) {
 				unread = append(unread, path.Join(r.snap.Dir, file))
 			}
-			if d != nil {
-				found[file] = r.opts.maskDriver(*d, driver)
+			if checkpoint != nil {
+				found[file] = r.opts.maskDriver(*checkpoint, driver)
 				break
 			}
 		}
@@ -111,17 +112,20 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
 	read := func() (*dradriver.Checkpoint, error) {
 		c, err := files.ReadFile(r.files.pathInRoot(file), nil)
-		if err != nil || (!isDriver && !json.Valid(c.Bytes)) {
+		if err != nil {
 			return nil, err
+		}
+		if !isDriver && !json.Valid(c.Bytes) {
+			return nil, nil
 		}
 		return dradriver.ReadInDriverDir(c.Bytes), nil
 	}
-	d, err := read()
-	if d != nil && d.Corrupt && r.snap.Kubelet.Running {
+	checkpoint, err := read()
+	if checkpoint != nil && checkpoint.Corrupt && r.snap.Kubelet.Running {
 		time.Sleep(writeTime)
 		return read()
 	}
-	return d, err
+	return checkpoint, err
 }
 
 // omitClaimsInFlight removes from the DRA drivers' checkpoints the claims that were prepared or released while the node was
@@ -141,21 +145,27 @@ func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkp
 		later, _ := r.driverCheckpoints(claimed)
 		return state, later
 	})
-	known := claimUIDs(r.snap.ClaimState())
-	for file, d := range checkpoints {
-		if !slices.ContainsFunc(d.Claims, func(c dradriver.Claim) bool { return !known[c.UID] }) {
+	kubeletHad := claimUIDs(r.snap.ClaimState())
+	seemsLost := func(claim dradriver.Claim) bool { return !kubeletHad[claim.UID] }
+	for file, checkpoint := range checkpoints {
+		if !slices.ContainsFunc(checkpoint.Claims, seemsLost) {
 			continue
 		}
-		state, later := lookAgain()
-		knownSince := claimUIDs(state)
-		d.Claims = slices.DeleteFunc(d.Claims, func(c dradriver.Claim) bool {
-			stays := slices.ContainsFunc(later[file].Claims, func(l dradriver.Claim) bool { return l.UID == c.UID })
-			return !known[c.UID] && (knownSince[c.UID] || !stays)
+		laterState, laterCheckpoints := lookAgain()
+		kubeletHasNow := claimUIDs(laterState)
+		driverHasNow := map[string]bool{}
+		for _, claim := range laterCheckpoints[file].Claims {
+			driverHasNow[claim.UID] = true
+		}
+		checkpoint.Claims = slices.DeleteFunc(checkpoint.Claims, func(claim dradriver.Claim) bool {
+			justPrepared, justReleased := kubeletHasNow[claim.UID], !driverHasNow[claim.UID]
+			return seemsLost(claim) && (justPrepared || justReleased)
 		})
-		checkpoints[file] = d
+		checkpoints[file] = checkpoint
 	}
 }
 
+// claimUIDs returns the set of the UIDs of the claims in the kubelet's DRA state, which may be nil.
 func claimUIDs(state *kubelet.DRAState) map[string]bool {
 	uids := map[string]bool{}
 	if state != nil {
@@ -169,7 +179,7 @@ func claimUIDs(state *kubelet.DRAState) map[string]bool {
 // claimEvidence returns what the node shows about the DRA drivers of its claims: the state of each driver's socket, and
 // whether a CDI file defines each claimed device. cdiIDs has the IDs of those devices by driver. It also marks the drivers
 // that register in a directory that the kubelet does not watch.
-func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (e dradriver.Evidence) {
+func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (evidence dradriver.Evidence) {
 	if len(cdiIDs) > 0 {
 		drivers := sorted.Keys(cdiIDs)
 		dirs := cdiDirs(r.files)
@@ -177,24 +187,25 @@ func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]str
 		for _, ids := range cdiIDs {
 			allIDs = append(allIDs, ids...)
 		}
-		e = r.findCDIDevices(dirs, allIDs)
-		e.Sockets = r.driverSockets(ctx, drivers)
-		e.Settling = r.claimsAreSettling(drivers, dirs)
+		evidence = r.findCDIDevices(dirs, allIDs)
+		evidence.Sockets = r.driverSockets(ctx, drivers)
+		evidence.Settling = r.claimsAreSettling(drivers, dirs)
 	}
 	for _, driver := range r.unwatchedDrivers() {
-		if e.Sockets == nil {
-			e.Sockets = map[string]dradriver.Socket{}
+		if evidence.Sockets == nil {
+			evidence.Sockets = map[string]dradriver.Socket{}
 		}
-		e.Sockets[driver] = dradriver.SocketUnwatched
+		evidence.Sockets[driver] = dradriver.SocketUnwatched
 	}
-	return e
+	return evidence
 }
 
 // claimsAreSettling reports whether DRA claims may still be in preparation, so that a missing socket or CDI file may yet
 // appear. That is the case if the kubelet has not written its claims since the boot. It is also the case if the kubelet
 // runs, and one of cdiDirs or the directory of one of the drivers has changed within settlingTime.
 func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
-	if info, err := r.files.stat(path.Join(r.snap.Dir, startup.DRAManagerState)); err == nil && info.ModTime().Before(r.snap.Booted) {
+	claimsFile, err := r.files.stat(path.Join(r.snap.Dir, startup.DRAManagerState))
+	if err == nil && claimsFile.ModTime().Before(r.snap.Booted) {
 		return true
 	}
 	dirs := slices.Clone(cdiDirs)
@@ -209,5 +220,6 @@ func (r driverReader) claimsAreSettling(drivers, cdiDirs []string) bool {
 // not find it. Archives and most copies leave out sockets and /run, so that requires a running system. The plugin registry,
 // which every kubelet creates, must also be visible.
 func (r driverReader) absenceIsConclusive() bool {
-	return r.snap.Live && !r.snap.SOS && r.opts.Archive == nil && r.files.isDir(registryDir(r.snap))
+	isRunningSystem := r.snap.Live && !r.snap.SOS && r.opts.Archive == nil // an sos report is a copy, even if it has /proc
+	return isRunningSystem && r.files.isDir(registryDir(r.snap))
 }

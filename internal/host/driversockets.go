@@ -28,6 +28,7 @@ func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[s
 	if err != nil {
 		return nil
 	}
+	// Asking all plugins for their names is slow, so it is done at most once, and only if a driver needs it.
 	askAll := sync.OnceValues(func() ([]string, bool) { return r.registeredDrivers(ctx, registry) })
 	found := map[string]dradriver.Socket{}
 	for _, driver := range drivers {
@@ -41,9 +42,8 @@ func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[s
 // driverSocket returns the state of one DRA driver's socket. It considers the sockets in the driver's directory, and those
 // of registrySockets that are named after the driver.
 //
-// If no kubelet runs, it only checks whether such a socket exists. Otherwise it connects to them. A driver may name its
-// socket freely, so if none of them listens, it calls askAll. That returns the drivers that answer at any socket of the
-// registry, and whether all plugins have answered.
+// If no kubelet runs, it only checks whether such a socket exists. Otherwise probeDriver connects to the sockets, and may call
+// askAll to ask every plugin in the registry for its name.
 func (r driverReader) driverSocket(driver string, registrySockets []string,
 	askAll func() (drivers []string, complete bool),
 ) dradriver.Socket {
@@ -58,15 +58,25 @@ func (r driverReader) driverSocket(driver string, registrySockets []string,
 			sockets = append(sockets, socket)
 		}
 	}
-	if !r.snap.Kubelet.Running {
-		switch {
-		case len(sockets) > 0:
-			return dradriver.SocketPresent
-		case r.absenceIsConclusive() && (hasUsualDir || len(registrySockets) == 0): // else it may own a socket of any name
-			return dradriver.SocketMissing
-		}
-		return dradriver.SocketUnknown
+	if r.snap.Kubelet.Running {
+		return r.probeDriver(driver, sockets, askAll)
 	}
+	if len(sockets) > 0 {
+		return dradriver.SocketPresent
+	}
+	// A driver that does not use the usual directory may not use the usual names either.
+	mayOwnAnySocket := !hasUsualDir && len(registrySockets) > 0
+	if r.absenceIsConclusive() && !mayOwnAnySocket {
+		return dradriver.SocketMissing
+	}
+	return dradriver.SocketUnknown
+}
+
+// probeDriver finds out whether a DRA driver listens, by connecting to the sockets that seem to be its own.
+//
+// A driver may name its socket freely, so if none of those sockets listens, probeDriver calls askAll. That function returns
+// the drivers that answer at any socket of the kubelet's plugin registry, and whether all plugins have answered.
+func (r driverReader) probeDriver(driver string, sockets []string, askAll func() (drivers []string, complete bool)) dradriver.Socket {
 	for _, socket := range sockets {
 		switch err := r.files.probe(socket); {
 		case err == nil:
@@ -92,8 +102,8 @@ func isNamedAfter(socket, driver string) bool {
 	return name == driver+".sock" || strings.HasPrefix(name, driver+"-")
 }
 
-// unwatchedDrivers returns the DRA drivers that register below /var/lib/kubelet although the kubelet has another
-// --root-dir. A DRA driver is recognized by the name of its service's socket, such as dra.sock.
+// unwatchedDrivers returns the DRA drivers that the kubelet cannot find: they register only below /var/lib/kubelet, although
+// the kubelet has another --root-dir.
 func (r driverReader) unwatchedDrivers() (drivers []string) {
 	if r.snap.Dir == node.StateDir {
 		return nil
@@ -103,24 +113,41 @@ func (r driverReader) unwatchedDrivers() (drivers []string) {
 		return nil
 	}
 	unwatched, _ := r.files.socketsIn(node.StateDir + "/plugins_registry")
-	for _, driver := range r.files.listDir(node.StateDir + "/plugins") {
-		isOwn := func(socket string) bool { return isNamedAfter(socket, driver) }
-		isLive := func(socket string) bool {
-			if !isOwn(socket) {
-				return false
-			}
-			isStale := r.snap.Kubelet.Running && isNotListening(r.files.probe(socket))
-			return !isStale
+	for _, plugin := range r.files.listDir(node.StateDir + "/plugins") {
+		if !r.hasDRASocket(path.Join(node.StateDir, "plugins", plugin)) {
+			continue
 		}
-		services, _ := r.files.socketsIn(path.Join(node.StateDir, "plugins", driver))
-		servesDRA := slices.ContainsFunc(services, func(socket string) bool { return strings.HasPrefix(path.Base(socket), "dra") })
-		if servesDRA && !slices.ContainsFunc(watched, isOwn) && slices.ContainsFunc(unwatched, isLive) {
-			drivers = append(drivers, driver)
+		isWatched := slices.ContainsFunc(watched, func(socket string) bool { return isNamedAfter(socket, plugin) })
+		if !isWatched && r.registersAt(plugin, unwatched) {
+			drivers = append(drivers, plugin)
 		}
 	}
 	return drivers
 }
 
+// hasDRASocket reports whether a plugin's directory has a socket with a name such as dra.sock. That tells a DRA driver from
+// other kinds of plugins.
+func (r driverReader) hasDRASocket(pluginDir string) bool {
+	sockets, _ := r.files.socketsIn(pluginDir)
+	return slices.ContainsFunc(sockets, func(socket string) bool { return strings.HasPrefix(path.Base(socket), "dra") })
+}
+
+// registersAt reports whether one of the sockets of a plugin registry is named after the driver. While the kubelet runs, a
+// socket at which nothing listens is a leftover, and does not count.
+func (r driverReader) registersAt(driver string, registrySockets []string) bool {
+	for _, socket := range registrySockets {
+		if !isNamedAfter(socket, driver) {
+			continue
+		}
+		isStale := r.snap.Kubelet.Running && isNotListening(r.files.probe(socket))
+		if !isStale {
+			return true
+		}
+	}
+	return false
+}
+
+// isNotListening reports whether err, the result of connecting to a socket, proves that no process listens there.
 func isNotListening(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
 }
@@ -129,7 +156,14 @@ func isNotListening(err error) bool {
 // names of the DRA drivers. complete is false if a plugin listens but does not answer, so that a driver may be missing from
 // the result.
 func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
-	const fieldType, fieldName = 1, 2 // of a PluginInfo
+	const method = "/pluginregistration.Registration/GetInfo" // its request is empty, and it needs no metadata
+	const fieldType, fieldName = 1, 2                         // in its response, the protobuf message PluginInfo
+	addIfDRADriver := func(info unixgrpc.Message) error {
+		if info.Get(fieldType).String() == "DRAPlugin" {
+			drivers = append(drivers, info.Get(fieldName).String())
+		}
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	complete = true
@@ -139,14 +173,11 @@ func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (
 		}
 		resolved, err := r.files.resolve(socket)
 		if err == nil {
-			err = unixgrpc.Call(ctx, resolved, "/pluginregistration.Registration/GetInfo", nil, nil, func(info unixgrpc.Message) error {
-				if info.Get(fieldType).String() == "DRAPlugin" {
-					drivers = append(drivers, info.Get(fieldName).String())
-				}
-				return nil
-			})
+			err = unixgrpc.Call(ctx, resolved, method, nil, nil, addIfDRADriver)
 		}
-		complete = complete && err == nil
+		if err != nil {
+			complete = false
+		}
 	}
 	return drivers, complete
 }

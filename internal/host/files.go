@@ -49,7 +49,9 @@ func (f nodeFiles) names(dir string) ([]string, error) { return f.root.Names(f.p
 
 // resolve returns the absolute, link-free path at which this process reaches a path of the node.
 func (f nodeFiles) resolve(path string) (string, error) { return f.root.Resolve(f.pathInRoot(path)) }
-func (f nodeFiles) isDir(path string) bool              { return isDir(f.root, f.pathInRoot(path)) }
+
+// isDir reports whether a path of the node leads to a directory.
+func (f nodeFiles) isDir(path string) bool { return isDir(f.root, f.pathInRoot(path)) }
 
 // listDir returns the names in a directory of the node, and ignores errors.
 func (f nodeFiles) listDir(dir string) []string {
@@ -108,12 +110,11 @@ func NewFileReader(root string, stdin io.Reader) *input.Reader {
 	for _, f := range kubelet.Files() {
 		r.Known = append(r.Known, f.Name)
 	}
-	r.IsMidUpdate = func(path string, content []byte) bool {
-		return startup.IsMidUpdate(path, content, func() string {
-			c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
-			return strings.TrimSpace(string(c.Bytes))
-		})
+	readOnlineCPUs := func() string {
+		c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)
+		return strings.TrimSpace(string(c.Bytes))
 	}
+	r.IsMidUpdate = func(path string, content []byte) bool { return startup.IsMidUpdate(path, content, readOnlineCPUs) }
 	return r
 }
 

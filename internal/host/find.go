@@ -11,15 +11,15 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 )
 
-// namedNode returns the node that a directory stands for when the user gives it as an argument. The directory may be
-// the default kubelet directory, a node's root, or a kubelet's directory that has a config.yaml. Without config.yaml,
-// the state files in a directory are checked as single files.
+// namedNode returns the node that a directory stands for when the user gives it as an argument, and reports whether there is
+// such a node. The directory may be /var/lib/kubelet, a node's root, or a kubelet's directory that has a config.yaml. Without
+// config.yaml, the state files in a directory are checked as single files.
 func (s *search) namedNode(dir string) (Options, bool) {
 	if s.opts.isDefaultKubeletDir(dir) {
 		return s.opts, true
 	}
-	if one, ok := s.nodeAtRoot(dir); ok {
-		return one, true
+	if found, ok := s.nodeAtRoot(dir); ok {
+		return found, true
 	}
 	if _, err := s.files.ReadFile(dir+"/config.yaml", nil); err != nil {
 		return Options{}, false
@@ -27,6 +27,7 @@ func (s *search) namedNode(dir string) (Options, bool) {
 	return s.nodeOfKubeletDir(dir)
 }
 
+// isDefaultKubeletDir reports whether the path argument dir names /var/lib/kubelet.
 func (opts Options) isDefaultKubeletDir(dir string) bool {
 	return opts.absolutePath(dir) == node.StateDir
 }
@@ -34,15 +35,15 @@ func (opts Options) isDefaultKubeletDir(dir string) bool {
 // NodeOfFile returns the node in whose kubelet's directory a state file lies, and the file's path on that node. file is
 // a path within opts.Root. ok is false if the file belongs to no node.
 func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok bool) {
-	dir, name, inDefaultDir := strings.Cut(opts.absolutePath(file), node.StateDir+"/")
+	prefix, name, inDefaultDir := strings.Cut(opts.absolutePath(file), node.StateDir+"/")
 	if !inDefaultDir {
 		return nodeWithCustomRootDir(opts, path.Join("/", opts.absolutePath(file)))
 	}
-	if kubelet.KindOfName(name) == "" {
+	if !looksLikeStateFile(name) {
 		return opts, "", false
 	}
-	if dir != "" {
-		opts.Root, _ = NewFileReader(opts.Root, nil).Resolve(dir)
+	if prefix != "" { // the file is PREFIX/var/lib/kubelet/NAME, so PREFIX is the root of its node
+		opts.Root, _ = NewFileReader(opts.Root, nil).Resolve(prefix)
 		if opts.Root == "" {
 			return opts, "", false
 		}
@@ -65,7 +66,8 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 			return copied, onNode, path.Dir(onNode) == kubeletDir(copied)
 		}
 	}
-	// Most such files are loose ones, for which this machine's services need not be read.
+	// kubeletDir has to read the node's services. Without a root, that is worthwhile only if dir looks like a kubelet's
+	// directory, since most files outside /var/lib/kubelet are mere copies.
 	mayBeOnNode := opts.Root != "" || isDir(s.files, dir+"/pods")
 	return opts, file, mayBeOnNode && dir == kubeletDir(opts)
 }
@@ -82,11 +84,11 @@ func kubeletDir(opts Options) string {
 }
 
 // absolutePath cleans a path and, if there is no root, resolves it against the working directory.
-func (opts Options) absolutePath(at string) string {
-	if abs, err := filepath.Abs(at); err == nil && opts.Root == "" {
-		at = abs
+func (opts Options) absolutePath(name string) string {
+	if abs, err := filepath.Abs(name); err == nil && opts.Root == "" {
+		name = abs
 	}
-	return path.Clean(filepath.ToSlash(at))
+	return path.Clean(filepath.ToSlash(name))
 }
 
 // looksLikeStateFile reports whether a path is named like a state file, or like a copy of one such as

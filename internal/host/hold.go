@@ -31,55 +31,68 @@ const (
 //
 // Of pod logs, nested archives and oversized files it keeps nothing, and the result's Gap says why. Of a large binary it
 // keeps only the first bytes and the Kubernetes version.
-func contentToHold(h *tar.Header, content io.Reader) (held input.Held, err error) {
-	if h.Typeflag == tar.TypeDir {
+func contentToHold(header *tar.Header, content io.Reader) (held input.Held, err error) {
+	if header.Typeflag == tar.TypeDir {
 		return held, nil
 	}
-	held.Priority = priorityOf(h.Name)
+	held.Priority = priorityOf(header.Name)
+	hasContent := header.Size != 0 && header.Typeflag != tar.TypeLink && header.FileInfo().Mode().IsRegular()
 	switch {
-	case h.Size == 0 || h.Typeflag == tar.TypeLink || !h.FileInfo().Mode().IsRegular():
+	case !hasContent:
 		return held, nil
-	case IsArchive(h.Name):
+	case IsArchive(header.Name):
 		held.Gap = errNested
 		return held, nil
-	case strings.Contains(h.Name, "/var/log/pods/"):
+	case strings.Contains(header.Name, "/var/log/pods/"):
 		held.Gap = errLog
 		return held, nil
 	}
-	content, nested := peekForArchive(h, content)
+	content, nested := peekForArchive(header, content)
 	switch {
 	case nested:
 		held.Gap = errNested
 	case held.Priority == input.Essential:
-		held.Gap = input.GapIfUnreadable(h, maxState)
+		held.Gap = input.GapIfUnreadable(header, maxState)
 	default:
-		held.Gap = input.GapIfUnreadable(h, launch.MaxBinary)
+		held.Gap = input.GapIfUnreadable(header, launch.MaxBinary)
 	}
 	if held.Gap != "" {
 		return held, nil
 	}
-	if h.Size > config.MaxSize && held.Priority != input.Essential {
-		head := make([]byte, 512)
-		if _, err := io.ReadFull(content, head); err != nil {
-			return held, err
-		}
-		content = io.MultiReader(bytes.NewReader(head), content)
-		if isBinary := bytes.IndexByte(head, 0) >= 0; isBinary {
-			version := launch.ScanVersion(content)
-			held.Bytes = slices.Concat(head, []byte("\x00"+version+"\x00")) // in this form, ScanVersion finds it again
-			held.Gap = errBinary
-			return held, nil
-		}
-		limit := int64(maxOrdinary)
-		if held.Priority == input.Preferred {
-			limit = maxState
-		}
-		held.Gap = input.GapIfUnreadable(h, limit)
-		if held.Gap != "" {
-			return held, nil
-		}
+	if header.Size > config.MaxSize && held.Priority != input.Essential {
+		return largeContentToHold(header, content, held.Priority)
 	}
-	held.Bytes = make([]byte, h.Size)
+	held.Bytes = make([]byte, header.Size)
+	_, err = io.ReadFull(content, held.Bytes)
+	return held, err
+}
+
+// largeContentToHold reads an archive member that is larger than any configuration file, and returns what to keep of it in
+// memory. Of a binary, that is only the first bytes and the Kubernetes version. Text is kept whole, unless it exceeds the size
+// limit for its priority. If anything is left out, the result's Gap says why.
+func largeContentToHold(header *tar.Header, content io.Reader, priority input.Priority) (held input.Held, err error) {
+	held.Priority = priority
+	const headSize = 512
+	head := make([]byte, headSize)
+	if _, err := io.ReadFull(content, head); err != nil {
+		return held, err
+	}
+	content = io.MultiReader(bytes.NewReader(head), content)
+	if isBinary := bytes.IndexByte(head, 0) >= 0; isBinary {
+		version := launch.ScanVersion(content)
+		held.Bytes = slices.Concat(head, []byte("\x00"+version+"\x00")) // in this form, ScanVersion finds it again
+		held.Gap = errBinary
+		return held, nil
+	}
+	limit := int64(maxOrdinary)
+	if priority == input.Preferred {
+		limit = maxState
+	}
+	held.Gap = input.GapIfUnreadable(header, limit)
+	if held.Gap != "" {
+		return held, nil
+	}
+	held.Bytes = make([]byte, header.Size)
 	_, err = io.ReadFull(content, held.Bytes)
 	return held, err
 }
@@ -96,18 +109,19 @@ func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchiv
 	if isStateName(path.Base(h.Name)) {
 		return content, false // it is judged as a state file, whatever it contains
 	}
-	in := bufio.NewReaderSize(content, int(min(h.Size, unpack.HeadSize)))
-	head, _ := in.Peek(in.Size())
+	buffered := bufio.NewReaderSize(content, int(min(h.Size, unpack.HeadSize)))
+	head, _ := buffered.Peek(buffered.Size())
 	if slices.ContainsFunc(compressedTrees, func(tree string) bool { return strings.Contains(h.Name, tree) }) {
-		return in, sniff.Guess(head).IsPacked()
+		return buffered, sniff.Guess(head).IsPacked()
 	}
 	if !unpack.Recognize(head) {
-		return in, false
+		return buffered, false
 	}
-	const enough = 1 << 20 // for the first block of any compression
-	in = bufio.NewReaderSize(in, int(min(h.Size, enough)))
-	start, _ := in.Peek(in.Size())
-	return in, unpack.IsArchive(bytes.NewReader(start))
+	// A compressed file need not be an archive, so decompress its start to see.
+	const enough = 1 << 20 // bytes, for the first block of any compression
+	buffered = bufio.NewReaderSize(buffered, int(min(h.Size, enough)))
+	start, _ := buffered.Peek(buffered.Size())
+	return buffered, unpack.IsArchive(bytes.NewReader(start))
 }
 
 // preferredPaths are parts of the paths that are dropped last if a node does not fit into memory, as with a full sos

@@ -35,19 +35,17 @@ func (r *reader) readLaunch() config.Line {
 	found := recordOrReplay(r, &r.facts.Launch, r.findLaunch)
 	r.snap.Layout = found.Layout
 	for _, g := range found.Gaps {
-		configGiven := r.opts.Config != "" || r.opts.NoConfig
-		onlyLacksUnit := r.snap.Origin == node.Presumed && g.Path == ""
-		replaced := r.opts.Flags != nil || (configGiven && onlyLacksUnit)
-		if g.Part != gap.Config || !replaced { // a gap in the configuration is dropped if the caller supplies that part
+		if !r.opts.fillsLaunchGap(g, r.snap.Origin) {
 			r.snap.Gaps = append(r.snap.Gaps, g)
 		}
 	}
-	if found.Guessed && r.snap.Gaps.Has(gap.Config) { // a guessed binary counts only if the rest of the launch is known
+	// A binary that was merely found at a usual path is trusted only if the kubelet's flags are known.
+	if found.Guessed && r.snap.Gaps.Has(gap.Config) {
 		r.snap.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
 		found.Binary, found.Version = "", ""
 	}
 	line := config.NewLine(r.snap.Args.Strings())
-	if r.opts.Flags != nil {
+	if r.opts.Flags != nil { // forget where the node's own flags came from, and which of their files may be missing
 		line = *r.opts.Flags
 		r.snap.Omitted = nil
 		if r.snap.Origin == node.FromProcess {
@@ -55,10 +53,11 @@ func (r *reader) readLaunch() config.Line {
 		}
 	}
 	r.snap.Dir = node.StateDir
-	if line.RootDir != "" && !r.opts.Bare {
+	if line.RootDir != "" && !r.opts.Bare { // a copy of only the kubelet's directory always appears at the default path
 		r.snap.Dir, r.snap.RootDir = line.RootDir, line.RootDir
 	}
-	if name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname); secret.IsHostName(name) { // the name is used in printed commands
+	name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname)
+	if secret.IsHostName(name) { // only a well-formed name is safe in the commands that ckpt prints
 		r.snap.Name = strings.ToLower(name)
 	}
 	r.snap.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
@@ -67,6 +66,21 @@ func (r *reader) readLaunch() config.Line {
 		r.snap.Kubelet.Release = release
 	}
 	return line
+}
+
+// fillsLaunchGap reports whether the user's options supply what the gap g says is unknown about how the kubelet is started.
+// origin says where the node's own flags were found. Giving the flags fills every gap in the configuration. Saying which
+// configuration file to use, if any, is enough if the gap is only that no service was found.
+func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
+	if g.Part != gap.Config {
+		return false
+	}
+	if opts.Flags != nil {
+		return true
+	}
+	configGiven := opts.Config != "" || opts.NoConfig
+	onlyLacksService := origin == node.Presumed && g.Path == ""
+	return configGiven && onlyLacksService
 }
 
 // findLaunch finds out how the node launches its kubelet, and returns that with possible secrets masked. It adds the path
@@ -105,7 +119,7 @@ func (r *reader) findRuntime() {
 		return
 	}
 	r.snap.RuntimeSocket = path.Clean(socket)
-	if strings.HasPrefix(r.snap.RuntimeSocket, "/var/run/") { // a copy may lack that link
+	if strings.HasPrefix(r.snap.RuntimeSocket, "/var/run/") { // /var/run is a link to /run, and a copy of a node may lack it
 		r.snap.RuntimeSocket = strings.TrimPrefix(r.snap.RuntimeSocket, "/var")
 	}
 	for _, dir := range []string{path.Dir(r.snap.RuntimeSocket), strings.TrimSuffix(r.snap.RuntimeSocket, ".sock")} {
@@ -200,8 +214,8 @@ func (h launchHost) Version(file string) (string, error) {
 	return launch.ScanVersion(f), nil
 }
 
-// Listening returns when the kubelet created its device manager's socket, which shows when it last started. It returns the
-// zero time if no kubelet listens in dir.
+// Listening returns since when a kubelet has been listening in its directory dir, or the zero time if none listens there. The
+// time is that at which the kubelet created its socket for device plugins.
 func (h launchHost) Listening(dir string) time.Time {
 	if !h.opts.kubeletListens(dir) {
 		return time.Time{}

@@ -30,37 +30,39 @@ func (r *reader) readMachine() error {
 		r.snap.Gaps.Add(gap.Machine, "/sys", errNoSys)
 		return nil
 	}
-	m, err := r.loadMachine()
+	reading, err := r.loadMachine()
 	if err != nil && r.opts.Machine != "" {
 		return err
 	}
 	if err != nil {
-		if r.opts.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files.root, "/sys/devices") {
+		copyLacksSys := r.opts.Sysfs == "" && errors.Is(err, fs.ErrNotExist) && !exists(r.files.root, "/sys/devices")
+		if copyLacksSys {
 			err = errNoSys
 		}
 		r.snap.Gaps.Add(gap.Machine, "/sys", err)
 		return nil
 	}
-	r.snap.Input.Machine = m.Machine
-	r.snap.UnusedMemory = m.UnusedMemory
-	r.pageSizesUnsure = m.Unknown.PageSizes
-	if err := m.Unknown.Memory; err != nil {
-		g := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
+	r.snap.Input.Machine = reading.Machine
+	r.snap.UnusedMemory = reading.UnusedMemory
+	r.pageSizesUnsure = reading.Unknown.PageSizes
+	if err := reading.Unknown.Memory; err != nil {
+		memoryGap := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
 		if r.snap.SOS {
-			g.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
-			g.Next = "on the node: sudo sos report -e numa"
-			if m.NoNUMA {
-				m.Unknown.Cores = g.Err
+			memoryGap.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
+			memoryGap.Next = "on the node: sudo sos report -e numa"
+			if reading.NoNUMA { // the cores are unknown for the same reason
+				reading.Unknown.Cores = memoryGap.Err
 			}
 		}
-		r.snap.Gaps = append(r.snap.Gaps, g)
+		r.snap.Gaps = append(r.snap.Gaps, memoryGap)
 	}
-	r.snap.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
-	if m.Lost != nil {
-		r.snap.Input.Machine.TopologyError = m.Lost.Error()
-		r.addNote("the kubelet cannot read the CPU topology: %v", m.Lost)
+	// Add does nothing for a nil error.
+	r.snap.Gaps.Add(gap.Cores, "/sys", reading.Unknown.Cores)
+	if reading.Lost != nil { // this error makes the kubelet discard the whole topology
+		r.snap.Input.Machine.TopologyError = reading.Lost.Error()
+		r.addNote("the kubelet cannot read the CPU topology: %v", reading.Lost)
 	}
-	r.snap.Notes = append(r.snap.Notes, m.Notes...)
+	r.snap.Notes = append(r.snap.Notes, reading.Notes...)
 	return nil
 }
 
@@ -87,11 +89,13 @@ func (r *reader) checkPageSizes() {
 // output is being read, it reads /sys and /proc through r.files.root. That way the files are packed into the archive, and
 // are read back from it.
 func (r *reader) loadMachine() (Machine, error) {
-	if r.files.root.Tap == nil || r.opts.isMachineOverridden() {
+	recordsOrReplays := r.files.root.Tap != nil
+	if !recordsOrReplays || r.opts.isMachineOverridden() {
 		return ReadMachine(r.opts)
 	}
+	// The archive must remember whether /sys was the kernel's own, because the rules for reading a copy differ.
 	isKernelSys := recordOrReplay(r, &r.facts.KernelSys, func() bool {
-		m, _ := ReadMachine(r.opts) // readMachineFrom meets the same error
+		m, _ := ReadMachine(r.opts) // readMachineFrom, below, reports any error
 		return m.kernel
 	})
 	return readMachineFrom(r.files.root, isKernelSys)
@@ -122,7 +126,8 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
 		return opts.cache().machine.get(opts.readDescription)
 	}
-	if opts.Archive != nil && (opts.Sysfs == "" || opts.Procfs == "") {
+	overridesSysAndProc := opts.Sysfs != "" && opts.Procfs != ""
+	if opts.Archive != nil && !overridesSysAndProc {
 		const isKernelSys = false // an archive has only a copy of /sys
 		return readMachineFrom(opts.plainFiles(), isKernelSys)
 	}
@@ -138,12 +143,12 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	defer proc.Close()
 	// Only in the kernel's own /sys does a missing file mean that the kubelet misses it too.
 	isThisMachine := opts.Root == "" && opts.Sysfs == ""
-	kernel := sys.Kernel() || isThisMachine
-	if kernel {
+	isKernelSys := sys.Kernel() || isThisMachine
+	if isKernelSys {
 		m.Reading, err = sysfs.Read(sys, proc)
 	}
-	m.kernel = kernel && !sys.Denied() && !proc.Denied()
-	if !m.kernel { // a copy, or files were denied that the kubelet can read as root
+	m.kernel = isKernelSys && !sys.Denied() && !proc.Denied()
+	if !m.kernel { // ckpt may see less than the kubelet: /sys is a copy, or has files that only root may read
 		m.Reading, err = sysfs.ReadPartial(sys, proc)
 	} else if err != nil {
 		err = fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)
@@ -151,7 +156,8 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	return m, err
 }
 
-// readDescription reads the file opts.Machine.
+// readDescription reads and parses the file that the user has given with --machine. It describes the node's CPUs and memory,
+// and is used instead of /sys.
 func (opts Options) readDescription() (Machine, error) {
 	blob, err := opts.readOutsideRoot(opts.Machine)
 	if err != nil {

@@ -14,12 +14,14 @@ const manifestFile = "/ckpt-collect.json"
 // of r.facts. ckpt collect then packs that result instead of the files that read opens. For a node that comes from ckpt
 // collect, recordOrReplay returns the packed result without calling read.
 func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
-	if !r.snap.Collected {
-		tap := r.files.root.Tap
-		r.files.root.Tap = nil
-		*fact = read()
-		r.files.root.Tap = tap
+	if r.snap.Collected {
+		return *fact
 	}
+	// The tap records files for the archive of ckpt collect. It is off during read, so that those files are not packed.
+	recorder := r.files.root.Tap
+	r.files.root.Tap = nil
+	*fact = read()
+	r.files.root.Tap = recorder
 	return *fact
 }
 
@@ -41,14 +43,14 @@ func (r *reader) readManifest() error {
 	if err != nil {
 		return fmt.Errorf("%s %w", manifestFile[1:], err)
 	}
-	m.Facts.Launch.Sanitise()
+	m.Facts.Launch.Sanitise()                     // the archive may come from anybody
 	m.Facts.Launch = r.maskLaunch(m.Facts.Launch) // an older ckpt masked less
-	for file, d := range m.Facts.Drivers {
-		m.Facts.Drivers[file] = r.opts.maskDriver(d, d.Driver)
+	for file, checkpoint := range m.Facts.Drivers {
+		m.Facts.Drivers[file] = r.opts.maskDriver(checkpoint, checkpoint.Driver)
 	}
 	r.snap.Collected = true
 	r.facts = m.Facts
-	r.files.root.Tap = &m.Index
+	r.files.root.Tap = &m.Index    // the index knows which files were missing or unreadable on the node
 	r.files.root.IsMidUpdate = nil // nothing writes to a collected node
 	for _, name := range m.Masked {
 		r.addNote("ckpt collect has masked possible secrets in %s", secret.Path(name))

@@ -28,7 +28,8 @@ func (r *reader) maskLaunch(found launch.Result) launch.Result {
 	}
 	found.Args = slices.Clone(found.Args)
 	found.Vendor.Flags = slices.Clone(found.Vendor.Flags)
-	for i, text := range secret.Args(found.Args.Strings(), launchHost{files: r.files}.Exists) {
+	existsOnNode := launchHost{files: r.files}.Exists
+	for i, text := range secret.Args(found.Args.Strings(), existsOnNode) {
 		found.Args[i].Text = text
 	}
 	for i, name := range found.Vendor.Flags {
@@ -65,8 +66,8 @@ func (opts Options) maskParseError(err error) error {
 	return secret.ParseError(err)
 }
 
-// maskDriver returns a driver's checkpoint, masked unless secrets are to be shown. driver is the name of its directory,
-// which stays as it is.
+// maskDriver returns a DRA driver's checkpoint with possible secrets masked, unless opts.ShowSecrets is set. It also sets the
+// checkpoint's Driver field to driver. That is the name of the driver's directory, which is never masked.
 func (opts Options) maskDriver(c dradriver.Checkpoint, driver string) dradriver.Checkpoint {
 	if !opts.ShowSecrets {
 		c = c.Masked()

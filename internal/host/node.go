@@ -110,8 +110,12 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 		if !exists(files, "/"+f.Name) && exists(files, "/"+flat) {
 			return filepath.Join(opts.Root, flat)
 		}
-	} else if at := f.Path(snap.RootDir); at != path.Join(snap.Dir, f.Name) { // this file ignores --root-dir
-		return filepath.Join(opts.Root, at)
+		return filepath.Join(snap.HostDir, f.Name)
+	}
+	onNode := f.Path(snap.RootDir)
+	ignoresRootDir := onNode != path.Join(snap.Dir, f.Name) // as the device manager's checkpoint does
+	if ignoresRootDir {
+		return filepath.Join(opts.Root, onNode)
 	}
 	return filepath.Join(snap.HostDir, f.Name)
 }
@@ -124,6 +128,7 @@ func newReader(opts Options) (*reader, error) {
 		r.files.root.Archive = opts.Archive
 		r.files.root.Limit = maxState
 	}
+	// Reading a directory always fails, but the reason shows whether the root itself is usable.
 	if _, err := r.files.root.ReadFile("/", nil); input.ReasonOf(err) == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", opts.Root, errors.Unwrap(err))
 	}
@@ -149,8 +154,10 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
 	var err error
 	r.snap.Input.Releases, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
-	unsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == "" // checkRelease makes that a gap
-	if err != nil && (!unsupported || r.opts.isReleaseNamed()) {
+	// "current" and "next" may fail to resolve because the node's kubelet is too old or too new. checkRelease makes that a gap.
+	isUnsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == ""
+	becomesGap := isUnsupported && !r.opts.isReleaseNamed()
+	if err != nil && !becomesGap {
 		return nil, err
 	}
 	if err := r.readConfig(line); err != nil {
@@ -190,7 +197,7 @@ func (r *reader) hostDir() string {
 	if r.opts.Root == "" {
 		return r.snap.Dir
 	}
-	// An absolute link on the way would lead this process out of the root.
+	// Links are resolved inside the node's root first, because an absolute link would lead this process out of that root.
 	if dir, err := r.files.resolve(r.snap.Dir); err == nil {
 		root, _ := r.files.root.Resolve("/")
 		return filepath.Join(r.opts.Root, strings.TrimPrefix(dir, root))
@@ -216,30 +223,31 @@ func ParseRelease(version string, keywords ...string) (release string, known boo
 //
 // If the installed release is the newest that ckpt knows, Next is left out. That is an error only if no other release
 // remains.
-func resolveReleases(releases []string, installed string) (found []string, err error) {
-	all := startup.Releases()
+func resolveReleases(releases []string, installed string) (resolved []string, err error) {
+	known := startup.Releases()
+	nextIsUnknown := false
 	for _, name := range releases {
-		if name == Current || name == Next {
-			minor, _ := release.Parse(installed)
-			if name == Next {
-				minor++
-			}
-			switch {
-			case slices.Contains(all, minor.String()): // the next release may be known although the installed one is too old
-				name = minor.String()
-			case slices.Contains(all, installed):
-				err = fmt.Errorf("ckpt does not know any kubelet release after %s", installed)
-				continue
-			default:
-				return nil, fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)
-			}
+		if name != Current && name != Next {
+			resolved = collections.AppendUnique(resolved, name)
+			continue
 		}
-		found = collections.AppendUnique(found, name)
+		minor, _ := release.Parse(installed)
+		if name == Next {
+			minor++
+		}
+		switch {
+		case slices.Contains(known, minor.String()): // the next release may be known although the installed one is too old
+			resolved = collections.AppendUnique(resolved, minor.String())
+		case slices.Contains(known, installed):
+			nextIsUnknown = true
+		default:
+			return nil, fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)
+		}
 	}
-	if found != nil {
-		err = nil
+	if nextIsUnknown && resolved == nil {
+		return nil, fmt.Errorf("ckpt does not know any kubelet release after %s", installed)
 	}
-	return found, err
+	return resolved, nil
 }
 
 // reader reads the parts of one node in order, and stores them in a snapshot. What it cannot read becomes a gap there: a
@@ -256,6 +264,7 @@ type reader struct {
 	pageSizesUnsure bool
 }
 
+// addNote adds a remark for the user to the snapshot.
 func (r *reader) addNote(format string, args ...any) {
 	r.snap.Notes = append(r.snap.Notes, fmt.Sprintf(format, args...))
 }
@@ -267,8 +276,9 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 		return r.opts.readOutsideRoot(path)
 	}
 	c, err := r.files.root.ReadFile(path, nil)
-	notInside := IsMissing(err) || (r.snap.Collected && input.IsGap(err))
-	if r.opts.Root == "" || !notInside {
+	notCollected := r.snap.Collected && input.IsGap(err) // ckpt collect has not packed the file
+	mayBeOutsideRoot := r.opts.Root != "" && (IsMissing(err) || notCollected)
+	if !mayBeOutsideRoot {
 		return c.Bytes, err
 	}
 	blob, outsideErr := r.opts.readOutsideRoot(path)
@@ -279,7 +289,7 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 	return blob, nil
 }
 
-// isReleaseNamed reports whether the caller has said which kubelet to simulate.
+// isReleaseNamed reports whether the caller has asked for a release by its number, and not only as "current" or "next".
 func (opts Options) isReleaseNamed() bool {
 	return slices.ContainsFunc(opts.Releases, func(name string) bool { return name != Current && name != Next })
 }

@@ -29,10 +29,14 @@ func (r *reader) readOutage(ctx context.Context) {
 	}
 }
 
-// findOutage returns how the kubelet of a live node is down, or NoOutage. The result is Failed if its unit has failed
-// and no file has changed since. It is Absent if the unit's status is unknown, and pods run without a kubelet process.
+// findOutage reports whether the kubelet of a running system is down although it should run, and how that shows:
+//
+//   - Failed: its systemd unit has failed, and none of its files has changed since.
+//   - Absent: the unit's status is unknown, and pods run although there is no kubelet process.
+//   - NoOutage: neither applies, or ckpt cannot tell.
 func (r *reader) findOutage(ctx context.Context) node.Outage {
-	if !r.snap.Live || r.opts.Archive != nil || r.snap.Service == "" || r.snap.Kubelet.Running {
+	isRunningSystem := r.snap.Live && r.opts.Archive == nil
+	if !isRunningSystem || r.snap.Service == "" || r.snap.Kubelet.Running {
 		return node.NoOutage
 	}
 	var status *ServiceStatus
@@ -40,17 +44,19 @@ func (r *reader) findOutage(ctx context.Context) node.Outage {
 		status = r.opts.AskService(ctx, r.opts.Root, r.snap.Service)
 	}
 	seesProcesses := exists(r.files.root, "/proc/1/comm")
+	noKubeletProcess := seesProcesses && r.snap.Process == nil
 	switch {
 	case status != nil && status.Failed && !r.changedSinceFailure(status.Since):
 		return node.Failed
-	case status == nil && seesProcesses && r.snap.Process == nil && r.snap.Running.HasRunningPods():
+	case status == nil && noKubeletProcess && r.snap.Running.HasRunningPods():
 		return node.Absent
 	}
 	return node.NoOutage
 }
 
 // changedSinceFailure reports whether the kubelet's binary, flags, configuration or state files were modified after its
-// unit failed, which was sinceBoot after the boot. That failure then says nothing about the next start.
+// unit failed. If so, that failure says nothing about the next start. sinceBoot is the time from the boot to the failure. The
+// result is false if the time of the failure is unknown.
 func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
 	if sinceBoot == 0 || r.snap.Booted.IsZero() {
 		return false
@@ -59,5 +65,6 @@ func (r *reader) changedSinceFailure(sinceBoot time.Duration) bool {
 	for _, f := range kubelet.Files() {
 		paths = append(paths, f.Path(r.snap.RootDir))
 	}
-	return slices.ContainsFunc(paths, func(path string) bool { return r.files.modTime(path).After(r.snap.Booted.Add(sinceBoot)) })
+	failedAt := r.snap.Booted.Add(sinceBoot)
+	return slices.ContainsFunc(paths, func(path string) bool { return r.files.modTime(path).After(failedAt) })
 }

@@ -49,16 +49,21 @@ type Places struct {
 // of stdin.
 func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	p := &Places{search: newSearch(opts), stdin: stdin}
-	for _, at := range paths {
-		add := p.addFile
-		if at != input.Stdin && (isDir(p.files, at) || opts.isDefaultKubeletDir(at)) {
-			add = p.addDir
+	for _, arg := range paths {
+		// /var/lib/kubelet stands for the node even if that directory does not exist.
+		namesDir := arg != input.Stdin && (isDir(p.files, arg) || opts.isDefaultKubeletDir(arg))
+		var added bool
+		if namesDir {
+			added = p.addDir(arg)
+		} else {
+			added = p.addFile(arg)
 		}
-		if !add(at) {
+		if !added { // arg is a state file, or a directory of state files that belong to no node
 			return nil
 		}
 	}
-	if !slices.ContainsFunc(p.matches, func(m match) bool { return m.err == nil }) {
+	foundNodeOrArchive := slices.ContainsFunc(p.matches, func(m match) bool { return m.err == nil })
+	if !foundNodeOrArchive {
 		return nil
 	}
 	return p
@@ -67,27 +72,29 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 // addDir adds the nodes and archives in dir to p.matches, or an error if it has none, and returns true. But if dir has
 // state files that belong to no node, it adds nothing and returns false: the caller should treat them as single files.
 func (p *Places) addDir(dir string) bool {
-	if one, ok := p.namedNode(dir); ok {
-		p.matches = append(p.matches, match{node: one})
+	if named, ok := p.namedNode(dir); ok {
+		p.matches = append(p.matches, match{node: named})
 		return true
 	}
 	names, _ := p.files.Names(dir)
-	has := func(test func(string) bool) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return test(path.Join(dir, name)) })
+	var entries []string
+	for _, name := range names {
+		entries = append(entries, path.Join(dir, name))
 	}
-	if (hasStateFile(p.files, dir) || has(p.isCheckpoint)) && !p.hasNodeRootBelow(dir, 1) {
+	hasStateFiles := hasStateFile(p.files, dir) || slices.ContainsFunc(entries, p.isCheckpoint)
+	const oneLevel = 1
+	if hasStateFiles && !p.hasNodeRootBelow(dir, oneLevel) {
 		return false
 	}
-	found, hasNode := p.findNodesBelow(dir, 0)
-	switch {
-	case hasNode || slices.ContainsFunc(found, match.isArchive): // added below
-	case has(p.mayBeCheckpoint):
-		return false
-	default:
+	found, hasNode := p.findNodesBelow(dir, startDepth)
+	if !hasNode && !slices.ContainsFunc(found, match.isArchive) {
+		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
+			return false
+		}
 		found = []match{{err: notCheckedError(dir)}}
 	}
 	for _, m := range found {
-		if m.archive != "" {
+		if m.isArchive() {
 			p.addFile(m.archive)
 		} else {
 			p.matches = append(p.matches, m)
@@ -103,77 +110,85 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	all := slices.Clone(paths)
 	for _, dir := range paths {
 		s := newSearch(opts)
-		if dir == input.Stdin || isDir(s.files, dir+"/pods") { // a kubelet's volumes are not searched
+		if dir == input.Stdin || isDir(s.files, dir+"/pods") { // a kubelet's directory has the pods' volumes, which are not searched
 			continue
 		}
-		entries, _ := s.files.Entries(dir)
-		// If dir has state files, the caller reads only those, and would miss an archive beside them.
-		readsOnlyState := hasStateFile(s.files, dir)
-		for _, e := range entries {
-			var found []match
-			switch at := path.Join(dir, e.Name); {
-			case e.Special || isMetadata(e.Name):
-			case !e.Regular && isDir(s.files, at):
-				const depth, parentIsSystemRoot = 0, false
-				found, _ = s.searchDir(at, depth, parentIsSystemRoot)
-			case readsOnlyState:
-				found = s.searchFile(at)
-			}
-			for _, m := range found {
-				if m.isArchive() {
-					all = append(all, m.archive)
-				} else if m.err == nil && !m.node.Bare {
-					all = append(all, path.Join(m.dir, node.StateDir))
-				}
+		for _, m := range s.searchEntries(dir) {
+			if m.isArchive() {
+				all = append(all, m.archive)
+			} else if m.err == nil && !m.node.Bare {
+				all = append(all, path.Join(m.dir, node.StateDir))
 			}
 		}
 	}
 	return all
 }
 
-// addFile adds the archive at the path at to p.matches, or an error if the file is unreadable or no archive, and returns
-// true. But if the file may be a state file, it adds nothing and returns false: the caller should treat it as a single
-// file.
-func (p *Places) addFile(at string) bool {
-	head, err := p.peekHead(at)
-	switch {
-	case err != nil: // added below
-	case unpack.Recognize(head) && !isStateName(filepath.Base(at)):
-		if info, err := p.files.Stat(at); err == nil {
-			p.size += info.Size()
+// searchEntries returns the nodes, archives and errors that a command for single files would miss in dir. It always searches
+// the subdirectories. It examines the files directly in dir only if dir has state files: the command then reads only those,
+// and would miss an archive beside them.
+func (s *search) searchEntries(dir string) (found []match) {
+	entries, _ := s.files.Entries(dir)
+	hasStateFiles := hasStateFile(s.files, dir)
+	for _, entry := range entries {
+		if entry.Special || isMetadata(entry.Name) {
+			continue
 		}
-	case p.mayBeCheckpoint(at):
+		entryPath := path.Join(dir, entry.Name)
+		if !entry.Regular && isDir(s.files, entryPath) {
+			const parentIsSystemRoot = false
+			inEntry, _ := s.searchDir(entryPath, startDepth, parentIsSystemRoot)
+			found = append(found, inEntry...)
+		} else if hasStateFiles {
+			found = append(found, s.searchFile(entryPath)...)
+		}
+	}
+	return found
+}
+
+// addFile handles a path argument that is not a directory. It adds an archive to p.matches, and returns true. For a file that
+// may be a state file, it adds nothing and returns false: the caller should treat that as a single file. For any other file,
+// or one that cannot be opened, it adds an error to p.matches and returns true.
+func (p *Places) addFile(file string) bool {
+	head, err := p.peekHead(file)
+	switch {
+	case err != nil: // the error is added below
+	case unpack.Recognize(head) && !isStateName(filepath.Base(file)):
+		if info, err := p.files.Stat(file); err == nil {
+			p.size += info.Size() // the total for Progress
+		}
+	case p.mayBeCheckpoint(file):
 		return false
 	default:
-		err = fmt.Errorf("%s is not a tar archive", displayName(at))
+		err = fmt.Errorf("%s is not a tar archive", displayName(file))
 	}
-	p.matches = append(p.matches, match{archive: at, err: err})
+	p.matches = append(p.matches, match{archive: file, err: err})
 	return true
 }
 
 // mayBeCheckpoint reports whether a file starts like JSON or is named like a state file, and is not named like an
 // archive.
-func (p *Places) mayBeCheckpoint(at string) bool {
-	head, _ := p.peekHead(at)
-	return !IsArchive(at) && (sniff.Guess(head) == sniff.JSON || looksLikeStateFile(at))
+func (p *Places) mayBeCheckpoint(file string) bool {
+	head, _ := p.peekHead(file)
+	return !IsArchive(file) && (sniff.Guess(head) == sniff.JSON || looksLikeStateFile(file))
 }
 
-// isCheckpoint reports whether the file at the path at is readable and is a state file, judging by its name or its content.
+// isCheckpoint reports whether file is readable and is a state file, judging by its name or its content.
 // It is false for other JSON, such as a list of pods.
-func (p *Places) isCheckpoint(at string) bool {
-	if !p.mayBeCheckpoint(at) {
+func (p *Places) isCheckpoint(file string) bool {
+	if !p.mayBeCheckpoint(file) {
 		return false
 	}
-	c, err := p.files.ReadFile(at, nil)
-	return err == nil && (looksLikeStateFile(at) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
+	c, err := p.files.ReadFile(file, nil)
+	return err == nil && (looksLikeStateFile(file) || kubelet.Judge(c.Bytes, kubelet.Options{}).State != kubelet.StateOther)
 }
 
-// peekHead returns the first bytes of a file. It fails only if the file cannot be opened; the caller meets other errors
-// when it reads the whole file.
-func (p *Places) peekHead(at string) ([]byte, error) {
+// peekHead returns the first bytes of a file. For "-" it returns those of standard input, without consuming them. It fails only
+// if the file cannot be opened; the caller meets other errors when it reads the whole file.
+func (p *Places) peekHead(file string) ([]byte, error) {
 	in := p.stdin
-	if at != input.Stdin {
-		f, err := p.files.Open(at)
+	if file != input.Stdin {
+		f, err := p.files.Open(file)
 		if err != nil {
 			return nil, err
 		}
@@ -185,17 +200,17 @@ func (p *Places) peekHead(at string) ([]byte, error) {
 }
 
 // displayName returns a path as messages show it.
-func displayName(at string) string {
-	if at == input.Stdin {
+func displayName(file string) string {
+	if file == input.Stdin {
 		return "standard input"
 	}
-	return strconv.Quote(at)
+	return strconv.Quote(file)
 }
 
 // All yields the nodes in the order of the paths. Each archive is read when its turn comes.
 func (p *Places) All(yield func(Place) bool) {
 	for _, m := range p.matches {
-		if m.err != nil || m.archive == "" {
+		if m.err != nil || !m.isArchive() { // an error, or a node in a directory
 			if !yield(Place{Options: m.node, Path: cmp.Or(m.node.nodeDir(), "/"), Err: m.err}) {
 				return
 			}
@@ -223,7 +238,8 @@ var ErrSeveral = errors.New("several nodes were found")
 // Only returns the single node that the paths contain. It fails if there is no node, if there are several, or if a part of
 // the paths could not be searched. It stops reading archive files when ctx ends.
 func (p *Places) Only(ctx context.Context) (only Options, err error) {
-	defer context.AfterFunc(ctx, func() { p.stopped.Store(true) })()
+	unregister := context.AfterFunc(ctx, func() { p.stopped.Store(true) })
+	defer unregister()
 	found := false
 	for place := range p.All {
 		switch {
@@ -251,40 +267,42 @@ func (opts Options) nodeDir() string {
 	return dir
 }
 
-// nodesInArchive yields the nodes in the archive file at the path at, or on standard input if that is "-". The bytes that
+// nodesInArchive yields the nodes in an archive file, or on standard input if file is "-". The bytes that
 // it reads from a file are added to the count that [Places.Progress] reports.
-func (p *Places) nodesInArchive(at string) iter.Seq2[Options, error] {
-	if at == input.Stdin {
+func (p *Places) nodesInArchive(file string) iter.Seq2[Options, error] {
+	if file == input.Stdin {
 		return NodesInArchive(p.opts, p.stdin)
 	}
 	return func(yield func(Options, error) bool) {
-		info, err := p.files.Stat(at)
+		info, err := p.files.Stat(file)
 		var f input.File
 		if err == nil {
-			f, err = p.files.Open(at)
+			f, err = p.files.Open(file)
 		}
 		if err != nil {
 			yield(Options{}, err)
 			return
 		}
 		defer f.Close()
-		NodesInArchive(p.opts, io.NewSectionReader(countingReader{f, p}, 0, info.Size()))(yield)
+		counted := io.NewSectionReader(countingReader{f, p}, 0, info.Size())
+		nodes := NodesInArchive(p.opts, counted)
+		nodes(yield)
 	}
 }
 
 // countingReader counts the bytes that are read for [Places.Progress], and fails once reading was stopped.
 type countingReader struct {
 	io.ReaderAt
-	of *Places
+	places *Places
 }
 
 // ReadAt reads, and adds the bytes to the progress. It returns context.Canceled once reading was stopped.
 func (c countingReader) ReadAt(p []byte, offset int64) (int, error) {
-	if c.of.stopped.Load() {
+	if c.places.stopped.Load() {
 		return 0, context.Canceled
 	}
 	n, err := c.ReaderAt.ReadAt(p, offset)
-	c.of.read.Add(int64(n))
+	c.places.read.Add(int64(n))
 	return n, err
 }
 

@@ -7,7 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// findPluginSockets looks for the sockets of device plugins. Their directory ignores --root-dir.
+// findPluginSockets reports whether any device plugin has a socket in /var/lib/kubelet/device-plugins. The kubelet uses that
+// directory whatever its --root-dir is. Copies of a node often leave sockets out, so the answer is SocketsNone only if the
+// kubelet's own socket is visible there. If no socket at all is visible, it is SocketsUnknown.
 func findPluginSockets(files nodeFiles) startup.PluginSockets {
 	const dir, kubeletSocket = node.StateDir + "/device-plugins", "kubelet.sock"
 	entries, _ := files.root.Entries(files.pathInRoot(dir)) // an error leaves the answer unknown
@@ -17,7 +19,7 @@ func findPluginSockets(files nodeFiles) startup.PluginSockets {
 		switch {
 		case e.Name == kubeletSocket: // the kubelet's socket is visible, so the plugins' sockets would be too
 			found = startup.SocketsNone
-		case e.Special || namedLikeSocket:
+		case e.Special || namedLikeSocket: // a socket is a special file
 			return startup.SocketsFound
 		}
 	}

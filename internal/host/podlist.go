@@ -56,15 +56,19 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 	if len(knownUIDs) == 0 {
 		return l.byNode[hostName]
 	}
-	names := map[string]bool{}
+	nodeNames := map[string]bool{}
 	for _, uid := range sorted.Keys(knownUIDs) {
-		if spec := l.specs[uid]; spec != nil && spec.Node == "" {
+		spec := l.specs[uid]
+		if spec == nil {
+			continue
+		}
+		if spec.Node == "" {
 			specs = append(specs, spec)
-		} else if spec != nil {
-			names[spec.Node] = true
+		} else {
+			nodeNames[spec.Node] = true
 		}
 	}
-	for _, name := range sorted.Keys(names) {
+	for _, name := range sorted.Keys(nodeNames) {
 		specs = append(specs, l.byNode[name]...)
 	}
 	return specs
@@ -74,7 +78,7 @@ func (l *podList) specsOfNode(hostName string, knownUIDs map[string]bool) (specs
 // file inside the root first, and then on this machine. A file on this machine is read only once for each Cache.
 func (r *reader) readPodList() (err error) {
 	files := *r.files.root
-	files.Tap = nil // a list has secrets, and is never collected
+	files.Tap = nil // a list of pods may have secrets, so ckpt collect must not record the file
 	if r.opts.Pods != input.Stdin && exists(&files, r.opts.Pods) {
 		r.podList, err = r.streamPods(&files)
 	} else {
@@ -155,7 +159,7 @@ func skipWarnings(text *bufio.Reader) (skipped int, head []byte, err error) {
 			return skipped, head, nil
 		}
 		_, err = text.ReadSlice('\n')
-		for err == bufio.ErrBufferFull {
+		for err == bufio.ErrBufferFull { // the line is longer than the buffer
 			_, err = text.ReadSlice('\n')
 		}
 		if err != nil && err != io.EOF {
@@ -164,14 +168,15 @@ func skipWarnings(text *bufio.Reader) (skipped int, head []byte, err error) {
 	}
 }
 
-// parseJSON adds the pods in the output of kubectl get pods -o json.
+// parseJSON reads the output of kubectl get pods -o json, and adds its pods to p.list. It reads at most maxPodSize bytes for
+// each pod.
 func (p *podParser) parseJSON(text io.Reader) error {
 	p.src = io.LimitedReader{R: text, N: maxPodSize}
 	p.Decoder = json.NewDecoder(&p.src)
 	switch err := p.parseDocument(); {
 	case err == nil || err == errTooManyPods:
 		return err
-	case p.src.N == 0:
+	case p.src.N == 0: // the reader has reached its limit within one pod
 		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
 	default:
 		return fmt.Errorf("not the output of kubectl get pods -o json: %w", err)
@@ -190,8 +195,8 @@ type podParser struct {
 	nameBytes, roomForSpecs int
 }
 
-// parseDocument reads the whole JSON document, and adds its items, or itself if it is a single pod. Text after it is
-// an error.
+// parseDocument reads the whole JSON document, and adds its pods to p.list. The document is either a list of pods or a single
+// pod. Text after it is an error.
 func (p *podParser) parseDocument() error {
 	if err := p.forEachChild('{', p.parseMember); err != nil {
 		return err
@@ -199,6 +204,7 @@ func (p *podParser) parseDocument() error {
 	if _, err := p.Token(); err != io.EOF {
 		return errors.New("there is more text after the list")
 	}
+	// Treat the top-level members as one more pod. For a list, that pod has no UID, and is ignored.
 	pod, err := json.Marshal(p.members)
 	if err != nil {
 		return err
@@ -221,7 +227,7 @@ func (p *podParser) forEachChild(open json.Delim, read func() error) error {
 			return err
 		}
 	}
-	_, err = p.Token()
+	_, err = p.Token() // the closing delimiter
 	return err
 }
 
@@ -319,10 +325,12 @@ func (p *podParser) internResources(lists ...*kubelet.ResourceList) {
 			*list = nil
 			continue
 		}
-		key := fmt.Sprintf("%q", *list)
+		key := fmt.Sprintf("%q", *list) // fmt sorts a map, so equal lists get the same key
 		if p.resources[key] == nil {
 			p.resources[key] = *list
-			p.roomForSpecs -= resourceCost*(1+len(*list)) + 2*len(key)
+			mapBytes := resourceCost * (1 + len(*list)) // the map itself, and each entry
+			textBytes := 2 * len(key)                   // the text is held both in the map and in its key
+			p.roomForSpecs -= mapBytes + textBytes
 		}
 		*list = p.resources[key]
 	}

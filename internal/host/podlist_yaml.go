@@ -33,9 +33,11 @@ type yamlPodSplitter struct {
 	item     yamlPart // the element of "items" that is being read
 	rest     yamlPart // the lines of the document that are outside "items"
 	inItems  bool
-	indent   int // of the dash before each item; -1 before the first item
+	indent   int // of the dash before each item; indentUnknown before the first item
 	anyFound bool
 }
+
+const indentUnknown = -1
 
 // yamlPart is some lines of a YAML text, and the number of the first of them.
 type yamlPart struct {
@@ -79,8 +81,10 @@ func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 	content := bytes.TrimLeft(line, " ")
 	indent := len(line) - len(content)
 	isBlankOrComment := len(bytes.TrimSpace(content)) == 0 || content[0] == '#'
-	startsItem := s.inItems && (s.indent < 0 || indent == s.indent) && itemStart.Match(line)
-	if s.inItems && !startsItem && (indent > 0 || isBlankOrComment) {
+	mayStartItem := s.indent == indentUnknown || indent == s.indent // the dashes of all items are in the same column
+	startsItem := s.inItems && mayStartItem && itemStart.Match(line)
+	continuesItem := s.inItems && !startsItem && (indent > 0 || isBlankOrComment)
+	if continuesItem {
 		return s.item.add(line, number)
 	}
 	if err := s.endItem(); err != nil {
@@ -91,7 +95,7 @@ func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 		s.indent = indent
 		return s.item.add(line, number)
 	case itemsKey.Match(line):
-		s.inItems, s.indent = true, -1
+		s.inItems, s.indent = true, indentUnknown
 	default:
 		s.inItems = false
 	}
@@ -101,7 +105,7 @@ func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 // endItem decodes the list item whose lines have been collected in s.item, and passes that pod to s.addPod. It does nothing
 // if no lines have been collected.
 func (s *yamlPodSplitter) endItem() error {
-	var pods []json.RawMessage
+	var pods []json.RawMessage // the lines include the item's dash, so they decode as a list of one pod
 	if err := s.item.decode(&pods); err != nil {
 		return err
 	}
@@ -140,6 +144,7 @@ func (s *yamlPodSplitter) endDocument() error {
 	return errNoPodList
 }
 
+// addPods passes the JSON of each pod to s.addPod, and stops at the first error.
 func (s *yamlPodSplitter) addPods(pods []json.RawMessage) error {
 	for _, pod := range pods {
 		if err := s.addPod(pod); err != nil {

@@ -21,7 +21,8 @@ func (r *reader) readPodsAndContainers() error {
 	// The kubelet keeps the logs of a pod in a directory NAMESPACE_NAME_UID.
 	for _, dir := range r.files.listDir("/var/log/pods") {
 		if parts := strings.Split(dir, "_"); len(parts) == 3 {
-			r.snap.Pods[parts[2]] = node.Pod{Namespace: parts[0], Name: parts[1]}
+			namespace, name, uid := parts[0], parts[1], parts[2]
+			r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 		}
 	}
 	r.loggedPods = maps.Clone(r.snap.Pods)
@@ -49,22 +50,22 @@ func (r *reader) readPodsAndContainers() error {
 // path is stored in Snapshot.Exposed.
 func (r *reader) readAllocatedPodNames() {
 	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
-		s, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)
+		state, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)
 		file := path.Join(r.snap.Dir, name)
-		if s == nil && r.opts.Only != "" { // readState may have skipped the file
+		if state == nil && r.opts.Only != "" { // readState may have skipped the file
 			blob, _ := r.files.readFile(file)
-			s, _, _ = kubelet.ReadAllocated(blob)
+			state, _, _ = kubelet.ReadAllocated(blob)
 		}
-		if s == nil {
+		if state == nil {
 			continue
 		}
-		c, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil) // only for its permissions
-		for uid, pod := range s.Pods {
+		content, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil) // only for its permissions
+		for uid, pod := range state.Pods {
 			if namespace, name := pod.Name(); name != "" {
 				r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
-			for range pod.Env { // at least one variable
-				if c.Public {
+			for range pod.Env { // the loop only tests whether the pod has any variable
+				if content.Public { // every user may read the file
 					r.snap.Exposed = file
 				}
 			}
@@ -92,7 +93,10 @@ func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.
 		const label = "io.kubernetes."
 		uid, name := c.Labels[label+"pod.uid"], c.Labels[label+"pod.name"]
 		found[c.ID] = kubelet.ContainerRef{PodUID: uid, Name: c.Labels[label+"container.name"]}
-		if _, known := pods[uid]; !known && pods != nil && name != "" {
+		if pods == nil || name == "" {
+			continue
+		}
+		if _, known := pods[uid]; !known {
 			pods[uid] = node.Pod{Namespace: c.Labels[label+"pod.namespace"], Name: name}
 		}
 	}

@@ -53,13 +53,23 @@ func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
 // could be found.
 func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
-	o := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
-	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(o)...)
-	if o.Incomplete == "" {
-		r.snap.Running = &startup.Running{Alive: o.Busy, Pods: o.Pods, Shared: o.Shared, KubeletRuns: r.snap.Kubelet.Running,
-			Room: o.Room, MissingDevices: o.MissingDevices, NoNetwork: o.NoNetwork, At: o.At, Changed: o.Changed}
-		r.snap.Running.Finished, r.snap.Running.Waiting = o.FinishedAndWaiting()
-		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.Configured.CPUManagerReconcilePeriod) // else the default
+	observed := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
+	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(observed)...)
+	if observed.Incomplete == "" {
+		r.snap.Running = &startup.Running{
+			Alive:          observed.Busy,
+			Pods:           observed.Pods,
+			Shared:         observed.Shared,
+			KubeletRuns:    r.snap.Kubelet.Running,
+			Room:           observed.Room,
+			MissingDevices: observed.MissingDevices,
+			NoNetwork:      observed.NoNetwork,
+			At:             observed.At,
+			Changed:        observed.Changed,
+		}
+		r.snap.Running.Finished, r.snap.Running.Waiting = observed.FinishedAndWaiting()
+		// An empty or invalid period gives zero, which stands for the kubelet's default.
+		r.snap.Running.ReconcilePeriod, _ = time.ParseDuration(r.snap.Configured.CPUManagerReconcilePeriod)
 	}
 }
 
@@ -71,24 +81,36 @@ type runningReader struct {
 	opts  Options
 }
 
-// observeSettledPods calls observePods, and again up to three times, after short waits, while containers seem to be
-// starting or ending.
+// observeSettledPods returns the running pods. While containers seem to be starting or ending, it waits a little and looks
+// again, up to three times.
 func (r runningReader) observeSettledPods(ctx context.Context) running.Observation {
-	o := r.observePods(ctx)
-	// A container that starts or ends has a record without a cgroup for a moment. Waiting for that to pass is worthwhile
-	// only if the kubelet runs and a static policy may be in use.
-	transient := func() bool {
-		if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
-			return false
+	const maxRetries, firstWait = 3, 100 * time.Millisecond
+	observed := r.observePods(ctx)
+	wait := firstWait
+	for range maxRetries {
+		if !r.isWorthRepeating(observed) || ctx.Err() != nil {
+			break
 		}
-		allRead := o.Incomplete == "" && o.NoRecords == ""
-		return o.Transient || (allRead && r.gapsOf(o).Has(gap.Pods))
+		time.Sleep(wait)
+		wait *= 2
+		observed = r.observePods(ctx)
 	}
-	for retry := 0; retry < 3 && transient() && ctx.Err() == nil; retry++ {
-		time.Sleep(100 * time.Millisecond << retry)
-		o = r.observePods(ctx)
+	return observed
+}
+
+// isWorthRepeating reports whether observing the pods again may give a better answer. For a moment, a container that starts or
+// ends is known to the runtime but has no cgroup. Waiting for that to pass is worthwhile only if the kubelet runs and a static
+// CPU or memory policy may be in use.
+func (r runningReader) isWorthRepeating(observed running.Observation) bool {
+	if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
+		return false
 	}
-	return o
+	if observed.Transient {
+		return true
+	}
+	// If everything could be read and a pod is still not understood, that pod is probably changing.
+	allRead := observed.Incomplete == "" && observed.NoRecords == ""
+	return allRead && r.gapsOf(observed).Has(gap.Pods)
 }
 
 // mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the
@@ -112,39 +134,43 @@ func (r runningReader) containerdDirs() []string {
 // adds three facts: when the state files of the CPU and memory managers were last written, which assigned devices are
 // missing, and whether the runtime lacks a network.
 func (r runningReader) observePods(ctx context.Context) running.Observation {
-	at := time.Now()
+	startedAt := time.Now()
 	files := runningFiles{r.files, r.files.root.WithQuota(maxRecords, "records of containers")}
-	o := running.Read(running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
+	observed := running.Read(running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
 		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
-	o.At = at
-	if !o.Busy {
-		return o
+	observed.At = startedAt
+	if !observed.Busy { // no pod runs
+		return observed
 	}
 	// The times are read last, to notice a write that came after the state files were read.
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
-		if written := r.files.modTime(path.Join(r.snap.Dir, name)); written.After(o.Changed) {
-			o.Changed = written
+		if written := r.files.modTime(path.Join(r.snap.Dir, name)); written.After(observed.Changed) {
+			observed.Changed = written
 		}
 	}
-	o.MissingDevices = r.missingDevices()
-	o.NoNetwork = lacksNetwork(r.files)
-	return o
+	observed.MissingDevices = r.missingDevices()
+	observed.NoNetwork = lacksNetwork(r.files)
+	return observed
 }
 
 // missingDevices returns the device files that are assigned to containers, but that the node certainly lacks. A file counts
 // as missing only if ckpt can see the node's /dev. In a copy of a node, the file's directory must also contain other files,
 // since the copy may have left the directory out.
 func (r runningReader) missingDevices() (missing []string) {
-	st := r.snap.DeviceState()
-	if st == nil {
+	state := r.snap.DeviceState()
+	if state == nil {
 		return nil
 	}
 	_, err := r.files.stat("/dev/null")
 	devVisible := err == nil
-	for _, e := range st.PodDeviceEntries {
-		for _, file := range holdings.DeviceFiles(e.AllocResp) {
+	for _, entry := range state.PodDeviceEntries {
+		for _, file := range holdings.DeviceFiles(entry.AllocResp) {
 			_, err := r.files.root.Lstat(r.files.pathInRoot(file))
-			if IsMissing(err) && devVisible && (r.snap.Live || len(r.files.listDir(path.Dir(file))) > 0) {
+			if !IsMissing(err) || !devVisible {
+				continue
+			}
+			seesDirectory := r.snap.Live || len(r.files.listDir(path.Dir(file))) > 0
+			if seesDirectory {
 				missing = append(missing, file)
 			}
 		}
@@ -152,30 +178,32 @@ func (r runningReader) missingDevices() (missing []string) {
 	return sorted.Unique(missing)
 }
 
-// gapsOf returns what an observation leaves unknown about the running pods.
-func (r runningReader) gapsOf(o running.Observation) (gaps gap.List) {
+// gapsOf returns a gap, which is a record of missing evidence and its reason, for each thing that an observation leaves unknown
+// about the running pods. The observation's fields Incomplete, NoRecords and Unknown hold those reasons, or are empty.
+func (r runningReader) gapsOf(observed running.Observation) (gaps gap.List) {
 	switch {
-	case o.Incomplete == "": // all pods were found
-	case o.NoTrace || r.opts.Bare:
-		gaps.Add(gap.Cgroups, "", errors.New(o.Incomplete))
-	case o.Busy:
-		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+o.Incomplete))
+	case observed.Incomplete == "": // all pods were found
+	case observed.NoTrace || r.opts.Bare: // the node's files do not show whether any pod runs
+		gaps.Add(gap.Cgroups, "", errors.New(observed.Incomplete))
+	case observed.Busy:
+		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+observed.Incomplete))
 	default:
-		gaps.Add(gap.Pods, "", errors.New(o.Incomplete))
+		gaps.Add(gap.Pods, "", errors.New(observed.Incomplete))
 	}
-	if o.NoRecords != "" {
-		gaps.Add(gap.Runtime, "", errors.New(o.NoRecords))
+	if observed.NoRecords != "" {
+		gaps.Add(gap.Runtime, "", errors.New(observed.NoRecords))
 	}
-	recorded := sync.OnceValue(r.snap.RecordedAssignments)
-	for _, pod := range o.Pods {
+	recordedAssignments := sync.OnceValue(r.snap.RecordedAssignments)
+	for _, pod := range observed.Pods {
 		if pod.Unknown == "" {
 			continue
 		}
+		// A running kubelet keeps its state files up to date. If they list the pod, only the runtime's view of it is unknown.
 		part := gap.Pods
-		if r.snap.Kubelet.Running && recorded().Covers(pod.UID) { // a running kubelet keeps its entries up to date
+		if r.snap.Kubelet.Running && recordedAssignments().Covers(pod.UID) {
 			part = gap.Runtime
 		}
-		if !gaps.Has(part) {
+		if !gaps.Has(part) { // one example of each kind is enough
 			gaps.Add(part, "", fmt.Errorf("pod %s: %s", cmp.Or(r.snap.PodName(pod.UID), pod.UID), pod.Unknown))
 		}
 	}
@@ -189,22 +217,13 @@ const runtimeTimeout = 5 * time.Second
 // first of the usual sockets that exists. The records matter only for a static CPU or memory policy, so it returns nil
 // without asking if no such policy may be in use.
 func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]running.Record, error) {
-	if !mayUseStaticPolicy(r.snap) { // no answer depends on what ended containers had
+	if !mayUseStaticPolicy(r.snap) {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
-	var sockets []string
-	isContainerd := strings.Contains(r.snap.RuntimeSocket, "containerd") || r.snap.RuntimeDir != ""
-	if r.snap.RuntimeSocket != "" && isContainerd {
-		sockets = []string{r.snap.RuntimeSocket}
-	} else { // no socket is configured, or it belongs to a proxy
-		for _, dir := range r.containerdDirs() {
-			sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
-		}
-	}
-	for _, socket := range sockets {
-		if _, err := r.files.stat(socket); IsMissing(err) || r.opts.Archive != nil {
+	for _, socket := range r.containerdSockets() {
+		if _, err := r.files.stat(socket); IsMissing(err) || r.opts.Archive != nil { // nothing listens in an archive
 			continue
 		}
 		var records []running.Record
@@ -218,4 +237,17 @@ func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]runn
 		return records, err
 	}
 	return nil, errors.New("ckpt could not query containerd, because its socket was not found")
+}
+
+// containerdSockets returns the paths at which containerd may listen. If the kubelet's runtime socket is evidently containerd's,
+// that is the only one. Otherwise no socket is configured, or it belongs to a proxy, and the result has the usual paths.
+func (r runningReader) containerdSockets() (sockets []string) {
+	isContainerd := strings.Contains(r.snap.RuntimeSocket, "containerd") || r.snap.RuntimeDir != ""
+	if r.snap.RuntimeSocket != "" && isContainerd {
+		return []string{r.snap.RuntimeSocket}
+	}
+	for _, dir := range r.containerdDirs() {
+		sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
+	}
+	return sockets
 }

@@ -17,6 +17,9 @@ import (
 // maxSearched bounds the directories that are listed to find nodes.
 const maxSearched = 100_000
 
+// startDepth is the depth of the directory in which a search begins.
+const startDepth = 0
+
 // finderMetadata is the directory in which macOS mirrors the tree of a zip archive.
 const finderMetadata = "__MACOSX"
 
@@ -71,7 +74,8 @@ func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	if isDir(files, node.StateDir) || exists(files, manifestFile) {
 		return opts, true
 	}
-	return opts, s.countSystemDirs(dir) > 1 && hasKubeletDir(files, ReadLayout(opts))
+	isSystemRoot := s.countSystemDirs(dir) > 1
+	return opts, isSystemRoot && hasKubeletDir(files, ReadLayout(opts))
 }
 
 // hasKubeletDir reports whether the layout's kubelet directory exists. It also returns true if the flags misspell
@@ -97,7 +101,9 @@ func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 // dir has no state file. There is also none if other nodes lie below dir: its state files are then single files that belong
 // to no node.
 func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
-	if s.nodeParents[dir] || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, 2) {
+	const twoLevels = 2
+	hadNodeBelow := s.nodeParents[dir] // in an archive, a node is removed once it has been yielded
+	if hadNodeBelow || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, twoLevels) {
 		return Options{}, false
 	}
 	return s.nodeOfKubeletDir(dir)
@@ -106,10 +112,16 @@ func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
 // hasNodeRootBelow reports whether the root directory of a node lies below dir, at most levels directories down.
 func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 	names, _ := s.files.Names(dir)
-	return slices.ContainsFunc(names, func(name string) bool {
-		_, ok := s.nodeAtRoot(path.Join(dir, name))
-		return ok || (levels > 1 && s.hasNodeRootBelow(path.Join(dir, name), levels-1))
-	})
+	for _, name := range names {
+		child := path.Join(dir, name)
+		if _, isRoot := s.nodeAtRoot(child); isRoot {
+			return true
+		}
+		if levels > 1 && s.hasNodeRootBelow(child, levels-1) {
+			return true
+		}
+	}
+	return false
 }
 
 var systemDirs = []string{"etc", "proc", "run", "sys", "usr", "var"}
@@ -129,19 +141,19 @@ func (s *search) countSystemDirs(dir string) (n int) {
 // looks for the root directory of a node, and then for a directory that merely has state files. That second search ends at
 // the root of a system (a directory with etc, usr and the like), because state files below it are not nodes of their own.
 func (s *search) enclosingNode(dir string) (Options, bool) {
-	dirs := []string{dir}
+	ancestors := []string{dir}
 	for dir != "/" {
 		dir = path.Dir(dir)
-		dirs = append(dirs, dir)
+		ancestors = append(ancestors, dir)
 	}
-	for _, dir := range slices.Backward(dirs) {
-		if one, ok := s.nodeAtRoot(dir); ok {
-			return one, true
+	for _, dir := range slices.Backward(ancestors) {
+		if found, ok := s.nodeAtRoot(dir); ok {
+			return found, true
 		}
 	}
-	for _, dir := range slices.Backward(dirs) {
-		if one, ok := s.nodeOfStateFiles(dir); ok || s.countSystemDirs(dir) > 1 {
-			return one, ok
+	for _, dir := range slices.Backward(ancestors) {
+		if found, ok := s.nodeOfStateFiles(dir); ok || s.countSystemDirs(dir) > 1 {
+			return found, ok
 		}
 	}
 	return Options{}, false
@@ -153,39 +165,42 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 // hasNode reports whether there is a node below dir. It is also true when the search gives up after maxSearched
 // directories, because the callers would otherwise discard the error that says so.
 func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode bool) {
+	hadNodeBelow := s.nodeParents[dir] // in an archive, a node is removed once it has been yielded
 	entries, err := s.files.Entries(dir)
 	s.searched++
 	if s.searched > maxSearched {
 		return []match{{err: fmt.Errorf("%q was not searched: the limit is %d directories", dir, maxSearched)}}, true
 	}
 	if err != nil {
-		return []match{{err: err}}, s.nodeParents[dir]
+		return []match{{err: err}}, hadNodeBelow
 	}
-	if depth == 0 {
+	if depth == startDepth {
 		s.top, _ = s.files.Resolve(dir)
 	}
-	entries = slices.DeleteFunc(entries, func(e input.Entry) bool { return e.Special || isMetadata(e.Name) })
+	entries = slices.DeleteFunc(entries, func(entry input.Entry) bool { return entry.Special || isMetadata(entry.Name) })
 	systemDirCount := s.countSystemDirs(dir)
-	isSystemRoot := systemDirCount > 1 && !s.nodeParents[dir] // unless it is a collection of nodes
-	for _, e := range entries {
-		at := path.Join(dir, e.Name)
-		if e.Regular || !isDir(s.files, at) {
-			found = append(found, s.searchFile(at)...)
+	isSystemRoot := systemDirCount > 1 && !hadNodeBelow // dir has etc, usr or the like, and is not a collection of nodes
+	for _, entry := range entries {
+		entryPath := path.Join(dir, entry.Name)
+		if entry.Regular || !isDir(s.files, entryPath) {
+			found = append(found, s.searchFile(entryPath)...)
 			continue
 		}
-		more, inEntry := s.searchDir(at, depth, isSystemRoot)
+		more, entryHasNode := s.searchDir(entryPath, depth, isSystemRoot)
 		found = append(found, more...)
-		hasNode = hasNode || inEntry
+		hasNode = hasNode || entryHasNode
 		if s.searched > maxSearched {
 			break
 		}
 	}
-	hasNode = hasNode || s.nodeParents[dir]
-	if hasNode || depth == 0 || slices.ContainsFunc(found, match.isArchive) {
+	hasNode = hasNode || hadNodeBelow
+	if hasNode || depth == startDepth || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
-	// This subdirectory has neither a node nor an archive.
-	if len(entries) == 0 || systemDirCount > 0 { // it may be a node whose copy has failed
+	// This subdirectory has neither a node nor an archive. A doubtful error is kept only if the directory that it is about
+	// has nodes or archives next to it, so the doubtful errors from further down are dropped here.
+	mayBeFailedCopyOfNode := len(entries) == 0 || systemDirCount > 0
+	if mayBeFailedCopyOfNode {
 		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false
 	}
 	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
@@ -197,20 +212,24 @@ func isMetadata(name string) bool {
 	return name == finderMetadata || name == ".git" || input.IsCompanion(name) || strings.HasPrefix(name, "..")
 }
 
-func isHidden(at string) bool { return strings.HasPrefix(path.Base(at), ".") }
+// isHidden reports whether the last element of a path starts with a dot.
+func isHidden(name string) bool { return strings.HasPrefix(path.Base(name), ".") }
 
-// searchFile returns a match for a file outside of any node if it is an archive, a state file, or cannot be read.
-func (s *search) searchFile(at string) []match {
-	if IsArchive(at) {
-		return []match{{archive: at}}
+// searchFile examines a file that the search has met outside of any node. If the file is an archive, it returns a match for
+// that archive. For a state file or an unreadable file, it returns a match with an error, so that the user learns that the
+// file was not checked. It returns nil for any other file.
+func (s *search) searchFile(file string) []match {
+	if IsArchive(file) {
+		return []match{{archive: file}}
 	}
-	isArchive, err := s.hasArchiveContent(at)
+	isArchive, err := s.hasArchiveContent(file)
 	switch {
-	case isArchive && !isStateName(path.Base(at)):
-		return []match{{archive: at}}
-	case isHidden(at): // such as an editor's lock or swap file
-	case looksLikeStateFile(at):
-		return []match{{err: fmt.Errorf("%q was not checked, because it is not in a node's directory; check this file separately", at)}}
+	case isArchive && !isStateName(path.Base(file)):
+		return []match{{archive: file}}
+	case isHidden(file): // such as an editor's lock or swap file
+		return nil
+	case looksLikeStateFile(file):
+		return []match{{err: fmt.Errorf("%q was not checked, because it is not in a node's directory; check this file separately", file)}}
 	case err != nil:
 		return []match{{err: err}}
 	}
@@ -218,9 +237,9 @@ func (s *search) searchFile(at string) []match {
 }
 
 // hasArchiveContent reports whether a file is an archive, whatever its name.
-func (s *search) hasArchiveContent(at string) (bool, error) {
-	f, err := s.files.Open(at)
-	if s.opts.Archive != nil { // contentToHold has already examined the content
+func (s *search) hasArchiveContent(file string) (bool, error) {
+	f, err := s.files.Open(file)
+	if s.opts.Archive != nil { // when the outer archive was read, a member that is an archive was marked with errNested
 		return errors.Is(err, errNested), nil
 	}
 	if err != nil {
@@ -232,8 +251,11 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 	if !unpack.Recognize(head[:n]) {
 		return false, nil
 	}
-	info, err := s.files.Stat(at)
-	return err == nil && unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), err
+	info, err := s.files.Stat(file)
+	if err != nil {
+		return false, err
+	}
+	return unpack.IsArchive(io.NewSectionReader(f, 0, info.Size())), nil
 }
 
 // searchDir returns dir as a node if it is one, and otherwise searches it recursively, unless it is a symbolic link. depth
@@ -242,21 +264,22 @@ func (s *search) hasArchiveContent(at string) (bool, error) {
 // parentIsSystemRoot says that dir is a top-level directory of a system, such as /usr. It is then only tested for being the
 // root of a node, and is not searched.
 func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (found []match, hasNode bool) {
-	one, ok := s.nodeAtRoot(dir)
-	if !ok && !parentIsSystemRoot {
-		one, ok = s.nodeOfStateFiles(dir)
+	dirNode, isNode := s.nodeAtRoot(dir)
+	if !isNode && !parentIsSystemRoot {
+		dirNode, isNode = s.nodeOfStateFiles(dir)
 	}
-	if ok {
-		return []match{{node: one, dir: dir}}, true
+	if isNode {
+		return []match{{node: dirNode, dir: dir}}, true
 	}
 	if parentIsSystemRoot {
 		return nil, false
 	}
-	if info, err := s.files.Lstat(dir); err == nil && !info.IsDir() {
+	info, err := s.files.Lstat(dir)
+	if isLink := err == nil && !info.IsDir(); isLink {
 		return s.checkLink(dir), false
 	}
 	found, hasNode = s.findNodesBelow(dir, depth+1)
-	if isHidden(dir) && !hasNode { // such as an empty .Trash
+	if isHidden(dir) && !hasNode { // a directory such as .Trash is not meant as a node, so its errors are dropped
 		found = slices.DeleteFunc(found, func(m match) bool { return !m.isArchive() })
 	}
 	return found, hasNode
@@ -272,7 +295,8 @@ func (s *search) checkLink(link string) []match {
 		return []match{{err: notCheckedError(link)}}
 	}
 	target, err := s.files.Resolve(link)
-	if s.opts.Archive != nil || (err == nil && (isWithin(target, s.top) || isWithin(s.top, target))) {
+	leadsBackIntoSearch := err == nil && (isWithin(target, s.top) || isWithin(s.top, target))
+	if s.opts.Archive != nil || leadsBackIntoSearch {
 		return nil
 	}
 	return []match{{err: fmt.Errorf("%q was not searched, because it is a symbolic link; add it as an argument to search it", link)}}

@@ -13,11 +13,17 @@ import (
 )
 
 // readSpecs sets Snapshot.Specs from two sources: the manifests of static pods, and this node's pods in the output of
-// kubectl get pods. That output is the file Options.Pods if the caller has given one, and otherwise what ckpt collect has
-// stored, if anything.
+// kubectl get pods.
 func (r *reader) readSpecs() {
 	evidence := r.podEvidence()
 	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
+	r.addStaticSpecs(evidence)
+	r.addListedSpecs(evidence)
+}
+
+// addStaticSpecs reads the manifests of static pods into Snapshot.Specs, and adds the pod names that only they reveal to
+// Snapshot.Pods. evidence says which pods the node has now.
+func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
 	static := recordOrReplay(r, &r.facts.StaticPods, func() inventory.StaticPods {
 		return staticPodReader{r.snap, r.files, r.loggedPods}.readStaticPods(evidence)
 	})
@@ -26,7 +32,7 @@ func (r *reader) readSpecs() {
 		spec := *stored
 		name := node.Pod{Namespace: stored.Namespace, Name: stored.Name}
 		spec.Manifest = cmp.Or(spec.Manifest, inventory.Unedited) // older archives contain only unedited manifests
-		// A pod that has never started is known by "namespace/name".
+		// A pod that has never started has no UID yet, so "namespace/name" stands in for it.
 		if spec.UID == "" {
 			spec.UID = name.String()
 			r.snap.Pods[spec.UID] = name
@@ -34,8 +40,14 @@ func (r *reader) readSpecs() {
 		r.snap.Specs.ByUID[spec.UID] = &spec
 	}
 	r.nameStaticPods(usableSpecs(static.Specs), evidence)
+}
+
+// addListedSpecs adds this node's pods from the output of kubectl get pods to Snapshot.Specs and Snapshot.Pods. That output is
+// the file Options.Pods if the user has given one, and otherwise what ckpt collect has stored, if anything. evidence says
+// which pods the node has now.
+func (r *reader) addListedSpecs(evidence inventory.Evidence) {
 	if r.podList != nil {
-		r.facts.ListedPods = []inventory.Spec{}
+		r.facts.ListedPods = []inventory.Spec{} // not nil, which would mean that no list was given
 		for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
 			r.facts.ListedPods = append(r.facts.ListedPods, *spec)
 		}
@@ -58,19 +70,20 @@ func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.
 	if len(manifests) == 0 {
 		return
 	}
-	containers := map[string][]string{}
+	containersByUID := map[string][]string{}
 	for _, file := range []string{startup.CPUManagerState, startup.MemoryManagerState, startup.DeviceCheckpoint} {
 		for entry := range holdings.Entries(r.snap.Content(file)) {
 			if running.IsStaticUID(entry.Pod) && r.snap.PodName(entry.Pod) == "" {
-				containers[entry.Pod] = append(containers[entry.Pod], entry.Container)
+				containersByUID[entry.Pod] = append(containersByUID[entry.Pod], entry.Container)
 			}
 		}
 	}
-	for uid, names := range containers {
+	for uid, names := range containersByUID {
 		var matches []node.Pod
 		for _, spec := range manifests {
 			lacksContainer := slices.ContainsFunc(names, func(name string) bool { return spec.Container(name) == nil })
-			if !lacksContainer && evidence.Cgroups[spec.UID] == nil {
+			hasRunningPod := evidence.Cgroups[spec.UID] != nil
+			if !lacksContainer && !hasRunningPod {
 				matches = append(matches, node.Pod{Namespace: spec.Namespace, Name: spec.Name})
 			}
 		}

@@ -22,14 +22,14 @@ func (r *reader) readState() {
 	in := &r.snap.Input
 	in.Files = startup.Files{}
 	in.Directories = map[string]bool{}
-	in.Backups = startup.Files{}
 	in.Cache = new(startup.Cache)
 	for _, f := range kubelet.Files() {
-		if r.opts.Only != "" && f.Kind != r.opts.Only && !r.opts.Whole {
+		isWanted := r.opts.Only == "" || r.opts.Only == f.Kind || r.opts.Whole
+		if !isWanted {
 			continue
 		}
 		blob, err := r.files.readFile(f.Path(in.RootDir))
-		if r.opts.Bare && IsMissing(err) { // copied without its directory
+		if r.opts.Bare && IsMissing(err) { // a copy of only the kubelet's directory may have the file outside its subdirectory
 			blob, err = r.files.readFile(node.StateDir + "/" + path.Base(f.Name))
 		}
 		switch name := path.Base(f.Name); {
@@ -45,22 +45,32 @@ func (r *reader) readState() {
 			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
-	// Without Known and BackupMark, Expand lists the backups too, and not only the state files.
-	all := r.files.root.WithQuota(maxState, "backups")
-	all.Known = nil
-	all.BackupMark = ""
-	for item := range all.Expand([]string{r.files.pathInRoot(r.snap.Dir)}) {
-		if name := path.Base(item.Name); strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
-			if c, err := item.Load(nil); err == nil {
-				in.Backups[name] = c.Bytes
-			}
-		}
-	}
+	in.Backups = r.readCPUStateBackups()
 	r.checkKubeletDir()
 }
 
-// readAcceptedLosses sets Snapshot.Accepted to the losses that the user has accepted with ckpt fix. There are none
-// while a kubelet runs, because the losses have then already happened.
+// readCPUStateBackups returns the contents of the backups that ckpt fix has made of cpu_manager_state, by file name. It leaves
+// out a backup that cannot be read.
+func (r *reader) readCPUStateBackups() startup.Files {
+	backups := startup.Files{}
+	// A reader that knows the names of state files and backups would list only the state files, so clear those names.
+	files := r.files.root.WithQuota(maxState, "backups")
+	files.Known = nil
+	files.BackupMark = ""
+	for item := range files.Expand([]string{r.files.pathInRoot(r.snap.Dir)}) {
+		name := path.Base(item.Name)
+		if !strings.HasPrefix(name, startup.CPUManagerState+rewrite.BackupMark) {
+			continue
+		}
+		if content, err := item.Load(nil); err == nil {
+			backups[name] = content.Bytes
+		}
+	}
+	return backups
+}
+
+// readAcceptedLosses sets Snapshot.Accepted to the pods for which the user has told ckpt fix that they may lose their CPUs,
+// memory or devices. There are none while a kubelet runs, because the losses have then already happened.
 func (r *reader) readAcceptedLosses() {
 	r.snap.Accepted = recordOrReplay(r, &r.facts.Accepted, func() map[string][]startup.Holder {
 		if r.snap.Kubelet.Running {
@@ -71,7 +81,8 @@ func (r *reader) readAcceptedLosses() {
 	if !r.snap.Collected {
 		return
 	}
-	// ckpt collect packs no log, so one that is there comes from a fix of the unpacked archive.
+	// ckpt collect does not pack the log of ckpt fix. If there is a log, ckpt fix was run later on the unpacked archive, and
+	// the losses in that log count too.
 	if later := r.lossesInFixLog(); len(later) > 0 {
 		r.snap.Accepted = map[string][]startup.Holder{}
 		maps.Copy(r.snap.Accepted, r.facts.Accepted)
@@ -97,18 +108,19 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
-		cost := rewrite.CostOf(log, f.Name, r.snap.Input.Files[name])
-		if cost == nil {
+		loss := rewrite.CostOf(log, f.Name, r.snap.Input.Files[name])
+		if loss == nil { // the log records no loss for the file as it is now
 			continue
 		}
-		held := []startup.Holder{}
-		for _, pod := range cost.Pods {
-			if _, known := r.snap.Pods[pod]; known || len(r.snap.Pods) == 0 { // others are gone
-				held = append(held, startup.Holder{Pod: pod})
+		affected := []startup.Holder{}
+		for _, pod := range loss.Pods {
+			_, isOnNode := r.snap.Pods[pod]
+			if isOnNode || len(r.snap.Pods) == 0 { // if no pod of the node is known, any pod may still exist
+				affected = append(affected, startup.Holder{Pod: pod})
 			}
 		}
-		if len(held) > 0 || len(cost.Pods) == 0 {
-			accepted[name] = held
+		if len(affected) > 0 || len(loss.Pods) == 0 {
+			accepted[name] = affected
 		}
 	}
 	return accepted
@@ -119,18 +131,19 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
 	_, err := r.files.readFile(r.snap.Dir) // this fails for a directory, and the error tells what is at the path
-	// With an unusable directory, the kubelet never starts its managers. Its error depends on what it checks first.
-	unfit := ""
+	foundStateFile := len(in.Files)+len(in.Directories) > 0 || r.snap.Gaps.Has(gap.StateFile)
+	// An unusable directory is only a gap, because ckpt cannot predict which error the kubelet would print for it.
+	problem := ""
 	switch {
 	case !strings.HasPrefix(r.snap.Dir, "/"):
-		unfit = "--root-dir is not an absolute path"
+		problem = "--root-dir is not an absolute path"
 	case err == nil, input.ReasonOf(err) == input.NotDirectory: // it is a file, or below one
-		unfit = fmt.Sprintf("%q is not a directory", r.snap.Dir)
-	case IsMissing(err) && len(in.Files)+len(in.Directories) == 0 && !r.snap.Gaps.Has(gap.StateFile):
+		problem = fmt.Sprintf("%q is not a directory", r.snap.Dir)
+	case IsMissing(err) && !foundStateFile:
 		r.snap.NoDir = true
 	}
-	if unfit != "" {
-		err := errors.New(unfit + ", so the kubelet is unlikely to start")
+	if problem != "" {
+		err := errors.New(problem + ", so the kubelet is unlikely to start")
 		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), err)
 	}
 }

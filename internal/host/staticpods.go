@@ -37,18 +37,18 @@ type staticPodReader struct {
 // readStaticPods returns the static pods that the next kubelet will be given, sorted by name. evidence says which pods the
 // node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
 // is left out if it has several different manifests, or if its UID cannot be determined.
+//
+// The result's Dir stays DirUnknown unless the list is certainly complete. Only then may the caller conclude that the next
+// kubelet stops a static pod that is not in the list.
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dir := r.readStaticManifests()
 	uids, allNamed := r.staticPodUIDs(evidence)
-	// With static.Dir set, a pod without a manifest counts as one that the next kubelet stops. A kubelet that runs with
-	// the current configuration follows the manifests, and would already have stopped such a pod.
-	mayLagBehind := !r.snap.Kubelet.Running || r.snap.Since.Config != nil
-	if allNamed && r.snap.Live && mayLagBehind && !r.snap.Source.HasStaticPodURL() {
+	if allNamed && r.missingManifestStopsPod() {
 		static.Dir = dir
 	}
 	for name, copies := range manifests {
 		differs := func(m staticManifest) bool { return !reflect.DeepEqual(m.spec, copies[0].spec) }
-		if slices.ContainsFunc(copies, differs) { // such as a backup copy with other resources
+		if slices.ContainsFunc(copies, differs) { // such as a backup of the manifest with other resources
 			static.Dir = inventory.DirUnknown
 			continue
 		}
@@ -71,6 +71,14 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	return static
 }
 
+// missingManifestStopsPod reports whether a running static pod for which ckpt finds no manifest will be stopped by the next
+// kubelet. That cannot be concluded from a copy of a node, or if manifests also come from a URL. Nor can it be concluded while a
+// kubelet runs with the current configuration: that kubelet would already have stopped the pod if the manifest were gone.
+func (r staticPodReader) missingManifestStopsPod() bool {
+	kubeletFollowsManifests := r.snap.Kubelet.Running && r.snap.Since.Config == nil
+	return r.snap.Live && !kubeletFollowsManifests && !r.snap.Source.HasStaticPodURL()
+}
+
 // staticPodUIDs returns the UIDs of the pods that may be static pods, by the pod's name. The name of a static pod ends in
 // the node's name. allNamed is true if the node is known to have no other static pod.
 //
@@ -82,15 +90,20 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 	if evidence.Cgroups != nil {
 		candidates = slices.Concat(sorted.Keys(evidence.Cgroups), r.snap.Running.Waiting, r.snap.Running.Finished)
 	}
+	isRunning := func(uid string) bool { return evidence.Cgroups[uid] != nil }
 	uids = map[node.Pod][]string{}
 	for _, uid := range candidates {
 		name := r.loggedPods[uid]
-		nameHasRunningPod := uids[name] != nil && evidence.Cgroups[uids[name][0]] != nil // running candidates come first
-		switch {
-		case !strings.HasSuffix(name.Name, "-"+r.snap.Name):
-			allNamed = allNamed && !running.IsStaticUID(uid)
-		case evidence.Cgroups[uid] != nil || !nameHasRunningPod:
-			uids[name] = append(uids[name], uid)
+		if !strings.HasSuffix(name.Name, "-"+r.snap.Name) {
+			if running.IsStaticUID(uid) { // a static pod whose name is unknown or unexpected
+				allNamed = false
+			}
+			continue
+		}
+		namesakes := uids[name]
+		namesakeRuns := namesakes != nil && isRunning(namesakes[0]) // running candidates come first
+		if isRunning(uid) || !namesakeRuns {
+			uids[name] = append(namesakes, uid)
 		}
 	}
 	return uids, allNamed
@@ -117,12 +130,17 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	// Unless the manifest sets a UID, the kubelet computes one as a hash, which an edit changes.
 	uidIsHash := manifest.spec.UID == "" && running.IsStaticUID(uid)
 	editMayBePending := uidIsHash && !r.snap.Kubelet.Running // a running kubelet replaces a pod whose manifest changes
-	switch {
-	case differsFromManifest(uid) && editMayBePending:
-		return uid, inventory.Edited
-	case differsFromManifest(uid), !uidIsHash && manifest.spec.UID != uid:
-		return "", ""
-	case editMayBePending && manifest.written.After(lastStart(r.files)) && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]):
+	if differsFromManifest(uid) {
+		if editMayBePending {
+			return uid, inventory.Edited
+		}
+		return "", "" // no edit explains the difference, so the pod does not come from this manifest
+	}
+	if !uidIsHash && manifest.spec.UID != uid {
+		return "", "" // the manifest would give its pod another UID
+	}
+	writtenSinceLastStart := editMayBePending && manifest.written.After(lastStart(r.files))
+	if writtenSinceLastStart && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]) {
 		return uid, inventory.Rewritten
 	}
 	return uid, inventory.Unedited
@@ -134,55 +152,64 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 // The second result is DirRead if every manifest was read, and DirMissing if the kubelet has no such directory. It is
 // DirUnknown if there may be manifests that were not read.
 func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, inventory.ManifestDir) {
-	at := r.snap.Source.StaticPodPath()
-	if at == "" && !r.snap.Gaps.Has(gap.Config) {
+	staticPodPath := r.snap.Source.StaticPodPath()
+	if staticPodPath == "" && !r.snap.Gaps.Has(gap.Config) {
 		return nil, inventory.DirMissing
 	}
-	if !path.IsAbs(at) {
+	if !path.IsAbs(staticPodPath) {
 		return nil, inventory.DirUnknown
 	}
-	info, err := r.files.stat(at)
+	info, err := r.files.stat(staticPodPath)
 	if IsMissing(err) {
 		return nil, inventory.DirMissing
 	}
-	paths := []string{at}
+	paths := []string{staticPodPath} // the setting may name a single file
 	if err == nil && info.IsDir() {
-		paths, err = r.files.names(at) // without hidden files, which the kubelet skips too
+		paths, err = r.files.names(staticPodPath) // without hidden files, which the kubelet skips too
 		for i, name := range paths {
-			paths[i] = path.Join(at, name)
+			paths[i] = path.Join(staticPodPath, name)
 		}
 	}
 	if err != nil || len(paths) > maxStaticPods {
 		return nil, inventory.DirUnknown
 	}
+	return r.parseManifests(paths)
+}
+
+// parseManifests reads the files with these paths, and returns the valid manifests of static pods among them, by the name that
+// the kubelet gives their pod. The second result is DirRead, or DirUnknown if a file could not be read.
+//
+// If the files are too large together, it returns no manifest at all, because an unread file may contradict one that was read.
+func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticManifest, inventory.ManifestDir) {
 	files := *r.files.root
 	files.Limit = inventory.MaxManifest
 	files.IsMidUpdate = nil
 	found := map[node.Pod][]staticManifest{}
-	dir := inventory.DirRead
-	total := 0
+	dirState := inventory.DirRead
+	totalSize := 0
 	for _, file := range paths {
 		content, err := files.ReadFile(r.files.pathInRoot(file), nil)
 		if err != nil {
-			if !r.files.isDir(file) {
-				dir = inventory.DirUnknown
+			if !r.files.isDir(file) { // the kubelet ignores subdirectories
+				dirState = inventory.DirUnknown
 			}
 			continue
 		}
 		size, err := yamldoc.ExpandedSize(content.Bytes)
-		total += size
-		if err != nil || total > inventory.MaxManifest { // an unread file may be a different copy of a manifest
+		totalSize += size
+		if err != nil || totalSize > inventory.MaxManifest {
 			return nil, inventory.DirUnknown
 		}
 		spec, err := inventory.ParseStaticPod(content.Bytes)
 		if err != nil {
 			continue
 		}
-		if name := (node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name}); isValidPodName(name) {
+		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name
+		if isValidPodName(name) {
 			found[name] = append(found[name], staticManifest{spec, content.Written})
 		}
 	}
-	return found, dir
+	return found, dirState
 }
 
 // isNewerThanPod reports whether a manifest was written after a container of the pod with this UID was created. observed is

@@ -32,20 +32,20 @@ const recordOverhead = 100
 // List asks containerd, at the Unix socket with this path, for the containers of the given pods, ended ones included.
 // It returns a record of each, with secrets removed from its OCI spec.
 func List(ctx context.Context, socket string, podUIDs []string) (all []running.Record, err error) {
-	var filters []byte
+	var filters []byte // the request: one filter for each pod, of which a container must match any
 	for _, uid := range podUIDs {
 		filters = protowire.AppendTag(filters, fieldFilters, protowire.BytesType)
 		filters = protowire.AppendString(filters, fmt.Sprintf("labels.%q==%q", podLabel, uid))
 	}
-	kept := 0
+	keptBytes := 0
 	const method = "/containerd.services.containers.v1.Containers/ListStream"
 	err = unixgrpc.Call(ctx, socket, method, namespace, filters, func(message unixgrpc.Message) error {
-		c := parseContainer(message.Get(fieldContainer))
-		kept += recordOverhead + len(c.Pod) + len(c.Spec)
-		if kept > maxKept {
+		record := parseContainer(message.Get(fieldContainer))
+		keptBytes += recordOverhead + len(record.Pod) + len(record.Spec)
+		if keptBytes > maxKept {
 			return fmt.Errorf("the response has more than %d MiB of records", maxKept>>20)
 		}
-		all = append(all, c)
+		all = append(all, record)
 		return nil
 	})
 	if err != nil {
@@ -66,15 +66,15 @@ const (
 
 // parseContainer reads the pod's UID, the creation time and the OCI spec from containerd's protobuf message Container. It
 // removes possible secrets from the spec.
-func parseContainer(container unixgrpc.Message) (c running.Record) {
+func parseContainer(container unixgrpc.Message) (record running.Record) {
 	for label := range container.All(fieldLabels) {
 		if label.Get(fieldMapKey).String() == podLabel {
-			c.Pod = label.Get(fieldMapValue).String()
+			record.Pod = label.Get(fieldMapValue).String()
 		}
 	}
-	c.Spec = running.Redact(container.Get(fieldSpec).Get(fieldAnyValue).Bytes)
-	if at := container.Get(fieldCreatedAt); at.Bytes != nil {
-		c.Created = time.Unix(int64(at.Get(fieldSeconds).Varint), int64(at.Get(fieldNanos).Varint))
+	record.Spec = running.Redact(container.Get(fieldSpec).Get(fieldAnyValue).Bytes)
+	if createdAt := container.Get(fieldCreatedAt); createdAt.Bytes != nil {
+		record.Created = time.Unix(int64(createdAt.Get(fieldSeconds).Varint), int64(createdAt.Get(fieldNanos).Varint))
 	}
-	return c
+	return record
 }

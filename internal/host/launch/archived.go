@@ -30,22 +30,20 @@ func (r *Result) Sanitise() {
 	if r.ManualStop != "" {
 		r.ManualStop = manualStop
 	}
-	r.Mask, r.Binary = secret.Path(r.Mask), secret.Path(r.Binary)
-	for i, arg := range r.Args {
-		r.Args[i].File = secret.Path(arg.File)
+	r.maskPaths()
+	// These two fields are short phrases. Only the words that ckpt itself writes into them stay readable.
+	for i, deletion := range r.Deleted {
+		r.Deleted[i].By = secret.WordsOf(ownText).Mask(deletion.By)
 	}
-	for i, d := range r.Deleted {
-		r.Deleted[i].By, r.Deleted[i].File = secret.WordsOf(ownText).Mask(d.By), secret.Path(d.File)
-	}
-	for i, what := range r.Omitted {
-		r.Omitted[i] = secret.WordsOf(ownText, r.Service).Mask(what)
-		if path.IsAbs(what) {
-			r.Omitted[i] = secret.Path(what)
+	for i, omitted := range r.Omitted {
+		if path.IsAbs(omitted) {
+			r.Omitted[i] = secret.Path(omitted)
+		} else {
+			r.Omitted[i] = secret.WordsOf(ownText, r.Service).Mask(omitted)
 		}
 	}
-	for i, u := range r.Unused {
-		r.Unused[i].File, r.Unused[i].ReplacedBy = secret.Path(u.File), secret.Path(u.ReplacedBy)
-		if !misspellsKubeletArg(u.Key) {
+	for i, unused := range r.Unused {
+		if !misspellsKubeletArg(unused.Key) { // a genuine key is kubelet-arg, or a misspelling of it
 			r.Unused[i].Key = rancherFlagList
 		}
 	}
@@ -53,8 +51,24 @@ func (r *Result) Sanitise() {
 		r.Gaps[i] = sanitiseGap(g)
 	}
 	r.restoreDistributionTexts()
-	if r.FlagList == "" { // the node has no such lists
+	if r.FlagList == "" { // only k3s and RKE2 have kubelet-arg lists that can go unused
 		r.Unused = nil
+	}
+}
+
+// maskPaths hides the parts of the file paths in r that do not look like a path, since they may be a secret.
+func (r *Result) maskPaths() {
+	r.Mask = secret.Path(r.Mask) // the file that masks the systemd unit
+	r.Binary = secret.Path(r.Binary)
+	for i, arg := range r.Args {
+		r.Args[i].File = secret.Path(arg.File)
+	}
+	for i, deletion := range r.Deleted {
+		r.Deleted[i].File = secret.Path(deletion.File)
+	}
+	for i, unused := range r.Unused {
+		r.Unused[i].File = secret.Path(unused.File)
+		r.Unused[i].ReplacedBy = secret.Path(unused.ReplacedBy)
 	}
 }
 
@@ -81,12 +95,13 @@ func (r *Result) restoreDistributionTexts() {
 	row := slices.IndexFunc(distributions, func(d distribution) bool { return d.name == r.Distribution })
 	switch {
 	case row >= 0:
-		r.GeneratedFrom = distributions[row].from
+		r.GeneratedFrom = distributions[row].generatedFrom
 	case r.Distribution == "k0s":
 		r.GeneratedFrom = k0sProfiles
 	case r.Distribution == "k3s" || r.Distribution == "RKE2":
 		r.FlagList = rancherFlagList
-		if file, inFile := strings.CutPrefix(stored, flagListAdvice("")); inFile {
+		beforePath := flagListAdvice("") // this advice ends with the path of a file
+		if file, hasPath := strings.CutPrefix(stored, beforePath); hasPath {
 			r.GeneratedFrom = flagListAdvice(secret.Path(file))
 		} else if r.GatedDropIns != nil {
 			r.GeneratedFrom = dropInAdvice(secret.Path(r.GatedDropIns.Dir))

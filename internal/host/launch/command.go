@@ -24,6 +24,7 @@ type command struct {
 func (c command) program() string  { return c.argv[0].Text }
 func (c command) baseName() string { return path.Base(c.program()) }
 
+// hasArg reports whether one of the command's arguments is exactly arg.
 func (c command) hasArg(arg string) bool {
 	return slices.ContainsFunc(c.argv[1:], func(w word) bool { return w.Text == arg })
 }
@@ -38,11 +39,13 @@ func (c command) isFullyKnown() bool {
 func (c command) flagValues(names ...string) (all []word) {
 	for i, w := range c.argv {
 		name, value, joined := strings.Cut(w.Text, "=")
-		switch {
-		case !strings.HasPrefix(name, "-") || !slices.Contains(names, strings.TrimLeft(name, "-")):
-		case joined:
+		isWantedFlag := strings.HasPrefix(name, "-") && slices.Contains(names, strings.TrimLeft(name, "-"))
+		if !isWantedFlag {
+			continue
+		}
+		if joined {
 			all = append(all, word{Text: value, File: w.File})
-		case i+1 < len(c.argv):
+		} else if i+1 < len(c.argv) {
 			all = append(all, c.argv[i+1])
 		}
 	}
@@ -72,7 +75,8 @@ var launchers = []launcher{
 	{startsSnap, (*launch).readSnap},
 }
 
-// launcherOf returns the launcher that recognises c as starting a kubelet, or nil.
+// launcherOf returns the launcher for the program that c runs, such as the kubelet itself or k3s. A launcher works out the
+// kubelet's arguments from that program's. The result is nil if c does not start a kubelet.
 func launcherOf(c command) *launcher {
 	if i := slices.IndexFunc(launchers, func(l launcher) bool { return l.starts(c) }); i >= 0 {
 		return &launchers[i]
@@ -104,22 +108,39 @@ func (l *launch) readKubelet(c command) {
 // adds a gap instead if it finds no such command, several different ones, or one with unknown parts.
 func (l *launch) followMainCommand(main command) {
 	commands := l.unwrapCommand(main)
-	starts := slices.DeleteFunc(slices.Clone(commands), func(c command) bool { return launcherOf(c) == nil })
-	// The branches of a script must agree.
-	differs := func(c command) bool { return !c.isFullyKnown() || !slices.Equal(c.argv, starts[0].argv) }
-	if len(starts) == 0 || slices.ContainsFunc(starts, differs) || l.steps > maxSteps {
-		file := main.argv[0].File
-		l.addNotUnderstoodGap(file, notUnderstoodError(file, main.program()))
-		l.opaque = true
-		// A command that looks like the kubelet still shows where the state files are.
-		if inner, ok := innerCommand(main, func(c command) bool { return launcherOf(c) != nil }); ok && inner.isFullyKnown() {
-			l.setArgs(inner.argv[1:])
-		}
+	start, found := onlyKubeletCommand(commands)
+	if found && l.steps <= maxSteps {
+		l.startsKubelet = true
+		launcherOf(start).read(l, start)
+		l.findDeletions(commands)
 		return
 	}
-	l.startsKubelet = true
-	launcherOf(starts[0]).read(l, starts[0])
-	l.findDeletions(commands)
+	file := main.argv[0].File
+	l.addNotUnderstoodGap(file, notUnderstoodError(file, main.program()))
+	l.mayStartAnyKubelet = true
+	// If an unknown wrapper is given what looks like the kubelet's command, those arguments still locate the state files.
+	startsAnyKubelet := func(c command) bool { return launcherOf(c) != nil }
+	if inner, ok := innerCommand(main, startsAnyKubelet); ok && inner.isFullyKnown() {
+		l.setArgs(inner.argv[1:])
+	}
+}
+
+// onlyKubeletCommand returns the command that starts a kubelet, among the commands of a script. Several branches of the script
+// may have one, and then they must all be the same. found is false if there is no such command, if they differ, or if one has a
+// part that only running the script would show.
+func onlyKubeletCommand(commands []command) (start command, found bool) {
+	for _, c := range commands {
+		if launcherOf(c) == nil {
+			continue
+		}
+		if !found {
+			start, found = c, true
+		}
+		if !c.isFullyKnown() || !slices.Equal(c.argv, start.argv) {
+			return command{}, false
+		}
+	}
+	return start, found
 }
 
 // innerCommand finds the command that a wrapper such as "nice -n 5 kubelet" runs. It drops one leading word of c after
@@ -160,7 +181,8 @@ func (l *launch) unwrapCommand(c command) []command {
 			return []command{c}
 		}
 		l.steps++
-		inner.env = withAssignments(c.env, c.argv[:len(c.argv)-len(inner.argv)])
+		wrapperWords := c.argv[:len(c.argv)-len(inner.argv)] // these may set variables, as in "env A=1 kubelet"
+		inner.env = withAssignments(c.env, wrapperWords)
 		return l.unwrapCommand(inner)
 	}
 	script, args := l.scriptOf(c)
@@ -192,12 +214,14 @@ func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 // isWrappedCommand reports whether c, the remaining words of a wrapper such as "nice -n 5 kubelet", starts with the program
 // that the wrapper runs. It is false if c still starts with the wrapper's own options.
 func isWrappedCommand(c command) bool {
-	if path.IsAbs(c.program()) || c.baseName() == "rm" || slices.Contains(shells, c.baseName()) {
+	isWellKnownProgram := c.baseName() == "rm" || slices.Contains(shells, c.baseName())
+	if path.IsAbs(c.program()) || isWellKnownProgram {
 		return true
 	}
+	isAssignment := strings.Contains(c.program(), "=")
 	// A bare "kubelet" before a path is an option's value, as in systemd-cat -t kubelet /usr/bin/kubelet.
 	beforePath := len(c.argv) > 1 && path.IsAbs(c.argv[1].Text)
-	return !strings.Contains(c.program(), "=") && launcherOf(c) != nil && !beforePath
+	return launcherOf(c) != nil && !isAssignment && !beforePath
 }
 
 // withAssignments returns a copy of env in which each word of the form NAME=VALUE has set its variable.
@@ -212,37 +236,50 @@ func withAssignments(env map[string]word, words []word) map[string]word {
 	return all
 }
 
-// scriptOf returns the shell script that c runs, and the script's arguments. If the program is a shell, the script is the
-// text after -c, or else the file that the shell is given. Any other program is itself the script if its "#!" line names a
-// shell. The script's text is empty if c runs no shell script.
+// scriptOf returns the shell script that c runs, and the script's arguments. The program of c is either a shell that is given
+// a script, or itself a script whose "#!" line names a shell. The script's text is empty if c runs no shell script.
 func (l *launch) scriptOf(c command) (script word, args []word) {
-	if !slices.Contains(shells, c.baseName()) {
-		file := l.lookPath(c)
-		if text := l.host.Script(file); slices.Contains(shells, interpreterOf(text)) {
-			return word{Text: text, File: file}, c.argv[1:]
-		}
+	if slices.Contains(shells, c.baseName()) {
+		return l.scriptOfShell(c.argv[1:])
+	}
+	file := l.lookPath(c)
+	text := l.host.Script(file)
+	if !slices.Contains(shells, interpreterOf(text)) {
 		return word{}, nil
 	}
-	inline := false // the option -c was seen, so the first operand is the script's text
-	for i := 1; i < len(c.argv); i++ {
-		switch w := c.argv[i]; {
-		case strings.HasPrefix(w.Text, "--"): // a long option, such as --norc
-		case strings.HasPrefix(w.Text, "-"):
-			inline = inline || strings.Contains(w.Text, "c")
-			if strings.HasSuffix(w.Text, "o") { // -o takes a value
+	return word{Text: text, File: file}, c.argv[1:]
+}
+
+// scriptOfShell returns the script that a shell runs when it is called with shellArgs, and the script's own arguments. The
+// first word that is not an option is the script's text if the option -c came before it, and otherwise the path of the
+// script. The returned text is empty if there is no script, or if it cannot be read.
+func (l *launch) scriptOfShell(shellArgs []word) (script word, args []word) {
+	hasOptionC := false
+	for i := 0; i < len(shellArgs); i++ {
+		arg, rest := shellArgs[i], shellArgs[i+1:]
+		switch {
+		case strings.HasPrefix(arg.Text, "--"): // a long option, such as --norc
+		case strings.HasPrefix(arg.Text, "-"): // one or more short options, such as -ec
+			hasOptionC = hasOptionC || strings.Contains(arg.Text, "c")
+			if strings.HasSuffix(arg.Text, "o") { // skip the value of -o
 				i++
 			}
-		case inline:
-			return w, c.argv[min(i+2, len(c.argv)):] // the word after the script is $0
+		case hasOptionC:
+			if len(rest) > 0 {
+				rest = rest[1:] // the word after the script becomes $0, and is not an argument
+			}
+			return arg, rest
 		default:
-			text, _ := l.host.Read(l.absolutePath(w.Text))
-			return word{Text: string(text), File: l.absolutePath(w.Text)}, c.argv[i+1:]
+			file := l.absolutePath(arg.Text)
+			text, _ := l.host.Read(file)
+			return word{Text: string(text), File: file}, rest
 		}
 	}
 	return word{}, nil
 }
 
-// interpreterOf returns the name of the program in a script's "#!" line.
+// interpreterOf returns the name of the program in a script's "#!" line, such as "bash" for both /bin/bash and
+// /usr/bin/env bash.
 func interpreterOf(script string) string {
 	line, _, _ := strings.Cut(script, "\n")
 	for program := range strings.FieldsSeq(strings.TrimPrefix(line, "#!")) {
@@ -253,8 +290,9 @@ func interpreterOf(script string) string {
 	return ""
 }
 
-// readSourcedFile reads a file that a script sources, and reports whether its content is known. A missing file counts
-// as empty, except in a copy of a node without /proc, which may have left it out.
+// readSourcedFile reads a file that a script sources, adds its path to l.sourced, and reports whether its content is known. A
+// missing file counts as known and empty. But if ckpt reads an incomplete copy of a node, the file may only have been left
+// out, so its content is unknown.
 func (l *launch) readSourcedFile(file string) (string, bool) {
 	l.sourced = append(l.sourced, file)
 	blob, err := l.host.Read(file)

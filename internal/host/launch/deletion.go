@@ -18,34 +18,34 @@ import (
 // If ckpt cannot tell which state files a command may delete, it adds the single entry node.AnyStateFile instead. It leaves
 // that entry out if the command most likely serves another purpose, and none of the commands mentions the state files.
 func (l *launch) findDeletions(commands []command) {
-	dir, files := StateDir(l.Args.Strings()), kubelet.Files()
-	aboutState := mentionsState(commands, dir)
+	dir, stateFiles := StateDir(l.Args.Strings()), kubelet.Files()
+	anyMentionsState := mentionsState(commands, dir)
 	for _, c := range commands {
-		add := func(name string, when node.When, file string) {
-			l.Deleted = collections.AppendUnique(l.Deleted, node.Deletion{Name: name, By: c.setting, File: file, When: when})
-		}
-		file := c.argv[0].File
-		var possible []string
-		for _, f := range files {
+		writtenIn := c.argv[0].File // the unit or script that contains the deletion
+		var maybeDeleted []string
+		for _, f := range stateFiles {
+			name := path.Base(f.Name)
 			switch l.whenDeletes(c, path.Clean(f.Path(dir))) {
 			case node.Always:
-				add(path.Base(f.Name), node.Always, file)
+				deletion := node.Deletion{Name: name, When: node.Always, By: c.setting, File: writtenIn}
+				l.Deleted = collections.AppendUnique(l.Deleted, deletion)
 			case node.Maybe:
-				possible = append(possible, path.Base(f.Name))
+				maybeDeleted = append(maybeDeleted, name)
 			}
 		}
-		hiddenIn, hidden := l.hiddenDeletion(c)
-		if hidden {
-			file = hiddenIn
+		script, deletesIndirectly := l.hiddenDeletion(c)
+		if deletesIndirectly {
+			writtenIn = script
 		}
-		if hidden || len(possible) == len(files) {
-			if aboutState || !l.isGeneralPurpose(c, file) {
-				add(node.AnyStateFile, node.Maybe, file)
+		if targetUnknown := deletesIndirectly || len(maybeDeleted) == len(stateFiles); targetUnknown {
+			if !anyMentionsState && l.isGeneralPurpose(c, writtenIn) {
+				continue
 			}
-			continue
+			maybeDeleted = []string{node.AnyStateFile}
 		}
-		for _, name := range possible {
-			add(name, node.Maybe, file)
+		for _, name := range maybeDeleted {
+			deletion := node.Deletion{Name: name, When: node.Maybe, By: c.setting, File: writtenIn}
+			l.Deleted = collections.AppendUnique(l.Deleted, deletion)
 		}
 	}
 }
@@ -66,30 +66,38 @@ func (l *launch) whenDeletes(c command, file string) node.When {
 		}
 		return ""
 	}
-	operands := slices.DeleteFunc(slices.Clone(c.argv[1:]), func(w word) bool { return w.Text == shell.Doubt })
-	takesDirectories := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
-	if c.baseName() == "mv" {
-		takesDirectories = true
-		if len(operands) > 1 && !c.hasArg("-t") { // the last operand is the destination
-			operands = operands[:len(operands)-1]
-		}
-	}
+	operands, removesDirectories := removedOperands(c)
 	targets := []string{file}
-	if takesDirectories {
+	if removesDirectories {
 		targets = withParents(file)
 	}
 	var when node.When
-	for _, w := range operands {
+	for _, operand := range operands {
 		for _, target := range targets {
 			switch {
-			case l.certainlyNames(c, w.Text, target) && !c.conditional:
+			case l.certainlyNames(c, operand.Text, target) && !c.conditional:
 				return node.Always
-			case l.mayName(c, w.Text, target):
+			case l.mayName(c, operand.Text, target):
 				when = node.Maybe
 			}
 		}
 	}
 	return when
+}
+
+// removedOperands returns the arguments that may name what c, a command rm, unlink or mv, removes. Options stay among them,
+// because they match no path. removesDirectories reports whether c can remove a whole directory.
+func removedOperands(c command) (operands []word, removesDirectories bool) {
+	// shell.Doubt is not a real argument. It only marks a command in a script that ckpt does not fully understand.
+	operands = slices.DeleteFunc(slices.Clone(c.argv[1:]), func(w word) bool { return w.Text == shell.Doubt })
+	if c.baseName() != "mv" {
+		isRecursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
+		return operands, isRecursive
+	}
+	if endsWithDestination := len(operands) > 1 && !c.hasArg("-t"); endsWithDestination {
+		operands = operands[:len(operands)-1]
+	}
+	return operands, true
 }
 
 // withParents returns file and the directories above it, apart from the root.
@@ -105,12 +113,13 @@ func (l *launch) certainlyNames(c command, operand, target string) bool {
 	if operand == "" || strings.Contains(operand, shell.Unknown) {
 		return false
 	}
-	// systemd passes wildcards on as they are; only a shell expands them.
 	operand = l.absolutePath(operand)
+	// Wildcards count only if a shell runs the command. systemd passes them on as they are.
 	return operand == target || (c.scripted && matchesGlob(operand, target))
 }
 
-// mayName reports whether an operand of c can name the path target. An unknown part of the operand may be any text.
+// mayName reports whether operand, an argument of the command c, may refer to the path target. A part of the operand that only
+// running the script would show is marked with shell.Unknown, and may be any text.
 func (l *launch) mayName(c command, operand, target string) bool {
 	if l.certainlyNames(c, operand, target) {
 		return true
@@ -129,19 +138,23 @@ func (l *launch) mayName(c command, operand, target string) bool {
 // mayMatch reports whether name can match a shell pattern that has unknown parts. An unknown part matches any text,
 // including slashes.
 func mayMatch(pattern, name string) bool {
-	// A wildcard stops at a slash, so another character takes the place of slashes.
-	plain := strings.NewReplacer(shell.Unknown, "*", "/", "\n")
-	return matchesGlob(plain.Replace(pattern), plain.Replace(name))
+	// Each unknown part becomes "*". That wildcard does not match a slash, so line breaks take the place of all slashes.
+	toGlob := strings.NewReplacer(shell.Unknown, "*", "/", "\n")
+	return matchesGlob(toGlob.Replace(pattern), toGlob.Replace(name))
 }
 
-// findMayDelete reports whether the find command c deletes what it selects, and may select file.
+// findMayDelete reports whether c, a command that runs the program find, may delete file. For that, c must delete what it finds,
+// its tests must admit the file's name, and it must start its search at the file or above it.
 func (l *launch) findMayDelete(c command, file string) bool {
 	if !hasDeletingWord(c.argv[1:]) || !mayFind(c, path.Base(file)) {
 		return false
 	}
+	fileAndParents := append(withParents(file), "/")
 	for _, start := range startingPoints(c) {
-		if slices.ContainsFunc(append(withParents(file), "/"), func(target string) bool { return l.mayName(c, start, target) }) {
-			return true
+		for _, target := range fileAndParents {
+			if l.mayName(c, start, target) {
+				return true
+			}
 		}
 	}
 	return false
@@ -153,7 +166,7 @@ func startingPoints(c command) (paths []string) {
 		if w.Text == "-H" || w.Text == "-L" || w.Text == "-P" { // these options come before the paths
 			continue
 		}
-		if strings.HasPrefix(w.Text, "-") {
+		if strings.HasPrefix(w.Text, "-") { // the tests and actions begin here
 			break
 		}
 		paths = append(paths, w.Text)
@@ -181,6 +194,7 @@ var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 // matchesGlob reports whether name matches a shell pattern. Besides the wildcards of path.Match, it understands one pair of
 // braces, as in {cpu,memory}_manager_state.
 func matchesGlob(pattern, name string) bool {
+	// Without braces, before is the whole pattern, and the only choice is "".
 	before, rest, _ := strings.Cut(pattern, "{")
 	choices, after, _ := strings.Cut(rest, "}")
 	const maxChoices = 32

@@ -43,7 +43,7 @@ func (l *launch) hiddenDeletion(c command) (file string, found bool) {
 // because they are not shell scripts or are nested too deeply. If c runs an interpreter, the script is its first argument
 // that is a readable file. The text is empty if c runs no script.
 func (l *launch) unfollowedScript(c command) word {
-	if c.program() == ":" {
+	if c.program() == ":" { // not a program, but the marker for script text that was not evaluated
 		return word{}
 	}
 	if !interpreter.MatchString(c.baseName()) {
@@ -71,8 +71,11 @@ func (l *launch) isGeneralPurpose(c command, file string) bool {
 	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
 	}
-	isPlainDeletion := slices.Contains(deleters, c.baseName()) || c.program() == ":"
-	return !isPlainDeletion && slices.ContainsFunc(c.argv, func(w word) bool { return slices.Contains(notAboutFiles, path.Base(w.Text)) })
+	isUnevaluatedText := c.program() == ":"
+	if slices.Contains(deleters, c.baseName()) || isUnevaluatedText {
+		return false
+	}
+	return slices.ContainsFunc(c.argv, func(w word) bool { return slices.Contains(notAboutFiles, path.Base(w.Text)) })
 }
 
 var stateFileName = regexp.MustCompile(`_manager_state|_pods_state|kubelet_internal_checkpoint`)

@@ -19,9 +19,9 @@ type distribution struct {
 	// It is recognised by any of these: the ID in os-release, or a file.
 	ids, files []string
 	vendor     config.Vendor
-	// generated and from are Generated and GeneratedFrom of the layout.
-	generated []string
-	from      string
+	// generated and generatedFrom are Generated and GeneratedFrom of the layout.
+	generated     []string
+	generatedFrom string
 	// readExtras reads what the other fields cannot express; it may be nil.
 	readExtras func(*launch)
 }
@@ -32,19 +32,21 @@ var distributions = []distribution{
 	{name: "OpenShift", ids: []string{"rhcos", "scos"},
 		files:  []string{"/etc/machine-config-daemon", "/usr/local/bin/kubenswrapper", workloadPinning},
 		vendor: config.Vendor{AnyGate: true, Reserved: config.ReservedCounted}, readExtras: (*launch).readOpenShift,
-		generated: []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"}, from: "the pool's KubeletConfig or PerformanceProfile"},
+		generated:     []string{"/etc/kubernetes/kubelet.conf", "/etc/node-sizing.env"},
+		generatedFrom: "the pool's KubeletConfig or PerformanceProfile"},
 	{name: "StarlingX", files: []string{"/etc/platform/platform.conf"}, vendor: config.Vendor{Reserved: config.ReservedUnchecked}},
 	{name: "GKE", files: []string{"/home/kubernetes/kubelet-config.yaml"}, vendor: config.Vendor{Flags: []string{"pod-sysctls"}},
-		generated: []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"}, from: "the node pool's system configuration"},
+		generated:     []string{"/home/kubernetes/kubelet-config.yaml", "/etc/default/kubelet"},
+		generatedFrom: "the node pool's system configuration"},
 	{name: "EKS", files: []string{"/etc/eks/kubelet/environment"},
 		generated: []string{"/etc/eks/kubelet/environment", "/etc/kubernetes/kubelet/config.json",
 			"/etc/kubernetes/kubelet/config.json.d/*-nodeadm.conf"},
-		from: "spec.kubelet of the NodeConfig in the user data"},
+		generatedFrom: "spec.kubelet of the NodeConfig in the user data"},
 	{name: "Bottlerocket", ids: []string{"bottlerocket"},
-		generated: []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"},
-		from:      "settings.kubernetes (use apiclient, with Bottlerocket's name for the setting)"},
+		generated:     []string{"/etc/kubernetes/kubelet/*", "/etc/systemd/system/kubelet.service.d/*"},
+		generatedFrom: "settings.kubernetes (use apiclient, with Bottlerocket's name for the setting)"},
 	{name: "Talos", ids: []string{"talos"}, readExtras: (*launch).readTalos,
-		generated: []string{talosConfig}, from: "the machine configuration (KubeletConfig or machine.kubelet, whichever it has)"},
+		generated: []string{talosConfig}, generatedFrom: "the machine configuration (KubeletConfig or machine.kubelet, whichever it has)"},
 }
 
 // applyDistribution recognises the node's distribution by os-release or a marker file, and records its name, patches
@@ -53,11 +55,11 @@ func (l *launch) applyDistribution() {
 	if l.Distribution != "" {
 		return
 	}
-	os := l.readOSRelease()
+	osRelease := readOSRelease(l.host)
 	for _, d := range distributions {
-		if slices.Contains(d.ids, os["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
+		if slices.Contains(d.ids, osRelease["ID"]) || slices.ContainsFunc(d.files, l.host.Exists) {
 			l.Distribution, l.Vendor = d.name, d.vendor
-			l.Generated, l.GeneratedFrom = d.generated, d.from
+			l.Generated, l.GeneratedFrom = d.generated, d.generatedFrom
 			if d.readExtras != nil {
 				d.readExtras(l)
 			}
@@ -66,11 +68,11 @@ func (l *launch) applyDistribution() {
 	}
 }
 
-// readOSRelease returns the variables of os-release; none if it cannot be read.
-func (l *launch) readOSRelease() map[string]string {
-	blob, err := l.host.Read("/etc/os-release")
+// readOSRelease returns the variables in the node's os-release file, such as ID. The result is empty if that cannot be read.
+func readOSRelease(h Host) map[string]string {
+	blob, err := h.Read("/etc/os-release")
 	if err != nil {
-		blob, _ = l.host.Read("/usr/lib/os-release")
+		blob, _ = h.Read("/usr/lib/os-release")
 	}
 	vars, _ := systemd.ParseEnvFile(string(blob))
 	return vars
@@ -95,17 +97,21 @@ func (l *launch) readTalos() {
 	l.Origin = node.FromService
 	l.startsKubelet = true
 	l.ManualStop = "Talos cannot stop its kubelet; repair the file while the kubelet is failing, or drain and reboot the node"
-	l.Deleted = talosDeletions(l.readOSRelease()["VERSION_ID"])
-	var spec struct{ Process struct{ Args []string } }
+	l.Deleted = talosDeletions(readOSRelease(l.host)["VERSION_ID"])
+	var spec struct{ Process struct{ Args []string } } // a part of the container's OCI spec
 	blob, err := l.host.Read(talosTask + "/config.json")
-	if err != nil || json.Unmarshal(blob, &spec) != nil || len(spec.Process.Args) == 0 {
+	if err == nil {
+		err = json.Unmarshal(blob, &spec)
+	}
+	if err != nil || len(spec.Process.Args) == 0 {
 		l.setArgs([]word{{Text: "--config=" + talosConfig}})
 		l.Omitted = []string{"the kubelet's container"}
 		l.versionErr = errors.New("the kubelet's container was not found")
 		return
 	}
-	l.setArgs((&process{argv: spec.Process.Args}).kubeletArgs())
-	l.readVersion(talosTask + "/rootfs" + spec.Process.Args[0])
+	kubelet := process{argv: spec.Process.Args}
+	l.setArgs(kubelet.kubeletArgs())
+	l.readVersion(talosTask + "/rootfs" + kubelet.argv[0])
 }
 
 // talosValidates is the first release of Talos that validates the state files. The first preview of 1.15 is older.
@@ -116,7 +122,8 @@ var talosValidates = version.MustParseSemantic("v1.14.2")
 // the CPU and memory managers, and delete one that does not fit.
 func talosDeletions(release string) []node.Deletion {
 	v, err := version.ParseSemantic(release)
-	if err != nil || v.LessThan(talosValidates) || release == "v1.15.0-alpha.0" {
+	isEarlyPreview := release == "v1.15.0-alpha.0" // it has a higher number, but is older than the checks
+	if err != nil || v.LessThan(talosValidates) || isEarlyPreview {
 		return []node.Deletion{{Name: "cpu_manager_state", By: "Talos", When: node.OnPolicyChange}}
 	}
 	return []node.Deletion{

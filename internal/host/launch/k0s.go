@@ -23,19 +23,20 @@ const k0sProfiles = "spec.workerProfiles of the k0s configuration"
 // readK0s sets the kubelet's version, its generated configuration file, and the arguments that the k0s command c
 // gives it.
 func (l *launch) readK0s(c command) {
-	data := l.configuredPath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
-	l.readBundledVersion(l.lookPath(c), data+"/bin/kubelet")
-	file := "/run/k0s/kubelet/config.yaml"
-	if k0sConfigInData.Has(l.Version) && !l.host.Exists(file) {
-		file = data + "/kubelet-config.yaml"
+	dataDir := l.configuredPath(cmp.Or(lastWord(c.flagValues("data-dir")).Text, "/var/lib/k0s"))
+	l.readBundledVersion(l.lookPath(c), dataDir+"/bin/kubelet")
+	configFile := "/run/k0s/kubelet/config.yaml"
+	if k0sConfigInData.Has(l.Version) && !l.host.Exists(configFile) { // older releases write the file to the data directory
+		configFile = dataDir + "/kubelet-config.yaml"
 	}
 	l.Distribution = "k0s"
-	l.Generated, l.GeneratedFrom = []string{file}, k0sProfiles
+	l.Generated, l.GeneratedFrom = []string{configFile}, k0sProfiles
+	rootDir := cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, dataDir+"/kubelet")
 	flags := map[string]word{
-		"--root-dir": {Text: l.configuredPath(cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, data+"/kubelet"))},
-		"--config":   {Text: file},
+		"--root-dir": {Text: l.configuredPath(rootDir)},
+		"--config":   {Text: configFile},
 	}
-	// k0s knows no quotes here, and keeps only the last value of a flag.
+	// k0s splits --kubelet-extra-args at spaces without regard to quotes, and keeps only the last value of each flag.
 	extra := lastWord(c.flagValues("kubelet-extra-args"))
 	for arg := range strings.FieldsSeq(extra.Text) {
 		name, value, _ := strings.Cut(arg, "=")

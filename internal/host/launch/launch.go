@@ -70,13 +70,13 @@ type launch struct {
 	// partialCopy is set for a copy without /proc, where a missing file may have been left out.
 	partialCopy bool
 
-	env           map[string]word
-	workDir       string
-	startsKubelet bool     // a command starts a kubelet
-	opaque        bool     // a command that is not understood may start any kubelet
-	steps         int      // commands that were unwrapped
-	sourced       []string // files that scripts have sourced
-	versionErr    error    // why Version is empty
+	env                map[string]word
+	workDir            string
+	startsKubelet      bool     // a command starts a kubelet
+	mayStartAnyKubelet bool     // the service's main command is not understood
+	steps              int      // commands that were unwrapped
+	sourced            []string // files that scripts have sourced
+	versionErr         error    // why Version is empty
 }
 
 // Find works out how the node launches its kubelet. It prefers a service, then a running kubelet process, and otherwise
@@ -85,23 +85,24 @@ func Find(h Host) Result {
 	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
 	base.Hostname = readHostname(h)
 	running := findKubeletProcesses(h)
-	l, p := base.chooseService(running)
+	l, kubeletProcess := base.chooseService(running)
 	l.applyDistribution()
 	switch {
 	case l.Origin != node.Presumed: // a service was found
-	case p != nil:
-		l.fromProcess(p)
+	case kubeletProcess != nil:
+		l.fromProcess(kubeletProcess)
 	default:
 		l.presumeKubeadm()
 	}
-	if p != nil && !l.startsKubelet { // no command was followed to a kubelet, but the process's arguments locate the state files
-		l.setArgs(p.kubeletArgs())
+	// Even if no command could be followed to a kubelet, the arguments of the running one show where the state files are.
+	if kubeletProcess != nil && !l.startsKubelet {
+		l.setArgs(kubeletProcess.kubeletArgs())
 	}
 	l.Dir = StateDir(l.Args.Strings())
-	l.findVersion(p)
-	l.compareWithProcess(p)
+	l.findVersion(kubeletProcess)
+	l.compareWithProcess(kubeletProcess)
 	l.Dir = l.printablePath(l.Dir)
-	for i, file := range l.Omitted {
+	for i, file := range l.Omitted { // these are paths or descriptions of files that a copy of the node may have left out
 		if path.IsAbs(file) {
 			l.Omitted[i] = l.printablePath(file)
 		}
@@ -141,7 +142,9 @@ func (l *launch) readRequired(file string) string {
 // read, it adds a gap. If it is missing from a copy of a node without /proc, it is listed in l.Omitted, as the copy may
 // have left it out.
 func (l *launch) readOptional(file string) string {
-	if _, err := l.host.Read(file); !errors.Is(err, systemd.ErrMissing) || l.host.Exists(file) {
+	_, err := l.host.Read(file)
+	isAbsent := errors.Is(err, systemd.ErrMissing) && !l.host.Exists(file) // a dangling link is not absent, but unreadable
+	if !isAbsent {
 		return l.readRequired(file)
 	}
 	if l.partialCopy {
@@ -162,7 +165,9 @@ func (l *launch) setArgs(words []word) {
 		l.Args = append(l.Args, node.Arg(w))
 	}
 	for _, f := range config.SplitFlags(l.Args.Strings()) {
-		if (f.Name == "config" || f.Name == "config-dir") && f.Value != "" && !path.IsAbs(f.Value) {
+		namesConfig := f.Name == "config" || f.Name == "config-dir"
+		isRelative := f.Value != "" && !path.IsAbs(f.Value)
+		if namesConfig && isRelative {
 			arg := &l.Args[f.End-1] // the flag's last word ends with the value, in both --config=FILE and --config FILE
 			arg.Text = strings.TrimSuffix(arg.Text, f.Value) + l.absolutePath(f.Value)
 		}
@@ -218,15 +223,17 @@ func (l *launch) presumeKubeadm() {
 		if err != nil {
 			l.addGap(file, &systemd.Error{File: file, Err: err})
 		}
-		args = append(args, word{Text: vars["KUBELET_KUBEADM_ARGS"] + " " + vars["KUBELET_EXTRA_ARGS"], File: file}.Fields()...)
+		flags := word{Text: vars["KUBELET_KUBEADM_ARGS"] + " " + vars["KUBELET_EXTRA_ARGS"], File: file}
+		args = append(args, flags.Fields()...)
 	}
 	l.setArgs(args)
-	if hasFlags {
+	if hasFlags { // these files are meant for a unit, which may set more flags
 		l.Omitted = append(l.Omitted, kubeletService)
 	}
 	// An sos report and a copy of the kubelet's directory alone are not expected to have units.
-	copiedSystem := hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
-	expectsUnit := l.host.Exists("/proc/1") || copiedSystem
+	isCopiedSystem := hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
+	isRunningSystem := l.host.Exists("/proc/1")
+	expectsUnit := isRunningSystem || isCopiedSystem
 	if expectsUnit && l.host.Exists(node.StateDir) {
 		l.addNotUnderstoodGap("", errNoService)
 	}
@@ -234,7 +241,7 @@ func (l *launch) presumeKubeadm() {
 
 // readHostname returns the name in /etc/hostname, or else the kernel's; "" if neither can be read.
 func readHostname(h Host) string {
-	// Through a mount, /proc/sys shows the name of the container that reads it.
+	// /etc/hostname comes first: if ckpt runs in a container, even the node's /proc/sys shows the container's name.
 	for _, file := range []string{"/etc/hostname", "/proc/sys/kernel/hostname"} {
 		blob, _ := h.Read(file)
 		for line := range strings.Lines(string(blob)) {

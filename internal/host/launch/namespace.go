@@ -3,7 +3,6 @@ package launch
 import (
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -19,36 +18,41 @@ func (p *process) inOtherNamespace(h Host, kind string) bool {
 	return own != "" && init != "" && own != init
 }
 
-// belongsToOtherNode reports whether p is known not to be the kubelet of this node: it has another PID namespace, or
-// sees another state directory. Another mount namespace alone does not show that, as Talos and OpenShift give their
-// kubelets one.
+// belongsToOtherNode reports whether the kubelet process p certainly belongs to a node that runs in one of this node's
+// containers, as with kind. That is so if p has another PID namespace, or sees another state directory. Another mount namespace
+// alone does not show it, since Talos and OpenShift give their own kubelets one.
 func (p *process) belongsToOtherNode(h Host) bool {
 	status, _ := h.Read(p.dir + "/status")
 	if nestedPID.Match(status) || p.inOtherNamespace(h, "pid") {
 		return true
 	}
-	if p.embedded { // its directory is not known
+	if p.embedded { // the kubelet runs inside a program such as k3s, whose arguments do not show the state directory
 		return false
 	}
 	return p.hasOtherDirectory(h, StateDir(p.argv))
 }
 
-// hasOtherDirectory reports whether the mount tables show that the path dir leads to another directory for p than on
-// the node. It is false where they cannot tell.
+// hasOtherDirectory reports whether the process p sees a different directory at the path dir than the node does. It compares
+// the mount table of p with that of ckpt's own process, and returns false if they do not settle the question.
 func (p *process) hasOtherDirectory(h Host, dir string) bool {
 	namespace := h.Link(p.dir + "/ns/mnt")
 	sharesOurMounts := namespace != "" && namespace == h.Link("/proc/self/ns/mnt")
 	if sharesOurMounts || !path.IsAbs(dir) {
 		return false
 	}
-	ours := readMounts(h, "/proc/self")
-	if ours.locate(h.LocalPath("/proc")).fileSystem != "proc" { // the mounts in a copy say nothing about its files
+	ourMounts := readMounts(h, "/proc/self")
+	hasRealProc := ourMounts.locate(h.LocalPath("/proc")).fileSystem == "proc"
+	if !hasRealProc { // this is a copy of a node, whose mount tables say nothing about the copied files
 		return false
 	}
-	its := readMounts(h, p.dir).locate(path.Clean(dir))
+	seenByProcess := readMounts(h, p.dir).locate(path.Clean(dir))
+	if seenByProcess == (location{}) {
+		return false
+	}
 	// If dir is a link, the process may have either the link or, mounted in its place, the target.
-	candidates := []location{ours.locate(path.Join(h.LocalPath("/"), dir)), ours.locate(h.LocalPath(dir))}
-	return its != location{} && !slices.Contains(candidates, its)
+	unresolved := ourMounts.locate(path.Join(h.LocalPath("/"), dir))
+	resolved := ourMounts.locate(h.LocalPath(dir))
+	return seenByProcess != unresolved && seenByProcess != resolved
 }
 
 // location identifies a directory in all mount namespaces; zero: unknown.
@@ -69,13 +73,14 @@ func readMounts(h Host, processDir string) mounts {
 	return parseMounts(string(text))
 }
 
-// parseMounts reads lines of the form "ID PARENT DEVICE ROOT POINT OPTIONS… - TYPE SOURCE OPTIONS".
+// parseMounts parses the content of /proc/PID/mountinfo, and returns what is mounted at each mount point. Its lines have the
+// form "ID PARENT DEVICE ROOT POINT OPTIONS… - TYPE SOURCE OPTIONS".
 func parseMounts(text string) mounts {
 	all := mounts{}
 	for line := range strings.Lines(text) {
 		before, after, _ := strings.Cut(line, " - ")
 		fileSystem, _, _ := strings.Cut(after, " ")
-		const device, root, point = 2, 3, 4
+		const device, root, point = 2, 3, 4 // the positions of these fields
 		if fields := strings.Fields(before); len(fields) > point {
 			mounted := location{fileSystem: fileSystem, device: fields[device], path: unescapeMount.Replace(fields[root])}
 			all[unescapeMount.Replace(fields[point])] = mounted

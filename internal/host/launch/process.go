@@ -35,45 +35,55 @@ var (
 // findKubeletProcesses returns up to maxServices processes that are named like a kubelet, or like a program that embeds
 // one. It leaves out the kubelets of other nodes that run in this node's containers.
 func findKubeletProcesses(h Host) (all []process) {
-	pids, _ := h.Names("/proc")
-	for _, pid := range pids {
-		isProcess := '1' <= pid[0] && pid[0] <= '9'
-		if !isProcess || len(all) == maxServices {
+	names, _ := h.Names("/proc")
+	for _, name := range names {
+		isPID := '1' <= name[0] && name[0] <= '9'
+		if !isPID || len(all) == maxServices {
 			continue
 		}
-		dir := "/proc/" + pid
-		// Unlike cmdline, comm can be read even if the process hangs.
-		comm, err := h.Read(dir + "/comm")
-		name := strings.TrimSpace(string(comm))
-		if err != nil {
-			name = path.Base(h.Link(dir + "/exe"))
+		if p, isKubelet := readKubeletProcess(h, "/proc/"+name); isKubelet {
+			all = append(all, p)
 		}
-		embedded := embedsKubelet.MatchString(name)
-		hasKubelet := embedded || kubeletName.MatchString(name)
-		if !hasKubelet {
-			continue
-		}
-		line, _ := h.Read(dir + "/cmdline")
-		if len(line) == 0 { // it has ended
-			continue
-		}
-		argv := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-		p := process{dir: dir, exe: h.Link(dir + "/exe"), argv: argv, embedded: embedded}
-		if p.belongsToOtherNode(h) {
-			continue
-		}
-		cgroup, _ := h.Read(dir + "/cgroup")
-		if m := cgroupService.FindSubmatch(cgroup); m != nil {
-			p.service = string(m[1])
-		}
-		p.inContainer = p.inOtherNamespace(h, "mnt") || p.hasOwnRoot(h)
-		all = append(all, p)
 	}
 	return all
 }
 
-// hasOwnRoot reports whether the process has a root directory other than "/", as after chroot.
-func (p *process) hasOwnRoot(h Host) bool { return strings.Trim(h.Link(p.dir+"/root"), "./") != "" }
+// readKubeletProcess describes the process whose directory is dir, such as /proc/123. isKubelet is false if the process is not
+// named like a kubelet or a program that embeds one, if it has ended, or if it is the kubelet of a node in a container.
+func readKubeletProcess(h Host, dir string) (p process, isKubelet bool) {
+	// Unlike cmdline, comm can be read even if the process hangs.
+	comm, err := h.Read(dir + "/comm")
+	name := strings.TrimSpace(string(comm))
+	if err != nil {
+		name = path.Base(h.Link(dir + "/exe"))
+	}
+	embedded := embedsKubelet.MatchString(name)
+	if !embedded && !kubeletName.MatchString(name) {
+		return process{}, false
+	}
+	cmdline, _ := h.Read(dir + "/cmdline")
+	if len(cmdline) == 0 { // the process has ended
+		return process{}, false
+	}
+	argv := strings.Split(strings.TrimSuffix(string(cmdline), "\x00"), "\x00")
+	p = process{dir: dir, exe: h.Link(dir + "/exe"), argv: argv, embedded: embedded}
+	if p.belongsToOtherNode(h) {
+		return process{}, false
+	}
+	cgroup, _ := h.Read(dir + "/cgroup")
+	if m := cgroupService.FindSubmatch(cgroup); m != nil {
+		p.service = string(m[1])
+	}
+	p.inContainer = p.inOtherNamespace(h, "mnt") || p.hasOwnRoot(h)
+	return p, true
+}
+
+// hasOwnRoot reports whether the process has a root directory other than "/", as after chroot. It is false if that cannot be
+// read.
+func (p *process) hasOwnRoot(h Host) bool {
+	root := h.Link(p.dir + "/root")
+	return strings.Trim(root, "./") != "" // a relative link, such as "../..", also counts as "/"
+}
 
 // kubeletArgs returns the process's arguments without the program; nil if the kubelet is embedded in another program.
 func (p *process) kubeletArgs() (words []word) {
@@ -86,9 +96,11 @@ func (p *process) kubeletArgs() (words []word) {
 	return words
 }
 
-// fromProcess takes the kubelet's arguments from its process, where no service was found. Those are the flags of the
-// last start, and may have been changed since in an unknown place. So it adds a gap, unless the kubelet runs directly
-// on the host and has all relevant settings in configuration files.
+// fromProcess takes the kubelet's arguments from its running process p, on a node where no service for the kubelet was found.
+//
+// Those are the flags of the last start, and the next start may have others. So fromProcess normally adds a gap, which marks
+// the command line as not known. It adds none if the kubelet runs directly on the host, and takes all the settings that ckpt
+// simulates from configuration files.
 func (l *launch) fromProcess(p *process) {
 	l.Origin = node.FromProcess
 	l.ManualStop = manualStop
@@ -115,7 +127,8 @@ func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
 	}
-	if l.startsKubelet && p.service != l.Service {
+	runsOutsideService := l.startsKubelet && p.service != l.Service
+	if runsOutsideService {
 		for _, name := range []string{"config", "root-dir"} {
 			if flagValue(p.argv, name) != l.kubeletFlag(name) {
 				l.addNotUnderstoodGap("", fmt.Errorf("the running kubelet (%s) has a different --%s from the one in %s", p.dir, name, l.Service))
@@ -133,7 +146,7 @@ func (l *launch) compareWithProcess(p *process) {
 	if runsOtherBinary {
 		return
 	}
-	// k0s and RKE2 add flags of their own, so their arguments differ here. Their kubelets are not patched.
+	// k0s and RKE2 add flags that ckpt does not reconstruct, so Current stays false for their kubelets.
 	l.Process.Current = slices.Equal(p.argv[1:], l.Args.Strings())
 	for _, f := range config.SplitFlags(p.argv) {
 		if !f.Upstream() {
@@ -145,7 +158,8 @@ func (l *launch) compareWithProcess(p *process) {
 // runningVersion returns the Kubernetes version in the binary of the process p, or "" if that cannot be read. It also
 // returns "" if p runs in a container whose files ckpt cannot reach, unless a service is known to start the kubelet.
 func (l *launch) runningVersion(p *process) string {
-	if p.inContainer && !p.hasOwnRoot(l.host) && !l.startsKubelet {
+	hasUnreachableFiles := p.inContainer && !p.hasOwnRoot(l.host)
+	if hasUnreachableFiles && !l.startsKubelet {
 		return "" // the host may have another binary at that path
 	}
 	file := p.exe
@@ -161,30 +175,49 @@ var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 // readStartTimes records in l.Process when the kubelet p started and when it became ready. It reports whether p has got
 // past its startup, which is so if it listens at its socket or has run for a minute. That the process exists is not enough:
 // a kubelet that rejects its flags also exists for a moment at each restart.
-func (l *launch) readStartTimes(p *process) bool {
-	ready := l.host.Listening(l.Dir)
-	l.Process.Started, l.Process.Ready = ready, ready
-	listens := !ready.IsZero()
-	stat, _ := l.host.Read(p.dir + "/stat")
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	// The start time is in clock ticks since the boot. Fields are counted from behind the program's name.
-	const startField, tick = 19, 10 * time.Millisecond
-	if len(fields) <= startField {
+func (l *launch) readStartTimes(p *process) (pastStartup bool) {
+	socketCreated := l.host.Listening(l.Dir)
+	listens := !socketCreated.IsZero()
+	l.Process.Started, l.Process.Ready = socketCreated, socketCreated // unless /proc has the exact start
+	startedAfterBoot, known := p.readStartAfterBoot(l.host)
+	if !known {
 		return listens
 	}
-	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
-	afterBoot := time.Duration(ticks) * tick
-	system, _ := l.host.Read("/proc/stat")
-	if m := bootTime.FindSubmatch(system); m != nil && listens {
-		boot, _ := strconv.ParseInt(string(m[1]), 10, 64)
-		l.Process.Started = time.Unix(boot, 0).Add(afterBoot)
-		if ready.Before(l.Process.Started) {
+	if booted, known := readBootTime(l.host); known && listens {
+		l.Process.Started = booted.Add(startedAfterBoot)
+		if socketCreated.Before(l.Process.Started) {
 			l.Process.Ready = time.Time{} // the socket is that of an earlier kubelet
 		}
 	}
-	var uptime float64
+	var uptimeSeconds float64
 	text, _ := l.host.Read("/proc/uptime")
-	_, err := fmt.Sscan(string(text), &uptime)
-	ranForAMinute := err == nil && uptime > (afterBoot+time.Minute).Seconds()
+	_, err := fmt.Sscan(string(text), &uptimeSeconds)
+	ranForAMinute := err == nil && uptimeSeconds > (startedAfterBoot+time.Minute).Seconds()
 	return listens || ranForAMinute
+}
+
+// readStartAfterBoot returns how long after the boot the process p started, according to /proc/PID/stat. known is false if that
+// file cannot be read or is too short.
+func (p *process) readStartAfterBoot(h Host) (afterBoot time.Duration, known bool) {
+	stat, _ := h.Read(p.dir + "/stat")
+	// The program's name is in parentheses and may contain spaces, so the fields are counted from behind it.
+	afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
+	fields := strings.Fields(string(afterName))
+	const startField, clockTick = 19, 10 * time.Millisecond
+	if len(fields) <= startField {
+		return 0, false
+	}
+	ticks, _ := strconv.ParseInt(fields[startField], 10, 64)
+	return time.Duration(ticks) * clockTick, true
+}
+
+// readBootTime returns when the node was booted, and reports whether /proc/stat shows that.
+func readBootTime(h Host) (booted time.Time, known bool) {
+	stat, _ := h.Read("/proc/stat")
+	m := bootTime.FindSubmatch(stat)
+	if m == nil {
+		return time.Time{}, false
+	}
+	seconds, _ := strconv.ParseInt(string(m[1]), 10, 64)
+	return time.Unix(seconds, 0), true
 }

@@ -53,62 +53,95 @@ func RancherWrites(name string) bool {
 // readRancher sets the kubelet's version, arguments and drop-in directory from the flags, variables and configuration
 // files of the k3s or RKE2 command c.
 func (l *launch) readRancher(c command) {
-	name := c.baseName()
-	env := func(key string) string {
-		value := c.env[strings.ToUpper(name)+"_"+key]
-		if strings.Contains(value.Text, shell.Unknown) {
-			l.addNotUnderstoodGap(value.File, fmt.Errorf("ckpt cannot work out the variables in %s", value.File))
-			return ""
-		}
-		return value.Text
-	}
-	file := cmp.Or(env("CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text)
-	read := l.readRequired
-	if file == "" {
-		file = "/etc/rancher/" + name + "/config.yaml"
-		read = l.readOptional
-	}
-	file = l.configuredPath(file)
-	settings := l.rancherSettings(file, read(file))
-	// values returns a setting's values from the files, followed by those from the flags. Further names are short flags.
-	values := func(names ...string) []word { return append(settings[names[0]], c.flagValues(names...)...) }
-
-	data := l.configuredPath(cmp.Or(lastWord(values("data-dir", "d")).Text, env("DATA_DIR"), "/var/lib/rancher/"+name))
-	unpacked := data + "/data/current/bin/k3s"
+	options := l.readRancherOptions(c)
+	program := c.baseName()
+	dataDir := cmp.Or(options.last("data-dir", "d"), l.rancherVariable(c, "DATA_DIR"), "/var/lib/rancher/"+program)
+	dataDir = l.configuredPath(dataDir)
+	unpackedKubelet := dataDir + "/data/current/bin/k3s"
 	l.Distribution = "k3s"
-	if name == "rke2" {
-		l.Distribution, unpacked = "RKE2", data+"/bin/kubelet"
+	if program == "rke2" {
+		l.Distribution, unpackedKubelet = "RKE2", dataDir+"/bin/kubelet"
 	}
 	l.FlagList = rancherFlagList
 	l.checkMisspeltFlags(c)
-	l.readBundledVersion(l.lookPath(c), unpacked)
+	l.readBundledVersion(l.lookPath(c), unpackedKubelet)
+	l.setRancherArgs(options, dataDir+"/agent/etc/kubelet.conf.d")
+}
 
-	endpoint := cmp.Or(lastWord(values("container-runtime-endpoint")).Text, "/run/k3s/containerd/containerd.sock")
-	builtIn := []word{{Text: "--container-runtime-endpoint=" + endpoint}} // the flags that the program itself gives the kubelet
-	if hostname := cmp.Or(lastWord(values("node-name")).Text, env("NODE_NAME")); hostname != "" {
+// rancherOptions are the settings that k3s or RKE2 gets from its command line and its configuration files.
+type rancherOptions struct {
+	command    command
+	configFile string
+	fromFiles  map[string][]word // by key
+}
+
+// values returns the values of a setting of k3s or RKE2: those from the configuration files, followed by those from the flags.
+// shortFlags are other names of the setting's flag, such as "d" for "data-dir".
+func (o rancherOptions) values(name string, shortFlags ...string) []word {
+	flagNames := append([]string{name}, shortFlags...)
+	return append(o.fromFiles[name], o.command.flagValues(flagNames...)...)
+}
+
+// last returns the value that counts for a setting of k3s or RKE2 that takes only one, or "" if the setting is not given. A flag
+// wins over the configuration files. shortFlags are other names of the setting's flag.
+func (o rancherOptions) last(name string, shortFlags ...string) string {
+	return lastWord(o.values(name, shortFlags...)).Text
+}
+
+// readRancherOptions finds and reads the configuration files of the k3s or RKE2 command c. The main file must exist if a variable
+// or a flag names it. The default one is optional.
+func (l *launch) readRancherOptions(c command) rancherOptions {
+	file := cmp.Or(l.rancherVariable(c, "CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text)
+	read := l.readRequired
+	if file == "" {
+		file = "/etc/rancher/" + c.baseName() + "/config.yaml"
+		read = l.readOptional
+	}
+	file = l.configuredPath(file)
+	return rancherOptions{command: c, configFile: file, fromFiles: l.rancherSettings(file, read(file))}
+}
+
+// rancherVariable returns the value of the environment variable K3S_NAME or RKE2_NAME, depending on which program c runs. If
+// ckpt cannot work out the value, it adds a gap and returns "".
+func (l *launch) rancherVariable(c command, name string) string {
+	value := c.env[strings.ToUpper(c.baseName())+"_"+name]
+	if strings.Contains(value.Text, shell.Unknown) {
+		l.addNotUnderstoodGap(value.File, fmt.Errorf("ckpt cannot work out the variables in %s", value.File))
+		return ""
+	}
+	return value.Text
+}
+
+// setRancherArgs sets the arguments that k3s or RKE2 gives its kubelet: the program's built-in flags, merged with the user's
+// kubelet-arg items. It also records where an operator should change a setting.
+//
+// Newer releases write their defaults to a file in dropInDir, and pass that directory to the kubelet. Older ones pass the
+// defaults as flags. l.Version must already be set, if it is known.
+func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
+	program := options.command.baseName()
+	endpoint := cmp.Or(options.last("container-runtime-endpoint"), "/run/k3s/containerd/containerd.sock")
+	builtIn := []word{{Text: "--container-runtime-endpoint=" + endpoint}}
+	if hostname := cmp.Or(options.last("node-name"), l.rancherVariable(options.command, "NODE_NAME")); hostname != "" {
 		builtIn = append(builtIn, word{Text: "--hostname-override=" + hostname})
 	}
-	dir := data + "/agent/etc/kubelet.conf.d"
-	l.GatedDropIns = &node.GatedDropIns{Dir: dir, From: rancherDropIns.From}
-	defaults := dir + "/" + rancherDefaults(name)
-	l.Generated, l.GeneratedFrom = []string{defaults}, dropInAdvice(dir)
-	usesDropIns := rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaults))
+	userItems := options.values("kubelet-arg")
+	l.GatedDropIns = &node.GatedDropIns{Dir: dropInDir, From: rancherDropIns.From}
+	defaultsFile := dropInDir + "/" + rancherDefaults(program)
+	usesDropIns := rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaultsFile))
 	if usesDropIns {
-		l.checkDefaultsUnedited(defaults, l.readRequired(defaults))
-		builtIn = append(builtIn, word{Text: "--config-dir=" + dir})
+		l.Generated, l.GeneratedFrom = []string{defaultsFile}, dropInAdvice(dropInDir)
+		l.checkDefaultsUnedited(defaultsFile, l.readRequired(defaultsFile))
+		l.checkBareArgs(userItems)
+		builtIn = append(builtIn, word{Text: "--config-dir=" + dropInDir})
 	} else {
+		l.Generated, l.GeneratedFrom = nil, flagListAdvice(options.configFile)
 		builtIn = append(builtIn, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		l.Generated, l.GeneratedFrom = nil, flagListAdvice(file)
-		dir = ""
+		dropInDir = ""
 	}
-	extra := values("kubelet-arg")
-	if usesDropIns {
-		l.checkBareArgs(extra)
+	if program == "rke2" { // RKE2 keeps the logging flags for itself
+		userItems = slices.DeleteFunc(userItems, isKlogFlag)
 	}
-	if name == "rke2" {
-		extra = slices.DeleteFunc(extra, isKlogFlag)
-	}
-	l.setArgs(l.rancherArgs(builtIn, extra, dir))
+	l.setArgs(l.rancherArgs(builtIn, userItems, dropInDir))
 }
 
 // checkBareArgs adds a gap if an item in the kubelet-arg list of k3s or RKE2 has no "=", unless it is the last item. Some
@@ -133,68 +166,47 @@ func isKlogFlag(w word) bool {
 	return slices.Contains(klogFlags, strings.ReplaceAll(name, "_", "-"))
 }
 
-// rancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with extra, the items of
-// kubelet-arg. NAME=VALUE replaces a built-in flag, NAME+=VALUE goes after it, and NAME-=VALUE before. Unless dropInDir
-// is "", the items config and config-dir are not passed on; l.Copied records that their files are copied there.
-func (l *launch) rancherArgs(builtIn, extra []word, dropInDir string) []word {
+// rancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with the user's items of kubelet-arg.
+// An item NAME=VALUE replaces a built-in flag, NAME+=VALUE goes after the built-in flags, and NAME-=VALUE before them.
+//
+// dropInDir is "" for a release without drop-ins. Other releases do not pass the items config and config-dir to the kubelet,
+// but copy the files that they name into dropInDir. rancherArgs records those copies in l.Copied.
+func (l *launch) rancherArgs(builtIn, userItems []word, dropInDir string) []word {
 	var before, after []word
 	l.Copied = map[string]string{}
-	for _, w := range extra {
-		key, value, hasValue := strings.Cut(strings.TrimPrefix(w.Text, "--"), "=")
+	for _, item := range userItems {
+		key, value, hasValue := strings.Cut(strings.TrimPrefix(item.Text, "--"), "=")
 		if !hasValue {
 			value = "true"
 		}
-		if to := rancherCopies[key]; to != "" && dropInDir != "" {
+		if copyName := rancherCopies[key]; copyName != "" && dropInDir != "" {
 			if !strings.HasPrefix(value, dropInDir) { // what is already there needs no copy
-				l.Copied[dropInDir+"/"+to] = l.configuredPath(value)
+				l.Copied[dropInDir+"/"+copyName] = l.configuredPath(value)
 			}
 			continue
 		}
-		flag := "--" + strings.TrimRight(key, "+-") + "="
-		w.Text = flag + value
+		flagPrefix := "--" + strings.TrimRight(key, "+-") + "="
+		flag := word{Text: flagPrefix + value, File: item.File}
 		switch {
 		case strings.HasSuffix(key, "-"):
-			before = append(before, w)
-		case !strings.HasSuffix(key, "+"):
-			builtIn = slices.DeleteFunc(builtIn, func(o word) bool { return strings.HasPrefix(o.Text, flag) })
-			fallthrough
+			before = append(before, flag)
+		case strings.HasSuffix(key, "+"):
+			after = append(after, flag)
 		default:
-			after = append(after, w)
+			builtIn = slices.DeleteFunc(builtIn, func(w word) bool { return strings.HasPrefix(w.Text, flagPrefix) })
+			after = append(after, flag)
 		}
 	}
-	slices.Reverse(before)
+	slices.Reverse(before) // each such item goes in front of the earlier ones
 	return slices.Concat(before, builtIn, after)
 }
 
-// rancherSettings returns the settings of k3s or RKE2 that concern the kubelet, by key. It merges the configuration
-// file, whose content is text, with the files in FILE.d: a later one replaces a key, or appends to it as "key+".
-// Invalid files become gaps, and replaced or misspelt kubelet-arg lists go to l.Unused.
+// rancherSettings returns the settings of k3s or RKE2 that concern the kubelet, by key. It starts with the main configuration
+// file, whose content is text, and then applies the YAML files in the directory FILE.d in order. A file that cannot be read or
+// understood adds a gap.
 func (l *launch) rancherSettings(file, text string) map[string][]word {
 	settings := map[string][]word{}
-	merge := func(file, text string) {
-		fields, err := config.Fields([]byte(text))
-		if err != nil { // its message may quote the cluster's token
-			l.addGap(file, fmt.Errorf("%s is not a YAML mapping", file))
-		}
-		l.noteUnusedArgs(file, fields, settings[rancherFlagList])
-		for _, key := range []string{rancherFlagList, "data-dir", "node-name", "container-runtime-endpoint"} {
-			if fields[key] != nil {
-				settings[key] = nil
-			}
-			for _, raw := range []json.RawMessage{fields[key], fields[key+"+"]} {
-				list, ok := stringOrList(raw)
-				if !ok {
-					l.addNotUnderstoodGap(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
-				}
-				for _, value := range list {
-					if value != "" {
-						settings[key] = append(settings[key], word{Text: value, File: file})
-					}
-				}
-			}
-		}
-	}
-	merge(file, text)
+	l.mergeRancherFile(settings, file, text)
 	dir := file + ".d"
 	names, err := l.host.Names(dir)
 	if err != nil && !errors.Is(err, systemd.ErrMissing) {
@@ -202,10 +214,40 @@ func (l *launch) rancherSettings(file, text string) map[string][]word {
 	}
 	for _, name := range names {
 		if ext := strings.ToLower(path.Ext(name)); ext == ".yaml" || ext == ".yml" {
-			merge(dir+"/"+name, l.readRequired(dir+"/"+name))
+			dropIn := dir + "/" + name
+			l.mergeRancherFile(settings, dropIn, l.readRequired(dropIn))
 		}
 	}
 	return settings
+}
+
+// mergeRancherFile applies one configuration file of k3s or RKE2, whose content is text, to the settings from the files before
+// it. A key in the file replaces the earlier values, and the same key with "+" after it appends to them.
+//
+// Invalid content adds a gap. A kubelet-arg list that the file replaces or misspells is recorded in l.Unused.
+func (l *launch) mergeRancherFile(settings map[string][]word, file, text string) {
+	fields, err := config.Fields([]byte(text))
+	if err != nil { // err is not shown, because it may quote the cluster's token
+		l.addGap(file, fmt.Errorf("%s is not a YAML mapping", file))
+	}
+	l.noteUnusedArgs(file, fields, settings[rancherFlagList])
+	for _, key := range []string{rancherFlagList, "data-dir", "node-name", "container-runtime-endpoint"} {
+		replacing, appended := fields[key], fields[key+"+"]
+		if replacing != nil {
+			settings[key] = nil
+		}
+		for _, raw := range []json.RawMessage{replacing, appended} {
+			list, ok := stringOrList(raw)
+			if !ok {
+				l.addNotUnderstoodGap(file, fmt.Errorf("%s in %s is neither a string nor a list of strings", key, file))
+			}
+			for _, value := range list {
+				if value != "" {
+					settings[key] = append(settings[key], word{Text: value, File: file})
+				}
+			}
+		}
+	}
 }
 
 // stringOrList decodes JSON that is a string or a list of strings, and reports whether raw is either. A single string

@@ -18,8 +18,13 @@ import (
 // misspellsKubeletArg reports whether a key or flag differs from kubelet-arg, but only in case or by up to two edits.
 // No real option of k3s or RKE2 is that close.
 func misspellsKubeletArg(name string) bool {
-	name = strings.TrimSuffix(name, "+")
-	return name != rancherFlagList && len(name) < 2*len(rancherFlagList) && words.Distance(strings.ToLower(name), rancherFlagList) <= 2
+	const maxEdits = 2
+	name = strings.TrimSuffix(name, "+") // "kubelet-arg+" is the valid form for appending to the list
+	isFarTooLong := len(name) >= 2*len(rancherFlagList)
+	if name == rancherFlagList || isFarTooLong {
+		return false
+	}
+	return words.Distance(strings.ToLower(name), rancherFlagList) <= maxEdits
 }
 
 // noteUnusedArgs records in l.Unused the kubelet-arg lists of k3s or RKE2 that do not reach the kubelet because of one
@@ -32,11 +37,12 @@ func (l *launch) noteUnusedArgs(file string, fields map[string]json.RawMessage, 
 			l.Unused = append(l.Unused, node.UnusedArgs{File: file, Key: key})
 		}
 	}
-	for _, w := range earlier {
-		replaced := node.UnusedArgs{File: w.File, Key: rancherFlagList, ReplacedBy: file}
-		if fields[rancherFlagList] != nil {
-			l.Unused = collections.AppendUnique(l.Unused, replaced)
-		}
+	if fields[rancherFlagList] == nil {
+		return
+	}
+	for _, item := range earlier {
+		replaced := node.UnusedArgs{File: item.File, Key: rancherFlagList, ReplacedBy: file}
+		l.Unused = collections.AppendUnique(l.Unused, replaced)
 	}
 }
 

@@ -55,57 +55,51 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	for _, err := range units.Errors {
 		l.addGap(err.File, err)
 	}
-	l.Gaps = slices.Clip(l.Gaps) // each candidate appends to its own
-	all := l.systemdServices(units, running, mayLaunch.MatchString)
-	if len(all) == 0 && l.host.Exists(node.StateDir) { // the service has an unusual name, so try all that are enabled
-		all = l.systemdServices(units, running, units.Enabled)
+	l.Gaps = slices.Clip(l.Gaps) // each candidate is a copy of l, and must not append to a shared array
+	candidates := l.systemdServices(units, running, mayLaunch.MatchString)
+	if len(candidates) == 0 && l.host.Exists(node.StateDir) { // the service has an unusual name, so try all that are enabled
+		candidates = l.systemdServices(units, running, units.Enabled)
 	}
-	if len(all) == 0 {
-		all = l.openRCServices()
+	if len(candidates) == 0 {
+		candidates = l.openRCServices()
 	}
-	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.rank, a.rank) })
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.rank, a.rank) })
 	best := &l
-	if len(all) > 0 {
-		best = all[0].launch
+	if len(candidates) > 0 {
+		best = candidates[0].launch
 	}
-	if len(all) > 1 && all[0].rank == all[1].rank {
-		best.addNotUnderstoodGap("", fmt.Errorf("both %s and %s start a kubelet", all[0].name, all[1].name))
-		best.ManualStop = fmt.Sprintf("stop %s and %s", all[0].name, all[1].name)
+	if len(candidates) > 1 && candidates[0].rank == candidates[1].rank {
+		best.addNotUnderstoodGap("", fmt.Errorf("both %s and %s start a kubelet", candidates[0].name, candidates[1].name))
+		best.ManualStop = fmt.Sprintf("stop %s and %s", candidates[0].name, candidates[1].name)
 	}
 	if len(running) == 0 {
 		return best, nil
 	}
-	own := slices.IndexFunc(running, func(p process) bool { return p.service == best.Service })
-	return best, &running[max(own, 0)]
+	for i := range running {
+		if running[i].service == best.Service {
+			return best, &running[i]
+		}
+	}
+	return best, &running[0]
 }
 
 // systemdServices returns the systemd services that may start the kubelet, each with a rank for its state: active, enabled,
-// installed or masked.
+// installed or masked. wanted selects, by name, the services that are worth examining.
 //
-// A service in which one of the running kubelet processes runs is always included. Of the others, it examines those whose
-// name wanted accepts, and kubelet.service if that is enabled. It includes them if they start a kubelet, or if their name
-// says that they should.
+// A service in which one of the running kubelet processes runs is always included. Any other is included only if it starts a
+// kubelet, or if its name says that it should.
 func (l launch) systemdServices(units *systemd.Units, running []process, wanted func(name string) bool) (all []candidate) {
-	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
-	names = names[:min(len(names), maxServices)]
-	if !slices.Contains(names, kubeletService) && units.Enabled(kubeletService) {
-		names = append(names, kubeletService)
-	}
-	for _, p := range running {
-		if p.service != "" {
-			names = collections.AppendUnique(names, p.service)
-		}
-	}
-	for _, name := range names {
+	for _, name := range servicesToExamine(units, running, wanted) {
 		c := candidate{launch: l.fromUnit(units.Load(name)), name: name, rank: installed}
-		unrelated := !c.startsKubelet && !mustLaunch.MatchString(name)
+		isKubeletService := c.startsKubelet || mustLaunch.MatchString(name)
+		hasKubeletProcess := slices.ContainsFunc(running, func(p process) bool { return p.service == name })
 		switch {
-		case slices.ContainsFunc(running, func(p process) bool { return p.service == name }):
+		case hasKubeletProcess:
 			c.rank = active
-			if unrelated { // the kubelet merely runs inside it, as in sshd or the container runtime, so ckpt must not stop it
+			if !isKubeletService { // the kubelet merely runs inside a service such as sshd, which ckpt must not stop
 				c.Service, c.ManualStop = "", manualStop
 			}
-		case unrelated:
+		case !isKubeletService:
 			continue
 		case c.Mask != "":
 			c.rank = masked
@@ -117,48 +111,73 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 	return all
 }
 
+// servicesToExamine returns the names of the systemd services in which to look for the kubelet. They are the first maxServices
+// that wanted accepts, kubelet.service if it is enabled, and the service of each running kubelet process.
+func servicesToExamine(units *systemd.Units, running []process, wanted func(name string) bool) []string {
+	names := slices.DeleteFunc(units.Services(), func(name string) bool { return !wanted(name) })
+	names = names[:min(len(names), maxServices)]
+	if !slices.Contains(names, kubeletService) && units.Enabled(kubeletService) {
+		names = append(names, kubeletService)
+	}
+	for _, p := range running {
+		if p.service != "" {
+			names = collections.AppendUnique(names, p.service)
+		}
+	}
+	return names
+}
+
 var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
 
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
 // fromUnit returns a copy of l that describes a systemd service: the kubelet that its ExecStart leads to, the state
 // files that its hooks delete, and a gap for each part that is missing or not understood.
-func (l launch) fromUnit(s *systemd.Service) *launch {
+func (l launch) fromUnit(service *systemd.Service) *launch {
 	l.Origin = node.FromService
-	l.Service, l.Mask = s.Name, s.Mask
-	l.env, l.workDir = s.Env, s.WorkingDirectory
-	for name, err := range s.Uncertain {
+	l.Service, l.Mask = service.Name, service.Mask
+	l.env, l.workDir = service.Env, service.WorkingDirectory
+	for name, err := range service.Uncertain {
 		l.env[name] = word{Text: shell.Unknown, File: err.File}
 	}
-	for _, err := range s.Errors {
+	for _, err := range service.Errors {
 		l.addGap(err.File, err)
 	}
 	switch {
-	case s.File == "" && s.Mask != "":
-		l.addGap(s.Mask, fmt.Errorf("%s is masked by %s", s.Name, s.Mask))
-	case s.File == "":
-		l.addGap("", fmt.Errorf("the unit file of %s is missing", s.Name))
-	case len(s.Start) != 1 && len(s.Errors) == 0:
-		l.addGap(s.File, fmt.Errorf("%s has %d ExecStart commands, and systemd needs exactly one", s.Name, len(s.Start)))
+	case service.File == "" && service.Mask != "":
+		l.addGap(service.Mask, fmt.Errorf("%s is masked by %s", service.Name, service.Mask))
+	case service.File == "":
+		l.addGap("", fmt.Errorf("the unit file of %s is missing", service.Name))
+	case len(service.Start) != 1 && len(service.Errors) == 0:
+		l.addGap(service.File, fmt.Errorf("%s has %d ExecStart commands, and systemd needs exactly one", service.Name, len(service.Start)))
 	}
-	if len(s.Start) == 0 {
+	if len(service.Start) == 0 {
 		return &l
 	}
-	start := s.Start[len(s.Start)-1]
+	start := service.Start[len(service.Start)-1]
 	l.followMainCommand(l.unitCommand(start))
-	l.checkEnvFiles(s, start)
-	for _, hook := range s.Hooks {
-		commands := l.unwrapCommand(l.unitCommand(hook))
-		l.findDeletions(commands)
-		// A copy normally lacks the standard tools. Any other missing program may be a script that deletes state files.
-		if l.partialCopy && path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program) && !l.host.Exists(hook.Program) {
-			l.Omitted = append(l.Omitted, hook.Program)
-		}
-		if len(start.Unset) > 0 && slices.ContainsFunc(commands, setsManagerEnvironment) {
-			l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
-		}
+	l.checkEnvFiles(service, start)
+	l.checkMissingDropIn(service, start)
+	for _, hook := range service.Hooks {
+		l.examineHook(hook, start)
 	}
 	return &l
+}
+
+// examineHook looks at a command that systemd runs when it restarts the kubelet, such as an ExecStartPre; start is the
+// service's ExecStart. It records the state files that the hook deletes. It adds a gap if the hook may set the variables that
+// start uses and no file defines.
+func (l *launch) examineHook(hook, start systemd.Command) {
+	commands := l.unwrapCommand(l.unitCommand(hook))
+	l.findDeletions(commands)
+	// A copy of a node normally lacks the standard tools. Any other missing program may be a script that deletes state files.
+	isCustomProgram := path.IsAbs(hook.Program) && !standardTool.MatchString(hook.Program)
+	if l.partialCopy && isCustomProgram && !l.host.Exists(hook.Program) {
+		l.Omitted = append(l.Omitted, hook.Program)
+	}
+	if len(start.Unset) > 0 && slices.ContainsFunc(commands, setsManagerEnvironment) {
+		l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
+	}
 }
 
 // setsManagerEnvironment reports whether c is "systemctl set-environment", which sets variables that no unit file
@@ -172,36 +191,49 @@ func (l *launch) unitCommand(c systemd.Command) command {
 	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
-// checkEnvFiles looks for signs that an environment file or a drop-in of the service s is missing; start is its ExecStart
-// command. If the missing file is certainly or likely needed, it adds a gap. If the file only might be needed, it lists it
-// in l.Omitted.
+// checkEnvFiles judges the environment files that the service names but the node lacks; start is the service's ExecStart. If
+// such a file is certainly or likely needed, it adds a gap. If the file only might be needed, it lists it in l.Omitted.
 //
 // Most nodes lack some optional file, such as /etc/default/kubelet, so that alone means nothing. But kubeadm always writes
 // its file of flags, so its absence counts even though the unit marks it as optional.
-func (l *launch) checkEnvFiles(s *systemd.Service, start systemd.Command) {
+func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
-	for _, f := range s.Absent {
-		switch {
-		case !f.Optional, f.Path == node.KubeadmFlags && l.partialCopy:
-			l.addGap(f.Path, fmt.Errorf("%s is missing, and %s reads variables from it", f.Path, s.Name))
-		case f.Path == node.KubeadmFlags, l.partialCopy && usesUnsetVariables:
-			l.Omitted = append(l.Omitted, f.Path)
+	for _, file := range service.Absent {
+		isKubeadmFlags := file.Path == node.KubeadmFlags
+		isNeeded := !file.Optional || (isKubeadmFlags && l.partialCopy)
+		mayBeNeeded := isKubeadmFlags || (l.partialCopy && usesUnsetVariables)
+		if isNeeded {
+			l.addGap(file.Path, fmt.Errorf("%s is missing, and %s reads variables from it", file.Path, service.Name))
+		} else if mayBeNeeded {
+			l.Omitted = append(l.Omitted, file.Path)
 		}
 	}
-	switch {
-	case !l.startsKubelet || l.Distribution != "" || l.kubeletFlag("config") != "": // nothing suggests a missing drop-in
-	case len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || l.configMentionsPolicy()):
-		// Such a kubelet joins no cluster. This is kubeadm's unit without its drop-in.
-		l.addGap(start.File, fmt.Errorf("%s gives the kubelet no flags, so a drop-in or an environment file is likely missing", s.Name))
-	case l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0:
-		l.Omitted = append(l.Omitted, "a drop-in of "+s.Name)
+}
+
+// checkMissingDropIn looks for signs that a systemd drop-in with the kubelet's flags is missing; start is the service's
+// ExecStart. It adds a gap if that is likely. If it is only possible, it lists the drop-in in l.Omitted, unless a file that is
+// already listed there could explain the signs.
+func (l *launch) checkMissingDropIn(service *systemd.Service, start systemd.Command) {
+	isPlainKubelet := l.startsKubelet && l.Distribution == ""
+	if !isPlainKubelet || l.kubeletFlag("config") != "" { // kubeadm's drop-in is what passes --config
+		return
+	}
+	usesUnsetVariables := len(start.Unset) > 0
+	if len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || configMentionsPolicy(l.host)) {
+		// A kubelet without flags joins no cluster. This is what kubeadm's unit looks like without its drop-in.
+		err := fmt.Errorf("%s gives the kubelet no flags, so a drop-in or an environment file is likely missing", service.Name)
+		l.addGap(start.File, err)
+		return
+	}
+	if l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0 {
+		l.Omitted = append(l.Omitted, "a drop-in of "+service.Name)
 	}
 }
 
 // configMentionsPolicy reports whether kubeadm's configuration file mentions a manager's policy, which a kubelet without
 // flags would ignore.
-func (l *launch) configMentionsPolicy() bool {
-	blob, _ := l.host.Read(node.ConfigFile)
+func configMentionsPolicy(h Host) bool {
+	blob, _ := h.Read(node.ConfigFile)
 	return strings.Contains(string(blob), "ManagerPolicy")
 }
 
@@ -228,30 +260,33 @@ var customStartFunction = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
 // and follows the variables command and command_args. A script with its own start function, or one that is not for
 // openrc-run, is not understood and becomes a gap.
 func (l launch) fromOpenRC(name string) *launch {
-	file, settings := "/etc/init.d/"+name, "/etc/conf.d/"+name
+	scriptFile, settingsFile := "/etc/init.d/"+name, "/etc/conf.d/"+name
 	l.Origin, l.ManualStop = node.FromService, manualStop
-	script := l.readRequired(file)
+	script := l.readRequired(scriptFile)
 	if interpreterOf(script) != "openrc-run" || customStartFunction.MatchString(script) {
-		l.addNotUnderstoodGap(file, fmt.Errorf("ckpt cannot work out how %s starts a kubelet", file))
+		l.addNotUnderstoodGap(scriptFile, fmt.Errorf("ckpt cannot work out how %s starts a kubelet", scriptFile))
 		return &l
 	}
 	l.ManualStop = "stop the service " + name + " with rc-service"
-	sh := shell.New(map[string]word{"RC_SVCNAME": {Text: name}, "SVCNAME": {Text: name}}, nil, l.readSourcedFile)
-	sh.Run(l.readOptional(settings), settings)
-	sh.Run(script, file)
+	openRCVariables := map[string]word{"RC_SVCNAME": {Text: name}, "SVCNAME": {Text: name}}
+	sh := shell.New(openRCVariables, nil, l.readSourcedFile)
+	sh.Run(l.readOptional(settingsFile), settingsFile)
+	sh.Run(script, scriptFile)
 	l.workDir = sh.Var("directory").Text
-	hooks := len(sh.Commands) // the commands so far run before the kubelet
+	beforeKubelet := sh.Commands
+	// OpenRC evaluates the command and its arguments once more, as one line. That must add exactly one command.
 	args := sh.Var("command_args")
-	// OpenRC evaluates the arguments once more, as one line.
-	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, file))
-	if len(sh.Commands) != hooks+1 {
-		l.addNotUnderstoodGap(file, fmt.Errorf("ckpt cannot work out command_args in %s", file))
+	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, scriptFile))
+	added := sh.Commands[len(beforeKubelet):]
+	if len(added) != 1 {
+		l.addNotUnderstoodGap(scriptFile, fmt.Errorf("ckpt cannot work out command_args in %s", scriptFile))
 		return &l
 	}
-	l.followMainCommand(command{argv: sh.Commands[hooks].Argv, env: sh.Vars()})
+	l.followMainCommand(command{argv: added[0].Argv, env: sh.Vars()})
+	// The rest of the script may delete state files.
 	const setting = "the init script"
 	commands := skippedCommands(sh, setting)
-	for _, c := range sh.Commands[:hooks] {
+	for _, c := range beforeKubelet {
 		commands = append(commands, command{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: setting})
 	}
 	l.findDeletions(commands)

@@ -31,30 +31,32 @@ var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
 // readSnap sets the distribution, and reads the kubelet's version and its file of arguments from the snap that c
 // runs.
 func (l *launch) readSnap(c command) {
-	s := snaps[c.argv[2].Text]
-	name, _, _ := strings.Cut(c.argv[2].Text, ".")
-	mount, data := "/snap/"+name+"/current", "/var/snap/"+name
+	appName := c.argv[2].Text // the command is "snap run SNAP.APP"
+	app := snaps[appName]
+	name, _, _ := strings.Cut(appName, ".")
+	mount, dataDir := "/snap/"+name+"/current", "/var/snap/"+name
 	if other := "/var/lib/snapd" + mount; l.host.Exists(other) {
 		mount = other
 	}
-	l.Distribution = s.distribution
+	l.Distribution = app.distribution
 	meta, _ := l.host.Read(mount + "/meta/snap.yaml")
-	l.readVersion(mount + "/" + s.binary)
+	l.readVersion(mount + "/" + app.binary)
 	if l.Version == "" {
 		if m := snapVersion.FindSubmatch(meta); m != nil {
 			l.Version = string(m[1])
 		}
 	}
-	file := data + "/" + s.args
-	text := l.readRequired(file)
-	if s.dropsQuotes { // no shell is involved, so nothing is an operator
+	argsFile := dataDir + "/" + app.args
+	text := l.readRequired(argsFile)
+	if app.dropsQuotes { // this snap removes quotes and uses no shell, so escape what the shell below would take for operators
 		text = strings.NewReplacer(`"`, "", "'", "", "<", `\<`, ">", `\>`, ";", `\;`).Replace(text)
 	}
 	env := withAssignments(c.env, []word{
-		{Text: "SNAP=" + mount}, {Text: "SNAP_DATA=" + data + "/current"}, {Text: "SNAP_COMMON=" + data + "/common"},
+		{Text: "SNAP=" + mount}, {Text: "SNAP_DATA=" + dataDir + "/current"}, {Text: "SNAP_COMMON=" + dataDir + "/common"},
 	})
+	// The shell only serves to split the file into words and expand variables. It sees each line as a command.
 	sh := shell.New(env, nil, l.readSourcedFile)
-	sh.Run(text, file)
+	sh.Run(text, argsFile)
 	var args []word
 	for _, line := range sh.Commands {
 		args = append(args, line.Argv...)

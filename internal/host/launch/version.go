@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
@@ -35,31 +36,49 @@ func IsVendorBuild(version string) bool {
 // it may be anybody's.
 func ScanVersion(binary io.Reader) (first string) {
 	binary = io.LimitReader(binary, MaxBinary)
-	const overlap = 64 // bytes kept from one chunk to the next, enough for a version
-	buf := make([]byte, 1<<14)
-	for kept := 0; ; {
+	buf := make([]byte, 16<<10)
+	kept := 0 // bytes at the start of buf that are left from the previous chunk
+	for {
 		n, err := io.ReadFull(binary, buf[kept:])
-		part := buf[:kept+n]
-		for at := 1; at < len(part); at++ {
-			next := bytes.Index(part[at:], []byte("v1."))
-			if next < 0 {
-				break
+		chunk := buf[:kept+n]
+		for version := range versionsIn(chunk) {
+			if bundledVersion.Match(version) {
+				return string(version)
 			}
-			at += next
-			if part[at-1] != 0 { // a cheap test for the zero byte that linkedVersion requires
-				continue
-			}
-			if m := linkedVersion.FindSubmatch(part[at-1 : min(len(part), at-1+overlap)]); m != nil {
-				if bundledVersion.Match(m[1]) {
-					return string(m[1])
-				}
-				first = cmp.Or(first, string(m[1]))
+			if first == "" {
+				first = string(version)
 			}
 		}
 		if err != nil {
 			return first
 		}
-		kept = copy(buf, part[len(part)-overlap:])
+		// A version may cross the end of this chunk, so the last bytes are searched again with the next one.
+		kept = copy(buf, chunk[len(chunk)-maxVersionSize:])
+	}
+}
+
+// maxVersionSize bounds a version string in a binary, including the zero bytes around it.
+const maxVersionSize = 64
+
+// versionsIn yields the strings such as "v1.33.2" in a part of a binary that have a zero byte before and after them. The linker
+// stores a version in that form.
+func versionsIn(chunk []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for start := 1; start < len(chunk); start++ {
+			distance := bytes.Index(chunk[start:], []byte("v1."))
+			if distance < 0 {
+				return
+			}
+			start += distance
+			candidate := chunk[start-1:] // with the byte before it
+			if candidate[0] != 0 {       // this test is much cheaper than the regular expression
+				continue
+			}
+			m := linkedVersion.FindSubmatch(candidate[:min(len(candidate), maxVersionSize)])
+			if m != nil && !yield(m[1]) {
+				return
+			}
+		}
 	}
 }
 
@@ -87,7 +106,7 @@ func (l *launch) readVersion(file string) {
 // an upgrade the unpacked kubelet is still the old one.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
-	if !bundledVersion.MatchString(l.Version) {
+	if !bundledVersion.MatchString(l.Version) { // without a suffix such as +k3s1, this may be the version of another component
 		l.Binary, l.Version = "", ""
 		l.readVersion(unpacked)
 	}
@@ -109,11 +128,11 @@ func (l *launch) findVersion(p *process) {
 	case l.startsKubelet: // the launcher has read the version, if it could
 	case p != nil:
 		l.Version = l.runningVersion(p)
-	case !l.opaque:
+	case !l.mayStartAnyKubelet: // an unknown command of the service need not use a binary at a usual path
 		l.findUsualBinary()
-		l.Guessed = l.Version != "" && l.host.Exists("/proc/1")
+		l.Guessed = l.Version != "" && l.host.Exists("/proc/1") // on a running system, nothing confirms that the binary is in use
 	}
-	if l.Origin != node.Presumed {
+	if l.Origin != node.Presumed { // a service or a process was found, so the node does have a kubelet
 		l.versionErr = cmp.Or(l.versionErr, errors.New("the kubelet's binary was not found"))
 	}
 	// sos leaves out binaries, but lists the packages.
@@ -136,7 +155,7 @@ func (l *launch) findVersion(p *process) {
 func (l *launch) findUsualBinary() {
 	for _, file := range usualBinaries {
 		switch version, _ := l.host.Version(file); {
-		case version == "" || version == l.Version:
+		case version == "" || version == l.Version: // no kubelet is there, or the same one again
 		case l.Version == "":
 			l.Binary, l.Version = file, version
 		default:

@@ -19,6 +19,7 @@ type storedCDIDevice struct {
 	Files      []string             `json:"files,omitzero"`
 }
 
+// storeClaimEvidence converts what a node shows about its DRA drivers to the form in which ckpt-collect.json stores it.
 func storeClaimEvidence(v dradriver.Evidence) storedClaimEvidence {
 	return storedClaimEvidence{
 		Sockets:         v.Sockets,
@@ -29,6 +30,7 @@ func storeClaimEvidence(v dradriver.Evidence) storedClaimEvidence {
 	}
 }
 
+// loadClaimEvidence converts what ckpt-collect.json stores about a node's DRA drivers to the type that the rest of ckpt uses.
 func loadClaimEvidence(s storedClaimEvidence) dradriver.Evidence {
 	return dradriver.Evidence{
 		Sockets:         s.Sockets,

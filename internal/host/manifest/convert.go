@@ -25,6 +25,7 @@ func loadManifest(s storedManifest) Manifest {
 	return Manifest{Masked: s.Masked, Facts: loadFacts(s.Facts), Index: input.Index(s.Index)}
 }
 
+// storeFacts converts the facts about a node to the form that is stored in ckpt-collect.json.
 func storeFacts(v Facts) storedFacts {
 	return storedFacts{
 		Launch:    storeLaunch(v.Launch),
@@ -50,6 +51,7 @@ func storeFacts(v Facts) storedFacts {
 	}
 }
 
+// loadFacts converts the facts about a node from the form that is stored in ckpt-collect.json.
 func loadFacts(s storedFacts) Facts {
 	return Facts{
 		Launch:    loadLaunch(s.Launch),
@@ -73,16 +75,19 @@ func loadFacts(s storedFacts) Facts {
 	}
 }
 
+// storeCgroups converts the faults of the reserved cgroups to the form that is stored in ckpt-collect.json.
 func storeCgroups(v node.ReservedCgroups) storedCgroups {
 	store := func(f node.CgroupFault) storedCgroupFault { return storedCgroupFault(f) }
 	return storedCgroups{Driver: v.Driver, Faults: collections.MapValues(v.Faults, store)}
 }
 
+// loadCgroups converts the faults of the reserved cgroups from the form that is stored in ckpt-collect.json.
 func loadCgroups(s storedCgroups) node.ReservedCgroups {
 	load := func(f storedCgroupFault) node.CgroupFault { return node.CgroupFault(f) }
 	return node.ReservedCgroups{Driver: s.Driver, Faults: collections.MapValues(s.Faults, load)}
 }
 
+// storeLaunch converts the description of how the kubelet is started to the form that is stored in ckpt-collect.json.
 func storeLaunch(v launch.Result) storedLaunch {
 	return storedLaunch{
 		storedLayout: storeLayout(v.Layout),
@@ -94,6 +99,7 @@ func storeLaunch(v launch.Result) storedLaunch {
 	}
 }
 
+// loadLaunch converts the description of how the kubelet is started from the form that is stored in ckpt-collect.json.
 func loadLaunch(s storedLaunch) launch.Result {
 	return launch.Result{
 		Layout:   loadLayout(s.storedLayout),
@@ -105,6 +111,7 @@ func loadLaunch(s storedLaunch) launch.Result {
 	}
 }
 
+// storeLayout converts the kubelet's service, arguments and paths to the form that is stored in ckpt-collect.json.
 func storeLayout(v node.Layout) storedLayout {
 	return storedLayout{
 		Distribution:  v.Distribution,
@@ -130,6 +137,7 @@ func storeLayout(v node.Layout) storedLayout {
 	}
 }
 
+// loadLayout converts the kubelet's service, arguments and paths from the form that is stored in ckpt-collect.json.
 func loadLayout(s storedLayout) node.Layout {
 	return node.Layout{
 		Distribution:  s.Distribution,
@@ -165,6 +173,7 @@ func loadGap(s storedGap) gap.Gap {
 	return gap.Gap{Part: s.Part, Path: s.Path, Err: errors.New(s.Reason), Next: s.Next}
 }
 
+// storeObservation converts what was observed of the running pods to the form that is stored in ckpt-collect.json.
 func storeObservation(v running.Observation) storedObservation {
 	return storedObservation{
 		Pods:           collections.MapSlice(v.Pods, storePod),
@@ -185,6 +194,7 @@ func storeObservation(v running.Observation) storedObservation {
 	}
 }
 
+// loadObservation converts what was observed of the running pods from the form that is stored in ckpt-collect.json.
 func loadObservation(s storedObservation) running.Observation {
 	return running.Observation{
 		Pods:           collections.MapSlice(s.Pods, loadPod),
@@ -203,6 +213,7 @@ func loadObservation(s storedObservation) running.Observation {
 	}
 }
 
+// storePod converts a running pod to the form that is stored in ckpt-collect.json.
 func storePod(v running.Pod) storedPod {
 	return storedPod{
 		UID:         v.UID,
@@ -217,6 +228,7 @@ func storePod(v running.Pod) storedPod {
 	}
 }
 
+// loadPod converts a running pod from the form that is stored in ckpt-collect.json.
 func loadPod(s storedPod) running.Pod {
 	return running.Pod{
 		UID:         s.UID,
@@ -231,6 +243,7 @@ func loadPod(s storedPod) running.Pod {
 	}
 }
 
+// storeContainer converts a container of a running pod to the form that is stored in ckpt-collect.json.
 func storeContainer(v running.Container) storedContainer {
 	return storedContainer{
 		Name:          v.Name,
@@ -250,6 +263,7 @@ func storeContainer(v running.Container) storedContainer {
 	}
 }
 
+// loadContainer converts a container of a running pod from the form that is stored in ckpt-collect.json.
 func loadContainer(s storedContainer) running.Container {
 	return running.Container{
 		Name:          s.Name,
@@ -269,6 +283,7 @@ func loadContainer(s storedContainer) running.Container {
 	}
 }
 
+// storeDriver converts a DRA driver's checkpoint to the form that is stored in ckpt-collect.json.
 func storeDriver(v dradriver.Checkpoint) storedDriver {
 	return storedDriver{
 		Driver:  v.Driver,
@@ -278,6 +293,7 @@ func storeDriver(v dradriver.Checkpoint) storedDriver {
 	}
 }
 
+// loadDriver converts a DRA driver's checkpoint from the form that is stored in ckpt-collect.json.
 func loadDriver(s storedDriver) dradriver.Checkpoint {
 	return dradriver.Checkpoint{
 		Driver:  s.Driver,
@@ -287,10 +303,12 @@ func loadDriver(s storedDriver) dradriver.Checkpoint {
 	}
 }
 
+// storeHolders converts a list of pods and the resources that they hold to the form that is stored in ckpt-collect.json.
 func storeHolders(v []startup.Holder) []storedHolder {
 	return collections.MapSlice(v, func(h startup.Holder) storedHolder { return storedHolder(h) })
 }
 
+// loadHolders converts a list of pods and the resources that they hold from the form that is stored in ckpt-collect.json.
 func loadHolders(s []storedHolder) []startup.Holder {
 	return collections.MapSlice(s, func(h storedHolder) startup.Holder { return startup.Holder(h) })
 }

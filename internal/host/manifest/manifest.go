@@ -86,7 +86,7 @@ func Decode(text []byte) (Manifest, error) {
 	case head.Format < 1 || head.Format > currentFormat:
 		return Manifest{}, fmt.Errorf("has format %d, but this ckpt reads formats 1 to %d; use the ckpt that collected the node, or a newer one",
 			head.Format, currentFormat)
-	case bytes.Count(text, []byte(",")) > maxValues:
+	case bytes.Count(text, []byte(",")) > maxValues: // the commas are a cheap estimate of the number of values
 		return Manifest{}, fmt.Errorf("is too large: the limit is %d values", maxValues)
 	case countCPUs(text) > maxCPUs:
 		return Manifest{}, fmt.Errorf("is too large: the limit is %d CPUs in all cpusets together", maxCPUs)

@@ -61,7 +61,8 @@ func (s storedState) MarshalText() ([]byte, error) { return []byte(stateNames[s]
 func (r *storedRole) UnmarshalText(text []byte) error  { return setByName(r, roleNames, text) }
 func (s *storedState) UnmarshalText(text []byte) error { return setByName(s, stateNames, text) }
 
-// setByName sets value to the index of name in names, or fails if it is not there.
+// setByName decodes an enumeration value from its name. names lists the name of each value at that value's index. It fails if
+// name is not among them.
 func setByName[T ~int](value *T, names []string, name []byte) error {
 	i := slices.Index(names, string(name))
 	if i < 0 {
@@ -71,6 +72,7 @@ func setByName[T ~int](value *T, names []string, name []byte) error {
 	return nil
 }
 
+// storeSpec converts a pod's spec to the form that is stored in ckpt-collect.json.
 func storeSpec(v inventory.Spec) storedSpec {
 	return storedSpec{
 		UID:         v.UID,
@@ -89,6 +91,7 @@ func storeSpec(v inventory.Spec) storedSpec {
 	}
 }
 
+// loadSpec converts a pod's spec from the form that is stored in ckpt-collect.json.
 func loadSpec(s storedSpec) inventory.Spec {
 	return inventory.Spec{
 		UID:         s.UID,
@@ -107,20 +110,24 @@ func loadSpec(s storedSpec) inventory.Spec {
 	}
 }
 
+// storeContainerSpec converts a container's spec to the form that is stored in ckpt-collect.json.
 func storeContainerSpec(v inventory.ContainerSpec) storedContainerSpec {
 	return storedContainerSpec{Name: v.Name, Role: storedRole(v.Role), Resources: storeResources(v.Resources),
 		State: storedState(v.State), Restarts: v.Restarts, Allocated: v.Allocated, ResizePolicy: v.ResizePolicy}
 }
 
+// loadContainerSpec converts a container's spec from the form that is stored in ckpt-collect.json.
 func loadContainerSpec(s storedContainerSpec) inventory.ContainerSpec {
 	return inventory.ContainerSpec{Name: s.Name, Role: inventory.Role(s.Role), Resources: loadResources(s.Resources),
 		State: inventory.State(s.State), Restarts: s.Restarts, Allocated: s.Allocated, ResizePolicy: s.ResizePolicy}
 }
 
+// storeResources converts requests and limits to the form that is stored in ckpt-collect.json.
 func storeResources(v kubelet.Requirements) storedResources {
 	return storedResources{Requests: v.Requests, Limits: v.Limits}
 }
 
+// loadResources converts requests and limits from the form that is stored in ckpt-collect.json.
 func loadResources(s storedResources) kubelet.Requirements {
 	return kubelet.Requirements{Requests: s.Requests, Limits: s.Limits}
 }

@@ -19,7 +19,8 @@ const maxPairs = 1 << 16
 // DeviceNodes asks the kubelet, at its pod resources socket, for the NUMA nodes of the healthy devices. It returns them
 // by resource name and device ID.
 func DeviceNodes(ctx context.Context, socket string) (all map[string]map[string][]int, err error) {
-	err = unixgrpc.Call(ctx, socket, "/v1.PodResourcesLister/GetAllocatableResources", nil, nil, func(message unixgrpc.Message) (err error) {
+	const method = "/v1.PodResourcesLister/GetAllocatableResources" // its request is empty, and it needs no metadata
+	err = unixgrpc.Call(ctx, socket, method, nil, nil, func(message unixgrpc.Message) (err error) {
 		all, err = parseAllocatable(message)
 		return err
 	})
@@ -48,7 +49,7 @@ func parseAllocatable(response unixgrpc.Message) (map[string]map[string][]int, e
 			nodes = append(nodes, int(node.Get(fieldNodeID).Varint))
 		}
 		for id := range devices.All(fieldDeviceIDs) {
-			pairs += max(1, len(nodes))
+			pairs += max(1, len(nodes)) // a device without a NUMA node takes memory too
 			if pairs > maxPairs {
 				return nil, errors.New("the response lists too many devices")
 			}

@@ -14,11 +14,11 @@ type scanner struct {
 
 	argv             []Word
 	word             []byte
-	from             string // the file of the last variable in word
+	variableFile     string // the file of the last variable in word
 	inWord           bool   // there is a word, though it may be empty
 	isRedirectTarget bool   // the word is the target of a redirection
 
-	delimiters []string // of the here-documents that begin after this line
+	hereDelimiters []string // the words that end the here-documents that begin after this line
 }
 
 var (
@@ -29,91 +29,131 @@ var (
 	variable     = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
 
-// scanStatement consumes the script up to the next control operator, and returns the expanded words and that
-// operator.
+// scanStatement consumes the script up to the next control operator, such as ";" or "&&". It returns the statement's words,
+// with quotes removed and variables expanded, and that operator. end is "" if the script or the limit on the shell's work ends
+// first. An unclosed quote or a parenthesis marks the script as unsupported.
 func (s *scanner) scanStatement() (argv []Word, end string) {
 	s.argv = nil
-	quoted := false
+	inDoubleQuotes := false
 	for s.rest != "" && end == "" && s.budget >= 0 {
 		switch c := s.rest[0]; {
 		case c == '\\' && len(s.rest) > 1:
-			s.scanEscape(quoted)
-		case !quoted && s.atEmptyArgs():
-			s.takeEnclosed(`"`) // no word at all, not an empty one
+			s.scanEscape(inDoubleQuotes)
+		case !inDoubleQuotes && s.atEmptyArgs():
+			s.takeEnclosed(`"`) // without arguments, "$@" gives no word at all, not an empty one
 		case c == '"':
 			s.take(1)
-			quoted = !quoted
-			s.inWord = true
+			inDoubleQuotes = !inDoubleQuotes
+			s.inWord = true // even "" is a word
 		case c == '`':
 			s.substituteCommand(s.takeEnclosed("`"))
 		case c == '$':
-			s.expandDollar(quoted || s.inAssignment())
-		case quoted:
+			keepSpaces := inDoubleQuotes || s.inAssignment()
+			s.expandDollar(keepSpaces)
+		case inDoubleQuotes:
 			s.appendToWord(s.take(1))
 		default:
 			end = s.scanUnquoted()
 		}
 	}
 	s.endWord()
-	s.unsupported = s.unsupported || quoted || end == "(" || end == ")"
+	if inDoubleQuotes || end == "(" || end == ")" {
+		s.unsupported = true
+	}
 	return s.argv, end
 }
 
 // scanEscape consumes a backslash and the byte after it, and appends what they stand for to the current word.
-func (s *scanner) scanEscape(quoted bool) {
-	const escapableInQuotes = "\"\\$`\n" // before any other byte, a backslash in double quotes stays
-	if pair := s.take(2); quoted && !strings.Contains(escapableInQuotes, pair[1:]) {
+func (s *scanner) scanEscape(inDoubleQuotes bool) {
+	const escapableInQuotes = "\"\\$`\n"
+	pair := s.take(2)
+	escaped := pair[1:]
+	switch {
+	case inDoubleQuotes && !strings.Contains(escapableInQuotes, escaped): // the backslash is an ordinary character here
 		s.appendToWord(pair)
-	} else if pair[1] != '\n' { // an escaped line break only continues the line
-		s.appendToWord(pair[1:])
+	case escaped == "\n": // this only continues the line
+	default:
+		s.appendToWord(escaped)
 	}
 }
 
 // atEmptyArgs reports whether the next word starts with "$@" in quotes, and it is known that there are no arguments.
 func (s *scanner) atEmptyArgs() bool {
-	return !s.inWord && len(s.args) == 0 && !s.unsupported && !s.mayRunLater() &&
-		(strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
+	if s.inWord || len(s.args) > 0 {
+		return false
+	}
+	argsAreKnown := !s.unsupported && !s.mayRunLater()
+	return argsAreKnown && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
 }
 
 // mayRunLater reports whether the current statement may be in the body of a function or a trap. Such code runs later, so
 // the arguments and variables that it will see are not known yet.
 func (s *scanner) mayRunLater() bool {
 	opensGroup := len(s.argv) > 0 && s.argv[0].Text == "{"
-	return s.defersCode && (s.depth > 0 || opensGroup)
+	// The end of a function is not tracked, so once the script has a function or a trap, any nested code may be its body.
+	return s.hasFunctionOrTrap && (s.depth > 0 || opensGroup)
 }
 
-// scanUnquoted consumes one token of the script outside double quotes. If that token ends the statement, it returns the
+// scanUnquoted consumes one token of a shell script outside double quotes. If that token ends the statement, it returns the
 // control operator, such as ";" or a line break. Otherwise it returns "".
 func (s *scanner) scanUnquoted() (end string) {
 	switch c := s.rest[0]; {
 	case c == '\'':
 		s.appendToWord(s.takeEnclosed("'"))
-	case c == '#' && !s.inWord:
+	case c == '#' && !s.inWord: // a comment, which runs to the end of the line
 		_, s.rest, _ = strings.Cut(s.rest, "\n")
 		return "\n"
 	case c == ' ' || c == '\t':
 		s.take(1)
 		s.endWord()
 	case c == '<' && hereDocument.MatchString(s.rest):
-		s.endWord()
-		m := hereDocument.FindStringSubmatch(s.rest)
-		s.take(len(m[0]))
-		s.delimiters = append(s.delimiters, m[1])
-	case (!s.inWord || c == '<' || c == '>') && redirection.MatchString(s.rest):
-		s.endWord()
-		hasInlineText := strings.Contains(s.take(len(redirection.FindString(s.rest))), "<<")
-		s.isRedirectTarget = true
-		s.unsupported = s.unsupported || hasInlineText
-	case strings.HasPrefix(s.rest, "()") && !s.inAssignment(): // the body of a function is a group
-		s.argv, s.word, s.inWord = nil, nil, false
-		s.defersCode = true
-		return s.take(2)
+		s.scanHereDocumentStart()
+	case s.atRedirection():
+		s.scanRedirection()
+	case strings.HasPrefix(s.rest, "()") && !s.inAssignment(): // NAME() defines a function, but NAME=() an array
+		s.beginFunction()
+		return s.take(len("()"))
 	case operator.MatchString(s.rest):
 		return s.take(len(operator.FindString(s.rest)))
 	default:
 		s.appendToWord(s.take(1))
 	}
 	return ""
+}
+
+// scanHereDocumentStart consumes an operator such as <<EOF, which the rest of the script must start with. The here-document
+// itself begins only on the next line, so its delimiter is kept for skipHereDocuments.
+func (s *scanner) scanHereDocumentStart() {
+	s.endWord()
+	m := hereDocument.FindStringSubmatch(s.rest)
+	whole, delimiter := m[0], m[1]
+	s.take(len(whole))
+	s.hereDelimiters = append(s.hereDelimiters, delimiter)
+}
+
+// atRedirection reports whether the rest of the script starts with a redirection operator, such as ">" or "2>&". In the middle
+// of a word, only "<" or ">" can start one: in "file2>x", the 2 belongs to the word.
+func (s *scanner) atRedirection() bool {
+	mayStartHere := !s.inWord || s.rest[0] == '<' || s.rest[0] == '>'
+	return mayStartHere && redirection.MatchString(s.rest)
+}
+
+// scanRedirection consumes a redirection operator, and arranges for the next word, its target, to be left out of the statement.
+// An operator that is followed by inline text, such as <<<, marks the script as unsupported.
+func (s *scanner) scanRedirection() {
+	s.endWord()
+	op := s.take(len(redirection.FindString(s.rest)))
+	s.isRedirectTarget = true
+	if strings.Contains(op, "<<") {
+		s.unsupported = true
+	}
+}
+
+// beginFunction is called at the "()" of a function definition. It discards the words scanned so far, because the function's
+// name is not a command. The body then follows as an ordinary group in braces.
+func (s *scanner) beginFunction() {
+	s.argv, s.word, s.inWord = nil, nil, false
+	s.hasFunctionOrTrap = true
 }
 
 // take consumes and returns the next n bytes of the script.
@@ -127,7 +167,9 @@ func (s *scanner) take(n int) (text string) {
 func (s *scanner) takeEnclosed(closing string) (text string) {
 	var closed bool
 	text, s.rest, closed = strings.Cut(s.rest[1:], closing)
-	s.unsupported = s.unsupported || !closed
+	if !closed {
+		s.unsupported = true
+	}
 	return text
 }
 
@@ -143,24 +185,26 @@ func (s *scanner) takeParenthesised() string {
 			open--
 		}
 		if open == 0 {
-			return s.take(i + 1)[1:i]
+			inside := s.rest[1:i]
+			s.take(i + 1)
+			return inside
 		}
 	}
 	s.unsupported = true
 	return s.take(len(s.rest))
 }
 
-// skip records text of the script that is not evaluated.
+// skip adds to s.Skipped a piece of the script that may run as code but is not evaluated, so that the caller can still search it.
 func (s *scanner) skip(text string) {
 	if text != "" {
 		s.Skipped = append(s.Skipped, Word{Text: text, File: s.file})
 	}
 }
 
-// skipHereDocuments consumes the here-documents of the line that has just ended. One without an end marks the script
-// unsupported.
+// skipHereDocuments consumes the text of the here-documents (<<EOF) that the previous line has started, and adds it to
+// s.Skipped. If the delimiter of a here-document never comes, the script is marked as unsupported.
 func (s *scanner) skipHereDocuments() {
-	for _, delimiter := range s.delimiters {
+	for _, delimiter := range s.hereDelimiters {
 		size, ended := 0, false
 		for line := range strings.Lines(s.rest) {
 			size += len(line)
@@ -170,9 +214,11 @@ func (s *scanner) skipHereDocuments() {
 			}
 		}
 		s.skip(s.take(size))
-		s.unsupported = s.unsupported || !ended
+		if !ended {
+			s.unsupported = true
+		}
 	}
-	s.delimiters = nil
+	s.hereDelimiters = nil
 }
 
 // substituteCommand handles a command substitution such as $(code) without running it. It appends a placeholder for the
@@ -186,71 +232,91 @@ func (s *scanner) substituteCommand(code string) {
 	}
 }
 
+// appendToWord adds text to the word that is being scanned. Even empty text starts a word, as an empty pair of quotes does in a shell.
 func (s *scanner) appendToWord(text string) {
 	s.word = append(s.word, text...)
 	s.inWord = true
 }
 
-// endWord adds the current word to the statement, unless it is the target of a redirection.
+// endWord finishes the word that is being scanned, if there is one, and adds it to the statement in s.argv. The target of a
+// redirection is dropped instead. The word is attributed to the file that sets its last variable, or else to the script.
 func (s *scanner) endWord() {
-	if s.inWord && !s.isRedirectTarget && s.spendBudget(0) { // even an empty word counts against the limit on the shell's work
-		s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.from, s.file)})
+	if s.inWord {
+		if s.isRedirectTarget {
+			s.isRedirectTarget = false
+		} else if s.spendBudget(minCharge) { // each word counts against the limit on the shell's work
+			s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.variableFile, s.file)})
+		}
 	}
-	s.isRedirectTarget = s.isRedirectTarget && !s.inWord // after "> ", the target is still to come
-	s.word, s.from, s.inWord = s.word[:0], "", false
+	s.word, s.variableFile, s.inWord = s.word[:0], "", false
 }
 
-// inAssignment reports whether the current word is NAME=… at the start of a statement or after export, local or readonly.
-// Its value is not split.
+// inAssignment reports whether the word being scanned is an assignment, NAME=…, at the start of a statement or after export,
+// local or readonly. A shell does not split the value of an assignment at spaces.
 func (s *scanner) inAssignment() bool {
 	mayAssign := len(s.argv) == 0 || slices.Contains([]string{"export", "local", "readonly"}, s.argv[0].Text)
 	const maxName = 256 // keeps the match cheap for a long word
 	return mayAssign && assignment.Match(s.word[:min(len(s.word), maxName)])
 }
 
-// expandDollar consumes a $ expansion and appends its value to the current word, split at spaces unless quoted. What
-// it cannot evaluate, such as $(...), becomes Unknown.
-func (s *scanner) expandDollar(quoted bool) {
+// expandDollar consumes an expansion such as $NAME, ${NAME:-default} or $@, and appends its value to the current word. Unless
+// keepSpaces is set, white space in the value starts a new word. What it cannot evaluate, such as $(...), becomes Unknown.
+func (s *scanner) expandDollar(keepSpaces bool) {
 	m := variable.FindStringSubmatch(s.rest)
 	if m == nil {
 		s.skipUnknownExpansion()
 		return
 	}
-	whole, bareName, bracedName, fallback := m[0], m[1], m[2], m[3]
+	whole, bareName, bracedName, defaultText := m[0], m[1], m[2], m[3]
 	s.take(len(whole))
 	for i, value := range s.lookUp(cmp.Or(bareName, bracedName)) {
-		if i > 0 {
+		if i > 0 { // $@ has several values, and each is a word of its own
 			s.endWord()
 		}
-		text := cmp.Or(value.Text, fallback)
-		if !s.spendBudget(len(text)) {
+		if value.Text == "" {
+			value.Text = defaultText
+		}
+		if !s.spendBudget(len(value.Text)) {
 			return
 		}
-		s.inWord = s.inWord || quoted
-		for j := range len(text) {
-			if !quoted && strings.IndexByte(" \t\n", text[j]) >= 0 {
-				s.endWord()
-				continue
-			}
-			s.appendToWord(text[j : j+1])
-			s.from = value.File
-		}
+		s.appendValue(value, keepSpaces)
 	}
 }
 
-// skipUnknownExpansion consumes a $ and any (...) or {...} after it, and appends Unknown. If that may assign a
-// variable, the script is marked unsupported.
+// appendValue appends the value of a variable to the current word, and notes the file in which the value was set. Unless
+// keepSpaces is set, each space, tab or line break in the value ends the word.
+func (s *scanner) appendValue(value Word, keepSpaces bool) {
+	if keepSpaces {
+		s.inWord = true // in quotes, even an empty value is a word
+	}
+	for i := range len(value.Text) {
+		char := value.Text[i : i+1]
+		if !keepSpaces && strings.Contains(" \t\n", char) {
+			s.endWord()
+			continue
+		}
+		s.appendToWord(char)
+		s.variableFile = value.File
+	}
+}
+
+// skipUnknownExpansion consumes an expansion that ckpt cannot evaluate: a $ and any (...) or {...} after it. It appends a
+// placeholder for the unknown value to the current word. If the expansion may also assign a variable, as $((n++)) and
+// ${NAME:=value} do, it marks the script as unsupported.
 func (s *scanner) skipUnknownExpansion() {
-	s.take(1)
-	switch {
-	case strings.HasPrefix(s.rest, "("):
-		isArithmetic := strings.HasPrefix(s.rest, "((")
-		s.unsupported = s.unsupported || isArithmetic
+	s.take(len("$"))
+	if strings.HasPrefix(s.rest, "(") {
+		if isArithmetic := strings.HasPrefix(s.rest, "(("); isArithmetic {
+			s.unsupported = true
+		}
 		s.substituteCommand(s.takeParenthesised())
 		return
-	case strings.HasPrefix(s.rest, "{"):
-		assigns := strings.ContainsAny(s.takeEnclosed("}"), "={")
-		s.unsupported = s.unsupported || assigns
+	}
+	if strings.HasPrefix(s.rest, "{") {
+		inside := s.takeEnclosed("}")
+		if strings.ContainsAny(inside, "={") { // an assignment, or a nested expansion that may contain one
+			s.unsupported = true
+		}
 	}
 	s.appendToWord(Unknown)
 }
@@ -259,17 +325,21 @@ func (s *scanner) skipUnknownExpansion() {
 // arguments, and marks the script as unsupported if that happens in an assignment. In a function or a trap, what is not set
 // yet is Unknown, because it may be set by the time that code runs.
 func (s *scanner) lookUp(name string) []Word {
-	switch position := int(name[0] - '0'); { // 1 to 9 for $1 to $9, and more than 9 for any other name
-	case s.unsupported: // Var returns Unknown
-	case name == "@" && len(s.args) == 0 && s.mayRunLater():
-		return []Word{{Text: Unknown}}
-	case name == "@":
-		s.unsupported = s.inAssignment()
-		return s.args
-	case position <= 9 && position <= len(s.args):
-		return s.args[position-1 : position]
+	if !s.unsupported { // after an unsupported construct, such as shift, the arguments are not known either
+		if name == "@" {
+			if len(s.args) == 0 && s.mayRunLater() {
+				return []Word{{Text: Unknown}}
+			}
+			s.unsupported = s.inAssignment()
+			return s.args
+		}
+		if isArgument := '1' <= name[0] && name[0] <= '9'; isArgument {
+			if index := int(name[0] - '1'); index < len(s.args) {
+				return []Word{s.args[index]}
+			}
+		}
 	}
-	if _, set := s.env[name]; !set && s.mayRunLater() {
+	if _, isSet := s.env[name]; !isSet && s.mayRunLater() {
 		return []Word{{Text: Unknown}}
 	}
 	return []Word{s.Var(name)}

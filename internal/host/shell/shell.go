@@ -51,14 +51,14 @@ type Shell struct {
 	// substitutions, the values of variables, and unsupported statements.
 	Skipped []Word
 
-	env         map[string]Word
-	args        []Word
-	source      func(path string) (text string, ok bool)
-	depth       int  // of open conditions, loops and groups
-	mayEnd      bool // an exit was passed
-	defersCode  bool // a function or a trap was defined
-	unsupported bool // an unsupported construct was passed
-	budget      int  // bytes that may still be read or produced
+	env               map[string]Word
+	args              []Word
+	source            func(path string) (text string, ok bool)
+	depth             int  // of open conditions, loops and groups
+	mayHaveExited     bool // an exit was passed
+	hasFunctionOrTrap bool // a function or a trap was defined
+	unsupported       bool // an unsupported construct was passed
+	budget            int  // bytes that may still be read or produced
 }
 
 // The budget of a shell, and what is charged against it, in bytes.
@@ -68,8 +68,8 @@ const (
 	chargePerScript = 4096
 )
 
-// New returns a shell with these variables and positional arguments. Source reads a file
-// for the "." builtin.
+// New returns a shell with the variables in env and the positional arguments $1, $2 and so on in args. The shell calls source
+// to read a file for the "." builtin; ok says whether the file's content is known.
 func New(env map[string]Word, args []Word, source func(path string) (text string, ok bool)) *Shell {
 	s := &Shell{env: map[string]Word{}, args: args, source: source, budget: maxBytes}
 	maps.Copy(s.env, env)
@@ -82,7 +82,8 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
 	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")
-	if (s.unsupported && !isTemporary(value.Text)) || setByShell {
+	mayHaveChanged := s.unsupported && !isTemporary(value.Text)
+	if setByShell || mayHaveChanged {
 		value.Text = Unknown
 	}
 	return value
@@ -97,81 +98,107 @@ func (s *Shell) Vars() map[string]Word { return s.env }
 // spendBudget counts size bytes against the limit on the shell's work, and reports whether the limit still holds; if
 // not, it marks the script as unsupported. Every call costs at least minCharge, which bounds recursion and empty words.
 func (s *Shell) spendBudget(size int) bool {
-	s.budget = max(s.budget-max(size, minCharge), -1)
-	s.unsupported = s.unsupported || s.budget < 0
-	return s.budget >= 0
+	s.budget -= max(size, minCharge)
+	if s.budget < 0 {
+		s.budget = -1 // so that further charges cannot overflow
+		s.unsupported = true
+		return false
+	}
+	return true
 }
 
-// Run evaluates a script without executing anything: it sets variables and appends to s.Commands. File is where the
-// script is from.
+// Run evaluates a script without executing anything: it sets variables, and appends the script's commands to s.Commands. file
+// is the path from which the script was read. If the shell reaches the limit on its work, the rest of the script goes to
+// s.Skipped.
 func (s *Shell) Run(script, file string) {
 	sc := &scanner{Shell: s, rest: script, file: file}
 	s.spendBudget(len(script) + chargePerScript)
-	for chained := false; sc.rest != "" && s.budget >= 0; {
+	chained := false // whether the next statement follows &&, || or |
+	for sc.rest != "" && s.budget >= 0 {
 		argv, operator := sc.scanStatement()
 		s.evaluateStatement(argv, chained)
-		stillOpen := chained && len(argv) == 0 // a line break after the operator
-		chained = operator == "&&" || operator == "||" || operator == "|" || stillOpen
+		if operator == "&&" || operator == "||" || operator == "|" {
+			chained = true
+		} else if len(argv) > 0 { // a mere line break after such an operator does not end the chain
+			chained = false
+		}
 		if operator == "\n" {
 			sc.skipHereDocuments()
 		}
 	}
-	sc.skip(sc.rest) // beyond the budget
+	sc.skip(sc.rest)
 }
 
 var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
 
-// evaluateStatement interprets one statement: it tracks the depth of keywords, evaluates assignments and some
-// builtins, and adds any other command to s.Commands. chained is set if the statement follows &&, || or |.
+// evaluateStatement interprets the words of one statement. chained is set if the statement follows &&, || or |.
+//
+// A statement may begin with keywords and assignments, as in "if A=1 command". The keywords change s.depth, the number of open
+// conditions, loops and groups. What follows them is either a builtin that this shell handles itself, or a command for
+// s.Commands.
 func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 	for i, word := range argv {
-		conditional := chained || s.depth != 0
-		switch rest := argv[i+1:]; word.Text {
+		switch word.Text {
 		case "if", "while", "until", "{":
 			s.depth++
-		case "for":
-			s.depth++
-			s.Skipped = append(s.Skipped, rest...)
-			if len(rest) > 0 {
-				s.env[rest[0].Text] = Word{Text: Unknown, File: word.File}
-			}
-			return
+			continue
 		case "fi", "done", "}":
 			s.depth--
-		case "then", "elif", "else", "do", "!", "exec": // a command may follow
-		case "exit", "return":
-			s.mayEnd = true
-			return
-		case "export", "local", "readonly":
-			for _, w := range rest {
-				s.tryAssign(w, conditional)
-			}
-			return
-		case "set":
-			s.unsupported = s.unsupported || setsArguments(rest)
-			return
-		case ".", "source":
-			s.sourceFile(rest, chained)
-			return
-		case "trap":
-			s.listTrap(rest)
-			return
-		case "case", "cd", "declare", "eval", "function", "getopts",
-			"mapfile", "read", "readarray", "shift", "typeset", "unset":
-			s.unsupported = true
-			s.Skipped = append(s.Skipped, rest...)
-			return
-		default:
-			// Before a command, an assignment is for that command alone, so the variable becomes Unknown.
-			hasCommand := !assignment.MatchString(argv[len(argv)-1].Text)
-			if !s.tryAssign(word, conditional || hasCommand) {
-				s.addCommand(argv[i:], conditional)
-				replacesShell := i > 0 && argv[i-1].Text == "exec"
-				s.mayEnd = s.mayEnd || replacesShell
-				return
-			}
+			continue
+		case "then", "elif", "else", "do", "!", "exec":
+			continue
 		}
+		if s.tryBuiltin(word, argv[i+1:], chained) {
+			return
+		}
+		conditional := chained || s.depth != 0
+		// Before a command, an assignment is for that command alone, so the variable becomes Unknown.
+		endsWithCommand := !assignment.MatchString(argv[len(argv)-1].Text)
+		if s.tryAssign(word, conditional || endsWithCommand) {
+			continue
+		}
+		s.addCommand(argv[i:], conditional)
+		if followsExec := i > 0 && argv[i-1].Text == "exec"; followsExec { // the command replaces the shell
+			s.mayHaveExited = true
+		}
+		return
 	}
+}
+
+// tryBuiltin evaluates the statement "name args…" if name is one of the builtins or keywords that affect the rest of the script,
+// and reports whether it is. chained is set if the statement follows &&, || or |. A builtin whose effect ckpt cannot follow
+// marks the script as unsupported.
+func (s *Shell) tryBuiltin(name Word, args []Word, chained bool) bool {
+	switch name.Text {
+	case "for":
+		s.depth++
+		s.Skipped = append(s.Skipped, args...)
+		if len(args) > 0 {
+			loopVariable := args[0].Text
+			s.env[loopVariable] = Word{Text: Unknown, File: name.File}
+		}
+	case "exit", "return":
+		s.mayHaveExited = true
+	case "export", "local", "readonly":
+		conditional := chained || s.depth != 0
+		for _, arg := range args {
+			s.tryAssign(arg, conditional)
+		}
+	case "set":
+		if setsArguments(args) {
+			s.unsupported = true
+		}
+	case ".", "source":
+		s.sourceFile(args, chained)
+	case "trap":
+		s.listTrap(args)
+	case "case", "cd", "declare", "eval", "function", "getopts", "mapfile", "read", "readarray", "shift", "typeset", "unset":
+		s.unsupported = true
+		s.Skipped = append(s.Skipped, args...)
+	default:
+		return false
+	}
+	return true
 }
 
 // listTrap evaluates the "trap" builtin with these arguments. It adds the commands of the trap to s.Commands as conditional
@@ -183,21 +210,22 @@ func (s *Shell) listTrap(args []Word) {
 	if len(args) == 0 {
 		return
 	}
-	mayEnd := s.mayEnd
-	s.defersCode = true
-	s.depth++
-	s.Run(args[0].Text, args[0].File)
+	code := args[0] // the other arguments are signals
+	exitedBefore := s.mayHaveExited
+	s.hasFunctionOrTrap = true
+	s.depth++ // nested commands count as conditional
+	s.Run(code.Text, code.File)
 	s.depth--
-	s.mayEnd = mayEnd
+	s.mayHaveExited = exitedBefore
 }
 
 // setsArguments reports whether a "set" command with these operands replaces the positional arguments $1, $2 and so on. It
 // does not if all operands are options, as in "set -e" or "set -o pipefail".
 func setsArguments(operands []Word) bool {
 	for i, w := range operands {
-		optionName := i > 0 && strings.HasSuffix(operands[i-1].Text, "o")
-		option := strings.HasPrefix(w.Text, "-") || strings.HasPrefix(w.Text, "+") || optionName
-		if !option || w.Text == "--" {
+		followsDashO := i > 0 && strings.HasSuffix(operands[i-1].Text, "o") // also in a group such as -euo
+		isOption := strings.HasPrefix(w.Text, "-") || strings.HasPrefix(w.Text, "+") || followsDashO
+		if !isOption || w.Text == "--" {
 			return true
 		}
 	}
@@ -211,7 +239,7 @@ func (s *Shell) addCommand(argv []Word, conditional bool) {
 	if s.unsupported {
 		argv = append(argv, Word{Text: Doubt, File: argv[0].File})
 	}
-	s.Commands = append(s.Commands, Command{Argv: argv, Conditional: conditional || s.mayEnd || s.unsupported})
+	s.Commands = append(s.Commands, Command{Argv: argv, Conditional: conditional || s.mayHaveExited || s.unsupported})
 }
 
 // tryAssign evaluates a word of the form NAME=VALUE or NAME+=VALUE, and reports whether the word has that form. If
@@ -221,23 +249,29 @@ func (s *Shell) addCommand(argv []Word, conditional bool) {
 // beginning, which could be anything.
 func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if !assignment.MatchString(w.Text) {
-		s.unsupported = s.unsupported || strings.HasPrefix(w.Text, Unknown)
+		if strings.HasPrefix(w.Text, Unknown) {
+			s.unsupported = true
+		}
 		return false
 	}
-	s.Skipped = append(s.Skipped, w)
+	s.Skipped = append(s.Skipped, w) // the value may later be run as code
 	name, value, _ := strings.Cut(w.Text, "=")
 	name, appends := strings.CutSuffix(name, "+")
 	if appends {
 		value = s.Var(name).Text + value
 	}
-	// The name of a temporary file is assigned even under a condition, if the variable was empty or had such a name.
+	// If the variable can only be empty or a path from mktemp, it does not matter whether the assignment runs: in neither
+	// case does the variable name a state file.
 	old := s.env[name].Text
-	alwaysTemporary := isTemporary(value) && (old == "" || isTemporary(old))
-	if (conditional && !alwaysTemporary) || !s.spendBudget(len(value)) {
+	onlyHoldsTemporaryPath := isTemporary(value) && (old == "" || isTemporary(old))
+	isUncertain := conditional && !onlyHoldsTemporaryPath
+	if isUncertain || !s.spendBudget(len(value)) {
 		value = Unknown
 	}
 	s.env[name] = Word{Text: value, File: w.File}
-	s.unsupported = s.unsupported || name == "IFS"
+	if name == "IFS" {
+		s.unsupported = true
+	}
 	return true
 }
 
@@ -253,7 +287,7 @@ func (s *Shell) sourceFile(args []Word, chained bool) {
 		return
 	}
 	if chained {
-		s.depth++
+		s.depth++ // nested commands count as conditional
 		defer func() { s.depth-- }()
 	}
 	s.Run(text, args[0].Text)

@@ -109,7 +109,8 @@ func Guess(b []byte) Kind {
 		}
 		return LeadingNULs
 	}
-	return guessText(b[:min(len(b), 4096)])
+	const textSample = 4096 // bytes
+	return guessText(b[:min(len(b), textSample)])
 }
 
 // arrayStart matches the start of a JSON array, but not a shell prompt or a timestamp in brackets.
@@ -125,7 +126,8 @@ func guessText(b []byte) Kind {
 	if text[0] == '{' || arrayStart.Match(text) {
 		return JSON
 	}
-	if before, _, found := bytes.Cut(b, []byte("\n\x1f\x8b\x08")); found && isText(before) {
+	const gzipMagic = "\x1f\x8b\x08"
+	if before, _, found := bytes.Cut(b, []byte("\n"+gzipMagic)); found && isText(before) {
 		return GzipAfterText
 	}
 	if !isText(b) {
@@ -159,17 +161,23 @@ func isText(b []byte) bool {
 // guessMarkup returns HTML, XML or Text for text that starts with "<".
 func guessMarkup(text []byte) Kind {
 	head := bytes.ToLower(text[:min(len(text), 512)])
-	switch {
-	case bytes.HasPrefix(head, []byte("<!doctype html")), bytes.Contains(head, []byte("<html")):
+	if bytes.HasPrefix(head, []byte("<!doctype html")) || bytes.Contains(head, []byte("<html")) {
 		return HTML
-	case len(head) > 1 && (head[1] == '?' || head[1] == '!' || ('a' <= head[1] && head[1] <= 'z')):
+	}
+	if len(head) < 2 {
+		return Text
+	}
+	second := head[1]
+	startsDeclaration := second == '?' || second == '!' // as in <?xml or <!--
+	startsTag := 'a' <= second && second <= 'z'
+	if startsDeclaration || startsTag {
 		return XML
 	}
 	return Text
 }
 
-// looksLikeYAML reports whether the first line that is no comment is "---", a key, or
-// "- key:".
+// looksLikeYAML reports whether text starts like a YAML document. It judges by the first line that is neither empty nor a
+// comment, which must be "---", or start with "key:" or "- key:".
 func looksLikeYAML(text []byte) bool {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSpace(line)
@@ -181,8 +189,10 @@ func looksLikeYAML(text []byte) bool {
 		}
 		line = bytes.TrimPrefix(line, []byte("- "))
 		key, value, found := bytes.Cut(line, []byte(":"))
+		startsWithKey := found && yamlKey.Match(key) && (len(value) == 0 || value[0] == ' ')
 		// A second colon is not valid YAML, but is common in the error messages of a shell.
-		return found && yamlKey.Match(key) && (len(value) == 0 || value[0] == ' ') && !bytes.Contains(value, []byte(": "))
+		hasSecondColon := bytes.Contains(value, []byte(": "))
+		return startsWithKey && !hasSecondColon
 	}
 	return false
 }

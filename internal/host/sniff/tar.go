@@ -18,13 +18,16 @@ const (
 
 // isTar reports whether b starts with a tar header, by its magic or its checksum.
 func isTar(b []byte) bool {
-	return len(b) > magicEnd && b[0] != 0 && (string(b[magicStart:magicEnd]) == "ustar" || hasTarChecksum(b))
+	if len(b) <= magicEnd || b[0] == 0 { // a header starts with a file name
+		return false
+	}
+	return string(b[magicStart:magicEnd]) == "ustar" || hasTarChecksum(b)
 }
 
 // hasTarChecksum reports whether b starts with a tar header whose checksum is right. That identifies the headers that lack
 // the magic string "ustar": those of the old v7 format, and GNU's volume label.
 func hasTarChecksum(b []byte) bool {
-	if len(b) < tarBlock || b[tarBlock-1] != 0 {
+	if len(b) < tarBlock || b[tarBlock-1] != 0 { // a header ends with padding of zeros
 		return false
 	}
 	sum := int64(0)
@@ -52,11 +55,13 @@ func isContainerCheckpoint(b []byte) bool {
 			return true
 		}
 		// The next header follows this one and the member's content, which is padded to whole blocks.
-		skip := tarBlock + (parseOctal(b[sizeStart:sizeEnd])+tarBlock-1)/tarBlock*tarBlock
-		if skip >= int64(len(b)) {
+		contentSize := parseOctal(b[sizeStart:sizeEnd])
+		contentBlocks := (contentSize + tarBlock - 1) / tarBlock
+		nextHeader := (1 + contentBlocks) * tarBlock
+		if nextHeader >= int64(len(b)) {
 			return false
 		}
-		b = b[skip:]
+		b = b[nextHeader:]
 	}
 	return false
 }
@@ -68,11 +73,11 @@ func parseOctal(field []byte) int64 {
 	for _, c := range field {
 		switch {
 		case '0' <= c && c <= '7':
-			n = n<<3 | int64(c-'0')
+			n = n*8 + int64(c-'0')
 		case c&0x80 != 0:
 			return 1 << 40
-		case c == ' ' && n == 0:
-		default:
+		case c == ' ' && n == 0: // a leading space
+		default: // the number has ended
 			return n
 		}
 	}

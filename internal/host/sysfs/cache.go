@@ -37,13 +37,14 @@ func (r *reader) assignUncoreCaches(cores []machine.Core) {
 
 // readCaches reads all caches of a CPU from its cache/index* directories. It fails if any of them is unreadable.
 func (r *reader) readCaches(cpu int) ([]cache, error) {
+	const maxCaches = 64
 	dir := cpuPath(cpu) + "/cache"
-	in := r.openAttributes(dir)
-	defer in.close()
-	if in.err != nil {
-		return nil, in.err
+	cacheDir := r.openAttributes(dir)
+	defer cacheDir.close()
+	if cacheDir.err != nil {
+		return nil, cacheDir.err
 	}
-	names, err := readNames(in.fsys, ".", 64, func(name string) bool { return strings.HasPrefix(name, "index") })
+	names, err := readNames(cacheDir.fsys, ".", maxCaches, func(name string) bool { return strings.HasPrefix(name, "index") })
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (r *reader) readCaches(cpu int) ([]cache, error) {
 func (r *reader) readCache(dir string) (c cache, err error) {
 	index := r.openAttributes(dir)
 	defer index.close()
-	if !r.Machine.SystemZ {
+	if !r.Machine.SystemZ { // on s390, a cache has no ID
 		c.id, err = index.readInt("id", leadingInt)
 		if err != nil {
 			return c, err
@@ -84,7 +85,7 @@ func (r *reader) readCache(dir string) (c cache, err error) {
 	if err != nil {
 		return c, err
 	}
-	for mask := range strings.SplitSeq(shared, ",") {
+	for mask := range strings.SplitSeq(shared, ",") { // hexadecimal words, with one bit for each CPU
 		m, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64)
 		if err != nil {
 			return c, err

@@ -22,22 +22,22 @@ type coreID struct {
 	book, drawer string
 }
 
-// readCores groups the CPUs whose directories are cpuDirs by physical core, and skips offline ones. A CPU without
-// topology files is left out with a note. The cores get their uncore caches.
+// readCores groups CPUs by physical core, and gives each core the ID of its last-level cache. cpuDirs are the directories of the
+// CPUs below /sys. Offline CPUs are skipped. A CPU without topology files is skipped too, with a note.
 func (r *reader) readCores(cpuDirs []string) ([]machine.Core, error) {
 	var cores coreList
-	for _, p := range cpuDirs {
-		cpu, err := leadingNumber(path.Base(p), "cpu")
+	for _, dir := range cpuDirs {
+		cpu, err := leadingNumber(path.Base(dir), "cpu")
 		if err != nil {
-			return nil, fmt.Errorf("/sys/%s does not have a valid CPU number", p)
+			return nil, fmt.Errorf("/sys/%s does not have a valid CPU number", dir)
 		}
 		if cpu >= maxCPUs {
-			return nil, &TooManyError{Dir: "/sys/" + p, Limit: maxCPUs, number: true}
+			return nil, &TooManyError{Dir: "/sys/" + dir, Limit: maxCPUs, idTooLarge: true}
 		}
 		if !r.isOnline(cpu) {
 			continue
 		}
-		id, err := r.readCoreID(p)
+		id, err := r.readCoreID(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			r.addNote("%v; the CPU is left out", err)
 			continue
@@ -126,9 +126,10 @@ func parseRange(part string) (cpus cpuRange, ok bool) {
 	if !isRange {
 		to = from
 	}
-	first, err := strconv.ParseUint(from, 10, 16)
-	last, err2 := strconv.ParseUint(to, 10, 16)
-	return cpuRange{int(first), int(last)}, err == nil && err2 == nil && first <= last
+	first, firstErr := strconv.ParseUint(from, 10, 16)
+	last, lastErr := strconv.ParseUint(to, 10, 16)
+	ok = firstErr == nil && lastErr == nil && first <= last
+	return cpuRange{int(first), int(last)}, ok
 }
 
 func (r *reader) isOnline(cpu int) bool {
@@ -161,7 +162,7 @@ func (r *reader) countSockets() (int, error) {
 	for _, name := range names {
 		cpu, err := leadingNumber(name, "cpu")
 		if err != nil {
-			return 0, nil // as cadvisor: no socket at all
+			return 0, nil // for a malformed name, the kubelet's cadvisor also reports no sockets and no error
 		}
 		if !r.isOnline(cpu) {
 			continue
@@ -169,7 +170,7 @@ func (r *reader) countSockets() (int, error) {
 		topology := r.openAttributes(cpuDir + "/" + name + "/topology")
 		id, err := topology.readText("physical_package_id")
 		topology.close()
-		if err != nil {
+		if err != nil { // a CPU whose package is unknown counts as being in package 0
 			id = "0"
 		}
 		distinct[id] = true
@@ -179,7 +180,8 @@ func (r *reader) countSockets() (int, error) {
 
 var physicalIDLine = regexp.MustCompile(`^physical id[ \t]*:[ \t]*(\d+)\n?$`)
 
-// countPhysicalIDs counts the different lines "physical id : N".
+// countPhysicalIDs returns the number of CPU sockets in the content of /proc/cpuinfo: the number of different values of N in the
+// lines "physical id : N".
 func countPhysicalIDs(cpuinfo []byte) int {
 	distinct := make(map[string]bool)
 	for line := range bytes.Lines(cpuinfo) {

@@ -23,8 +23,8 @@ type Dir struct {
 	denied *bool // shared with the directories below
 }
 
-// Denied reports whether access to anything below d was refused. A kubelet runs as root,
-// and may then see more than Read did.
+// Denied reports whether this process was refused access to anything below d. The kubelet runs as root, so it may then see
+// more of the machine than ckpt has seen.
 func (d *Dir) Denied() bool { return *d.denied }
 
 // recordDenial returns err unchanged. If it is a permission error, Denied reports true from then on.

@@ -22,7 +22,8 @@ var (
 // memUnused returns how many bytes of memory a kubelet counts as available when it decides on evictions. That is the sum of
 // the lines MemFree and Inactive(file) in meminfo, the content of /proc/meminfo.
 func memUnused(meminfo []byte) (bytes uint64) {
-	for _, m := range memUnusedLine.FindAllSubmatch(meminfo, 2) {
+	const lines = 2 // the pattern matches both
+	for _, m := range memUnusedLine.FindAllSubmatch(meminfo, lines) {
 		kib, _ := strconv.ParseUint(string(m[1]), 10, 64) // the pattern admits only numbers in range
 		bytes += kib * 1024
 	}
@@ -57,33 +58,35 @@ func (r *reader) nodeMemory(dir string) (uint64, error) {
 	return total, nil
 }
 
-// readHugepages returns the page sizes in dir and their counts, zero included. It returns nil if dir cannot be listed,
-// as on a kernel without hugepages.
+// readHugepages returns each size of hugepages in dir, a directory of /sys, with its number of pages, which may be zero. It
+// returns nil and no error if dir cannot be listed, as on a kernel without hugepages.
 func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
-	names, err := readNames(r.sys, dir, 64, func(string) bool { return true })
+	const maxPageSizes = 64
+	names, err := readNames(r.sys, dir, maxPageSizes, func(string) bool { return true })
 	if err != nil {
 		return nil, nil
 	}
 	var all []machine.Hugepages
 	for _, name := range names {
-		_, kib, ok := strings.Cut(name, "-")
+		_, kib, ok := strings.Cut(name, "-") // the name is like hugepages-2048kB
 		kib, _, _ = strings.Cut(kib, "kB")
-		h := machine.Hugepages{}
-		h.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53) // with 53 bits, the size in bytes fits an int64
+		pool := machine.Hugepages{}
+		pool.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53) // with 53 bits, the size in bytes fits an int64
 		if !ok || err != nil {
 			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, termtext.Clip(name))
 		}
-		size := r.openAttributes(dir + "/" + name)
-		pages, err := size.readInt("nr_hugepages", leadingUint)
-		size.close()
+		poolDir := r.openAttributes(dir + "/" + name)
+		pages, err := poolDir.readInt("nr_hugepages", leadingUint)
+		poolDir.close()
 		if err != nil {
 			return nil, err
 		}
-		h.NumPages = uint64(pages)
-		if h.PageSizeKiB == 0 || h.NumPages > math.MaxInt64/1024/h.PageSizeKiB {
-			return nil, fmt.Errorf("/sys/%s/%s: %d pages are more than a kubelet can count", dir, termtext.Clip(name), h.NumPages)
+		pool.NumPages = uint64(pages)
+		const maxKiB = math.MaxInt64 / 1024 // the total in bytes must fit an int64
+		if pool.PageSizeKiB == 0 || pool.NumPages > maxKiB/pool.PageSizeKiB {
+			return nil, fmt.Errorf("/sys/%s/%s: %d pages are more than a kubelet can count", dir, termtext.Clip(name), pool.NumPages)
 		}
-		all = append(all, h)
+		all = append(all, pool)
 	}
 	return all, nil
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 )
 
-// readNames returns the names in a directory that keep accepts, at most limit of them, sorted.
+// readNames lists the directory dir, and returns the sorted names for which keep is true. It fails with a TooManyError if there
+// are more than limit such names, or more than entryLimit entries in all.
 func readNames(fsys fs.FS, dir string, limit int, keep func(string) bool) ([]string, error) {
 	f, err := fsys.Open(dir)
 	if err != nil {
@@ -24,10 +25,11 @@ func readNames(fsys fs.FS, dir string, limit int, keep func(string) bool) ([]str
 		return nil, &fs.PathError{Op: "readdir", Path: dir, Err: errors.New("not a directory")}
 	}
 	var names []string
+	const batchSize = 1024
 	for seen := 0; ; {
-		entries, err := nextNames(d, 1024)
+		entries, err := nextNames(d, batchSize)
 		for _, name := range entries {
-			if keep(name) && !input.IsCompanion(name) { // macOS adds those to a copy
+			if keep(name) && !input.IsCompanion(name) { // skip the files ._NAME that macOS adds to a copy
 				names = append(names, name)
 			}
 		}
@@ -45,8 +47,8 @@ func readNames(fsys fs.FS, dir string, limit int, keep func(string) bool) ([]str
 	}
 }
 
-// nextNames returns up to n more names. It prefers Readdirnames, because ReadDir may cost
-// a system call for each entry.
+// nextNames returns the next names, at most n, in the open directory d, and io.EOF at its end. It prefers Readdirnames, because
+// ReadDir may cost a system call for each entry.
 func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 	if f, ok := d.(interface{ Readdirnames(n int) ([]string, error) }); ok {
 		return f.Readdirnames(n)
@@ -62,12 +64,12 @@ func nextNames(d fs.ReadDirFile, n int) (names []string, err error) {
 type TooManyError struct {
 	Dir   string
 	Limit int
-	// number is set if the number in Dir's name is too large, rather than the count of its entries.
-	number bool
+	// idTooLarge is set if the number in Dir's name is too large, rather than the count of its entries.
+	idTooLarge bool
 }
 
 func (e *TooManyError) Error() string {
-	if e.number {
+	if e.idTooLarge {
 		return fmt.Sprintf("the number of %s is too large; Linux supports at most %d", e.Dir, e.Limit)
 	}
 	return fmt.Sprintf("%s has more than %d entries", e.Dir, e.Limit)

@@ -33,39 +33,40 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 		return Reading{}, err
 	}
 	defer r.close()
-	s := &partialReader{reader: r}
-	cpus, err := s.onlineCPUs()
-	if s.garbled {
+	partial := &partialReader{reader: r}
+	cpus, err := partial.onlineCPUs()
+	if partial.garbled {
 		return Read(sys, proc)
 	}
 	if err != nil {
 		return Reading{}, err
 	}
-	s.Machine.CPUs = len(cpus)
-	members := s.cpusByNode(cpus)
-	if len(members) > maxNodes {
+	partial.Machine.CPUs = len(cpus)
+	cpusOfNode := partial.cpusByNode(cpus)
+	if len(cpusOfNode) > maxNodes {
 		return Reading{}, &TooManyError{Dir: nodeDir, Limit: maxNodes}
 	}
-	for _, id := range sorted.Keys(members) {
-		s.Machine.Nodes = append(s.Machine.Nodes, s.readPartialNode(id, members[id]))
+	for _, id := range sorted.Keys(cpusOfNode) {
+		partial.Machine.Nodes = append(partial.Machine.Nodes, partial.readPartialNode(id, cpusOfNode[id]))
 	}
-	if s.garbled {
+	if partial.garbled {
 		return Read(sys, proc)
 	}
-	if s.withoutTopology > 0 {
-		s.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of only %d of %d CPUs "+
+	if partial.withoutTopology > 0 {
+		partial.Unknown.Cores = fmt.Errorf("this copy of /sys has the topology of only %d of %d CPUs "+
 			"(sos collects 64 CPUs by default; use -k processor.max_cpu_dirs=N for more)",
-			len(cpus)-s.withoutTopology, len(cpus))
+			len(cpus)-partial.withoutTopology, len(cpus))
 	}
-	s.checkNodes()
-	s.checkHugepages()
-	s.checkCaches()
+	partial.checkNodes()
+	partial.checkHugepages()
+	partial.checkCaches()
 	if err := r.addMachineFacts(); err != nil {
 		return Reading{}, err
 	}
-	offline := append(s.Machine.Offline, slices.DeleteFunc(s.readIDList(cpuDir+"/present"), r.isOnline)...)
-	s.Machine.Offline = sorted.Unique(offline)
-	return s.Reading, nil
+	// A copy may lack the directories of offline CPUs, so they are also taken from the list of present CPUs.
+	presentButOffline := slices.DeleteFunc(partial.readIDList(cpuDir+"/present"), r.isOnline)
+	partial.Machine.Offline = sorted.Unique(append(partial.Machine.Offline, presentButOffline...))
+	return partial.Reading, nil
 }
 
 // partialReader builds a Reading from a /sys that may lack files, and records in Unknown what it cannot find out.
@@ -88,7 +89,8 @@ func keepFirstError(reason *error, err error) {
 	}
 }
 
-// readIDList reads a list such as 0-3,8; nil if it cannot.
+// readIDList returns the sorted IDs of CPUs or NUMA nodes in a file of /sys that has a list such as "0-3,8". It returns nil if the
+// file is unreadable or invalid.
 func (s *partialReader) readIDList(path string) []int {
 	blob, _ := readFile(s.sys, path, attributeLimit)
 	return parseIDList(strings.TrimSpace(string(blob)))
@@ -109,7 +111,8 @@ func parseIDList(list string) (ids []int) {
 	return sorted.Unique(ids)
 }
 
-// numberedEntries returns N for each entry of dir that is named prefixN.
+// numberedEntries returns the numbers of the entries of dir whose name is prefix followed by a number. For the prefix "cpu", the
+// entries cpu0 and cpu12 give 0 and 12. It ignores errors.
 func (s *partialReader) numberedEntries(dir, prefix string) (ids []int) {
 	names, _ := readNames(s.sys, dir, maxCPUs, matchNumbered(prefix))
 	for _, name := range names {
@@ -127,13 +130,14 @@ var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 func (s *partialReader) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
 	list := strings.TrimSpace(string(blob))
-	if parseIDList(list) == nil {
+	if parseIDList(list) == nil { // build the list from the lines "processor : N" of cpuinfo instead
 		var ids []string
 		for _, m := range processorLine.FindAllSubmatch(s.cpuinfo, maxCPUs+1) {
 			ids = append(ids, string(m[1]))
 		}
 		list = strings.Join(ids, ",")
-		namesNoCPU := err == nil && len(blob)+len(ids) == 0 // the list in /sys is empty, and cpuinfo has no CPU either
+		// An empty list normally comes from the way in which /sys was copied. It counts as real if cpuinfo has no CPU either.
+		namesNoCPU := err == nil && len(blob) == 0 && len(ids) == 0
 		s.garbled = hasRealContent(blob) || namesNoCPU
 	}
 	cpus := parseIDList(list)
@@ -155,50 +159,61 @@ func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 // If the node of a CPU stays unknown, it uses the ID of the CPU's package instead, and marks the cores and the memory as
 // unknown.
 func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
-	members := map[int][]int{}
+	cpusOfNode := map[int][]int{}
 	nodeOf := map[int]int{}
-	for _, id := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
-		members[id] = nil
+	for _, nodeID := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
+		cpusOfNode[nodeID] = nil // a node without CPUs is in the result too
 	}
-	for _, id := range sorted.Keys(members) {
-		linked := s.numberedEntries(nodePath(id), "cpu")
-		listed := s.readIDList(nodePath(id) + "/cpulist")
+	for _, nodeID := range sorted.Keys(cpusOfNode) {
+		linked := s.numberedEntries(nodePath(nodeID), "cpu")
+		listed := s.readIDList(nodePath(nodeID) + "/cpulist")
 		for _, cpu := range append(linked, listed...) {
-			nodeOf[cpu] = id
+			nodeOf[cpu] = nodeID
 		}
 	}
 	var unplaced []int
 	for _, cpu := range cpus {
-		if id, ok := nodeOf[cpu]; ok {
-			members[id] = append(members[id], cpu)
+		if nodeID, ok := nodeOf[cpu]; ok {
+			cpusOfNode[nodeID] = append(cpusOfNode[nodeID], cpu)
 		} else if ids := s.numberedEntries(cpuPath(cpu), "node"); len(ids) == 1 {
-			members[ids[0]] = append(members[ids[0]], cpu)
+			cpusOfNode[ids[0]] = append(cpusOfNode[ids[0]], cpu)
 		} else {
 			unplaced = append(unplaced, cpu)
 		}
 	}
 	if len(unplaced) == 0 {
-		return members
+		return cpusOfNode
 	}
 	err := fmt.Errorf("/sys does not show the NUMA node of CPU %d", unplaced[0])
-	s.NoNUMA = len(members) == 0
+	s.NoNUMA = len(cpusOfNode) == 0
 	if s.NoNUMA {
 		err = errors.New("/sys shows no NUMA nodes")
 	}
 	s.Unknown.Cores, s.Unknown.Memory = err, err
 	for _, cpu := range unplaced { // use the CPU's package as its node, as on a kernel without NUMA
-		id, _ := s.readCoreID(cpuPath(cpu))
-		members[id.pkg] = append(members[id.pkg], cpu)
+		core, _ := s.readCoreID(cpuPath(cpu))
+		cpusOfNode[core.pkg] = append(cpusOfNode[core.pkg], cpu)
 	}
-	return members
+	return cpusOfNode
 }
 
-// readPartialNode reads what the copy has of the NUMA node with this ID and these CPUs, and records in s.Unknown what
-// it lacks.
+// readPartialNode reads what a copy of /sys has of the NUMA node with this ID and these CPUs, and records in s.Unknown what
+// the copy lacks.
 func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	n := machine.Node{ID: id}
-	dir := nodePath(id)
-	// Read takes the CPUs in the order of their names, in which cpu10 comes before cpu2. That decides the order of the cores.
+	n.Cores = s.readPartialCores(cpus)
+	n.Memory = s.readPartialMemory(id)
+	var err error
+	n.Hugepages, err = s.readHugepages(nodePath(id) + "/hugepages")
+	keepFirstError(&s.Unknown.Memory, err)
+	n.Distances, _ = s.readDistances(nodePath(id)) // nil stands for unknown
+	return n
+}
+
+// readPartialCores groups the CPUs of one NUMA node by physical core; it reorders cpus. If the copy of /sys does not show the
+// core of a CPU, that CPU gets a core of its own, and s.Unknown.Cores records the reason.
+func (s *partialReader) readPartialCores(cpus []int) []machine.Core {
+	// The kubelet takes the CPUs in the order of their names, in which cpu10 comes before cpu2. That decides the order of the cores.
 	slices.SortFunc(cpus, func(a, b int) int { return strings.Compare(strconv.Itoa(a), strconv.Itoa(b)) })
 	var cores coreList
 	for _, cpu := range cpus {
@@ -208,15 +223,21 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 		}
 		if err != nil {
 			keepFirstError(&s.Unknown.Cores, err)
-			core = coreID{core: cpu, book: "unknown"} // no real core has this ID, so the CPU gets a core of its own
+			core = coreID{core: cpu, book: "unknown"} // no real core has this ID
 		}
 		cores.add(core, cpu)
 	}
-	n.Cores = cores.all
-	s.assignUncoreCaches(n.Cores)
+	s.assignUncoreCaches(cores.all)
+	return cores.all
+}
+
+// readPartialMemory returns the bytes of memory of the NUMA node with this ID. If the copy of /sys does not show them, it returns
+// 0, and s.Unknown.Memory records the reason. It also sets s.garbled if the node's meminfo was copied properly but is invalid.
+func (s *partialReader) readPartialMemory(id int) (total uint64) {
+	dir := nodePath(id)
 	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
 	if err == nil {
-		n.Memory, err = memTotal(meminfo)
+		total, err = memTotal(meminfo)
 		if err != nil && hasRealContent(meminfo) {
 			s.garbled = true
 		}
@@ -226,10 +247,7 @@ func (s *partialReader) readPartialNode(id int, cpus []int) machine.Node {
 	} else if err != nil {
 		keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys/%s/meminfo: %w", dir, withoutPath(err)))
 	}
-	n.Hugepages, err = s.readHugepages(dir + "/hugepages")
-	keepFirstError(&s.Unknown.Memory, err)
-	n.Distances, _ = s.readDistances(dir) // nil stands for unknown
-	return n
+	return total
 }
 
 // checkNodes marks the machine's memory as unknown if this copy of /sys seems to lack a NUMA node. The expected number of
@@ -256,14 +274,14 @@ var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
 func (s *partialReader) checkHugepages() {
 	all, _ := s.readHugepages("kernel/mm/hugepages")
 	s.Unknown.PageSizes = all == nil
-	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil {
+	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil { // /proc/meminfo names the default size
 		size, _ := strconv.ParseUint(string(m[1]), 10, 64)
 		all = append(all, machine.Hugepages{PageSizeKiB: size})
 	}
-	sizes := map[uint64]bool{}
 	for _, n := range s.Machine.Nodes {
 		all = append(all, n.Hugepages...)
 	}
+	sizes := map[uint64]bool{}
 	for _, pages := range all {
 		sizes[pages.PageSizeKiB] = true
 	}

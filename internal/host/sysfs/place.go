@@ -22,28 +22,30 @@ type attributeDir struct {
 // openAttributes opens a directory below /sys to read its files. If that fails, each read returns the error. The
 // caller closes the result.
 func (r *reader) openAttributes(path string) attributeDir {
-	d, ok := r.sys.(*Dir)
-	if !ok {
+	sysDir, ok := r.sys.(*Dir)
+	if !ok { // /sys is not a real directory, but for example in an archive
 		inner, err := fs.Sub(r.sys, path)
 		return attributeDir{path: path, fsys: inner, err: err}
 	}
+	// The directory of all CPUs is kept open, because opening a path relative to it takes fewer system calls.
 	if rest, ok := strings.CutPrefix(path, cpuDir+"/"); ok && r.cpus != nil {
 		inner, err := r.cpus.OpenRoot(rest)
 		if err == nil {
-			return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
+			return attributeDir{path: path, fsys: &Dir{inner, sysDir.denied}}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return attributeDir{path: path, err: err}
 		}
-		// For any other error, the full path decides.
+		// After any other error, as for a link that leaves the directory of the CPUs, try again from /sys.
 	}
-	inner, err := d.root.OpenRoot(path)
+	inner, err := sysDir.root.OpenRoot(path)
 	if err != nil {
-		return attributeDir{path: path, err: d.recordDenial(err)}
+		return attributeDir{path: path, err: sysDir.recordDenial(err)}
 	}
-	return attributeDir{path: path, fsys: &Dir{inner, d.denied}}
+	return attributeDir{path: path, fsys: &Dir{inner, sysDir.denied}}
 }
 
+// close closes the directory of the CPUs, which the reader keeps open.
 func (r *reader) close() {
 	if r.cpus != nil {
 		r.cpus.Close()

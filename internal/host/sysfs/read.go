@@ -65,7 +65,7 @@ func newReader(sys, proc fs.FS) (r *reader, err error) {
 	r.UnusedMemory = memUnused(r.meminfo)
 	r.Machine.SystemZ = bytes.Contains(r.cpuinfo, []byte("IBM/S390"))
 	if d, ok := sys.(*Dir); ok {
-		r.cpus, _ = d.root.OpenRoot(cpuDir) // else the full paths show what is wrong
+		r.cpus, _ = d.root.OpenRoot(cpuDir) // this is only a shortcut; without it, the CPUs are reached from /sys
 	}
 	return r, nil
 }
@@ -92,13 +92,14 @@ func Read(sys, proc fs.FS) (Reading, error) {
 	return r.Reading, nil
 }
 
-// addMachineFacts adds the sockets, the offline CPUs, the cgroup version and SMT to the machine.
+// addMachineFacts completes r.Machine with the number of sockets, the offline CPUs, the cgroup version, and whether
+// hyperthreading (SMT) is turned off.
 func (r *reader) addMachineFacts() (err error) {
 	r.Machine.Sockets, err = r.countSockets()
 	if err != nil {
 		return err
 	}
-	if r.Lost == nil { // else there are no CPUs that could be off
+	if r.Lost == nil { // if the topology was discarded, the kubelet sees no CPUs at all, so none counts as offline
 		r.Machine.Offline, err = r.offlineCPUs()
 		if err != nil {
 			return err
@@ -118,8 +119,8 @@ func (r *reader) addMachineFacts() (err error) {
 
 // addNote records a sentence about something that was skipped. Notes beyond the first 100 are dropped.
 func (r *reader) addNote(format string, args ...any) {
-	const most = 100
-	if len(r.Notes) < most {
+	const maxNotes = 100
+	if len(r.Notes) < maxNotes {
 		r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 	}
 }

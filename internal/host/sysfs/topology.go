@@ -17,8 +17,8 @@ const (
 	cpuDir  = "devices/system/cpu"
 )
 
-// readTopology returns the NUMA nodes and how many CPUs the kubelet counts; after an error, there are none. If the
-// kernel lists no NUMA node, each processor package counts as one, and r.NoNUMA is set.
+// readTopology returns the machine's NUMA nodes, sorted by ID, and the number of CPUs that the kubelet counts. If the kernel
+// lists no NUMA node, each processor package counts as a node, and r.NoNUMA is set.
 func (r *reader) readTopology() (nodes []machine.Node, cpus int, err error) {
 	names, err := r.listDir(nodeDir, maxNodes, matchNumbered("node"))
 	if err != nil {
@@ -56,36 +56,36 @@ func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]strin
 }
 
 // readNode reads the cores, caches, memory, hugepages and distances of the NUMA node with a name such as "node0".
-func (r *reader) readNode(name string) (n machine.Node, err error) {
+func (r *reader) readNode(name string) (numaNode machine.Node, err error) {
 	dir := nodeDir + "/" + name
-	n.ID, err = leadingNumber(name, "node")
+	numaNode.ID, err = leadingNumber(name, "node")
 	if err != nil {
-		return n, fmt.Errorf("/sys/%s does not have a valid NUMA node number", dir)
+		return numaNode, fmt.Errorf("/sys/%s does not have a valid NUMA node number", dir)
 	}
-	if n.ID > math.MaxInt32 {
-		return n, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, number: true}
+	if numaNode.ID > math.MaxInt32 {
+		return numaNode, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, idTooLarge: true}
 	}
 	paths, err := r.listDir(dir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {
-		return n, err
+		return numaNode, err
 	}
 	for i, cpu := range paths {
 		paths[i] = dir + "/" + cpu
 	}
-	n.Cores, err = r.readCores(paths)
+	numaNode.Cores, err = r.readCores(paths)
 	if err != nil {
-		return n, err
+		return numaNode, err
 	}
-	n.Memory, err = r.nodeMemory(dir)
+	numaNode.Memory, err = r.nodeMemory(dir)
 	if err != nil {
-		return n, err
+		return numaNode, err
 	}
-	n.Hugepages, err = r.readHugepages(dir + "/hugepages")
+	numaNode.Hugepages, err = r.readHugepages(dir + "/hugepages")
 	if err != nil {
-		return n, err
+		return numaNode, err
 	}
-	n.Distances, err = r.readDistances(dir)
-	return n, err
+	numaNode.Distances, err = r.readDistances(dir)
+	return numaNode, err
 }
 
 // nodesFromPackages returns a NUMA node for each processor package, for a kernel without NUMA, and the number of CPUs.

@@ -9,7 +9,8 @@ import (
 // Word is an argument or the value of a variable, and the file in which it is written.
 type Word struct{ Text, File string }
 
-// Fields splits the value of a variable into arguments, as $NAME in a command does.
+// Fields splits the value of a variable into arguments at unquoted white space, as systemd does for $NAME in a command. Each
+// argument keeps the file of w.
 func (w Word) Fields() (fields []Word) {
 	for rest := strings.TrimLeft(w.Text, space); rest != ""; {
 		w.Text, rest, _ = cutWord(rest, inVariable)
@@ -33,46 +34,58 @@ const maxCommand = 2 << 20
 
 var errTooLong = errors.New("the command line is longer than 2 MiB")
 
-// parseCommands returns the commands of an Exec setting, which lone semicolons separate; with an error, it returns
-// those before the bad one. It honours two prefixes of a program: ":" turns off the expansion of variables, and "@"
-// makes the next word argv[0], which is dropped.
+// parseCommands returns the commands of a setting such as ExecStart. A setting may have several, separated by " ; ". If one is
+// invalid, it returns the commands before that one, and the error.
 func (l *loader) parseCommands(s setting) (all []Command, _ *Error) {
 	for rest := s.value; rest != ""; {
-		var words []string
-		var err error
-		words, rest, err = l.cutCommand(rest)
+		words, after, err := l.cutCommand(rest)
 		if err != nil {
 			return all, s.wrapError(err)
 		}
+		rest = after
 		if len(words) == 0 {
 			continue
 		}
-		program := strings.TrimLeft(words[0], "-@:+!")
-		prefixes := strings.TrimSuffix(words[0], program)
-		relative := strings.Contains(program, "/") && !path.IsAbs(program)
-		if program == "" || strings.ContainsAny(program, `|$"'\`) || relative {
-			return all, s.wrapError(errors.New("the program is neither a name nor an absolute path"))
+		command, invalid := l.newCommand(s, words)
+		if invalid != nil {
+			return all, invalid
 		}
-		c := Command{Setting: s.key, File: s.file, Program: path.Clean(program)}
-		for _, word := range words[1:] {
-			if strings.Contains(prefixes, ":") {
-				c.Args = append(c.Args, Word{word, s.file})
-			} else if err := l.appendExpandedWord(&c, word); err != nil {
-				return all, err
-			}
-		}
-		if strings.Contains(prefixes, "@") {
-			if len(c.Args) == 0 {
-				return all, s.wrapError(errors.New("the prefix @ needs a name for the process"))
-			}
-			c.Args = c.Args[1:]
-		}
-		all = append(all, c)
+		all = append(all, command)
 	}
 	return all, nil
 }
 
-// cutCommand returns the words of the first command in text, with specifiers expanded.
+// newCommand builds a command from its words in the setting s, and expands the variables in its arguments.
+//
+// systemd allows special characters before the program. Two of them matter here: ":" turns off the expansion of variables, and
+// "@" makes the next word the process's name (argv[0]), which is not an argument.
+func (l *loader) newCommand(s setting, words []string) (Command, *Error) {
+	program := strings.TrimLeft(words[0], "-@:+!")
+	prefixes := strings.TrimSuffix(words[0], program)
+	isRelativePath := strings.Contains(program, "/") && !path.IsAbs(program)
+	if program == "" || strings.ContainsAny(program, `|$"'\`) || isRelativePath {
+		return Command{}, s.wrapError(errors.New("the program is neither a name nor an absolute path"))
+	}
+	command := Command{Setting: s.key, File: s.file, Program: path.Clean(program)}
+	for _, word := range words[1:] {
+		if strings.Contains(prefixes, ":") {
+			command.Args = append(command.Args, Word{word, s.file})
+		} else if err := l.appendExpandedWord(&command, word); err != nil {
+			return Command{}, err
+		}
+	}
+	if strings.Contains(prefixes, "@") {
+		if len(command.Args) == 0 {
+			return Command{}, s.wrapError(errors.New("the prefix @ needs a name for the process"))
+		}
+		command.Args = command.Args[1:]
+	}
+	return command, nil
+}
+
+// cutCommand splits off the first command in text, the value of a setting such as ExecStart. It returns that command's words,
+// with specifiers such as %n expanded, and the text after the ";" that ends the command. It fails for invalid quoting or
+// specifiers, and if the service's expanded text grows beyond maxCommand.
 func (l *loader) cutCommand(text string) (words []string, rest string, err error) {
 	for ; text != ""; text = rest {
 		var word string
@@ -80,7 +93,8 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 		if err != nil {
 			return nil, "", err
 		}
-		asWritten := strings.TrimRight(text[:len(text)-len(rest)], space) // a quoted semicolon separates nothing
+		// Only a bare semicolon ends the command, so look at the word with its quotes and escapes.
+		asWritten := strings.TrimRight(strings.TrimSuffix(text, rest), space)
 		switch asWritten {
 		case ";":
 			return words, rest, nil
@@ -101,47 +115,60 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 }
 
 // appendExpandedWord replaces the variables in one word of a command as systemd does, and appends the result to c.Args. If
-// the whole word is $X, the value of X is split into several arguments, even if the word was quoted. Otherwise each ${X} is
-// replaced by its value and each $$ by $, and the result stays one argument.
+// the whole word is $X, the value of X is split into several arguments, even if the word was quoted. Any other word stays one
+// argument.
 func (l *loader) appendExpandedWord(c *Command, word string) *Error {
-	if name, ok := strings.CutPrefix(word, "$"); ok && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$") {
+	name, startsWithDollar := strings.CutPrefix(word, "$")
+	isBareVariable := startsWithDollar && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$")
+	if isBareVariable {
 		value, err := l.lookupVariable(c, name)
 		c.Args = append(c.Args, value.Fields()...)
 		return err
 	}
+	arg, err := l.expandBracedVariables(c, word)
+	if err != nil {
+		return err
+	}
+	c.Args = append(c.Args, arg)
+	return nil
+}
+
+// expandBracedVariables returns a word of the command c with each ${X} replaced by its value, and each $$ by $. Any other use of $
+// stays as it is. The result is attributed to the file that sets its last non-empty variable, or else to the command's file.
+func (l *loader) expandBracedVariables(c *Command, word string) (Word, *Error) {
 	var out strings.Builder
 	file := c.File
-	for {
-		before, rest, found := strings.Cut(word, "$")
-		out.WriteString(before)
+	for rest := word; ; {
+		literal, afterDollar, found := strings.Cut(rest, "$")
+		out.WriteString(literal)
 		if !found {
-			break
+			return Word{out.String(), file}, nil
 		}
-		if !strings.HasPrefix(rest, "{") {
+		if !strings.HasPrefix(afterDollar, "{") { // $$, or a lone $
 			out.WriteByte('$')
-			word = strings.TrimPrefix(rest, "$")
+			rest = strings.TrimPrefix(afterDollar, "$")
 			continue
 		}
-		end := strings.IndexAny(rest, ":}")
-		if end < 0 {
-			end = len(rest) - 1
+		end := strings.IndexAny(afterDollar, ":}")
+		if end < 0 { // the brace is never closed
+			out.WriteString("$" + afterDollar)
+			return Word{out.String(), file}, nil
 		}
-		word = rest[end+1:]
-		if rest[end] != '}' { // ${X:-default} is for shells
-			out.WriteString("$" + rest[:end+1])
+		rest = afterDollar[end+1:]
+		if afterDollar[end] == ':' { // systemd leaves ${X:-default} for a shell to expand
+			out.WriteString("$" + afterDollar[:end+1])
 			continue
 		}
-		value, err := l.lookupVariable(c, rest[1:end])
+		name := afterDollar[1:end]
+		value, err := l.lookupVariable(c, name)
 		if err != nil {
-			return err
+			return Word{}, err
 		}
 		out.WriteString(value.Text)
 		if value.Text != "" {
 			file = value.File
 		}
 	}
-	c.Args = append(c.Args, Word{out.String(), file})
-	return nil
 }
 
 // lookupVariable returns the value of a variable that the command c uses, and lists it in c.Unset if no file sets it.

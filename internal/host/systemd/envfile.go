@@ -29,14 +29,14 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 		if i < 0 {
 			return vars, nil
 		}
-		end := 1 + i
-		if text[end] != '=' { // a line without an assignment
-			text = text[end:]
+		nameEnd := 1 + i
+		if text[nameEnd] != '=' { // a line without an assignment
+			text = text[nameEnd:]
 			continue
 		}
-		name := strings.TrimRight(text[:end], space)
+		name := strings.TrimRight(text[:nameEnd], space)
 		var value string
-		value, text = cutValue(text[end+1:])
+		value, text = cutValue(text[nameEnd+1:])
 		if !isText(name) || !isText(value) {
 			return nil, errNotText
 		}
@@ -51,8 +51,8 @@ func isComment(line string) bool { return line != "" && (line[0] == '#' || line[
 
 func isNewline(c byte) bool { return c == '\n' || c == '\r' }
 
-// skipComment returns text from the end of its first line on. If continued is set, a backslash before the line break
-// extends the comment.
+// skipComment removes the comment at the start of text, and returns what follows, beginning with the line break. If continued
+// is set, a backslash before a line break extends the comment to the next line.
 func skipComment(text string, continued bool) string {
 	for i := 0; i < len(text); i++ {
 		if isNewline(text[i]) {
@@ -96,10 +96,11 @@ func cutDoubleQuoted(text string) (value, rest string) {
 			return string(out), text[i+1:]
 		case '\\':
 			i++
-			if i == len(text) || text[i] == '\n' {
+			if i == len(text) || text[i] == '\n' { // an escaped line break only continues the line
 				continue
 			}
-			if strings.IndexByte("\"\\`$", text[i]) < 0 {
+			const escapable = "\"\\`$"
+			if strings.IndexByte(escapable, text[i]) < 0 { // before any other character, the backslash stays
 				out = append(out, '\\')
 			}
 		}
@@ -108,27 +109,28 @@ func cutDoubleQuoted(text string) (value, rest string) {
 	return string(out), ""
 }
 
-// cutBare unescapes an unquoted value up to the end of its line, without trailing space. A backslash continues the
-// line.
+// cutBare reads an unquoted value of an environment file from the start of text, up to the end of the line. It removes
+// backslashes and trailing white space. A backslash before a line break continues the value on the next line. rest starts with
+// the line break that ends the value.
 func cutBare(text string) (value, rest string) {
 	var out []byte
-	keep := 0 // trailing space is dropped, unless a backslash follows or quotes it
+	trimmedLen := 0 // the length of out without trailing white space; space next to a backslash is kept
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case isNewline(c):
-			return string(out[:keep]), text[i:]
+			return string(out[:trimmedLen]), text[i:]
 		case c == '\\':
 			i++
 			if i < len(text) && !isNewline(text[i]) {
 				out = append(out, text[i])
 			}
-			keep = len(out)
+			trimmedLen = len(out)
 		default:
 			out = append(out, c)
 			if !isSpace(c) {
-				keep = len(out)
+				trimmedLen = len(out)
 			}
 		}
 	}
-	return string(out[:keep]), ""
+	return string(out[:trimmedLen]), ""
 }

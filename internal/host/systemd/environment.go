@@ -13,8 +13,9 @@ type EnvFile struct {
 	Optional bool   // it has the prefix "-"
 }
 
-// loadEnvironment fills l.Env and l.Uncertain from Environment=, EnvironmentFile= and UnsetEnvironment=. Files win
-// over Environment=, whatever the order.
+// loadEnvironment works out the service's variables from its settings Environment=, EnvironmentFile= and UnsetEnvironment=. It
+// stores them in l.Env, and lists those whose value it cannot determine in l.Uncertain. As in systemd, a file wins over
+// Environment=, whatever the order of the settings.
 func (l *loader) loadEnvironment() {
 	l.Env, l.Uncertain = map[string]Word{}, map[string]*Error{}
 	for _, s := range l.settings["Environment"] {
@@ -43,7 +44,7 @@ func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)
 		if err != nil {
-			for _, name := range assignment.FindAllString(text, -1) {
+			for _, name := range assignment.FindAllString(text, -1) { // everything like NAME= in the rest of the line
 				l.Uncertain[strings.TrimSuffix(name, "=")] = s.wrapError(err)
 			}
 			return
@@ -75,8 +76,9 @@ func (l *loader) setVariable(name string, value Word) {
 
 var errContinuedComment = errors.New("a comment ends with a backslash, which hides the next line from systemd before version 254")
 
-// readEnvFiles sets the variables from all files that one EnvironmentFile= setting matches, or adds it to l.Absent. A
-// variable that systemd before 254 reads differently is marked uncertain.
+// readEnvFiles sets the variables from all files that one EnvironmentFile= setting matches. If no such file exists, it adds the
+// setting to l.Absent. If systemd before version 254 would read another value for a variable, that variable is also listed in
+// l.Uncertain.
 func (l *loader) readEnvFiles(s setting) {
 	pattern, err := l.specifiers.expand(s.value)
 	if err != nil {
@@ -84,7 +86,7 @@ func (l *loader) readEnvFiles(s setting) {
 		return
 	}
 	pattern, optional := strings.CutPrefix(pattern, "-")
-	if !path.IsAbs(pattern) {
+	if !path.IsAbs(pattern) { // systemd ignores such a setting
 		return
 	}
 	found := false
@@ -96,10 +98,10 @@ func (l *loader) readEnvFiles(s setting) {
 			l.addError(&Error{File: file, Err: err})
 		}
 		const continueComments = true // as systemd did before 254
-		old, _ := parseEnvFile(text, continueComments)
+		olderVars, _ := parseEnvFile(text, continueComments)
 		for name, value := range vars {
 			l.setVariable(name, Word{value, file})
-			if before, set := old[name]; !set || before != value {
+			if olderValue, set := olderVars[name]; !set || olderValue != value {
 				l.Uncertain[name] = &Error{File: file, Err: errContinuedComment}
 			}
 		}
@@ -109,14 +111,18 @@ func (l *loader) readEnvFiles(s setting) {
 	}
 }
 
-// expandGlob expands the wildcards of pattern, in order. Components without wildcards are not looked up, so the paths
-// need not exist.
+// expandGlob returns the paths that match pattern, in order. Any element of the pattern may have wildcards. An element without
+// wildcards is not looked up, so the paths need not exist. Once the service has exceeded its limit of files, the pattern is
+// returned as it is.
 func (l *loader) expandGlob(pattern string) (paths []string) {
 	const wildcards = "*?["
-	if !strings.ContainsAny(pattern, wildcards) || !l.countFile(pattern, 0) {
+	if !strings.ContainsAny(pattern, wildcards) {
 		return []string{pattern}
 	}
-	base := strings.ReplaceAll(path.Base(pattern), "[!", "[^")
+	if withinLimits := l.countFile(pattern, 0); !withinLimits { // a pattern counts as an empty file, which bounds the recursion
+		return []string{pattern}
+	}
+	base := strings.ReplaceAll(path.Base(pattern), "[!", "[^") // path.Match negates a class only with ^
 	for _, dir := range l.expandGlob(path.Dir(pattern)) {
 		if !strings.ContainsAny(base, wildcards) {
 			paths = append(paths, path.Join(dir, base))

@@ -59,7 +59,8 @@ func Index(files Files, hostname string) *Units {
 func (u *Units) Services() (names []string) {
 	for name := range u.paths {
 		name = strings.TrimSuffix(name, ".d")
-		if strings.HasSuffix(name, ".service") && !strings.HasSuffix(name, "@.service") {
+		isTemplate := strings.HasSuffix(name, "@.service")
+		if strings.HasSuffix(name, ".service") && !isTemplate {
 			names = append(names, name)
 		}
 	}
@@ -119,11 +120,36 @@ type loader struct {
 	opened, size, expanded int
 }
 
-// Load reads a service, such as "kubelet.service", from its first unit file that is no mask, its drop-ins and its
-// environment files. What cannot be read or understood is in the result's Errors.
+// Load reads a service, such as "kubelet.service", from its unit file, its drop-ins and its environment files. What cannot be
+// read or understood is in the result's Errors.
 func (u *Units) Load(name string) *Service {
 	l := &loader{Service: Service{Name: name}, files: u.files, specifiers: newSpecifiers(name, u.hostname), settings: map[string][]setting{}}
-	for _, file := range slices.Concat(u.paths[name], u.paths[templateOf(name)]) {
+	l.readUnitFile(u)
+	l.readDropIns(u)
+	l.loadEnvironment()
+	l.loadCommands()
+	for _, s := range slices.Concat(l.settings["Slice"], l.settings["Wants"], l.settings["Requires"]) {
+		for unit := range strings.FieldsSeq(s.value) {
+			if strings.HasSuffix(unit, ".slice") {
+				l.Slices = append(l.Slices, unit)
+			}
+		}
+	}
+	for _, s := range l.settings["WorkingDirectory"] { // the last one wins; "-" only makes the directory optional
+		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
+	}
+	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
+		l.addError(s.wrapError(fmt.Errorf("because of %s, the service does not see the host's files", s.key)))
+	}
+	return &l.Service
+}
+
+// readUnitFile applies the service's unit file of the highest precedence, or else that of its template.
+//
+// A file that is empty or links to /dev/null masks the service. Such a file is recorded in l.Mask, and the search goes on, so
+// that the result describes the service as it would be without the mask.
+func (l *loader) readUnitFile(u *Units) {
+	for _, file := range slices.Concat(u.paths[l.Name], u.paths[templateOf(l.Name)]) {
 		text, exists := l.readFile(file)
 		isMask := exists && text == "" && len(l.Errors) == 0 // empty, and not because reading failed
 		if isMask {
@@ -132,10 +158,13 @@ func (u *Units) Load(name string) *Service {
 		}
 		l.File = file
 		l.applyFile(file, text, exists)
-		break
+		return
 	}
-	l.readDropIns(u)
-	l.loadEnvironment()
+}
+
+// loadCommands parses the service's ExecStart settings into l.Start, and the other commands that a restart runs into l.Hooks.
+// Only an invalid ExecStart is recorded as an error, because the other commands do not decide the kubelet's flags.
+func (l *loader) loadCommands() {
 	for _, s := range l.settings["ExecStart"] {
 		commands, err := l.parseCommands(s)
 		l.Start = append(l.Start, commands...)
@@ -147,20 +176,6 @@ func (u *Units) Load(name string) *Service {
 			l.Hooks = append(l.Hooks, commands...)
 		}
 	}
-	for _, s := range slices.Concat(l.settings["Slice"], l.settings["Wants"], l.settings["Requires"]) {
-		for unit := range strings.FieldsSeq(s.value) {
-			if strings.HasSuffix(unit, ".slice") {
-				l.Slices = append(l.Slices, unit)
-			}
-		}
-	}
-	for _, s := range l.settings["WorkingDirectory"] {
-		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
-	}
-	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
-		l.addError(s.wrapError(fmt.Errorf("because of %s, the service does not see the host's files", s.key)))
-	}
-	return &l.Service
 }
 
 // templateOf returns a@.service for a@b.service, and "" for a service that is no instance.
@@ -171,39 +186,43 @@ func templateOf(name string) string {
 	return ""
 }
 
-// readDropIns applies the service's drop-in files in the order of their names.
-//
-// If several files have the same name, only one is applied. The unit directory of the highest precedence wins. Within one
-// unit directory, the drop-in directory that names the service most exactly wins. Files in service.d, which apply to all
-// services, lose against all others.
+// readDropIns applies the service's drop-in files in the order of their names. If several files have the same name, it applies
+// only the one in the directory of the highest precedence.
 func (l *loader) readDropIns(u *Units) {
-	// The drop-ins of a-b.service are in a-b.service.d and a-.service.d. An instance also gets those of its template.
-	owners := []string{l.Name, templateOf(l.Name)}
-	for i := len(l.Name) - 1; i > 0; i-- {
-		if l.Name[i] == '-' {
-			owners = append(owners, l.Name[:i+1]+".service")
+	pathByName := map[string]string{}
+	for _, dir := range u.dropInDirs(l.Name) {
+		for _, name := range l.listDir(dir) {
+			if pathByName[name] == "" && strings.HasSuffix(name, ".conf") {
+				pathByName[name] = dir + "/" + name
+			}
 		}
 	}
-	var dirs []string
-	for _, top := range unitDirs {
-		for _, owner := range owners {
-			if dir := top + "/" + owner + ".d"; slices.Contains(u.paths[owner+".d"], dir) {
+	for _, file := range sorted.All(pathByName) {
+		text, exists := l.readFile(file)
+		l.applyFile(file, text, exists)
+	}
+}
+
+// dropInDirs returns the existing directories with drop-in files for a service, highest precedence first.
+//
+// They are ordered by the unit directory that they are in, so /etc comes before /usr/lib. Within one unit directory, the one that
+// names the service most exactly comes first. The directories service.d, which apply to all services, come last.
+func (u *Units) dropInDirs(service string) (dirs []string) {
+	// The drop-ins of a-b.service are in a-b.service.d and a-.service.d. An instance also gets those of its template.
+	dirNames := []string{service + ".d", templateOf(service) + ".d"}
+	for i := len(service) - 1; i > 0; i-- {
+		if service[i] == '-' {
+			dirNames = append(dirNames, service[:i+1]+".service.d")
+		}
+	}
+	for _, unitDir := range unitDirs {
+		for _, name := range dirNames {
+			if dir := unitDir + "/" + name; slices.Contains(u.paths[name], dir) {
 				dirs = append(dirs, dir)
 			}
 		}
 	}
-	byName := map[string]string{}
-	for _, dir := range append(dirs, u.paths["service.d"]...) {
-		for _, name := range l.listDir(dir) {
-			if byName[name] == "" && strings.HasSuffix(name, ".conf") {
-				byName[name] = dir + "/" + name
-			}
-		}
-	}
-	for _, file := range sorted.All(byName) {
-		text, exists := l.readFile(file)
-		l.applyFile(file, text, exists)
-	}
+	return append(dirs, u.paths["service.d"]...)
 }
 
 // applyFile adds the settings of a unit file or drop-in, whose content is text, to l.settings. An empty value resets all
@@ -255,15 +274,16 @@ func (l *loader) readFile(file string) (text string, exists bool) {
 	}
 	blob, err := l.files.Read(file)
 	switch {
-	case !l.countFile(file, len(blob)): // countFile has recorded the error
+	case !l.countFile(file, len(blob)): // the file exceeds the limits, and countFile has recorded that error
+		return "", true
 	case err == nil:
 		return string(blob), true
 	case strings.HasSuffix(l.files.Link(file), "/dev/null"):
+		return "", true
 	case errors.Is(err, ErrMissing):
 		return "", false
-	default:
-		l.addError(&Error{File: file, Err: err})
 	}
+	l.addError(&Error{File: file, Err: err})
 	return "", true
 }
 

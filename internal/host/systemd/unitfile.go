@@ -3,6 +3,7 @@ package systemd
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"strings"
 )
 
@@ -40,55 +41,73 @@ func isUsed(section, key string) bool {
 	return section == "[Service]" || isDependency
 }
 
-// parseUnit returns the [Service] settings and the dependencies of a unit file or drop-in, up to the first error.
+// parseUnit returns the settings in the [Service] section of a unit file or drop-in, and its dependencies. text is the content of
+// file. At the first invalid line, it returns the settings so far and an error.
 func parseUnit(file, text string) (settings []setting, _ *Error) {
-	var joined []byte
-	section, lineNumber, startLine := "", 0, 0
-	text = newlines.Replace(strings.TrimPrefix(text, "\ufeff"))
-	for line := range strings.SplitSeq(text+"\n", "\n") {
-		lineNumber++
-		if isComment(strings.TrimLeft(line, space)) { // also between continued lines
-			continue
-		}
-		if len(joined) == 0 {
-			startLine = lineNumber
-		}
-		joined = append(joined, line...)
-		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
-			joined[len(joined)-1] = ' '
-			continue
-		}
-		line = strings.Trim(string(joined), space)
-		joined = joined[:0]
-		switch key, value, assigns := strings.Cut(line, "="); {
+	section := ""
+	for number, line := range logicalLines(text) {
+		key, value, isAssignment := strings.Cut(line, "=")
+		key, value = strings.Trim(key, space), strings.Trim(value, space)
+		switch {
 		case !isText(line):
-			return settings, &Error{File: file, Line: startLine, Err: errNotText}
+			return settings, &Error{File: file, Line: number, Err: errNotText}
 		case strings.HasPrefix(line, ".include "):
-			return settings, &Error{File: file, Line: startLine, Err: errors.New("only old versions of systemd follow .include")}
+			return settings, &Error{File: file, Line: number, Err: errors.New("only old versions of systemd follow .include")}
 		case strings.HasPrefix(line, "["):
 			section = line
 			if !strings.HasSuffix(line, "]") {
-				return settings, &Error{File: file, Line: startLine, Err: errors.New("the section header is not valid")}
+				return settings, &Error{File: file, Line: number, Err: errors.New("the section header is not valid")}
 			}
-		case assigns && isUsed(section, strings.Trim(key, space)):
-			s := setting{key: strings.Trim(key, space), value: strings.Trim(value, space), file: file, line: startLine}
-			settings = append(settings, s)
+		case isAssignment && isUsed(section, key):
+			settings = append(settings, setting{key: key, value: value, file: file, line: number})
 		}
 	}
 	return settings, nil
 }
 
+// logicalLines yields the lines of a unit file without comments and surrounding white space. A line that ends in a backslash is
+// joined with the next one, as systemd does. Each line comes with the number at which it starts in the file.
+func logicalLines(text string) iter.Seq2[int, string] {
+	const byteOrderMark = "\ufeff"
+	text = newlines.Replace(strings.TrimPrefix(text, byteOrderMark))
+	return func(yield func(int, string) bool) {
+		var joined []byte
+		number, startNumber := 0, 0
+		for line := range strings.SplitSeq(text+"\n", "\n") { // the extra line ends a last line that is continued
+			number++
+			if isComment(strings.TrimLeft(line, space)) { // also between continued lines
+				continue
+			}
+			if len(joined) == 0 {
+				startNumber = number
+			}
+			joined = append(joined, line...)
+			trailingBackslashes := len(line) - len(strings.TrimRight(line, `\`))
+			if isContinued := trailingBackslashes%2 == 1; isContinued { // a pair is only an escaped backslash
+				joined[len(joined)-1] = ' '
+				continue
+			}
+			if !yield(startNumber, strings.Trim(string(joined), space)) {
+				return
+			}
+			joined = joined[:0]
+		}
+	}
+}
+
 // specifiers maps the letter of a specifier, such as n for %n, to its value. An absent or empty value is unknown.
 type specifiers map[byte]string
 
-// newSpecifiers returns the values of %n, %H and the other specifiers for a system service that runs as root.
+// newSpecifiers returns the values of systemd's specifiers, such as %n for the unit's name and %H for the host name. They are
+// those that systemd.unit(5) defines for a system service that runs as root.
 func newSpecifiers(unit, hostname string) specifiers {
 	name := strings.TrimSuffix(unit, ".service")
 	prefix, instance, _ := strings.Cut(name, "@")
-	short, _, _ := strings.Cut(hostname, ".")
+	prefixAfterLastDash := prefix[strings.LastIndex(prefix, "-")+1:]
+	shortHostname, _, _ := strings.Cut(hostname, ".")
 	return specifiers{
-		'%': "%", 'n': unit, 'N': name, 'p': prefix, 'i': instance, 'j': prefix[strings.LastIndex(prefix, "-")+1:],
-		'H': hostname, 'l': short,
+		'%': "%", 'n': unit, 'N': name, 'p': prefix, 'i': instance, 'j': prefixAfterLastDash,
+		'H': hostname, 'l': shortHostname,
 		'C': "/var/cache", 'E': "/etc", 'L': "/var/log", 'S': "/var/lib", 't': "/run", 'T': "/tmp", 'V': "/var/tmp",
 		'd': "/run/credentials/" + unit, 'h': "/root", 'u': "root", 'U': "0", 'g': "root", 'G': "0",
 	}
@@ -106,10 +125,12 @@ func (s specifiers) expand(text string) (string, error) {
 			continue
 		}
 		i++
-		if s[text[i]] == "" && text[i] != 'i' { // %i is empty for a service that is no instance
-			return "", fmt.Errorf("the value of specifier %%%c is not known", text[i])
+		letter := text[i]
+		value := s[letter]
+		if value == "" && letter != 'i' { // only %i may really be empty, for a service that is not an instance of a template
+			return "", fmt.Errorf("the value of specifier %%%c is not known", letter)
 		}
-		out = append(out, s[text[i]]...)
+		out = append(out, value...)
 		if len(out) > maxCommand {
 			return "", errTooLong
 		}

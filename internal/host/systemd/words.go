@@ -28,19 +28,13 @@ var (
 // where the text is, and d says which apply. rest is the text after the word, without leading space.
 func cutWord(text string, d dialect) (word, rest string, err error) {
 	var out []byte
-	var quote byte
+	var quote byte // the quote character that is open, or 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\':
-			next := text[i+1 : min(i+2, len(text))]
-			value, size := decodeEscape(text[i+1:])
-			switch {
-			case d == inVariable:
-				value, size = next, len(next)
-			case size == 0 && d == inEnvironment:
-				return "", "", errEscape
-			case size == 0:
-				value, size = `\`+next, len(next)
+			value, size, err := d.unescape(text[i+1:])
+			if err != nil {
+				return "", "", err
 			}
 			out = append(out, value...)
 			i += size
@@ -60,6 +54,24 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 	return string(out), "", nil
 }
 
+// unescape interprets the text that follows a backslash, by the rules that systemd uses in the place d. It returns what the
+// backslash and the first size bytes of text stand for.
+func (d dialect) unescape(text string) (value string, size int, err error) {
+	firstByte := text[:min(1, len(text))]
+	if d == inVariable { // in the value of a variable, a backslash only quotes the next byte
+		return firstByte, len(firstByte), nil
+	}
+	value, size = decodeEscape(text)
+	if size > 0 {
+		return value, size, nil
+	}
+	// The sequence is not valid. That is an error in Environment=, while a command keeps it as it is.
+	if d == inEnvironment {
+		return "", 0, errEscape
+	}
+	return `\` + firstByte, len(firstByte), nil
+}
+
 func isSpace(c byte) bool { return strings.IndexByte(space, c) >= 0 }
 
 // decodeEscape decodes the escape sequence at the start of text, which is what follows a backslash. It returns the
@@ -75,7 +87,8 @@ func decodeEscape(text string) (value string, size int) {
 		return text[:1], 1
 	}
 	// The other sequences are those of Go, except that NUL cannot be written.
-	text = text[:min(len(text), len("U0010FFFF"))]
+	const longestSequence = len("U0010FFFF")
+	text = text[:min(len(text), longestSequence)]
 	r, multibyte, tail, err := strconv.UnquoteChar(`\`+text, 0)
 	size = len(text) - len(tail)
 	switch {
@@ -84,7 +97,7 @@ func decodeEscape(text string) (value string, size int) {
 	case multibyte:
 		return string(r), size
 	}
-	return string([]byte{byte(r)}), size
+	return string([]byte{byte(r)}), size // a sequence such as \xff stands for one byte, not for a character
 }
 
 var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)

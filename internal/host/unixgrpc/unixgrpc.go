@@ -28,12 +28,12 @@ var codes = []string{"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineEx
 	"Unavailable", "DataLoss", "Unauthenticated"}
 
 // Call calls a unary or server-streaming gRPC method at a Unix socket, and passes each message of the response to
-// receive.
+// receive. request is the encoded protobuf message to send. Both it and metadata, the headers of the call, may be nil.
 func Call(ctx context.Context, socket, method string, metadata map[string]string, request []byte, receive func(Message) error) error {
-	// The connection is closed here, as a transport keeps one that a failed call has left busy.
+	// Call opens and closes the connection itself, because an http.Transport would leave it open after a failed call.
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
 	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Err // the caller knows the path as the node has it
+		return op.Err // without the socket's path; the caller adds the path that the socket has on the node
 	} else if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func Call(ctx context.Context, socket, method string, metadata map[string]string
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 
-	// One uncompressed message: a zero flag, the size, the request.
+	// gRPC puts five bytes before each message: a flag for compression, which is 0 here, and the message's size.
 	body := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request)))
 	body = append(body, request...)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+method, bytes.NewReader(body))
@@ -74,13 +74,13 @@ func ForEachMessage(body io.Reader, receive func(Message) error) error {
 	var message bytes.Buffer
 	for {
 		_, err := io.ReadFull(body, head[:])
-		size := int64(binary.BigEndian.Uint32(head[1:]))
+		isCompressed, size := head[0] != 0, int64(binary.BigEndian.Uint32(head[1:]))
 		switch {
 		case err == io.EOF:
 			return nil
 		case err != nil:
 			return fmt.Errorf("truncated response: %w", err)
-		case head[0] != 0:
+		case isCompressed:
 			return errors.New("the response is compressed")
 		case size > maxMessage:
 			return fmt.Errorf("a record is larger than %d MiB", maxMessage>>20)
@@ -95,8 +95,8 @@ func ForEachMessage(body io.Reader, receive func(Message) error) error {
 	}
 }
 
-// statusError returns the gRPC status of a response as an error; nil for OK. A response without messages has it in
-// its headers.
+// statusError returns the gRPC status of a response as an error, or nil if the status is OK. The status is normally in the
+// trailers, but a response without messages has it in its headers.
 func statusError(resp *http.Response) error {
 	field := func(name string) string { return cmp.Or(resp.Trailer.Get(name), resp.Header.Get(name)) }
 	code, err := strconv.Atoi(field("Grpc-Status"))
