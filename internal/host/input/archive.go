@@ -58,8 +58,8 @@ func (g Gap) Error() string { return string(g) }
 
 // IsGap reports whether err is or wraps a [Gap].
 func IsGap(err error) bool {
-	_, is := errors.AsType[Gap](err)
-	return is
+	_, isGap := errors.AsType[Gap](err)
+	return isGap
 }
 
 const (
@@ -81,36 +81,26 @@ func (a *Archive) Held() int { return a.held }
 // were unpacked. Add fails with ErrTaken if h lies in a directory that Take has removed. It fails with another error if a
 // file and a directory have the same path.
 func (a *Archive) Add(h *tar.Header, content Held) error {
-	entry := &archiveEntry{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
-		public: h.Mode&0o004 != 0, Held: content}
-	switch h.Typeflag {
-	case tar.TypeDir:
+	if h.Typeflag == tar.TypeDir {
 		dir, err := a.ensureDirectory(h.Name)
 		if err == nil {
-			dir.written = entry.written
+			dir.written = h.ModTime.UnixNano()
 		}
 		return err
-	case tar.TypeSymlink:
-		entry.link = strings.Clone(h.Linkname)
-	case tar.TypeLink: // another name for a file, or for a symbolic link
-		entry.Gap = errHardLink // stays only if the target is missing, a directory or already taken
-		if first := a.findMember(h.Linkname); first != nil && first.files == nil && !first.taken {
-			*entry = *first
-			entry.Priority = content.Priority
-		}
 	}
-	in, name := path.Split(cleanRelative(h.Name))
-	dir, err := a.ensureDirectory(in)
-	if dir == nil || name == "" {
+	entry := a.newFileEntry(h, content)
+	dirPath, name := path.Split(cleanRelative(h.Name))
+	dir, err := a.ensureDirectory(dirPath)
+	if err != nil || name == "" {
 		return err
 	}
-	switch old := dir.files[name]; {
-	case old == nil:
-	case old.taken:
-		return ErrTaken
-	case old.files != nil:
-		return errBlocked
-	default:
+	if old := dir.files[name]; old != nil {
+		if old.taken {
+			return ErrTaken
+		}
+		if old.isDir() {
+			return errBlocked
+		}
 		a.held -= old.totalCost(name)
 	}
 	dir.files[strings.Clone(name)] = entry
@@ -118,13 +108,36 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	return nil
 }
 
+// newFileEntry returns the entry for the archive member h, which is not a directory. A hard link becomes a copy of the entry
+// that it points to. If the archive has no such file, reading the hard link fails with errHardLink.
+func (a *Archive) newFileEntry(h *tar.Header, content Held) *archiveEntry {
+	entry := &archiveEntry{kind: h.FileInfo().Mode().Type(), written: h.ModTime.UnixNano(), size: h.Size,
+		public: h.Mode&othersMayRead != 0, Held: content}
+	switch h.Typeflag {
+	case tar.TypeSymlink:
+		entry.link = strings.Clone(h.Linkname)
+	case tar.TypeLink:
+		target := a.findMember(h.Linkname)
+		if target == nil || target.isDir() || target.taken {
+			entry.Gap = errHardLink
+			return entry
+		}
+		*entry = *target
+		entry.Priority = content.Priority
+	}
+	return entry
+}
+
+func (a *archiveEntry) isDir() bool { return a.files != nil }
+
 // GapIfUnreadable returns the reason not to read the archive member h, or "" if it may be read. A member is not read if it
 // is larger than limit. Nor is a sparse file, because a few bytes of an archive can stand for terabytes of such a file.
 func GapIfUnreadable(h *tar.Header, limit int64) Gap {
-	switch {
-	case h.Size > limit:
+	if h.Size > limit {
 		return Gap(tooLargeMessage(limit))
-	case h.Typeflag == tar.TypeGNUSparse, h.PAXRecords["GNU.sparse.major"] != "", h.PAXRecords["GNU.sparse.map"] != "":
+	}
+	hasSparseRecords := h.PAXRecords["GNU.sparse.major"] != "" || h.PAXRecords["GNU.sparse.map"] != ""
+	if h.Typeflag == tar.TypeGNUSparse || hasSparseRecords {
 		return errSparse
 	}
 	return ""
@@ -139,21 +152,25 @@ func cleanRelative(name string) string {
 	return path.Clean(name)[1:]
 }
 
-// ensureDirectory returns the directory with that path, and creates it and its parents if necessary.
+// ensureDirectory returns the directory at the path name, and creates it and its parents if necessary. It fails with
+// ErrTaken if Take has removed a directory on the path, and with errBlocked if a file is in the way.
 func (a *Archive) ensureDirectory(name string) (*archiveEntry, error) {
 	dir := a.top
-	for part, rest := "", cleanRelative(name); rest != ""; {
-		part, rest, _ = strings.Cut(rest, "/")
+	for part := range strings.SplitSeq(cleanRelative(name), "/") {
+		if part == "" { // name is the root
+			break
+		}
 		next := dir.files[part]
 		switch {
 		case next == nil:
 			next = newArchiveDir()
-			next.partial = dir.partial // it may have been shed
+			// If dir has lost entries to save memory, an earlier directory of this name may have been among them.
+			next.partial = dir.partial
 			dir.files[strings.Clone(part)] = next
 			a.held += next.totalCost(part)
 		case next.taken:
 			return nil, ErrTaken
-		case next.files == nil:
+		case !next.isDir():
 			return nil, errBlocked
 		}
 		dir = next
@@ -163,58 +180,67 @@ func (a *Archive) ensureDirectory(name string) (*archiveEntry, error) {
 
 // findMember returns the entry of the archive at the path name, without following links. It returns nil if there is none.
 func (a *Archive) findMember(name string) *archiveEntry {
-	at := a.top
-	for part, rest := "", cleanRelative(name); rest != ""; {
-		part, rest, _ = strings.Cut(rest, "/")
-		at = at.files[part]
-		if at == nil {
+	entry := a.top
+	for part := range strings.SplitSeq(cleanRelative(name), "/") {
+		if part == "" { // name is the root
 			break
 		}
+		entry = entry.files[part]
+		if entry == nil {
+			return nil
+		}
 	}
-	return at
+	return entry
 }
 
 // totalCost returns the bytes of memory that the entry takes under this name, with all entries below it.
-func (a *archiveEntry) totalCost(name string) (bytes int) {
-	for name, entry := range a.files {
-		bytes += entry.totalCost(name)
+func (a *archiveEntry) totalCost(name string) int {
+	total := a.ownCost(name)
+	for childName, child := range a.files {
+		total += child.totalCost(childName)
 	}
-	return bytes + a.ownCost(name)
+	return total
 }
 
 // ownCost returns the bytes of memory that the entry takes under this name, without the entries below it.
 func (a *archiveEntry) ownCost(name string) int {
-	if a.files != nil {
+	if a.isDir() {
 		return entryCost + directoryCost + len(name)
 	}
 	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
-// Take moves the existing directory name into a new archive, where it has the same path, and returns that archive.
-// Adding to the directory then fails with ErrTaken. Taking "/" leaves this archive empty.
+// Take moves the existing directory name into a new archive, where it has the same path, and returns that archive. A mark
+// stays in the directory's place, so that adding a file below it later fails with ErrTaken. Taking "/" leaves a empty,
+// without a mark.
 func (a *Archive) Take(name string) *Archive {
-	dir, taken := a.top, NewArchive()
-	to := taken.top
-	for part := range strings.SplitSeq(cleanRelative(name), "/") {
-		if part == "" { // the top itself
-			*taken, *a = *a, *taken // the caller gets everything, and a becomes empty
-			return taken
-		}
-		dir = dir.files[part]
-		to.files[part] = newArchiveDir()
-		to = to.files[part]
+	dirPath := cleanRelative(name)
+	if dirPath == "" {
+		everything := *a
+		*a = *NewArchive()
+		return &everything
 	}
-	taken.held = dir.totalCost("")
-	a.held -= taken.held - entryCost // one entry stays behind, to mark the directory as taken
-	*to = *dir
-	*dir = archiveEntry{taken: true, Held: Held{Priority: Essential}} // so that Shed drops this mark last
+	taken := NewArchive()
+	source, destination := a.top, taken.top
+	for part := range strings.SplitSeq(dirPath, "/") {
+		source = source.files[part]
+		destination.files[part] = newArchiveDir()
+		destination = destination.files[part]
+	}
+	*destination = *source
+	taken.held = destination.totalCost("")
+	a.held -= taken.held
+
+	// The mark has the highest priority, so that it is the last thing to be dropped when memory is short.
+	*source = archiveEntry{taken: true, Held: Held{Priority: Essential}}
+	a.held += entryCost
 	return taken
 }
 
 // walkTo looks up the path name, following links, as if the archive's directory at the path root were "/".
 func (a *Archive) walkTo(root, name string) (*walk, error) {
 	top := a.findMember(root)
-	if top == nil || top.files == nil {
+	if top == nil || !top.isDir() {
 		return nil, &rootError{root, syscall.ENOENT}
 	}
 	w := &walk{steps: []step{top}}
@@ -241,7 +267,7 @@ func (a *archiveEntry) lookUpChild(name string) (step, error) {
 
 func (a *archiveEntry) linkTarget() (string, error) { return a.link, nil }
 
-// open returns a reader of the bytes held in memory, or the entry's Gap if none were kept.
+// open returns a reader of the entry's bytes in memory. If none of the file's content was kept, the error (a Gap) says why.
 func (a *archiveEntry) open() (file, error) {
 	if a.Gap != "" && a.Bytes == nil {
 		return nil, a.Gap
@@ -263,8 +289,8 @@ func (f *archivedFile) Close() error { return nil }
 
 func (f *archivedFile) stat() (status, error) { return f.member.stat() }
 
-// readEntries lists the directory, unsorted, and reports whether it has more than limit entries. It fails if
-// [Archive.Shed] has removed some of them.
+// readEntries lists the directory, unsorted, and reports whether it has more than limit entries. It fails if the listing
+// would be incomplete, because entries were dropped to save memory.
 func (f *archivedFile) readEntries(limit int) (entries []Entry, more bool, err error) {
 	if f.member.partial {
 		return nil, false, errShed
@@ -276,5 +302,6 @@ func (f *archivedFile) readEntries(limit int) (entries []Entry, more bool, err e
 	return entries, len(f.member.files) > limit, nil
 }
 
-// openChild always returns errors.ErrUnsupported, so that the caller looks the whole path up.
+// openChild is an optional shortcut for opening a file in this directory, which archives do not offer. On
+// errors.ErrUnsupported, the caller opens the file by its full path.
 func (f *archivedFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

@@ -9,16 +9,17 @@ import (
 // extended attributes of NAME.
 func IsCompanion(name string) bool { return strings.HasPrefix(name, "._") }
 
-// withoutCompanions wraps a directory so that its listing leaves out the ._NAME files of macOS. It returns any other
-// place as it is.
+// withoutCompanions wraps the looked-up directory p so that its listing leaves out the ._NAME files of macOS. If p is not a
+// directory, it is returned as it is.
 func withoutCompanions(p place) place {
 	if !p.mode().IsDir() {
 		return p
 	}
-	return placeWithOpener{p, func() (file, error) {
+	openFiltered := func() (file, error) {
 		dir, err := p.open()
 		return companionFilter{dir}, err
-	}}
+	}
+	return placeWithOpener{place: p, opener: openFiltered}
 }
 
 // companionFilter is an open directory whose listing leaves out the ._NAME files of macOS.

@@ -87,8 +87,8 @@ func wrongTypeError(path string, mode fs.FileMode) *Error {
 
 // systemError turns an error of the system into an *Error with a reason and a message.
 func systemError(path string, err error) *Error {
-	if pe, ok := errors.AsType[*fs.PathError](err); ok {
-		err = pe.Err
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err
 	}
 	e := &Error{Path: path, Err: err}
 	gap, isGap := errors.AsType[Gap](err)
@@ -135,9 +135,10 @@ func readError(path string, err error) *Error {
 // root itself cannot be opened, the reason is BadRoot.
 func inRootError(path string, err error) *Error {
 	e := systemError(path, err)
-	if re, ok := errors.AsType[*rootError](err); ok {
+	if rootErr, ok := errors.AsType[*rootError](err); ok {
+		cause := systemError("", rootErr.err).Err // without the operation and the path of an fs.PathError
 		e.Reason = BadRoot
-		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", re.root, systemError("", re.err).Err)
+		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", rootErr.root, cause)
 	}
 	return e
 }

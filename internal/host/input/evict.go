@@ -15,84 +15,102 @@ const (
 	Essential
 )
 
-// Trim frees memory by dropping the content of the largest files of this priority, until the rest of them fit into
-// limit bytes. Their names stay, and reading them fails with a Gap.
+// Trim frees memory by dropping the content of the largest files of this priority, until the remaining files of that
+// priority fit into limit bytes. The dropped files keep their names, and reading them fails with a Gap.
 func (a *Archive) Trim(priority Priority, limit int) {
-	var files []*archiveEntry
+	files := a.top.appendFilesWithContent(nil, priority)
 	total := 0
-	var visit func(*archiveEntry)
-	visit = func(e *archiveEntry) {
-		if e.Priority == priority && len(e.Bytes) > 0 {
-			files = append(files, e)
-			total += len(e.Bytes)
-		}
-		for _, child := range e.files {
-			visit(child)
-		}
-	}
-	visit(a.top)
-	slices.SortFunc(files, func(x, y *archiveEntry) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) })
-	lastSize := 0
 	for _, f := range files {
-		if total <= limit && len(f.Bytes) != lastSize { // drop all files of one size, so that the order of the map does not matter
+		total += len(f.Bytes)
+	}
+	largestFirst := func(x, y *archiveEntry) int { return cmp.Compare(len(y.Bytes), len(x.Bytes)) }
+	slices.SortFunc(files, largestFirst)
+
+	lastDroppedSize := 0
+	for _, f := range files {
+		size := len(f.Bytes)
+		// Files of equal size are in random order. They are dropped together, so that the result is always the same.
+		if total <= limit && size != lastDroppedSize {
 			break
 		}
-		lastSize = len(f.Bytes)
-		total -= lastSize
-		a.held -= lastSize
 		f.Bytes, f.Gap = nil, errTrimmed
+		total -= size
+		a.held -= size
+		lastDroppedSize = size
 	}
 }
 
-// Shed frees memory by removing entries of this priority or lower, names included, from one directory. It picks the
-// innermost one where that frees at least minBytes, and returns its path, or "" if there is none. Listing that
-// directory, or looking up a name that it lacks, fails with a Gap from then on.
+// appendFilesWithContent appends to files each file at or below a that has this priority and has content in memory.
+func (a *archiveEntry) appendFilesWithContent(files []*archiveEntry, priority Priority) []*archiveEntry {
+	if a.Priority == priority && len(a.Bytes) > 0 {
+		files = append(files, a)
+	}
+	for _, child := range a.files {
+		files = child.appendFilesWithContent(files, priority)
+	}
+	return files
+}
+
+// Shed frees memory by removing the entries of this priority or lower, names included, from one directory of the archive.
+// It picks the innermost directory in which at least minBytes can be freed, and returns its path. If there is no such
+// directory, it removes nothing and returns "".
+//
+// A directory that has lost entries can no longer be listed, and looking up a name that it lacks fails with a Gap.
 func (a *Archive) Shed(priority Priority, minBytes int) string {
-	bytes, _, name := a.top.findDirToShed(priority, minBytes)
-	if bytes < minBytes {
+	choice := a.top.findDirToShed(priority, minBytes)
+	if choice.freeable < minBytes {
 		return ""
 	}
-	a.held -= a.findMember(name).pruneEntries(priority)
-	return cmp.Or(name, "/")
+	a.held -= a.findMember(choice.dirPath).pruneEntries(priority)
+	return cmp.Or(choice.dirPath, "/")
 }
 
-// findDirToShed chooses the directory from which Shed should remove the entries of this priority or lower. It descends into
-// the subdirectory where that frees the most memory, as long as it frees at least minBytes.
-//
-// path is the chosen directory, relative to a; it is "" for a itself. freeable is the number of bytes that removing such
-// entries from all of a would free. keep reports whether a must stay, because it is or contains an entry of a higher
-// priority.
-func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) (freeable int, keep bool, path string) {
-	most := minBytes
-	for name, e := range a.files {
-		below, kept, inner := e.findDirToShed(priority, minBytes)
-		winsTie := below == most && "/"+name+inner > path // so that the order of the map does not matter
-		if below > most || winsTie {
-			most = below
-			path = "/" + name + inner
+// shedChoice is what findDirToShed has found out about one entry.
+type shedChoice struct {
+	dirPath  string // the directory to remove entries from, relative to the entry; "" is the entry itself
+	freeable int    // the bytes that can be freed anywhere below the entry
+	mustStay bool   // the entry is or contains an entry of a higher priority
+}
+
+// findDirToShed chooses the directory, at or below a, from which Shed should remove the entries of this priority or lower.
+// At each level it goes into the subdirectory in which the most memory can be freed. It stops where no subdirectory can
+// free minBytes.
+func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) shedChoice {
+	choice := shedChoice{mustStay: a.Priority > priority}
+	mostFreeable := minBytes
+	for name, child := range a.files {
+		inChild := child.findDirToShed(priority, minBytes)
+		choice.freeable += inChild.freeable
+		if inChild.mustStay {
+			choice.mustStay = true
+		} else {
+			choice.freeable += child.ownCost(name)
 		}
-		freeable += below
-		keep = keep || kept
-		if !kept {
-			freeable += e.ownCost(name)
+		if inChild.freeable < mostFreeable {
+			continue
+		}
+		// The path decides a tie, so that the order of the map does not matter.
+		dirPath := "/" + name + inChild.dirPath
+		if inChild.freeable > mostFreeable || dirPath > choice.dirPath {
+			mostFreeable, choice.dirPath = inChild.freeable, dirPath
 		}
 	}
-	return freeable, keep || a.Priority > priority, path
+	return choice
 }
 
-// pruneEntries removes the entries of this priority or lower from the directory and its subdirectories, and returns the
-// bytes that this frees.
+// pruneEntries removes the entries of this priority or lower from the directory a and its subdirectories, and returns the
+// bytes that this frees. A subdirectory stays if anything is left in it. A directory that loses an entry is marked as partial.
 func (a *archiveEntry) pruneEntries(priority Priority) (freed int) {
-	if a.files == nil {
+	if !a.isDir() {
 		return 0
 	}
 	kept := map[string]*archiveEntry{} // a new map, because deleting keys would not free memory
-	for name, e := range a.files {
-		freed += e.pruneEntries(priority)
-		if e.Priority > priority || len(e.files) > 0 {
-			kept[name] = e
+	for name, child := range a.files {
+		freed += child.pruneEntries(priority)
+		if child.Priority > priority || len(child.files) > 0 {
+			kept[name] = child
 		} else {
-			freed += e.ownCost(name)
+			freed += child.ownCost(name)
 			a.partial = true
 		}
 	}

@@ -28,17 +28,20 @@ type Item struct {
 	base   string     // the file's name in dir
 }
 
-// Load reads the item's file, or standard input, into buf, which it grows if it must. If the item could not be looked up,
+// Load reads the item's file, or standard input, into buf, and grows buf if necessary. If the item could not be looked up,
 // Load returns that error. Otherwise the result and the errors are those of [Reader.ReadFile].
 func (i Item) Load(buf []byte) (Contents, error) {
-	switch {
-	case i.err != nil:
+	if i.err != nil {
 		return Contents{Bytes: buf[:0]}, i.err
-	case i.Name == Stdin:
+	}
+	if i.Name == Stdin {
 		return i.reader.ReadStdin(buf)
-	case i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil: // this shortcut would bypass the Tap and the quota's check
-		if c, ok, err := i.reader.readListed(i.dir, i.base, i.Name, buf); ok {
-			return c, err
+	}
+	// Reading through the open directory is faster, but only ReadFile records or replays lookups (Tap) and enforces the quota.
+	canUseOpenDir := i.dir != nil && i.reader.Tap == nil && i.reader.quota == nil
+	if canUseOpenDir {
+		if contents, ok, err := i.reader.readListed(i.dir, i.base, i.Name, buf); ok {
+			return contents, err
 		}
 	}
 	return i.reader.ReadFile(i.Name, buf)
@@ -132,11 +135,13 @@ func (r *Reader) withoutBackups(entries []Entry) []Entry {
 	if r.BackupMark == "" {
 		return entries
 	}
-	backup := func(e Entry) bool { return strings.Contains(e.Name, r.BackupMark) || e.Name == r.BackupLog }
-	if !slices.ContainsFunc(entries, func(e Entry) bool { return !backup(e) }) {
-		return entries
+	isBackup := func(e Entry) bool { return strings.Contains(e.Name, r.BackupMark) || e.Name == r.BackupLog }
+	for _, e := range entries {
+		if !isBackup(e) {
+			return slices.DeleteFunc(entries, isBackup)
+		}
 	}
-	return slices.DeleteFunc(entries, backup)
+	return entries
 }
 
 // knownFilesIn returns an item for each well-known file name (r.Known) that exists in dir. It does so whatever the file's
@@ -189,10 +194,12 @@ func (r *Reader) regularFilesIn(path string, dir *sharedDir, entries []Entry) it
 			item := Item{Name: joinUncleaned(path, e.Name), reader: r}
 			if e.Regular {
 				item.dir, item.base = dir, e.Name
-			} else if info, err := r.Stat(item.Name); err != nil {
+			} else { // a symbolic link, or an entry whose type the listing does not give
+				info, err := r.Stat(item.Name)
+				if err == nil && !info.Mode().IsRegular() {
+					continue
+				}
 				item.err = err
-			} else if !info.Mode().IsRegular() {
-				continue
 			}
 			yieldedAny = true
 			if !yield(item) {

@@ -24,6 +24,9 @@ type file interface {
 // after the check. Windows ignores them.
 const openFlags = syscall.O_NONBLOCK | syscall.O_NOCTTY
 
+// othersMayRead is the permission bit that lets every user read a file.
+const othersMayRead = 0o004
+
 // status is the part of a file's metadata that this package uses.
 type status struct {
 	mode    fs.FileMode // type bits only
@@ -34,7 +37,7 @@ type status struct {
 
 // statusOf extracts from info the metadata that this package uses.
 func statusOf(info fs.FileInfo) status {
-	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), public: info.Mode()&0o004 != 0}
+	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), public: info.Mode()&othersMayRead != 0}
 }
 
 // Entry is one name in a directory.
@@ -67,17 +70,18 @@ func newSharedDir(f file) *sharedDir {
 	return d
 }
 
-// tryAcquire takes a reference. It reports false if the directory is closed, or was listed too long ago.
+// tryAcquire takes a reference, which keeps the directory open until releaseRef. It takes none and reports false if the
+// directory is already closed, or if its listing is too old for the file types in it to be trusted.
 func (d *sharedDir) tryAcquire() bool {
 	if time.Since(d.listed) > listingLifetime {
 		return false
 	}
 	for {
-		n := d.users.Load()
-		if n == 0 {
+		users := d.users.Load()
+		if users == 0 { // the last release has closed the directory
 			return false
 		}
-		if d.users.CompareAndSwap(n, n+1) {
+		if d.users.CompareAndSwap(users, users+1) {
 			return true
 		}
 	}

@@ -2,7 +2,6 @@ package input
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"io"
 	"slices"
@@ -27,7 +26,8 @@ func openFile(path string) (file, error) {
 	return openDescriptor(unix.AT_FDCWD, path, unix.O_RDONLY|openFlags)
 }
 
-// openChild opens name in the directory d, without following a link.
+// openChild opens name in the directory d, without following a link. Callers have already seen that name is not a symbolic
+// link, so finding one (ELOOP) means that the file was replaced, and the error is errSwapped.
 func (d descriptor) openChild(name string) (file, error) {
 	child, err := openDescriptor(d, name, unix.O_RDONLY|unix.O_NOFOLLOW|openFlags)
 	if err == syscall.ELOOP {
@@ -54,8 +54,11 @@ func (d descriptor) Read(p []byte) (int, error) {
 func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 	for read < len(p) {
 		n, err := retryOnEINTR(func() (int, error) { return syscall.Pread(int(d), p[read:], offset+int64(read)) })
-		if n <= 0 {
-			return read, cmp.Or(err, io.EOF)
+		if err != nil {
+			return read, err
+		}
+		if n == 0 {
+			return read, io.EOF
 		}
 		read += n
 	}
@@ -65,49 +68,74 @@ func (d descriptor) ReadAt(p []byte, offset int64) (read int, err error) {
 func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
 	_, err := retryOnEINTR(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
-	return status{mode: fileTypeOf(st.Mode), size: st.Size, written: time.Unix(st.Mtim.Unix()), public: st.Mode&0o004 != 0}, err
+	public := st.Mode&othersMayRead != 0
+	return status{mode: fileTypeOf(st.Mode), size: st.Size, written: time.Unix(st.Mtim.Unix()), public: public}, err
 }
 
-// A record that the kernel gives of an entry: its inode (8 bytes), a position
-// (8), the length of the record (2), the type (1), and the name with a NUL.
+// The offsets of the fields in the kernel's struct linux_dirent64. It has the inode (8 bytes), a position (8), the length
+// of the record (2), the type (1), and the name with a NUL.
 const (
-	recordLength = 16
-	recordType   = 18
-	recordName   = 19
+	direntLengthOffset = 16
+	direntTypeOffset   = 18
+	direntNameOffset   = 19
 )
 
 // readEntries lists the directory with the types that the kernel reports, unsorted and without "." and "..". If there are
 // more than limit entries, it returns no entries and more is true.
 func (d descriptor) readEntries(limit int) (entries []Entry, more bool, err error) {
 	buf := make([]byte, 16<<10)
-	for seen := 0; ; {
+	for {
 		n, err := retryOnEINTR(func() (int, error) { return syscall.ReadDirent(int(d), buf) })
 		if err != nil || n <= 0 {
 			return entries, false, err
 		}
-		for rest := buf[:n]; len(rest) > recordName; {
-			size := int(binary.NativeEndian.Uint16(rest[recordLength:]))
-			if size <= recordName || size > len(rest) {
-				return entries, false, syscall.EIO
-			}
-			record := rest[:size]
-			rest = rest[size:]
-			text, _, _ := bytes.Cut(record[recordName:], []byte{0})
-			name := string(text)
-			isDeleted := binary.NativeEndian.Uint64(record) == 0 // it has no inode
-			if isDeleted || name == "." || name == ".." {
-				continue
-			}
-			seen++
-			if seen > limit {
-				return nil, true, nil
-			}
-			if len(entries) == cap(entries) { // append alone grows a large slice slowly, and creates five times as much garbage
-				entries = slices.Grow(entries, len(entries)+64)
-			}
-			kind := record[recordType]
-			special := !slices.Contains([]byte{unix.DT_REG, unix.DT_DIR, unix.DT_LNK, unix.DT_UNKNOWN}, kind)
-			entries = append(entries, Entry{Name: name, Regular: kind == unix.DT_REG, Dir: kind == unix.DT_DIR, Special: special})
+		entries, err = appendDirents(entries, buf[:n])
+		if len(entries) > limit {
+			return nil, true, nil
+		}
+		if err != nil {
+			return entries, false, err
 		}
 	}
+}
+
+// appendDirents parses records, the output of the system call getdents64, and appends them to entries. It skips ".", ".."
+// and deleted entries. A record with an impossible length gives EIO.
+func appendDirents(entries []Entry, records []byte) ([]Entry, error) {
+	for len(records) > direntNameOffset {
+		length := int(binary.NativeEndian.Uint16(records[direntLengthOffset:]))
+		if length <= direntNameOffset || length > len(records) {
+			return entries, syscall.EIO
+		}
+		entry, inode := parseDirent(records[:length])
+		records = records[length:]
+		isDeleted := inode == 0
+		if isDeleted || entry.Name == "." || entry.Name == ".." {
+			continue
+		}
+		// Double the capacity. By itself, append grows a large slice slowly, and creates five times as much garbage.
+		if len(entries) == cap(entries) {
+			const minGrowth = 64
+			entries = slices.Grow(entries, len(entries)+minGrowth)
+		}
+		entries = append(entries, entry)
+	}
+	return entries, nil
+}
+
+// parseDirent decodes one struct linux_dirent64 of the kernel.
+func parseDirent(record []byte) (entry Entry, inode uint64) {
+	name, _, _ := bytes.Cut(record[direntNameOffset:], []byte{0})
+	entry.Name = string(name)
+	switch record[direntTypeOffset] {
+	case unix.DT_REG:
+		entry.Regular = true
+	case unix.DT_DIR:
+		entry.Dir = true
+	case unix.DT_LNK, unix.DT_UNKNOWN:
+		// Only a lookup can tell what the name leads to.
+	default:
+		entry.Special = true
+	}
+	return entry, binary.NativeEndian.Uint64(record)
 }

@@ -19,7 +19,7 @@ func (f osFile) stat() (status, error) {
 
 // readEntries lists the names in the directory, without their types, and reports whether there are more than limit.
 func (f osFile) readEntries(limit int) (entries []Entry, more bool, err error) {
-	// Only names: their types would be looked up by path, past the root.
+	// ReadDir is not used: it may look up each entry's type by path, and that lookup is not confined to the root.
 	names, err := f.Readdirnames(limit + 1)
 	if err != nil && err != io.EOF {
 		return nil, false, err
@@ -30,5 +30,6 @@ func (f osFile) readEntries(limit int) (entries []Entry, more bool, err error) {
 	return entries, len(names) > limit, nil
 }
 
-// openChild always returns errors.ErrUnsupported, so that the caller looks the whole path up.
+// openChild is an optional shortcut for opening a file in this directory, which only Linux offers. On
+// errors.ErrUnsupported, the caller opens the file by its full path.
 func (osFile) openChild(string) (file, error) { return nil, errors.ErrUnsupported }

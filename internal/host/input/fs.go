@@ -1,14 +1,13 @@
 package input
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"io/fs"
 )
 
-// FS returns what r finds below dir as a file system. Links may leave dir, but not the
-// root. Unlike Names, it lists hidden and special files.
+// FS returns the files below dir as a file system that is read through r. A symbolic link may lead out of dir, but not out
+// of r.Root. Directory listings include hidden and special files.
 func (r *Reader) FS(dir string) (*FS, error) {
 	if _, err := r.Stat(dir); err != nil {
 		return nil, err
@@ -35,11 +34,14 @@ func refuseSpecial(path string, mode fs.FileMode) error {
 func (d *FS) Open(name string) (fs.File, error) {
 	path := joinUncleaned(d.dir, name)
 	f, err := d.r.open(path, refuseSpecial)
-	if held, ok := f.(*archivedFile); ok && held.member.Gap != "" {
-		err = held.member.Gap
+	if archived, ok := f.(*archivedFile); ok && archived.member.Gap != "" {
+		err = archived.member.Gap
 	}
 	if err != nil {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: cmp.Or(errors.Unwrap(err), err)}
+		if cause := errors.Unwrap(err); cause != nil {
+			err = cause // the PathError already names the file
+		}
+		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
 	}
 	return &fsFile{file: f, r: d.r, path: path}, nil
 }
@@ -53,7 +55,7 @@ type fsFile struct {
 	r      *Reader
 	path   string
 	listed bool
-	left   []Entry // not returned yet
+	unread []Entry // not returned yet
 }
 
 func (f *fsFile) Stat() (fs.FileInfo, error) {
@@ -61,35 +63,45 @@ func (f *fsFile) Stat() (fs.FileInfo, error) {
 	return fileInfo{f.path, st}, err
 }
 
-// Readdirnames lists a directory as *os.File does.
+// Readdirnames returns the next n names in the directory, sorted, and io.EOF when none are left. If n <= 0, it returns all
+// remaining names and no io.EOF, as *os.File does.
 func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 	if !f.listed {
-		f.left, err = listAll(f.path, f.file, maxEntries)
+		f.unread, err = listAll(f.path, f.file, maxEntries)
 		if err != nil {
 			return nil, err
 		}
 		f.listed = true
 	}
-	if n > 0 && len(f.left) == 0 {
-		return nil, io.EOF
+	count := len(f.unread)
+	if n > 0 {
+		if count == 0 {
+			return nil, io.EOF
+		}
+		count = min(count, n)
 	}
-	for len(f.left) > 0 && (n <= 0 || len(names) < n) {
-		names = append(names, f.left[0].Name)
-		f.left = f.left[1:]
+	for _, entry := range f.unread[:count] {
+		names = append(names, entry.Name)
 	}
+	f.unread = f.unread[count:]
 	return names, nil
 }
 
 // ReadDir returns the next n entries, or all if n <= 0. It skips those that were removed since the listing.
 func (f *fsFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
 	names, err := f.Readdirnames(n)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
-		switch info, err := f.r.Lstat(joinUncleaned(f.path, name)); {
-		case err == nil:
-			entries = append(entries, fs.FileInfoToDirEntry(info))
-		case !errors.Is(err, fs.ErrNotExist): // else removed since it was listed
+		info, err := f.r.Lstat(joinUncleaned(f.path, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
 			return entries, err
 		}
+		entries = append(entries, fs.FileInfoToDirEntry(info))
 	}
-	return entries, err
+	return entries, nil
 }

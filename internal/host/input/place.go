@@ -31,10 +31,12 @@ type unrootedPlace struct {
 // findUnrooted looks path up with os.Stat, following links. A link to nothing gives a *danglingError.
 func findUnrooted(path string) (place, error) {
 	info, err := os.Stat(path)
-	if err != nil {
-		if target, lerr := os.Readlink(path); lerr == nil && os.IsNotExist(err) {
-			err = &danglingError{target}
+	if os.IsNotExist(err) {
+		if target, linkErr := os.Readlink(path); linkErr == nil {
+			return nil, &danglingError{target}
 		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	return unrootedPlace{path, info}, nil

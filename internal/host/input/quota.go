@@ -9,8 +9,8 @@ type quota struct {
 	limit, used int
 }
 
-// WithQuota returns a copy of r whose ReadFile and Load fail with a [Gap] once they have read more than limit bytes,
-// a multiple of a MiB. what names the files in the error message, such as "backups".
+// WithQuota returns a copy of r that stops reading files once it has read more than limit bytes in all. ReadFile and
+// Item.Load then fail with a [Gap]. Its message calls the files what, such as "backups", and gives limit in whole MiB.
 func (r *Reader) WithQuota(limit int, what string) *Reader {
 	limited := *r
 	limited.quota = &quota{what: what, limit: limit}

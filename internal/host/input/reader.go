@@ -66,25 +66,30 @@ type Contents struct {
 	Public  bool // every user may read it
 }
 
-// ReadFile reads the regular file at path into buf, which it grows if it must.
-// The error is an *Error.
+// ReadFile reads the regular file at path into buf, and grows buf if necessary. If the file seems to be in the middle of an
+// update (see Reader.IsMidUpdate), ReadFile waits briefly and reads it again. The error is an *Error.
 //
-// Contents.Bytes always uses buf or its larger replacement, so the caller can pass it in again for the next file. After an error it
-// is empty. The exception is TooLarge, for which it has the first HeadSize bytes.
+// The caller can pass Contents.Bytes in again as the buf for the next file. After an error Contents.Bytes is empty, except
+// that a file that is too large yields its first HeadSize bytes.
 func (r *Reader) ReadFile(path string, buf []byte) (Contents, error) {
-	c, err := r.readFile(path, buf)
-	for n := 1; n < maxReads && err == nil && r.isMidUpdate(path, c); n++ {
+	for reads := 1; ; reads++ {
+		contents, err := r.readFile(path, buf)
+		if err != nil || reads == maxReads || !r.isMidUpdate(path, contents) {
+			return contents, err
+		}
 		time.Sleep(rereadDelay)
-		c, err = r.readFile(path, c.Bytes)
+		buf = contents.Bytes
 	}
-	return c, err
 }
 
 // isMidUpdate reports whether the content c of a file may have been read between two writes, so that it should be read
 // again. That is so if the file was written a moment ago, and the callback r.IsMidUpdate finds the content half updated. A
 // file in an archive cannot change, and is never read again.
 func (r *Reader) isMidUpdate(path string, c Contents) bool {
-	return r.IsMidUpdate != nil && r.Archive == nil && r.isRecentlyWritten(c) && r.IsMidUpdate(path, c.Bytes)
+	if r.IsMidUpdate == nil || r.Archive != nil {
+		return false
+	}
+	return r.isRecentlyWritten(c) && r.IsMidUpdate(path, c.Bytes)
 }
 
 // isRecentlyWritten reports whether a file was written so recently that its writer may not be done.
@@ -113,24 +118,24 @@ func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
 // readOpen reads the open file f into buf, and counts its size against r's quota; path is for error messages. If buf is nil
 // and f is a member of an archive, the result shares its bytes with the archive, and the caller must not change them.
 func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
-	c := Contents{Bytes: buf[:0]}
-	st, err := statRegular(path, f)
+	contents := Contents{Bytes: buf[:0]}
+	stat, err := statRegular(path, f)
 	if err != nil {
-		return c, err
+		return contents, err
 	}
-	c.Written, c.Public = st.written, st.public
-	held, inArchive := f.(*archivedFile)
-	if inArchive && held.member.Gap != "" {
-		return c, systemError(path, held.member.Gap)
+	contents.Written, contents.Public = stat.written, stat.public
+	archived, inArchive := f.(*archivedFile)
+	if inArchive && archived.member.Gap != "" { // the archive has not kept the whole content
+		return contents, systemError(path, archived.member.Gap)
 	}
-	if inArchive && buf == nil && st.size > 0 && st.size <= r.sizeLimit() {
-		c.Bytes = slices.Clip(held.member.Bytes)
-		r.quota.charge(len(c.Bytes))
-		return c, nil
+	canShareBytes := inArchive && buf == nil && stat.size > 0 && stat.size <= r.sizeLimit()
+	if canShareBytes {
+		contents.Bytes = slices.Clip(archived.member.Bytes)
+	} else {
+		contents.Bytes, err = r.readLimited(path, contents.Bytes, f, stat.size)
 	}
-	c.Bytes, err = r.readLimited(path, c.Bytes, f, st.size)
-	r.quota.charge(len(c.Bytes))
-	return c, err
+	r.quota.charge(len(contents.Bytes))
+	return contents, err
 }
 
 // readListed reads the file name through its open directory dir, which saves looking up its full path; path is for error
@@ -169,30 +174,32 @@ func (r *Reader) Open(path string) (File, error) {
 	return f, nil
 }
 
-// open looks path up, and opens it unless checkType objects. If a symbolic link replaces the file between the two, it
-// tries again, so that the link too is followed only within the root.
+// open looks path up, and opens it if checkType accepts its file type. Another process may replace the file with a symbolic
+// link after the lookup. In that case open starts again, so that the new link is also resolved within r.Root.
 func (r *Reader) open(path string, checkType func(path string, mode fs.FileMode) error) (file, error) {
-	for tries := 0; ; tries++ {
-		p, err := r.findPlace(path)
+	for retries := 0; ; retries++ {
+		found, err := r.findPlace(path)
 		if err != nil {
 			return nil, err
 		}
-		if err := checkType(path, p.mode()); err != nil {
-			p.close()
+		if err := checkType(path, found.mode()); err != nil {
+			found.close()
 			return nil, err
 		}
-		f, err := p.open()
-		p.close()
-		switch {
-		case err == nil:
-			return f, nil
-		case !errors.Is(err, errSwapped) || tries == maxLinks:
+		f, err := found.open()
+		found.close()
+		if errors.Is(err, errSwapped) && retries < maxLinks {
+			continue
+		}
+		if err != nil {
 			return nil, systemError(path, err)
 		}
+		return f, nil
 	}
 }
 
-// statRegular checks the type of an open file again, because what was found may have been replaced before the open.
+// statRegular returns the metadata of the open file f, and fails unless f is a regular file. The type was already checked
+// before f was opened, but another process may have replaced the file in between.
 func statRegular(path string, f file) (status, error) {
 	st, err := f.stat()
 	if err != nil {
@@ -203,8 +210,10 @@ func statRegular(path string, f file) (status, error) {
 
 // ReadStdin reads standard input to its end into buf.
 func (r *Reader) ReadStdin(buf []byte) (Contents, error) {
-	b, err := r.readLimited(Stdin, buf[:0], cmp.Or[io.Reader](r.Stdin, os.Stdin), 0)
-	return Contents{Bytes: b}, err
+	const unknownSize = 0
+	stdin := cmp.Or[io.Reader](r.Stdin, os.Stdin)
+	data, err := r.readLimited(Stdin, buf[:0], stdin, unknownSize)
+	return Contents{Bytes: data}, err
 }
 
 // findPlace looks path up without opening it. If r has a Tap, which records or replays lookups for ckpt collect, the Tap
@@ -245,51 +254,70 @@ func (r *Reader) walkInRoot(path string) (*walk, error) {
 	return findInRoot(r.Root, path)
 }
 
-// readLimited reads all of src into the empty buf. size is what stat has said, or 0. Beyond the size limit, it returns
-// the first HeadSize bytes with a TooLarge error. It asks for one byte more than size, so that a single read also shows
-// the end of the file.
+// readLimited reads all of src into the empty buf, and returns the filled buffer. size is the size that stat has reported,
+// or 0 if it is unknown. If src is larger than r's size limit, readLimited returns at most its first HeadSize bytes with a
+// TooLarge error.
 func (r *Reader) readLimited(path string, buf []byte, src io.Reader, size int64) ([]byte, error) {
 	limit := r.sizeLimit()
-	want := limit + 1 // one more byte shows that the file is too large
+	maxBytes := limit + 1 // one more byte shows that the file is too large
 	if size > limit {
-		want = min(HeadSize, limit) // it is known to be too large, so only its head is needed
+		maxBytes = min(HeadSize, limit) // it is known to be too large, so only its head is needed
 	}
+	buf, err := readAtMost(buf, src, maxBytes, size)
+	if err != nil {
+		return buf[:0], readError(path, err)
+	}
+	if size > limit || int64(len(buf)) > limit {
+		head := buf[:min(len(buf), HeadSize)]
+		return head, &Error{Path: path, Reason: TooLarge, Message: tooLargeMessage(limit), Err: syscall.EFBIG}
+	}
+	return buf, nil
+}
+
+// readAtMost reads src into the empty buf until src ends or maxBytes have been read, and returns the filled buffer.
+// expectedSize is a hint, and may be wrong. If it is right, a single read is normally enough.
+func readAtMost(buf []byte, src io.Reader, maxBytes, expectedSize int64) ([]byte, error) {
 	const minBuffer, maxEmptyReads = 512, 100
-	buf = slices.Grow(buf, int(min(max(size+1, minBuffer), want)))
-	for emptyReads := 0; int64(len(buf)) < want; {
-		if emptyReads == maxEmptyReads {
-			return buf[:0], systemError(path, io.ErrNoProgress)
-		}
+	// With one spare byte, the read that returns the whole file also shows that nothing follows.
+	initialSize := max(expectedSize+1, minBuffer)
+	buf = slices.Grow(buf, int(min(initialSize, maxBytes)))
+	emptyReads := 0
+	for int64(len(buf)) < maxBytes {
+		stillAllowed := int(maxBytes) - len(buf)
 		if len(buf) == cap(buf) {
-			buf = slices.Grow(buf, int(min(int64(cap(buf)), want-int64(len(buf)))))
+			buf = slices.Grow(buf, min(len(buf), stillAllowed)) // double the buffer
 		}
-		room := buf[len(buf):min(int64(cap(buf)), want)]
-		n, err := src.Read(room)
+		free := buf[len(buf):cap(buf)]
+		free = free[:min(len(free), stillAllowed)]
+		n, err := src.Read(free)
 		buf = buf[:len(buf)+n]
-		// A read that leaves room, and ends at the size from stat, has reached the end. That saves the read that returns io.EOF.
-		shortReadAtSize := err == nil && n > 0 && n < len(room) && int64(len(buf)) == size
-		if err == io.EOF || shortReadAtSize {
+		if err == io.EOF {
 			break
 		}
 		if err != nil {
-			return buf[:0], readError(path, err)
+			return buf, err
 		}
-		emptyReads++
-		if n > 0 {
-			emptyReads = 0
+		if n == 0 {
+			emptyReads++
+			if emptyReads == maxEmptyReads {
+				return buf, io.ErrNoProgress
+			}
+			continue
+		}
+		emptyReads = 0
+		endedAtExpectedSize := n < len(free) && int64(len(buf)) == expectedSize
+		if endedAtExpectedSize {
+			break
 		}
 	}
-	if size <= limit && int64(len(buf)) <= limit {
-		return buf, nil
-	}
-	e := &Error{Path: path, Reason: TooLarge, Message: tooLargeMessage(limit), Err: syscall.EFBIG}
-	return buf[:min(len(buf), HeadSize)], e
+	return buf, nil
 }
 
 // tooLargeMessage returns the message for a file of more than limit bytes.
 func tooLargeMessage(limit int64) string {
-	if limit%(1<<20) == 0 {
-		return fmt.Sprintf("is too large: the limit is %d MiB", limit>>20)
+	const mebibyte = 1 << 20
+	if limit%mebibyte == 0 {
+		return fmt.Sprintf("is too large: the limit is %d MiB", limit/mebibyte)
 	}
 	return fmt.Sprintf("is too large: the limit is %d bytes", limit)
 }
@@ -297,7 +325,7 @@ func tooLargeMessage(limit int64) string {
 // sizeLimit returns r.Limit, or MaxSize if that is not set.
 func (r *Reader) sizeLimit() int64 {
 	if r.Limit > 0 {
-		return min(r.Limit, math.MaxInt-1)
+		return min(r.Limit, math.MaxInt-1) // readLimited reads one byte more, which must still fit into an int
 	}
 	return MaxSize
 }

@@ -36,23 +36,33 @@ const errNotRecorded Gap = "was not collected"
 // Otherwise the lookup or the open fails with a Gap.
 func (x *Index) lookedUp(name string, p place, err error) (place, error) {
 	key := cleanRelative(name)
-	_, missing := slices.BinarySearch(x.Missing, key)
-	_, whole := slices.BinarySearch(x.Whole, key)
-	gap, unreadable := x.Unreadable[key]
-	if !unreadable {
-		gap = errNotRecorded
+	whyNotCollected, wasUnreadable := x.Unreadable[key]
+	if !wasUnreadable {
+		whyNotCollected = errNotRecorded
 	}
-	switch {
-	case err != nil && !missing && IsAbsent(err):
-		return nil, systemError(name, gap)
-	case err != nil || whole:
+	if err != nil {
+		_, missingOnNode := slices.BinarySearch(x.Missing, key)
+		if IsAbsent(err) && !missingOnNode {
+			return nil, systemError(name, whyNotCollected)
+		}
 		return p, err
 	}
-	// A file with content was recorded. What remains is a placeholder, or a directory that was not listed.
-	if st, err := p.stat(); err == nil && st.mode.IsRegular() && st.size > 0 {
+	if x.wasCollected(key, p) {
 		return p, nil
 	}
-	return placeWithOpener{p, func() (file, error) { return nil, gap }}, nil
+	refuseToOpen := func() (file, error) { return nil, whyNotCollected }
+	return placeWithOpener{place: p, opener: refuseToOpen}, nil
+}
+
+// wasCollected reports whether p, found at the relative path key in the output of ckpt collect, has the content that it had
+// on the node. A file with content always has. An empty file or a directory may be only a placeholder, so it must be listed
+// in x.Whole.
+func (x *Index) wasCollected(key string, p place) bool {
+	if _, listed := slices.BinarySearch(x.Whole, key); listed {
+		return true
+	}
+	stat, err := p.stat()
+	return err == nil && stat.mode.IsRegular() && stat.size > 0
 }
 
 // IsAbsent reports whether err says that nothing exists at a path. That is so if the path is missing, is a dangling link,
@@ -79,9 +89,11 @@ type Recording struct {
 // recorded is what a Recording knows of one path.
 type recorded struct {
 	status
-	content                []byte
-	exists, missing, whole bool // whole: the file was read, or the directory was listed
-	unreadable             Gap
+	content    []byte
+	exists     bool // a lookup or a listing has found the path
+	missing    bool // a lookup has found nothing; a dangling link both exists and is missing
+	wasRead    bool // the file was read, or the directory was listed
+	unreadable Gap
 }
 
 // NewRecording returns an empty Recording, in which a file of more than limit bytes counts as unreadable.
@@ -99,44 +111,56 @@ func (r *Recording) entryFor(name string) *recorded {
 }
 
 // lookedUp implements Tap. It records the outcome of looking up the path name, which has either found p or failed with err.
-// After a success it also records that the parent directories exist, and returns p wrapped so that opening it records its
-// content too.
+// After a success it returns p wrapped so that opening it records its content too.
 func (r *Recording) lookedUp(name string, p place, err error) (place, error) {
-	e := r.entryFor(name)
+	record := r.entryFor(name)
 	if err != nil {
-		e.missing = IsAbsent(err)
-		if !e.missing {
-			e.unreadable = Gap(err.(*Error).Message)
+		record.missing = IsAbsent(err)
+		if !record.missing {
+			record.unreadable = Gap(err.(*Error).Message)
 		}
 		return nil, err
 	}
+	r.recordParents(name)
+	record.setFound(name, p)
+	recordingOpen := func() (file, error) {
+		f, err := r.openAndRecord(name, p)
+		record.wasRead = err == nil
+		if err != nil {
+			record.content, record.unreadable = nil, Gap(readError(name, err).Message)
+		}
+		return f, err
+	}
+	return placeWithOpener{place: p, opener: recordingOpen}, nil
+}
+
+// recordParents records that each directory on the path name exists.
+func (r *Recording) recordParents(name string) {
 	for i, c := range name {
 		if c == '/' {
 			dir := r.entryFor(name[:i])
 			dir.exists, dir.mode = true, fs.ModeDir
 		}
 	}
-	// Only Lstat finds a link itself. Its status must not replace that of the target, which is recorded under the same path.
-	isLink := p.mode()&fs.ModeSymlink != 0
-	targetRecorded := e.whole || e.mode.IsDir()
-	if !isLink || !targetRecorded {
-		e.status, _ = p.stat() // if that fails, so does the read
-	}
+}
+
+// setFound records that looking up the path name has found p, and stores the metadata of p. An error in getting the metadata
+// is ignored here, because reading the file fails in the same way.
+func (e *recorded) setFound(name string, p place) {
 	e.exists = true
-	if !isLink {
-		e.missing = false
-		if !p.mode().IsDir() && !p.mode().IsRegular() {
-			e.unreadable = Gap(wrongTypeError(name, p.mode()).Message)
+	if p.mode()&fs.ModeSymlink != 0 {
+		// Only Lstat finds a link itself. The link's target is recorded under the same path, and its metadata takes precedence.
+		targetRecorded := e.wasRead || e.mode.IsDir()
+		if !targetRecorded {
+			e.status, _ = p.stat()
 		}
+		return
 	}
-	return placeWithOpener{p, func() (file, error) {
-		f, err := r.openAndRecord(name, p)
-		e.whole = err == nil
-		if err != nil {
-			e.content, e.unreadable = nil, Gap(readError(name, err).Message)
-		}
-		return f, err
-	}}, nil
+	e.status, _ = p.stat()
+	e.missing = false
+	if !p.mode().IsDir() && !p.mode().IsRegular() {
+		e.unreadable = Gap(wrongTypeError(name, p.mode()).Message)
+	}
 }
 
 // openAndRecord reads the whole file or directory p, which was found at name, and records it. It returns an open copy
@@ -147,26 +171,26 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 		return nil, err
 	}
 	defer f.Close()
-	e := r.entryFor(name)
-	e.status, err = f.stat()
+	record := r.entryFor(name)
+	record.status, err = f.stat()
 	if err != nil {
 		return nil, err
 	}
-	held := &archiveEntry{kind: e.mode, written: e.written.UnixNano(), public: e.public}
+	inMemory := &archiveEntry{kind: record.mode, written: record.written.UnixNano(), public: record.public}
 	switch {
-	case e.mode.IsRegular():
-		e.content, err = io.ReadAll(io.LimitReader(f, r.limit+1))
-		if int64(len(e.content)) > r.limit {
+	case record.mode.IsRegular():
+		record.content, err = io.ReadAll(io.LimitReader(f, r.limit+1))
+		if int64(len(record.content)) > r.limit {
 			err = Gap(tooLargeMessage(r.limit))
 		}
-		held.Bytes, held.size = e.content, int64(len(e.content))
-	case e.mode.IsDir():
-		held.files, err = r.recordListing(name, f)
+		inMemory.Bytes, inMemory.size = record.content, int64(len(record.content))
+	case record.mode.IsDir():
+		inMemory.files, err = r.recordListing(name, f)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return held.open()
+	return inMemory.open()
 }
 
 // recordListing records the entries of the open directory f, whose path is dir. It returns them by name as in-memory
@@ -175,17 +199,19 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry,
 	entries, err := listAll(dir, f, maxEntries)
 	files := map[string]*archiveEntry{}
 	for _, listed := range entries {
-		kind := fs.ModeSymlink // makes the Reader look up the entry's real type
-		if listed.Special {
-			kind = fs.ModeIrregular
-		} else {
-			e := r.entryFor(path.Join(dir, listed.Name))
-			e.exists = true
-			if listed.Dir {
-				e.mode, kind = fs.ModeDir, fs.ModeDir
-			}
+		if listed.Special { // pipes, sockets and devices appear in the copy, but are not recorded
+			files[listed.Name] = &archiveEntry{kind: fs.ModeIrregular}
+			continue
 		}
-		files[listed.Name] = &archiveEntry{kind: kind}
+		record := r.entryFor(path.Join(dir, listed.Name))
+		record.exists = true
+		if listed.Dir {
+			record.mode = fs.ModeDir
+			files[listed.Name] = &archiveEntry{kind: fs.ModeDir}
+			continue
+		}
+		// The copy shows every other entry as a link. That makes the Reader look the entry up, which records its real type.
+		files[listed.Name] = &archiveEntry{kind: fs.ModeSymlink}
 	}
 	return files, err
 }
@@ -200,51 +226,64 @@ func (r *Recording) Rewrite(change func(name string, content []byte) []byte) {
 	}
 }
 
-// Index returns what the files written by WriteTree cannot show: which paths were missing or unreadable, which
-// directories were listed, and which files are really empty.
+// Index returns the facts about the recorded paths that a tar archive of them cannot express. ckpt collect stores it next to
+// the files, so that a reader can tell a file that was missing, unreadable or empty on the node from one that was not collected.
 func (r *Recording) Index() Index {
-	x := Index{Unreadable: map[string]Gap{}}
+	index := Index{Unreadable: map[string]Gap{}}
 	for _, name := range sorted.Keys(r.entries) {
-		switch e := r.entries[name]; {
-		case e.missing:
-			x.Missing = append(x.Missing, name)
-		case e.whole && len(e.content) == 0:
-			x.Whole = append(x.Whole, name)
-		case !e.whole && e.unreadable != "":
-			x.Unreadable[name] = e.unreadable
+		record := r.entries[name]
+		// In the archive, an empty file or a listed directory looks the same as a placeholder for something that was not read.
+		looksLikePlaceholder := record.wasRead && len(record.content) == 0
+		failedToRead := !record.wasRead && record.unreadable != ""
+		switch {
+		case record.missing:
+			index.Missing = append(index.Missing, name)
+		case looksLikePlaceholder:
+			index.Whole = append(index.Whole, name)
+		case failedToRead:
+			index.Unreadable[name] = record.unreadable
 		}
 	}
-	return x
+	return index
 }
 
-// WriteTree writes the recorded files to w, below the directory top. A symbolic link that was not followed, or leads
-// nowhere, is written with a dummy target.
+// WriteTree writes the recorded files, directories and links to w, below the directory top.
 func (r *Recording) WriteTree(w *tar.Writer, top string) error {
 	// With a slash appended, a directory sorts directly before its content: a, a/b, and not a, a.txt, a/b.
-	names := slices.SortedFunc(maps.Keys(r.entries), func(a, b string) int { return strings.Compare(a+"/", b+"/") })
-	for _, name := range names {
-		e := r.entries[name]
-		// Only PAX keeps fractions of a second, which decide what was written first.
-		h := &tar.Header{Name: path.Join(top, name), Mode: 0o600, ModTime: e.written, Format: tar.FormatPAX}
-		switch {
-		case !e.exists || name == "":
+	inTreeOrder := func(a, b string) int { return strings.Compare(a+"/", b+"/") }
+	for _, name := range slices.SortedFunc(maps.Keys(r.entries), inTreeOrder) {
+		record := r.entries[name]
+		isRoot := name == ""
+		if !record.exists || isRoot {
 			continue
-		case e.mode.IsDir():
-			h.Typeflag, h.Mode, h.Name = tar.TypeDir, 0o700, h.Name+"/"
-		case e.missing || e.mode&fs.ModeSymlink != 0:
-			h.Typeflag, h.Linkname = tar.TypeSymlink, "not-collected"
-		default:
-			h.Typeflag, h.Size = tar.TypeReg, int64(len(e.content))
-			if e.public {
-				h.Mode = 0o644
-			}
 		}
-		if err := w.WriteHeader(h); err != nil {
+		header := record.tarHeader(path.Join(top, name))
+		if err := w.WriteHeader(header); err != nil {
 			return err
 		}
-		if _, err := w.Write(e.content[:h.Size]); err != nil {
+		if _, err := w.Write(record.content[:header.Size]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// tarHeader returns the header with which the recorded path is stored under name in a tar archive. A symbolic link that
+// was not followed, or leads nowhere, gets a dummy target.
+func (e *recorded) tarHeader(name string) *tar.Header {
+	// Only the PAX format keeps fractions of a second, which are needed to tell which file was written first.
+	header := &tar.Header{Name: name, Mode: 0o600, ModTime: e.written, Format: tar.FormatPAX}
+	isDanglingLink := e.exists && e.missing
+	switch {
+	case e.mode.IsDir():
+		header.Typeflag, header.Mode, header.Name = tar.TypeDir, 0o700, name+"/"
+	case isDanglingLink || e.mode&fs.ModeSymlink != 0:
+		header.Typeflag, header.Linkname = tar.TypeSymlink, "not-collected"
+	default:
+		header.Typeflag, header.Size = tar.TypeReg, int64(len(e.content))
+		if e.public {
+			header.Mode = 0o644
+		}
+	}
+	return header
 }

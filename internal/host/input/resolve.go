@@ -8,12 +8,12 @@ import (
 	"syscall"
 )
 
-// Resolve follows the links of path within the root, and returns the absolute path of
-// the result for this process, free of links. The last name need not exist, so that a
-// file can be created there. The error is an *Error; nothing in an archive has such a path.
+// Resolve follows the links in path as if r.Root were "/", and returns the real absolute path, which can be passed to the
+// operating system. The last component need not exist, so that a file can be created there. The error is an *Error. Resolve
+// always fails for a file in an archive.
 //
-// It is for what Reader cannot do itself, such as writing a file or connecting to a
-// socket. Unlike a read, that is not safe against a link that is swapped in afterwards.
+// Use Resolve only for what a Reader cannot do, such as writing a file or connecting to a socket. Unlike a read, the use of
+// the returned path is not protected against a link that another process puts in place afterwards.
 func (r *Reader) Resolve(path string) (string, error) {
 	if r.Archive != nil {
 		return "", systemError(path, Gap("is in an archive"))
@@ -25,41 +25,51 @@ func (r *Reader) Resolve(path string) (string, error) {
 	return resolved, nil
 }
 
-// resolveInRoot follows the links in path as if root were "/", and returns the absolute, link-free path of the result for
-// this process. The last name of path need not exist. An empty root stands for the whole file system.
+// resolveInRoot follows the links in path as if root were "/", and returns the real absolute path. The last component of
+// path need not exist. An empty root stands for the whole file system.
 func resolveInRoot(root, path string) (string, error) {
 	if root == "" {
-		if path != "" && !filepath.IsAbs(path) {
-			dir, err := os.Getwd()
-			if err != nil {
-				return "", err
-			}
-			path = joinUncleaned(dir, path)
-		}
-		volume := filepath.VolumeName(path)
-		root, path = volume+"/", path[len(volume):]
-	} else {
-		resolved, err := resolveInRoot("", root)
-		if err != nil {
-			return "", &rootError{root, err}
-		}
-		root = resolved
+		return resolveUnrooted(path)
 	}
-	top, err := openTop(root)
+	realRoot, err := resolveUnrooted(root)
 	if err != nil {
 		return "", &rootError{root, err}
 	}
-	var missing string
-	w := &walk{steps: []step{stepWithPath{step: top, path: filepath.Clean(root), missing: &missing}}}
+	return resolveBelow(realRoot, path)
+}
+
+// resolveUnrooted returns the absolute path that path leads to, without links. Its last component need not exist.
+func resolveUnrooted(path string) (string, error) {
+	if path != "" && !filepath.IsAbs(path) {
+		dir, err := os.Getwd()
+		if err != nil {
+			return "", err
+		}
+		path = joinUncleaned(dir, path)
+	}
+	volume := filepath.VolumeName(path) // such as "C:" on Windows; empty elsewhere
+	return resolveBelow(volume+"/", path[len(volume):])
+}
+
+// resolveBelow follows the links in path as if realRoot were "/", and returns the real absolute path. realRoot must be absolute
+// and free of links. The last component of path need not exist.
+func resolveBelow(realRoot, path string) (string, error) {
+	top, err := openTop(realRoot)
+	if err != nil {
+		return "", &rootError{realRoot, err}
+	}
+	var missingPath string
+	start := stepWithPath{step: top, path: filepath.Clean(realRoot), missing: &missingPath}
+	w := &walk{steps: []step{start}}
 	defer w.close()
-	switch err := w.followPath(filepath.ToSlash(path)); {
-	case err == nil:
-		return w.currentStep().(stepWithPath).path, nil
-	case missing != "": // the path continues behind a missing name, which the walk took for a file
-		return "", syscall.ENOENT
-	default:
+	if err := w.followPath(filepath.ToSlash(path)); err != nil {
+		if missingPath != "" {
+			// A directory on the path is missing. The walk treats a missing name as a file, so err would say "not a directory".
+			return "", syscall.ENOENT
+		}
 		return "", err
 	}
+	return w.currentStep().(stepWithPath).path, nil
 }
 
 // stepWithPath is a step that keeps track of its path, for Resolve. It treats a missing name as an empty file, so that

@@ -22,15 +22,15 @@ func (r *Reader) Stat(path string) (fs.FileInfo, error) {
 // Lstat describes the file at path without opening it. If that file is a symbolic link, it describes the link and not its
 // target.
 func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
-	l, err := r.findLast(path)
-	if r.Tap != nil {
-		_, err = r.Tap.lookedUp(path, l, err)
+	found, err := r.lookUpNoFollow(path)
+	if r.Tap != nil { // ckpt collect records the lookup, or corrects its error when it is replayed
+		_, err = r.Tap.lookedUp(path, found, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	defer l.close()
-	return fileInfoOf(path, l)
+	defer found.close()
+	return fileInfoOf(path, found)
 }
 
 // Readlink returns the target of a symbolic link, or "" if path is not a link or cannot be read. It always returns "" while
@@ -39,18 +39,19 @@ func (r *Reader) Readlink(path string) string {
 	if r.Tap != nil {
 		return ""
 	}
-	l, err := r.findLast(path)
+	link, err := r.lookUpNoFollow(path)
 	if err != nil {
 		return ""
 	}
-	defer l.close()
-	target, _ := l.linkTarget()
+	defer link.close()
+	target, _ := link.linkTarget()
 	return target
 }
 
-// findLast looks path up without following a link in its last component. The caller closes the place.
-func (r *Reader) findLast(path string) (place, error) {
-	if (r.Archive == nil && r.Root == "") || path == "" {
+// lookUpNoFollow looks path up without following a link in its last component. The caller closes the place.
+func (r *Reader) lookUpNoFollow(path string) (place, error) {
+	unrooted := r.Archive == nil && r.Root == ""
+	if unrooted || path == "" { // an empty path gives the same error with or without a root
 		info, err := os.Lstat(path)
 		if err != nil {
 			return nil, systemError(path, err)
@@ -58,7 +59,7 @@ func (r *Reader) findLast(path string) (place, error) {
 		return unrootedPlace{path, info}, nil
 	}
 	dir, name := filepath.Split(path)
-	if name == "" || name == "." || name == ".." {
+	if name == "" || name == "." || name == ".." { // these always mean a directory, never a link
 		return r.lookUp(path)
 	}
 	w, err := r.walkInRoot(cmp.Or(dir, "."))

@@ -54,7 +54,8 @@ func (s *pathStep) linkTarget() (string, error) {
 	return string(buf[:n]), nil
 }
 
-// open opens the file or directory for reading. A file is opened by name again, and refused if it has become a link.
+// open opens the file or directory for reading, which its O_PATH descriptor does not allow. A file is opened by its name in
+// the parent directory, and is refused if it has become a link since the lookup.
 func (s *pathStep) open() (file, error) {
 	if s.kind.IsDir() {
 		return s.fd.openChild(".")
@@ -68,7 +69,7 @@ func (s *pathStep) close() { s.fd.Close() }
 func fileTypeOf(mode uint32) fs.FileMode {
 	switch mode & syscall.S_IFMT {
 	case syscall.S_IFREG:
-		return 0
+		return 0 // a regular file has no type bit
 	case syscall.S_IFDIR:
 		return fs.ModeDir
 	case syscall.S_IFLNK:
@@ -85,7 +86,7 @@ func fileTypeOf(mode uint32) fs.FileMode {
 	return fs.ModeIrregular
 }
 
-// retryOnEINTR repeats a call that a signal interrupted: FUSE and NFS do that.
+// retryOnEINTR repeats a system call for as long as a signal interrupts it, which happens on FUSE and NFS file systems.
 func retryOnEINTR(call func() (int, error)) (int, error) {
 	for {
 		n, err := call()

@@ -34,77 +34,104 @@ func findInRoot(root, path string) (*walk, error) {
 	return w, nil
 }
 
-// followPath advances the walk along path, following symbolic links without leaving the root.
+// followPath advances the walk along path, one component at a time. It follows symbolic links without leaving the root. If
+// the target of a link does not exist, the error is a *danglingError.
 func (w *walk) followPath(path string) error {
 	if path == "" {
 		return syscall.ENOENT
 	}
-	links := 0
-	rest := path
-	// The text of a link is put in front of rest. The last callerBytes of rest come from path, and what precedes them
-	// comes from a link, whose text is target. That tells a dangling link from a missing name in path itself.
-	callerBytes, target := len(rest), ""
-	for rest != "" {
-		fromCaller := len(rest) <= callerBytes
-		name, after, more := strings.Cut(rest, "/")
-		if name == "" || name == "." {
-			rest = after
+	rest := remainingPath{text: path, ownBytes: len(path)}
+	for rest.text != "" {
+		name := rest.next()
+		switch name {
+		case "", ".":
 			continue
-		}
-		if name == ".." {
+		case "..":
 			w.stepUp()
-			rest = after
 			continue
 		}
-		if len(w.steps) > maxDepth {
-			return syscall.ENAMETOOLONG
-		}
-		next, err := w.currentStep().lookUpChild(name)
-		if err != nil {
-			if !fromCaller && errors.Is(err, fs.ErrNotExist) {
-				return &danglingError{target}
-			}
+		if err := w.stepInto(name, &rest); err != nil {
 			return err
-		}
-		if next.mode()&fs.ModeSymlink == 0 {
-			if more && !next.mode().IsDir() {
-				next.close()
-				return syscall.ENOTDIR
-			}
-			w.steps = append(w.steps, next)
-			rest = after
-			continue
-		}
-		text, err := next.linkTarget()
-		next.close()
-		if err != nil {
-			return err
-		}
-		links++
-		if links > maxLinks {
-			return syscall.ELOOP
-		}
-		if text == "" {
-			return syscall.ENOENT // as Linux does; it cannot create such a link
-		}
-		if fromCaller {
-			target, callerBytes = text, len(after)
-		}
-		text = filepath.ToSlash(text[len(filepath.VolumeName(text)):])
-		if strings.HasPrefix(text, "/") {
-			w.backTo(1)
-		}
-		rest = text
-		if more {
-			rest += "/" + after
 		}
 	}
 	return nil
 }
 
+// stepInto advances the walk to name, the component that was just taken from rest. If name is a symbolic link, the link's
+// target is put in front of rest instead, to be walked next.
+func (w *walk) stepInto(name string, rest *remainingPath) error {
+	if len(w.steps) > maxDepth {
+		return syscall.ENAMETOOLONG
+	}
+	child, err := w.currentStep().lookUpChild(name)
+	if err != nil {
+		if rest.inLink && errors.Is(err, fs.ErrNotExist) {
+			return &danglingError{rest.outerTarget}
+		}
+		return err
+	}
+	if child.mode()&fs.ModeSymlink != 0 {
+		defer child.close()
+		return w.expandLink(child, rest)
+	}
+	if rest.slashFollows && !child.mode().IsDir() {
+		child.close()
+		return syscall.ENOTDIR
+	}
+	w.steps = append(w.steps, child)
+	return nil
+}
+
+// expandLink puts the target of a symbolic link in front of rest, the part of the path that is still to be walked. If the
+// target is absolute, the walk goes back to its root.
+func (w *walk) expandLink(link step, rest *remainingPath) error {
+	target, err := link.linkTarget()
+	if err != nil {
+		return err
+	}
+	rest.linksFollowed++
+	if rest.linksFollowed > maxLinks {
+		return syscall.ELOOP
+	}
+	if target == "" {
+		return syscall.ENOENT // Linux gives the same error for an empty target
+	}
+	if !rest.inLink {
+		rest.outerTarget, rest.ownBytes = target, len(rest.text)
+	}
+	target = filepath.ToSlash(target[len(filepath.VolumeName(target)):]) // on Windows, this drops the drive
+	if strings.HasPrefix(target, "/") {
+		w.backTo(1) // only the root
+	}
+	if rest.slashFollows {
+		target += "/"
+	}
+	rest.text = target + rest.text
+	return nil
+}
+
+// remainingPath is the part of a path that a walk has not followed yet. The target of each link is put in front of it.
+type remainingPath struct {
+	text          string
+	ownBytes      int    // this many bytes at the end of text come from the original path, and not from a link
+	outerTarget   string // the target of the latest link that the original path itself names
+	linksFollowed int
+
+	// These describe the component that next has returned last.
+	inLink       bool // it comes from the target of a link
+	slashFollows bool // so it must be a directory
+}
+
+// next removes the first component from the path and returns it. It also sets p.inLink and p.slashFollows for that component.
+func (p *remainingPath) next() (name string) {
+	p.inLink = len(p.text) > p.ownBytes
+	name, p.text, p.slashFollows = strings.Cut(p.text, "/")
+	return name
+}
+
 func (w *walk) currentStep() step { return w.steps[len(w.steps)-1] }
 
-// stepUp goes up one directory; above the root there is only the root.
+// stepUp goes up one directory, for "..". At the root it stays there.
 func (w *walk) stepUp() { w.backTo(max(1, len(w.steps)-1)) }
 
 // backTo keeps the first n steps, and closes the others.

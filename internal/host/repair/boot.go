@@ -9,8 +9,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// RunWithTimeout runs work and returns its error. If work panics or takes longer than limit, it returns an error
-// without waiting further, since a kubelet's start may be waiting for this process.
+// RunWithTimeout runs work in a goroutine and returns its error. A panic in work becomes an error. If work takes longer than
+// limit, RunWithTimeout abandons it and returns an error, because the kubelet's start may be waiting for this process.
 func RunWithTimeout(limit time.Duration, work func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -27,14 +27,17 @@ func RunWithTimeout(limit time.Duration, work func() error) error {
 	}
 }
 
-// checkUntouchedSinceBoot decides whether ckpt fix --boot may write the plan's files unattended. It fails if pods may
-// be running, or if anything but an earlier fix at boot has written one of the files since the boot. Otherwise it
-// returns the writes that would undo those earlier fixes.
+// checkUntouchedSinceBoot returns an error unless ckpt fix --boot may write the plan's files unattended. It may do so if no
+// pod can be running, and if each file dates from before the boot or was written by an earlier ckpt fix --boot.
+// reverts are the writes that would undo those earlier fixes.
 func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
+	if len(j.Plan.Files) == 0 {
+		return nil, nil
+	}
+	if j.Plan.Busy != nil { // pods may be running
+		return nil, j.Plan.Busy
+	}
 	for _, f := range j.Plan.Files {
-		if j.Plan.Busy != nil {
-			return nil, j.Plan.Busy
-		}
 		// If the clock was wrong, an old file can look new. That errs on the safe side.
 		if info, err := os.Stat(f.Path); err == nil && info.ModTime().Before(j.Plan.Booted) {
 			continue
@@ -50,11 +53,11 @@ func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 	return reverts, nil
 }
 
-// Revert undoes the fixes that ckpt fix --boot made earlier in this boot to files that now need a fix again, and then
-// makes a new plan. The machine was still being set up at that time, so those fixes may have dropped assignments
-// without need. It returns the files that it has put back.
+// Revert handles a file that ckpt fix --boot has already fixed during this boot, and that needs a fix again. The earlier fix
+// ran while the machine was still being set up, so it may have dropped assignments without need. Revert restores the original
+// content of each such file, and replaces j.Plan with a new plan. It returns the files that it has restored.
 func (j *Job) Revert(ctx context.Context) ([]rewrite.File, error) {
-	reverts, _ := j.checkUntouchedSinceBoot() // Prepare reports why there are none
+	reverts, _ := j.checkUntouchedSinceBoot() // Prepare makes the same check later, and reports the error
 	if len(reverts) == 0 || j.Plan.Refused() {
 		return nil, nil
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,34 +25,59 @@ var OwnRoot = "/"
 // Of the user's options it uses only the root, so that flags which describe a copy can never make ckpt stop the real
 // kubelet. It fails only if there are files to write and a running systemd does not answer.
 func (j *Job) FindService(ctx context.Context) error {
-	l := host.ReadLayout(host.Options{Root: cmp.Or(j.Root, strings.TrimSuffix(OwnRoot, "/"))})
-	j.manualStop = l.ManualStop
-	// The plan concerns this machine's kubelet if it is for that kubelet's directory, or writes one of its state files.
-	ours := j.Plan.Scope != NamedFiles && isSameAsLocalFile(l.Dir, j.Plan.Dir)
-	for _, state := range kubelet.Files() {
-		ours = ours || slices.ContainsFunc(j.Plan.Files, func(f rewrite.File) bool { return isSameAsLocalFile(state.Path(l.Dir), f.Path) })
+	root := j.Root
+	if root == "" {
+		root = strings.TrimSuffix(OwnRoot, "/") // "" outside tests
 	}
-	j.OwnNode = ours
-	onlyManualStop := l.Service == "" && l.ManualStop != ""
-	if !ours || onlyManualStop {
+	layout := host.ReadLayout(host.Options{Root: root})
+	j.manualStop = layout.ManualStop
+	j.OwnNode = j.Plan.concernsLocalKubelet(layout.Dir)
+	canOnlyBeStoppedByHand := layout.Service == "" && layout.ManualStop != ""
+	if !j.OwnNode || canOnlyBeStoppedByHand {
 		return nil
 	}
+	unit := cmp.Or(layout.Service, "kubelet.service")
+	exists, err := unitExists(ctx, unit)
+	systemdDoesNotAnswer := err != nil && !errors.Is(err, exec.ErrNotFound) && bootedWithSystemd()
+	if systemdDoesNotAnswer && len(j.Plan.Files) > 0 {
+		return err
+	}
+	if !exists {
+		return nil // processes and sockets have to show whether a kubelet runs
+	}
+	j.stateDir, _ = resolvePath(j.Root, layout.Dir) // on failure, the plan's directory is used
+	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: layout.ManualStop}
+	return nil
+}
+
+// concernsLocalKubelet reports whether the plan is for the directory of this machine's kubelet, or writes one of that
+// kubelet's state files. kubeletDir is that directory, as the kubelet knows it.
+func (p *Plan) concernsLocalKubelet(kubeletDir string) bool {
+	if p.Scope != NamedFiles && isSameAsLocalFile(kubeletDir, p.Dir) {
+		return true
+	}
+	for _, stateFile := range kubelet.Files() {
+		for _, planned := range p.Files {
+			if isSameAsLocalFile(stateFile.Path(kubeletDir), planned.Path) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// unitExists asks systemd whether it knows the unit. A unit whose file was deleted still exists until it is inactive.
+func unitExists(ctx context.Context, unit string) (bool, error) {
 	var properties map[string]string
-	unit := cmp.Or(l.Service, "kubelet.service")
 	err := retry(func() (err error) {
 		properties, err = unitProperties(ctx, unit, "LoadState,ActiveState")
 		return err
 	})
-	if err != nil && bootedWithSystemd() && len(j.Plan.Files) > 0 && !errors.Is(err, exec.ErrNotFound) {
-		return err
+	if err != nil || properties["LoadState"] == "" {
+		return false, err
 	}
 	noSuchUnit := properties["LoadState"] == "not-found" && properties["ActiveState"] == "inactive"
-	if properties["LoadState"] == "" || noSuchUnit {
-		return nil // processes and sockets have to show whether a kubelet runs
-	}
-	j.stateDir, _ = resolvePath(j.Root, l.Dir) // on failure, the plan's directory is used
-	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: l.ManualStop}
-	return nil
+	return !noSuchUnit, nil
 }
 
 // statusTimeout keeps a check of the node from waiting for a systemd that hangs.

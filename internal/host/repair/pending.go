@@ -21,24 +21,30 @@ type pending struct {
 	Dependents []string  `json:"dependents,omitempty"`
 }
 
-// readPending returns the record of an earlier run that stopped the kubelet and did not get it up again. It returns nil
-// if there is none, or if a kubelet has come up since.
+// readPending returns the record that an earlier run of ckpt fix left when it stopped the kubelet and did not get it up
+// again. It returns nil if there is no valid record, or if a kubelet has come up since the record was written.
 func (j *Job) readPending() *pending {
-	var p pending
-	file, err := (&input.Reader{Root: j.kubelet().Dir}).ReadFile(pendingFile, nil)
-	if err != nil || json.Unmarshal(file.Bytes, &p) != nil {
+	stateDir := &input.Reader{Root: j.kubelet().Dir}
+	file, err := stateDir.ReadFile(pendingFile, nil)
+	if err != nil {
 		return nil
 	}
-	if _, ready := j.kubelet().Ready(); !ready.IsZero() && !ready.Equal(p.LastReady) {
+	var record pending
+	if err := json.Unmarshal(file.Bytes, &record); err != nil {
 		return nil
 	}
-	return &p
+	_, lastReady := j.kubelet().Ready()
+	cameUpSince := !lastReady.IsZero() && !lastReady.Equal(record.LastReady)
+	if cameUpSince {
+		return nil
+	}
+	return &record
 }
 
 // writePending records that this job has to start the kubelet, so that the next run does it if this one is killed.
 func (j *Job) writePending() error {
-	_, ready := j.kubelet().Ready()
-	blob, err := json.Marshal(pending{LastReady: ready, Dependents: j.Steps.Dependents})
+	_, lastReady := j.kubelet().Ready()
+	blob, err := json.Marshal(pending{LastReady: lastReady, Dependents: j.Steps.Dependents})
 	if err != nil {
 		return err
 	}
@@ -52,7 +58,7 @@ func (j *Job) writePending() error {
 	return nil
 }
 
-// clearPending deletes pendingFile, and ignores failures.
+// clearPending deletes the file that tells the next run of ckpt fix to start the kubelet. It ignores failures.
 func (j *Job) clearPending() {
 	if store, err := filestore.Open(filestore.OS{}, j.kubelet().Dir); err == nil {
 		_ = store.Delete(pendingFile) // a leftover file is ignored once the kubelet has started again

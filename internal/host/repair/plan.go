@@ -79,13 +79,13 @@ var errUnchecked = errors.New("ckpt could not check whether pods keep their assi
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// isConfirmedBy reports whether a newer plan is still the one that the user agreed to. It must not be refused, and must
-// change the same files, for the same reasons and with the same losses.
-//
-// Its Outlook, the expected result of the kubelet's start, must not be worse either. A change to Unsure is allowed, because
-// ckpt can observe less once the kubelet has been stopped.
+// isConfirmedBy reports whether newer, a plan made from a later reading of the node, is still the plan p that the user agreed
+// to. newer must not be refused, and must change the same files, for the same reasons and with the same losses. It must not
+// expect a worse result of the kubelet's start (its Outlook) either.
 func (p *Plan) isConfirmedBy(newer Plan) bool {
-	if newer.Refused() || newer.Outlook > max(p.Outlook, Unsure) {
+	// Unsure is always tolerated, because ckpt can observe less once the kubelet has been stopped.
+	outlookIsWorse := newer.Outlook > p.Outlook && newer.Outlook > Unsure
+	if newer.Refused() || outlookIsWorse {
 		return false
 	}
 	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {

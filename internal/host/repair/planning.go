@@ -25,13 +25,17 @@ import (
 // root, what the kubelet will do with them, and what pods would lose if it started without them.
 func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
 	// Plan as if the last start had not failed. Another start shows whether the kubelet still fails, and why.
-	restarted := *snap
-	restarted.Kubelet.Outage = node.NoOutage
-	p, err := planForNode(ctx, root, &restarted, o)
-	if err == nil && len(p.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {
-		p.Assessment.Before, err = assess.Node(ctx, snap, p.Assessment.Before.Options) // as ckpt verify answers
+	withoutOutage := *snap
+	withoutOutage.Kubelet.Outage = node.NoOutage
+	plan, err := planForNode(ctx, root, &withoutOutage, o)
+	if err != nil {
+		return plan, err
 	}
-	return p, err
+	if len(plan.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {
+		// There is nothing to fix, but the kubelet is down. Assess the node with its outage, so that the report agrees with ckpt verify.
+		plan.Assessment.Before, err = assess.Node(ctx, snap, plan.Assessment.Before.Options)
+	}
+	return plan, err
 }
 
 // planForNode returns the plan for fixing the whole node at root: the files to write, what the kubelet will do with them,
@@ -47,7 +51,7 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	case fix.Undecided() != nil:
 		return Plan{}, fix.Undecided()
 	}
-	p := Plan{
+	plan := Plan{
 		Assessment:   fix,
 		Refusal:      refusalOf(fix, o),
 		OtherRelease: fix.Planned,
@@ -59,38 +63,47 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 		Booted:       snap.Booted,
 	}
 	for _, f := range kubelet.Files() {
-		if c := fix.Plan.Change(filepath.Base(f.Name)); c != nil {
-			if err := p.addChange(root, f.Path(snap.RootDir), *c); err != nil {
+		if change := fix.Plan.Change(filepath.Base(f.Name)); change != nil {
+			if err := plan.addChange(root, f.Path(snap.RootDir), *change); err != nil {
 				return Plan{}, err
 			}
 		}
 	}
-	writes := len(p.Files) > 0
-	p.Dir, err = resolvePath(root, snap.Dir)
-	if err != nil && writes {
+	plan.Dir, err = resolvePath(root, snap.Dir)
+	if err != nil && len(plan.Files) > 0 { // the directory is required only if there are files to write
 		return Plan{}, err
 	}
+	if err := plan.setHarm(ctx, snap, o); err != nil {
+		return Plan{}, err
+	}
+	return plan, nil
+}
 
-	// Harm concerns the installed kubelet, even if the plan is for another release.
-	installed := fix.Before
-	if p.OtherRelease {
-		own := *snap
-		own.Releases = nil
-		installed, err = assess.Node(ctx, &own, assess.Options{Brief: true})
+// setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now. p.Harm
+// stays nil if they lose nothing, or if there is nothing to write and the user has allowed losses. The returned error means
+// that the node could not be assessed.
+func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOptions) (err error) {
+	installed := p.Assessment.Before
+	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet
+		asInstalled := *snap
+		asInstalled.Releases = nil
+		installed, err = assess.Node(ctx, &asInstalled, assess.Options{Brief: true})
 		if err != nil {
-			return Plan{}, err
+			return err
 		}
 	}
-	lossAccepted := o.AllowLoss && !writes && !p.OtherRelease
-	switch {
-	case installed.Main.Stops, installed.SparesRunningPods(), lossAccepted:
-		// Harm stays nil. A kubelet that fails to start leaves the running pods alone too.
-	case installed.Main.Outcome == assess.Bad:
+	// A kubelet that fails to start leaves the running pods alone too.
+	podsAreSafe := installed.Main.Stops || installed.SparesRunningPods()
+	lossAccepted := o.AllowLoss && len(p.Files) == 0 && !p.OtherRelease
+	if podsAreSafe || lossAccepted {
+		return nil
+	}
+	if installed.Main.Outcome == assess.Bad {
 		p.Harm = errors.New("the kubelet" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
-	case p.Busy != nil:
+	} else if p.Busy != nil { // pods may be running, and the effect on them is not known
 		p.Harm = errUnchecked
 	}
-	return p, nil
+	return nil
 }
 
 // outlookOf maps an assessment to what the kubelet will do: fail, run, harm pods, or unsure.
@@ -151,54 +164,73 @@ func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 // If there is no fix, the file is still listed in p.Items. The item's field Left then says what remains wrong with it, if
 // anything.
 func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
-	if c := remedy.FindForFile(ctx, filepath.Base(path), blob, releases); c != nil {
-		c.File = path
-		if err := p.addChange(root, path, *c); err != nil {
-			return err
-		}
-		p.Dir = filepath.Dir(p.Files[0].Path)
+	change := remedy.FindForFile(ctx, filepath.Base(path), blob, releases)
+	if change == nil {
+		p.Items = append(p.Items, unchangedItem(path, blob, releases))
 		return nil
 	}
-	item := Item{Change: remedy.Change{File: path}}
-	v := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
-	item.Foreign = slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
-	fault := slices.IndexFunc(v.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
-	switch {
-	case format.IsCorruptOrDamaged(v.State):
-		item.Left = string(v.State) + ", and could not be restored"
-	case fault >= 0 && len(releases) == 0:
-		item.Left = "left as it is: " + v.Findings[fault].Message
-	case len(releases) > 0 && slices.ContainsFunc(v.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }):
-		item.Left = "from another release, and contains data that kubelet " + releases[0] + " does not support"
+	change.File = path
+	if err := p.addChange(root, path, *change); err != nil {
+		return err
 	}
-	p.Items = append(p.Items, item)
+	p.Dir = filepath.Dir(p.Files[0].Path) // the log is kept beside the first file
 	return nil
 }
 
-// Undo returns a plan that takes back the last fix on the node at opts. If the parameter only is "", the plan covers all
+// unchangedItem returns the line of a plan for a file that has no fix. blob is the file's content, and releases are the
+// kubelet releases that it was to be converted for, if any. The item's field Left says what remains wrong with the file, and
+// is empty if nothing does.
+func unchangedItem(path string, blob []byte, releases []string) Item {
+	item := Item{Change: remedy.Change{File: path}}
+	report := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
+	item.Foreign = slices.ContainsFunc(report.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
+	if format.IsCorruptOrDamaged(report.State) {
+		item.Left = string(report.State) + ", and could not be restored"
+		return item
+	}
+	if len(releases) > 0 {
+		notAccepted := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }
+		if slices.ContainsFunc(report.Kubelets, notAccepted) {
+			item.Left = "from another release, and contains data that kubelet " + releases[0] + " does not support"
+		}
+		return item
+	}
+	for _, f := range report.Findings {
+		if f.Severity == kubelet.SeverityError {
+			item.Left = "left as it is: " + f.Message
+			break
+		}
+	}
+	return item
+}
+
+// Undo returns a plan that takes back the last fix on the node that opts describes. If onlyPath is "", the plan covers all
 // state files; otherwise it covers just the file at that path. If the log of fixes has nothing to undo, the plan's Unlogged
 // lists the backups that the log does not know.
-func Undo(opts host.Options, only string) (p Plan, err error) {
-	p = Plan{Scope: LastFix, Harm: errUnchecked}
-	if only == "" {
-		p.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
+func Undo(opts host.Options, onlyPath string) (plan Plan, err error) {
+	plan = Plan{Scope: LastFix, Harm: errUnchecked}
+	if onlyPath == "" {
+		plan.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
 	} else {
-		only, err = resolvePath(opts.Root, only)
-		p.Dir = filepath.Dir(only)
+		onlyPath, err = resolvePath(opts.Root, onlyPath)
+		plan.Dir = filepath.Dir(onlyPath)
 	}
-	if _, statErr := os.Stat(p.Dir); err != nil || errors.Is(statErr, os.ErrNotExist) {
-		return p, err
+	if err != nil {
+		return plan, err
 	}
-	dir := rewrite.Open(p.Dir)
+	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) {
+		return plan, nil // without the directory, there is nothing to undo
+	}
+	dir := rewrite.Open(plan.Dir)
 	dir.Root = opts.Root
-	p.Files, err = dir.PlanUndo(only)
-	if err == nil && len(p.Files) == 0 {
-		p.Unlogged, err = dir.UnloggedBackups(only)
+	plan.Files, err = dir.PlanUndo(onlyPath)
+	if err == nil && len(plan.Files) == 0 {
+		plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
 	}
-	for _, f := range p.Files {
-		p.Items = append(p.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
+	for _, f := range plan.Files {
+		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
 	}
-	return p, err
+	return plan, err
 }
 
 // addChange plans to write a change to a path on the node at root. A lossy change gets a Cost that lists the affected
@@ -211,9 +243,9 @@ func (p *Plan) addChange(root, path string, c remedy.Change) error {
 	file := rewrite.File{Path: path, Old: c.Old, New: c.New, Why: c.What(), Basis: c.Basis()}
 	if c.Lossy() {
 		file.Cost = &rewrite.Cost{}
-		for _, h := range c.Loses {
-			if !c.Unread {
-				file.Cost.Pods = append(file.Cost.Pods, h.Pod)
+		if !c.Unread {
+			for _, lost := range c.Loses {
+				file.Cost.Pods = append(file.Cost.Pods, lost.Pod)
 			}
 		}
 	}

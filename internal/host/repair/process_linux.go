@@ -10,7 +10,7 @@ import (
 // fatalSignals would end or suspend the process. SIGPIPE comes of output to a lost ssh session.
 var fatalSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGPIPE, syscall.SIGTSTP}
 
-// detachFromTerminal keeps the terminal's signals from a child.
+// detachFromTerminal makes cmd run in a session of its own, so that Ctrl-C or a lost ssh connection does not kill it.
 func detachFromTerminal(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
 
 // tryLock takes an exclusive lock on dir, which lasts until dir is closed. It returns false if another process holds

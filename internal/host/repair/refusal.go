@@ -29,42 +29,49 @@ const (
 // something, and OtherAdvice if ckpt verify advises something other than a fix. A fix without changes is never refused, and
 // neither is one for which the user has allowed losses. The state of the service is considered later, by Prepare.
 func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
-	switch {
-	case len(fix.Plan.Changes) == 0, o.AllowLoss:
+	if len(fix.Plan.Changes) == 0 || o.AllowLoss {
 		return NotRefused
-	case fix.Plan.Lossy():
+	}
+	if fix.Plan.Lossy() {
 		return Loss
-	case o.Boot && fix.Plan.After.Starts:
-		return NotRefused // no pod is running, so it is enough that the kubelet starts
-	case o.Boot, !fix.Before.Main.AdvisesFix():
+	}
+	if o.Boot {
+		// No pod is running at boot, so it is enough that the fix lets the kubelet start.
+		if fix.Plan.After.Starts {
+			return NotRefused
+		}
 		return OtherAdvice
-	case fix.RestartHarms(), fix.StartEndangersPods():
+	}
+	if !fix.Before.Main.AdvisesFix() {
+		return OtherAdvice
+	}
+	if fix.RestartHarms() || fix.StartEndangersPods() {
 		return Loss
 	}
 	return NotRefused
 }
 
-// checkRestartIsHarmless returns nil if the running kubelet is known to come back with the planned files, and its pods to
-// keep their assignments. It also returns nil for an undo.
+// checkRestartIsHarmless decides whether a running kubelet may be restarted with the planned files, and returns an error if
+// not. A restart is allowed if the kubelet is known to come back, and its pods to keep their assignments.
 //
-// If the kubelet would fail, it returns an error. If pods are at risk, it returns an error and sets j.Plan.Refusal to
-// RiskyRestart, unless the user has allowed losses.
+// If the kubelet would fail, the restart is always refused. If pods may be at risk, it is refused unless the user has allowed
+// losses, and j.Plan.Refusal becomes RiskyRestart.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
+	if j.Plan.Scope == LastFix {
+		return nil // an undo is not checked, because it is meant to bring the fault back
+	}
 	outlook := j.Plan.Outlook
 	var after *assess.Result
-	switch {
-	case j.Plan.Scope == LastFix:
-		return nil // an undo is meant to bring the fault back
-	case j.Plan.Scope == NamedFiles:
+	if j.Plan.Scope == NamedFiles {
 		after, outlook = j.assessNamedFiles(ctx)
-	case j.Plan.Assessment != nil:
+	} else if j.Plan.Assessment != nil {
 		after = j.Plan.Assessment.After
 	}
-	switch {
-	case outlook == WillFail:
+	if outlook == WillFail {
 		return errors.New("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n" +
 			"run ckpt verify, and follow its advice first")
-	case outlook == WillRun, j.AllowLoss:
+	}
+	if outlook == WillRun || j.AllowLoss {
 		return nil
 	}
 	j.Plan.Refusal = RiskyRestart
@@ -75,14 +82,14 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 // files that the user has named. It returns the assessment, and what the kubelet would do according to it. It returns nil
 // and Unsure if the node cannot be assessed.
 func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
-	whole, err := j.Replan(ctx)
+	nodePlan, err := j.Replan(ctx) // only for its fresh snapshot of the node
 	if err != nil {
 		return nil, Unsure
 	}
-	snap := *whole.Assessment.Before.Snapshot
+	snap := *nodePlan.Assessment.Before.Snapshot
 	snap.Files = maps.Clone(snap.Files)
-	if whole.OtherRelease { // without named releases, the installed one is simulated
-		snap.Releases = nil
+	if nodePlan.OtherRelease {
+		snap.Releases = nil // simulate the installed release, and not the one that the user has named
 	}
 	for _, item := range j.Plan.Items {
 		if item.Path != "" { // the plan changes this file
@@ -103,7 +110,8 @@ func riskyRestartError(after *assess.Result) error {
 	if after != nil {
 		answer := after.Main
 		why = "\ncause: " + strings.Join(answer.Clauses, ", and ")
-		if answer.WithSpecs != "" {
+		podListWouldHelp := answer.WithSpecs != ""
+		if podListWouldHelp {
 			command := "sudo ckpt fix" + after.Options.Flags
 			if asked := after.Snapshot.Releases; len(asked) > 0 {
 				command += " --kubelet " + asked[0]
@@ -116,29 +124,42 @@ func riskyRestartError(after *assess.Result) error {
 }
 
 // Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any.
-//
-// The result is Bad if the plan was refused, the kubelet failed to start, or a dry run found work or failed. It is Unknown
-// after any other error. Without an error, it is Bad if something was left unrepaired or keeps the service from starting.
-// Otherwise it is the outcome of the node with the planned files, or Good if the plan is not for a whole node.
+// Bad means that something is known to be wrong or still to be done, and Unknown that ckpt could not find out.
 func (j *Job) Outcome(err error) assess.Outcome {
-	p := &j.Plan
-	startErr, isStartErr := errors.AsType[*StartError](err)
-	filesInPlace := j.Applied.Written || len(p.Files) == 0
-	kubeletFailed := isStartErr && !startErr.TimedOut && filesInPlace
-	blocked := j.Steps.Obstacle != nil && p.Scope != LastFix
-	leftBroken := slices.ContainsFunc(p.Items, func(item Item) bool { return item.Left != "" })
 	dryRunFoundWork := j.DryRun && (err != nil || j.Needed())
-	switch {
-	case p.Refused(), kubeletFailed, dryRunFoundWork:
+	if j.Plan.Refused() || dryRunFoundWork || j.kubeletFailedToStart(err) {
 		return assess.Bad
-	case err != nil:
-		return assess.Unknown
-	case blocked, leftBroken, len(p.Unlogged) > 0:
-		return assess.Bad
-	case p.Assessment != nil && j.Applied.Written && p.Assessment.After.Outcome == assess.Unknown && p.Outlook == WillRun:
-		return assess.Good // only pods that may not come back are in doubt, and a script may go on to start the kubelet
-	case p.Assessment != nil:
-		return p.Assessment.After.Outcome
 	}
-	return assess.Good
+	if err != nil {
+		return assess.Unknown
+	}
+	if j.leavesProblem() {
+		return assess.Bad
+	}
+	if j.Plan.Assessment == nil { // the plan is not for a whole node
+		return assess.Good
+	}
+	outcome := j.Plan.Assessment.After.Outcome
+	if outcome == assess.Unknown && j.Applied.Written && j.Plan.Outlook == WillRun {
+		// The fix is written, and the running pods are safe. Only pods that may not come back are in doubt, which should not
+		// keep a script from going on to start the kubelet.
+		return assess.Good
+	}
+	return outcome
+}
+
+// kubeletFailedToStart reports whether err, the error that ended the job, says that the kubelet failed although all planned
+// files were in place. A timeout does not count, because the kubelet may still come up.
+func (j *Job) kubeletFailedToStart(err error) bool {
+	startErr, isStartErr := errors.AsType[*StartError](err)
+	filesInPlace := j.Applied.Written || len(j.Plan.Files) == 0
+	return isStartErr && !startErr.TimedOut && filesInPlace
+}
+
+// leavesProblem reports whether something remains for the operator to do after a job that has ended without an error.
+func (j *Job) leavesProblem() bool {
+	serviceCannotStart := j.Steps.Obstacle != nil && j.Plan.Scope != LastFix // an undo need not leave a working kubelet
+	fileStaysBroken := slices.ContainsFunc(j.Plan.Items, func(item Item) bool { return item.Left != "" })
+	backupNotRestored := len(j.Plan.Unlogged) > 0
+	return serviceCannotStart || fileStaysBroken || backupNotRestored
 }

@@ -84,105 +84,6 @@ var ErrChanged = errors.New("the node has changed since the plan was made, so no
 // Needed reports whether a prepared job has anything to do.
 func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
 
-// Prepare decides whether the service has to be stopped and started, and stores that in j.Steps; it changes nothing on
-// the node. It fails if carrying out the plan would not be safe, and may then set j.Plan.Refusal.
-func (j *Job) Prepare(ctx context.Context) error {
-	j.Steps = Steps{}
-	if j.Boot {
-		if _, err := j.checkUntouchedSinceBoot(); err != nil {
-			j.Plan.Refusal = AfterBoot
-			return fmt.Errorf("nothing was changed: %w", err)
-		}
-	}
-	if j.Needed() {
-		if err := j.openDir().CheckAttributes(j.Plan.Files); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
-		}
-	}
-	if !j.mayControlService() {
-		return nil
-	}
-	state, err := j.serviceState(ctx)
-	if err != nil || state.Phase == Waiting { // a waiting service is down, and starts by itself when ckpt has ended
-		return err
-	}
-	var c Constraints
-	err = retry(func() (err error) {
-		c, err = j.Service.Constraints(ctx)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	s := j.chooseSteps(state.Phase, c.Dependents)
-	if err := checkConstraints(s, c); err != nil {
-		return err
-	}
-	if s.Stop && s.Start && state.Phase.isUp() {
-		if err := j.checkRestartIsHarmless(ctx); err != nil {
-			return err
-		}
-	}
-	if c.NoStart != nil && state.Phase.isDown() && !j.Plan.OtherRelease {
-		s.Start, s.Obstacle = false, c.NoStart
-	}
-	s.Down = state.Phase.isDown() && !s.Start
-	j.Steps = s
-	return nil
-}
-
-// mayControlService reports whether the job may have to stop or start the service.
-func (j *Job) mayControlService() bool {
-	p := &j.Plan
-	if j.Service == nil || j.Boot || j.writeOnly || p.Refused() {
-		return false
-	}
-	// With nothing to write, the installed kubelet may still need a start.
-	return len(p.Files) > 0 || (!p.OtherRelease && p.Scope != NamedFiles)
-}
-
-// chooseSteps decides whether to stop and start a service that is in this phase. dependents are the units that stop with it.
-//
-// Writing files needs a stop. A start follows a stop, a failure or an interrupted earlier run. There is no start if the files are
-// for another release. With nothing to write, there is also no start if the kubelet would fail or harm pods.
-func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
-	p := &j.Plan
-	interrupted := j.readPending()
-	failing := phase.hasFailed()
-	s := Steps{Resume: interrupted != nil && phase != Running, Dependents: dependents}
-	if interrupted != nil { // the units that stopped in that run are no longer active, so dependents lacks them
-		all := slices.Concat(interrupted.Dependents, dependents)
-		slices.Sort(all)
-		s.Dependents = slices.Compact(all)
-	}
-	switch {
-	case len(p.Files) > 0:
-		s.Stop = !phase.isDown()
-		s.Start = (s.Stop || failing || s.Resume) && !p.OtherRelease
-	case p.Scope == LastFix: // there is nothing to undo
-		s.Start = s.Resume
-	default:
-		s.Start = p.Outlook != WillFail && p.Harm == nil && (failing || s.Resume)
-		s.Stop = s.Start && phase == Restarting // without a stop, older systemd versions wait for the restart delay
-	}
-	return s
-}
-
-// checkConstraints returns an error if the steps stop a service that must not be stopped, or
-// that would not come back.
-func checkConstraints(s Steps, c Constraints) error {
-	switch {
-	case !s.Stop:
-		return nil
-	case c.NoStop != nil:
-		return c.NoStop
-	case s.Start && c.NoStart != nil:
-		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
-			c.NoStart.Reason, c.NoStart.Remedy)
-	}
-	return nil
-}
-
 // Recheck plans again, and returns ErrChanged if the result is no longer the plan that was shown. The node may have
 // changed while ckpt waited for confirmation. Recheck does nothing unless the plan is for the whole node and not refused.
 func (j *Job) Recheck(ctx context.Context) error {
@@ -218,13 +119,15 @@ func (j *Job) Apply(ctx context.Context) error {
 	if !tryLock(dir) {
 		return fmt.Errorf("nothing was changed: another ckpt fix is running in %q", j.Plan.Dir)
 	}
-	agreed := j.Steps
-	switch err := j.Prepare(ctx); {
-	case ctx.Err() != nil:
+	promisedToStayDown := j.Steps.Down // what the operator was shown, and has agreed to
+	err = j.Prepare(ctx)
+	if ctx.Err() != nil {
 		return ctx.Err()
-	case err != nil:
+	}
+	if err != nil {
 		return err
-	case (j.Steps.Stop || j.Steps.Start) && agreed.Down: // the operator was told that the service stays stopped
+	}
+	if promisedToStayDown && (j.Steps.Stop || j.Steps.Start) {
 		return ErrChanged
 	}
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
@@ -238,6 +141,7 @@ func (j *Job) Apply(ctx context.Context) error {
 // runSteps stops the service, writes the files and starts the service, as far as the Steps say. From the stop on it
 // ignores the end of ctx, and tries the start even if the stop or the write has failed.
 func (j *Job) runSteps(ctx context.Context) (err error) {
+	// The pending file tells the next run of ckpt fix to start the kubelet, in case this process is killed.
 	if j.Steps.Start {
 		if err := j.writePending(); err != nil {
 			return err
@@ -279,13 +183,14 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 	if stateErr == nil && state.Phase.isDown() {
 		return false, nil
 	}
-	return stateErr == nil && state.Phase != Stopping, fmt.Errorf("%w\nnothing was written", err)
+	stillRuns = stateErr == nil && state.Phase != Stopping
+	return stillRuns, fmt.Errorf("%w\nnothing was written", err)
 }
 
 // writeFiles writes the plan's files, after checking that no kubelet can overwrite them. If pods were running when the plan
 // was made, it first plans again, since they may have changed. It writes nothing if that new plan has no files.
 func (j *Job) writeFiles(ctx context.Context) error {
-	if j.Service == nil {
+	if j.Service == nil { // without a service, only processes and sockets show whether a kubelet runs
 		if err := j.checkNoKubeletRuns(ctx); err != nil {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
@@ -316,11 +221,12 @@ func (j *Job) writeFiles(ctx context.Context) error {
 // is for jobs without a Service to ask, so it looks for the kubelet's process and sockets.
 func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 	for _, f := range j.Plan.Files {
-		err := rewrite.CheckStopped(ctx, j.Root, f.Path, func() { j.Progress("a possible restart of the failed kubelet") })
+		onWait := func() { j.Progress("a possible restart of the failed kubelet") }
+		err := rewrite.CheckStopped(ctx, j.Root, f.Path, onWait)
 		if err == nil {
 			continue
 		}
-		if j.manualStop != "" {
+		if j.manualStop != "" { // instructions for stopping this distribution's kubelet by hand
 			return fmt.Errorf("%w\n%s", err, j.manualStop)
 		}
 		return err
@@ -342,25 +248,29 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 		j.Service.Name(), state.Detail)
 }
 
-// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. Normally it
-// stores the new plan in j.Plan. It keeps the old plan if the runtime no longer answers and the same containers still run.
-//
-// A new plan that differs from the agreed one is accepted only if it is harmless. refreshPlan returns ErrChanged if that
-// plan is refused, may cost pods something, is for another directory, or expects a worse result of the kubelet's start.
+// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then, and stores the new
+// plan in j.Plan. If the new plan differs from the one that the user agreed to, it is accepted only if it is harmless.
+// Otherwise refreshPlan returns ErrChanged.
 func (j *Job) refreshPlan(ctx context.Context) error {
-	now, err := j.replanGuarded(ctx)
-	switch {
-	case err != nil:
+	newPlan, err := j.replanGuarded(ctx)
+	if err != nil {
 		return fmt.Errorf("%w\nnothing was written", err)
-	case now.NoRuntime && !j.Plan.NoRuntime && slices.Equal(now.Containers, j.Plan.Containers):
-		return nil // the runtime stopped with the service, as in k3s, and its earlier answer is still valid
-	case j.Plan.isConfirmedBy(now): // the same fix, with current content
-	case now.Refused() || now.isLossy() || now.Dir != j.Plan.Dir || now.Outlook > j.Plan.Outlook:
-		return ErrChanged
-	default:
+	}
+	// The container runtime can stop with the service, as in k3s. If the same containers still run, the old plan is the
+	// better informed one, and is kept.
+	runtimeStopped := newPlan.NoRuntime && !j.Plan.NoRuntime
+	if runtimeStopped && slices.Equal(newPlan.Containers, j.Plan.Containers) {
+		return nil
+	}
+	if !j.Plan.isConfirmedBy(newPlan) {
+		outlookIsWorse := newPlan.Outlook > j.Plan.Outlook
+		mayHarm := newPlan.Refused() || newPlan.isLossy() || outlookIsWorse
+		if mayHarm || newPlan.Dir != j.Plan.Dir {
+			return ErrChanged
+		}
 		j.Applied.Replanned = true
 	}
-	j.Plan = now
+	j.Plan = newPlan
 	return nil
 }
 
@@ -377,7 +287,7 @@ func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
 	return j.Replan(ctx)
 }
 
-// recoverTo turns a panic into an error, so that a bug does not keep a kubelet down.
+// recoverTo, when deferred, stores a panic in *err as an error, so that a bug in ckpt does not keep a kubelet down.
 func recoverTo(err *error) {
 	if bug := recover(); bug != nil {
 		*err = fmt.Errorf("internal error (this is a bug in ckpt): %v", bug)
@@ -391,18 +301,9 @@ func recoverTo(err *error) {
 // again. If pods might lose something, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
-	if !filesWereAssessed { // the plan does not say what a start with the files on disk does to pods, so ask again
-		harm := j.Plan.Harm
-		if now, err := j.replanGuarded(ctx); err == nil {
-			harm = now.Harm
-		} else if harm != nil {
-			harm = fmt.Errorf("%w (%v)", harm, err)
-		}
-		if harm != nil {
-			if state, err := j.serviceState(ctx); err == nil && state.Phase >= Starting {
-				return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
-			}
-			return fmt.Errorf("the kubelet was left stopped: %w\nrun ckpt verify and follow its advice, then start the kubelet with: %s", harm, j.StartCommand())
+	if !filesWereAssessed {
+		if err := j.checkStartIsHarmless(ctx); err != nil {
+			return err
 		}
 	}
 	j.Progress("the kubelet to come up")
@@ -414,6 +315,25 @@ func (j *Job) startService(ctx context.Context) (err error) {
 		j.clearPending()
 	}
 	return err
+}
+
+// checkStartIsHarmless reads the node again, and returns an error if pods might lose something when the kubelet starts with
+// the files that are now on disk. If the node cannot be read, it relies on what the job's plan says.
+func (j *Job) checkStartIsHarmless(ctx context.Context) error {
+	harm := j.Plan.Harm
+	if newPlan, err := j.replanGuarded(ctx); err == nil {
+		harm = newPlan.Harm
+	} else if harm != nil {
+		harm = fmt.Errorf("%w (%v)", harm, err)
+	}
+	if harm == nil {
+		return nil
+	}
+	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
+		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
+	}
+	return fmt.Errorf("the kubelet was left stopped: %w\nrun ckpt verify and follow its advice, then start the kubelet with: %s",
+		harm, j.StartCommand())
 }
 
 // Backup returns the path of the backup that the job has made of the file at path, or "" if it has made none.

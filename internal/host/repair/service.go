@@ -42,7 +42,10 @@ func (p Phase) isDown() bool { return p <= Waiting }
 // hasFailed reports whether the last start has failed, and no other has begun.
 func (p Phase) hasFailed() bool { return p == Failed || p == Restarting }
 
-// isUp reports whether the kubelet has got past its start, as far as that can be seen.
+// hasStarted reports whether the kubelet is starting or running: the phases Starting, Active and Running.
+func (p Phase) hasStarted() bool { return p >= Starting }
+
+// isUp reports whether the kubelet has got past its start, as far as that can be seen: the phases Active and Running.
 func (p Phase) isUp() bool { return p >= Active }
 
 // State is a service at one moment.

@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -39,81 +38,87 @@ func Systemctl(verb string, units ...string) string {
 
 func (s *systemd) Name() string { return s.unit }
 
-// State asks systemctl for the unit's state, and maps it to a Phase. It uses the kubelet's sockets to distinguish Starting, Active
-// and Running.
+// State asks systemctl for the unit's current state.
 func (s *systemd) State(ctx context.Context) (State, error) {
-	p, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic")
+	properties, err := unitProperties(ctx, s.unit, "ActiveState,SubState,InvocationID,Job,After,StateChangeTimestampMonotonic")
 	if err != nil {
 		return State{}, err
 	}
-	active, sub := p["ActiveState"], p["SubState"]
-	state := State{Invocation: p["InvocationID"], Detail: active + " (" + sub + ")"}
-	state.Since, _ = time.ParseDuration(p["StateChangeTimestampMonotonic"] + "us") // or unknown
-	ready, _ := s.kubelet.Ready()
-	down := active == "inactive" || active == "failed"
-	hasJob := p["Job"] != "" && p["Job"] != "0" // systemd has queued an operation for the unit, such as a start
-	beforeExecStart := sub == "auto-restart-queued" || sub == "condition" || sub == "start-pre"
-	switch {
-	case down && hasJob, beforeExecStart:
-		state.Phase = Queued
-		if isRunByStartOf(ctx, append(splitUnits(p["After"]), s.unit)) {
-			state.Phase = Waiting
+	since, _ := time.ParseDuration(properties["StateChangeTimestampMonotonic"] + "us") // zero if systemd does not report it
+	return State{
+		Phase:      s.phaseOf(ctx, properties),
+		Invocation: properties["InvocationID"],
+		Detail:     properties["ActiveState"] + " (" + properties["SubState"] + ")",
+		Since:      since,
+	}, nil
+}
+
+// phaseOf maps the unit's properties from systemctl show to a Phase. systemd cannot tell whether a kubelet has loaded its
+// state files, so the kubelet's sockets decide between Starting, Active and Running.
+func (s *systemd) phaseOf(ctx context.Context, properties map[string]string) Phase {
+	activeState, subState := properties["ActiveState"], properties["SubState"]
+	hasLoadedFiles, _ := s.kubelet.Ready()
+	down := activeState == "inactive" || activeState == "failed"
+	hasQueuedJob := properties["Job"] != "" && properties["Job"] != "0"
+	beforeExecStart := subState == "auto-restart-queued" || subState == "condition" || subState == "start-pre"
+	if (down && hasQueuedJob) || beforeExecStart {
+		// The start is pending. It may be waiting for this very process, if the unit or one that is ordered before it runs ckpt.
+		if isRunByStartOf(ctx, append(splitUnits(properties["After"]), s.unit)) {
+			return Waiting
 		}
-	case strings.HasSuffix(sub, "auto-restart"): // also failed-before-auto-restart
-		state.Phase = Restarting
-	case active == "inactive":
-		state.Phase = Stopped
-	case active == "failed":
-		state.Phase = Failed
-	case active == "deactivating":
-		state.Phase = Stopping
-	case ready:
-		state.Phase = Running
-	case active == "activating" || s.kubelet.Visible(): // a visible kubelet would be ready if it had loaded its files
-		state.Phase = Starting
-	default:
-		state.Phase = Active
+		return Queued
 	}
-	return state, nil
+	switch {
+	case strings.HasSuffix(subState, "auto-restart"): // also failed-before-auto-restart
+		return Restarting
+	case activeState == "inactive":
+		return Stopped
+	case activeState == "failed":
+		return Failed
+	case activeState == "deactivating":
+		return Stopping
+	case hasLoadedFiles:
+		return Running
+	case activeState == "activating" || s.kubelet.Visible(): // its process or sockets are there, but it is not ready yet
+		return Starting
+	}
+	return Active
 }
 
 // isRunByStartOf reports whether systemd runs this process as part of starting one of the units, as with ExecStartPre.
 // That unit then waits for this process to end.
 func isRunByStartOf(ctx context.Context, units []string) bool {
-	id := os.Getenv("INVOCATION_ID")
-	return id != "" && slices.ContainsFunc(units, func(unit string) bool {
+	ownInvocation := os.Getenv("INVOCATION_ID") // systemd gives all processes of one run of a unit the same ID
+	if ownInvocation == "" {
+		return false
+	}
+	for _, unit := range units {
 		if !strings.HasSuffix(unit, ".service") {
-			return false
+			continue
 		}
-		p, _ := unitProperties(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
-		return p["InvocationID"] == id && p["ActiveState"] == "activating"
-	})
+		properties, _ := unitProperties(ctx, unit, "ActiveState,InvocationID") // without an answer, it is not known to wait
+		if properties["InvocationID"] == ownInvocation && properties["ActiveState"] == "activating" {
+			return true
+		}
+	}
+	return false
 }
 
 // Constraints asks systemctl what would keep the unit from being stopped or started, and which active units stop with
 // it.
 func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
-	p, err := unitProperties(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
+	properties, err := unitProperties(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
 	if err != nil {
 		return c, err
 	}
-	switch {
-	case p["LoadState"] == "masked":
-		c.NoStart = &Obstacle{s.unit + " is masked", Systemctl("unmask", s.unit)}
-	case p["LoadState"] != "loaded":
-		c.NoStart = &Obstacle{"systemd cannot load " + s.unit + " (" + p["LoadState"] + ")", Systemctl("status", s.unit)}
-	case p["RefuseManualStart"] == "yes":
-		c.NoStart = &Obstacle{s.unit + " has RefuseManualStart=yes", Systemctl("edit", s.unit)}
-	case p["NeedDaemonReload"] == "yes": // the plan is for the unit on disk, and systemd would start the old one
-		c.NoStart = &Obstacle{s.unit + " has changed since systemd loaded it", Systemctl("daemon-reload")}
-	}
-	upholders, err := activeUnits(ctx, splitUnits(p["UpheldBy"]))
-	switch {
-	case err != nil:
+	c.NoStart = startObstacle(s.unit, properties)
+	upholders, err := activeUnits(ctx, splitUnits(properties["UpheldBy"]))
+	if err != nil {
 		return c, err
-	case s.manual != "":
+	}
+	if s.manual != "" { // this distribution's kubelet must be stopped by hand, and s.manual says how
 		c.NoStop = fmt.Errorf("ckpt cannot stop %s safely\n%s", s.unit, s.manual)
-	case len(upholders) > 0:
+	} else if len(upholders) > 0 {
 		c.NoStop = fmt.Errorf("systemd would restart %s at once, because of Upholds= in %s\nrun %s, then run ckpt fix again, then run %s",
 			s.unit, strings.Join(upholders, ", "), Systemctl("stop", upholders...), Systemctl("start", upholders...))
 	}
@@ -121,24 +126,40 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 	return c, err
 }
 
+// startObstacle returns what keeps ckpt from starting a unit that has these properties in systemctl show, or nil if nothing does.
+func startObstacle(unit string, properties map[string]string) *Obstacle {
+	loadState := properties["LoadState"]
+	switch {
+	case loadState == "masked":
+		return &Obstacle{Reason: unit + " is masked", Remedy: Systemctl("unmask", unit)}
+	case loadState != "loaded":
+		return &Obstacle{Reason: "systemd cannot load " + unit + " (" + loadState + ")", Remedy: Systemctl("status", unit)}
+	case properties["RefuseManualStart"] == "yes":
+		return &Obstacle{Reason: unit + " has RefuseManualStart=yes", Remedy: Systemctl("edit", unit)}
+	case properties["NeedDaemonReload"] == "yes": // the plan is for the unit on disk, and systemd would start the old one
+		return &Obstacle{Reason: unit + " has changed since systemd loaded it", Remedy: Systemctl("daemon-reload")}
+	}
+	return nil
+}
+
 // activeDependents returns the active units to which systemd propagates a stop of unit, directly or through other units.
 func activeDependents(ctx context.Context, unit string) ([]string, error) {
 	const relations = "RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo"
 	all := []string{unit}
 	for i := 0; i < len(all); i++ { // the list grows during the loop
-		p, err := unitProperties(ctx, all[i], relations)
+		related, err := unitProperties(ctx, all[i], relations)
 		if err != nil {
 			return nil, err
 		}
 		for relation := range strings.SplitSeq(relations, ",") {
-			for _, other := range splitUnits(p[relation]) {
+			for _, other := range splitUnits(related[relation]) {
 				if !slices.Contains(all, other) {
 					all = append(all, other)
 				}
 			}
 		}
 	}
-	return activeUnits(ctx, all[1:])
+	return activeUnits(ctx, all[1:]) // without unit itself
 }
 
 // activeUnits returns those of units that systemctl reports as neither inactive nor failed.
@@ -165,7 +186,8 @@ func (s *systemd) Stop(ctx context.Context) error {
 // time for LastError.
 func (s *systemd) Start(ctx context.Context, dependents []string) error {
 	s.since = time.Now()
-	// This clears the count towards the start limit. It fails for a unit that is not in memory, and so has no count.
+	// After several failures, systemd refuses further starts until reset-failed has run. Its error is ignored, because it
+	// fails for a unit that systemd has not loaded, and such a unit needs no reset.
 	_, _ = runCommand(ctx, queryTimeout, "systemctl", "reset-failed", s.unit)
 	_, err := runCommand(ctx, queryTimeout, "systemctl", append([]string{"start", "--no-block", s.unit}, dependents...)...)
 	return err
@@ -193,19 +215,30 @@ func lastError(log string) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
 	for _, pattern := range []*regexp.Regexp{fatalLine, errorLine, unitLine} {
 		for i, line := range slices.Backward(lines) {
-			if !pattern.MatchString(line) {
-				continue
+			if pattern.MatchString(line) {
+				return joinMultilineValue(line, lines[i+1:])
 			}
-			if rest := lines[i+1:]; strings.HasSuffix(line, "=<") { // klog's form for a value of several lines
-				end := slices.IndexFunc(rest, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), ">") })
-				for _, more := range rest[:end+1] {
-					line += " " + strings.TrimSpace(more)
-				}
-			}
-			return line
 		}
 	}
 	return lines[len(lines)-1]
+}
+
+// joinMultilineValue returns a log message as one line. klog writes a value of several lines as key=< at the end of the
+// first line, and closes it with a line that starts with ">". If first opens no such value, or none of the following lines
+// closes it, first is returned as it is.
+func joinMultilineValue(first string, following []string) string {
+	if !strings.HasSuffix(first, "=<") {
+		return first
+	}
+	parts := []string{first}
+	for _, line := range following {
+		line = strings.TrimSpace(line)
+		parts = append(parts, line)
+		if strings.HasPrefix(line, ">") {
+			return strings.Join(parts, " ")
+		}
+	}
+	return first
 }
 
 // splitUnits splits a list of unit names as systemctl show prints it, and unquotes the names that contain a backslash.
@@ -238,9 +271,12 @@ func runCommand(ctx context.Context, limit time.Duration, program string, args .
 	if err == nil {
 		return string(out), nil
 	}
-	err = fmt.Errorf("%s: %w", strings.Join(cmd.Args, " "), cmp.Or(ctx.Err(), err))
-	if said := strings.TrimSpace(stderr.String()); said != "" {
-		err = fmt.Errorf("%w: %s", err, said)
+	if ctx.Err() != nil {
+		err = ctx.Err() // says more than "signal: killed"
+	}
+	err = fmt.Errorf("%s: %w", strings.Join(cmd.Args, " "), err)
+	if message := strings.TrimSpace(stderr.String()); message != "" {
+		err = fmt.Errorf("%w: %s", err, message)
 	}
 	return "", err
 }

@@ -66,27 +66,45 @@ func (j *Job) serviceState(ctx context.Context) (state State, err error) {
 // waitUntilUp polls the service until it has been Running or Active for some seconds, and returns that phase. It
 // returns a *StartError if the kubelet exits, stays down or times out.
 func (j *Job) waitUntilUp(ctx context.Context) (Phase, error) {
-	var last State
-	begun := time.Now()
-	for phaseBegan := begun; ; time.Sleep(pollInterval) {
-		now, err := j.serviceState(ctx)
+	var previous State
+	waitingSince := time.Now()
+	phaseSince := waitingSince
+	for {
+		current, err := j.serviceState(ctx)
 		if err != nil {
 			return Stopped, fmt.Errorf("the kubelet was started, but ckpt cannot tell whether it is running: %w", err)
 		}
-		if now.Phase != last.Phase {
-			phaseBegan = time.Now()
+		if current.Phase != previous.Phase {
+			phaseSince = time.Now()
 		}
-		lasted := time.Since(phaseBegan)
-		// A kubelet ran at the last poll. It has exited if none runs now, or if the service has been started anew.
-		exited := last.Phase >= Starting && (now.Phase < Starting || now.Invocation != last.Invocation)
-		staysDown := now.Phase.isDown() && lasted >= settleTime
-		failed := exited || now.Phase == Restarting || staysDown
-		switch {
-		case failed, time.Since(begun) > startTimeout:
-			return Stopped, &StartError{Service: j.Service.Name(), State: now, Log: j.Service.LastError(ctx), TimedOut: !failed}
-		case now.Phase == Running && lasted >= settleTime, now.Phase == Active && lasted >= ActiveSettleTime:
-			return now.Phase, nil
+		settled := time.Since(phaseSince) >= current.Phase.settleTime()
+		staysDown := current.Phase.isDown() && settled
+		failed := staysDown || current.Phase == Restarting || exitedBetween(previous, current)
+		if failed || time.Since(waitingSince) > startTimeout {
+			return Stopped, &StartError{Service: j.Service.Name(), State: current, Log: j.Service.LastError(ctx), TimedOut: !failed}
 		}
-		last = now
+		if current.Phase.isUp() && settled {
+			return current.Phase, nil
+		}
+		previous = current
+		time.Sleep(pollInterval)
 	}
+}
+
+// settleTime returns how long the service must stay in this phase before ckpt relies on it. Active needs longer, because
+// nothing else shows whether the kubelet has accepted its state files.
+func (p Phase) settleTime() time.Duration {
+	if p == Active {
+		return ActiveSettleTime
+	}
+	return settleTime
+}
+
+// exitedBetween reports whether a kubelet that ran at the earlier of two polls of its service has exited by the later one.
+// A new invocation ID shows an exit that was already followed by a restart.
+func exitedBetween(earlier, later State) bool {
+	if !earlier.Phase.hasStarted() {
+		return false
+	}
+	return !later.Phase.hasStarted() || later.Invocation != earlier.Invocation
 }

@@ -16,7 +16,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	if len(files) == 0 {
 		return nil
 	}
-	// The directory is the one that the kubelet looks in, wherever a link there leads.
+	// Links are resolved only in the parent, because a kubelet owns a file by its name even if the file is a link to elsewhere.
 	parent, name := filepath.Split(files[0].Path)
 	parent, err = resolvePath(root, parent+".") // the "." is for a bare file name, whose parent is ""
 	if err != nil {
@@ -29,19 +29,23 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 		}
 	}
 	plan := Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}
-	j := &Job{Root: root, Plan: plan, Progress: func(string) {}, writeOnly: true}
-	dir, ofKubelet := rewrite.KubeletDir(filepath.Join(parent, name))
-	if ofKubelet {
-		j.Plan.Scope, j.Plan.Dir = WholeNode, dir
+	kubeletDir, isStateFile := rewrite.KubeletDir(filepath.Join(parent, name))
+	if isStateFile {
+		plan.Scope, plan.Dir = WholeNode, kubeletDir
 	}
-	if err := j.FindService(ctx); err != nil {
+	job := &Job{Root: root, Plan: plan, Progress: func(string) {}, writeOnly: true}
+	if err := job.FindService(ctx); err != nil {
 		return err
 	}
-	if ofKubelet && j.Service == nil {
-		if err := rewrite.CheckStopped(ctx, root, filepath.Join(dir, startup.CPUManagerState), func() {}); err != nil {
+	if isStateFile && job.Service == nil {
+		// There is no service to ask, so look for the kubelet's process and sockets. Any of its state files identifies it.
+		anyStateFile := filepath.Join(kubeletDir, startup.CPUManagerState)
+		waitSilently := func() {}
+		if err := rewrite.CheckStopped(ctx, root, anyStateFile, waitSilently); err != nil {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	defer HoldSignals()()
-	return j.Apply(ctx)
+	releaseSignals := HoldSignals()
+	defer releaseSignals()
+	return job.Apply(ctx)
 }

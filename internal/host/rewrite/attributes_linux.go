@@ -22,7 +22,8 @@ func checkNotProtected(path string) error {
 	}
 	has := func(attribute uint64) bool { return stat.Attributes&attribute != 0 }
 	var state, command string
-	switch isDir := stat.Mode&unix.S_IFMT == unix.S_IFDIR; {
+	isDir := stat.Mode&unix.S_IFMT == unix.S_IFDIR
+	switch {
 	case has(unix.STATX_ATTR_IMMUTABLE):
 		state, command = "immutable", "chattr -i"
 	case has(unix.STATX_ATTR_APPEND):
@@ -35,9 +36,9 @@ func checkNotProtected(path string) error {
 	return fmt.Errorf("%q is %s; first run sudo %s %s", path, state, command, termtext.ShellPath(path))
 }
 
-// copyAttributes gives a file the owner and the extended attributes of another: the
-// SELinux label, ACLs, and the user's own. What is there already is not set again, as
-// setting a label may be forbidden even where keeping it is not.
+// copyAttributes gives the file at the path to the owner and the extended attributes of the file at the path from. Those
+// attributes include the SELinux label and ACLs. A value that is already right is not set again, because setting it may be
+// forbidden.
 func copyAttributes(from, to string) error {
 	var want, have syscall.Stat_t
 	if err := errors.Join(syscall.Stat(from, &want), syscall.Stat(to, &have)); err != nil {
@@ -48,18 +49,30 @@ func copyAttributes(from, to string) error {
 			return fmt.Errorf("cannot keep the owner %d:%d of %q: %w", want.Uid, want.Gid, from, err)
 		}
 	}
+	if err := copyXattrs(from, to); err != nil {
+		return fmt.Errorf("cannot keep the extended attributes of %q: %w", from, err)
+	}
+	return nil
+}
+
+// copyXattrs copies the extended attributes of one file to another. It does nothing if the file system has none.
+func copyXattrs(from, to string) error {
 	names, err := readWithGrowingBuffer(func(buf []byte) (int, error) { return syscall.Listxattr(from, buf) })
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
-	for name := range strings.FieldsFuncSeq(string(names), func(r rune) bool { return r == 0 }) {
-		// IMA and EVM attributes are signatures of the old file, and would be wrong for the new one.
-		if err == nil && name != "security.ima" && name != "security.evm" {
-			err = copyXattr(from, to, name)
-		}
-	}
 	if err != nil {
-		return fmt.Errorf("cannot keep the extended attributes of %q: %w", from, err)
+		return err
+	}
+	for name := range strings.SplitSeq(string(names), "\x00") {
+		// IMA and EVM attributes are signatures of the old file, and would be wrong for the new one.
+		isSignature := name == "security.ima" || name == "security.evm"
+		if name == "" || isSignature {
+			continue
+		}
+		if err := copyXattr(from, to, name); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -72,26 +85,28 @@ func copyXattr(from, to, name string) error {
 	}
 	want, err := get(from)
 	if errors.Is(err, syscall.ENODATA) {
-		return nil // removed since
+		return nil // the attribute was removed after it was listed
 	}
-	have, haveErr := get(to)
-	alreadySet := haveErr == nil && bytes.Equal(have, want)
-	if err != nil || alreadySet {
+	if err != nil {
 		return err
+	}
+	if have, err := get(to); err == nil && bytes.Equal(have, want) {
+		return nil
 	}
 	return syscall.Setxattr(to, name, want, 0)
 }
 
-// readWithGrowingBuffer calls get with a larger buffer until the answer fits.
+// readWithGrowingBuffer returns the bytes that get, a system call such as getxattr, writes into its buffer. As long as get
+// fails with ERANGE, which means that the buffer is too small, it is called again with a larger one.
 func readWithGrowingBuffer(get func([]byte) (int, error)) ([]byte, error) {
-	const most = 1 << 20 // the kernel's own limits are 64 KiB
+	const maxSize = 1 << 20 // the kernel's own limits are 64 KiB
 	for size := 256; ; size *= 4 {
 		buf := make([]byte, size)
 		n, err := get(buf)
 		if err == nil {
 			return buf[:n], nil
 		}
-		if !errors.Is(err, syscall.ERANGE) || size > most {
+		if !errors.Is(err, syscall.ERANGE) || size > maxSize {
 			return nil, err
 		}
 	}

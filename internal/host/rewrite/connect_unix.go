@@ -17,11 +17,12 @@ func connect(path string) error {
 		return err
 	}
 	defer syscall.Close(fd)
-	if err := syscall.SetNonblock(fd, true); err != nil {
+	if err := syscall.SetNonblock(fd, true); err != nil { // so that a listener that hangs cannot block ckpt
 		return err
 	}
 	address := &syscall.SockaddrUnix{Name: path}
-	if err = syscall.Connect(fd, address); err != syscall.EINVAL {
+	err = syscall.Connect(fd, address)
+	if pathTooLong := err == syscall.EINVAL; !pathTooLong {
 		return err
 	}
 	dir, err := os.Open(filepath.Dir(path))

@@ -2,72 +2,182 @@ package rewrite
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/filestore"
 )
 
 // UnloggedBackups finds backups that the log does not list, because the first release of ckpt kept no log. It maps the path
 // of each state file to the path of its newest backup. A file is left out if that backup is logged, or has the same content
-// as the file. If the parameter only is not "", just the file at that path is considered.
-func (d *Dir) UnloggedBackups(only string) (map[string]string, error) {
+// as the file. If onlyPath is not "", just the file at that path is considered.
+func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
 		return nil, err
 	}
-	paths := []string{only}
-	if only == "" {
-		paths = nil
+	var paths []string
+	if onlyPath != "" {
+		paths = []string{onlyPath}
+	} else {
 		for _, f := range kubelet.Files() {
 			paths = append(paths, filepath.Join(d.Path, f.Name))
 		}
 	}
-	s, err := d.store(backupDir(paths[0]), d.Path)
+	store, err := d.store(backupDir(paths[0]), d.Path) // all state files have their backups in the same directory
 	if err != nil {
 		return nil, err
 	}
-	names, err := s.Backups()
+	allBackups, err := store.Backups()
 	found := map[string]string{}
 	for _, path := range paths {
-		for _, name := range slices.Backward(names) {
-			if !strings.HasPrefix(name, filepath.Base(path)+BackupMark) {
-				continue
-			}
-			old, _ := s.Read(name) // one that cannot be read is still worth naming
-			now, _ := s.Read(filepath.Base(path))
-			logged := slices.ContainsFunc(entries, func(e Entry) bool {
-				return slices.ContainsFunc(e.Files, func(c Change) bool { return c.Was == contentHash(old) })
-			})
-			if !logged && !bytes.Equal(old, now) {
-				found[path] = s.Path(name)
-			}
-			break // only the newest backup counts
+		backups := backupsOf(filepath.Base(path), allBackups)
+		if len(backups) == 0 {
+			continue
+		}
+		newest := backups[len(backups)-1]
+		saved, _ := store.Read(newest) // a backup that cannot be read is still worth naming
+		current, _ := store.Read(filepath.Base(path))
+		if !logsReplacementOf(entries, saved) && !bytes.Equal(saved, current) {
+			found[path] = store.Path(newest)
 		}
 	}
 	return found, err
+}
+
+// backupsOf returns those of the file names in allBackups that are backups of the file with this base name, in the same order.
+func backupsOf(name string, allBackups []string) (backups []string) {
+	for _, backup := range allBackups {
+		if strings.HasPrefix(backup, name+BackupMark) {
+			backups = append(backups, backup)
+		}
+	}
+	return backups
+}
+
+// logsReplacementOf reports whether any entry of the log has replaced a file that had this content.
+func logsReplacementOf(entries []Entry, content []byte) bool {
+	hash := contentHash(content)
+	for _, entry := range entries {
+		for _, change := range entry.Files {
+			if change.Was == hash {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // FixedAtBoot reports whether the file at path was last changed by ckpt fix --boot, and still has the content that this
 // change wrote; current is the file's content now. If so, revert is the write that takes the change back. revert is nil if
 // the change was itself an undo, or if its backup is gone.
 func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File) {
-	entries, _ := d.readLog() // without a log, nothing is known to be ours
-	for _, e := range slices.Backward(entries) {
-		for _, c := range e.Files {
-			neverWritten := c.Was == contentHash(current) // the log is written first
-			if filepath.Join(d.Path, c.File) != path || neverWritten {
+	entries, _ := d.readLog() // without a log, no change is known to be ckpt's
+	currentHash := contentHash(current)
+	for _, entry := range slices.Backward(entries) {
+		for _, change := range entry.Files {
+			if filepath.Join(d.Path, change.File) != path {
 				continue
 			}
-			if !e.Boot || c.Is != contentHash(current) {
+			oldHash, newHash := change.Was, change.Is
+			if currentHash == oldHash {
+				continue // a change is logged before it is made, and this one was never made
+			}
+			if !entry.Boot || currentHash != newHash {
 				return false, nil
 			}
-			if old, err := d.readBackup(path, c.Was); err == nil && c.Why != reasonUndo {
+			if old, err := d.readBackup(path, oldHash); err == nil && change.Why != reasonUndo {
 				revert = &File{Path: path, Old: current, New: old, Why: reasonUndo}
 			}
 			return true, revert
 		}
 	}
 	return false, nil
+}
+
+// PlanUndo returns the writes that would take back the last logged change that has not been undone yet, or nil if there is
+// none. Each File has the present content as Old and the backup as New. PlanUndo fails if a file has changed since, or if
+// its backup is gone. If onlyPath is not "", just the file at that path is considered.
+func (d *Dir) PlanUndo(onlyPath string) ([]File, error) {
+	entries, err := d.readLog()
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range slices.Backward(entries) {
+		var files []File
+		for _, change := range entry.Files {
+			if change.Why == reasonUndo { // an undo is not undone; go on with the entry before it
+				break
+			}
+			if onlyPath != "" && filepath.Join(d.Path, change.File) != onlyPath {
+				continue
+			}
+			undo, err := d.planUndoOf(change)
+			if err != nil {
+				return nil, err
+			}
+			if undo != nil {
+				files = append(files, *undo)
+			}
+		}
+		if len(files) > 0 {
+			return files, nil
+		}
+	}
+	return nil, nil
+}
+
+// planUndoOf returns the write that would take back the logged change of one file. It returns nil if the file already has its
+// old content, because the change was undone or never made. It fails if the file has changed since, or if its backup is gone.
+func (d *Dir) planUndoOf(change Change) (*File, error) {
+	path, err := resolveWithinRoot(d.Root, filepath.Join(d.Path, change.File)) // the log is untrusted input
+	if err != nil {
+		return nil, err
+	}
+	oldHash, newHash := change.Was, change.Is
+	existedBefore := oldHash != ""
+	current, err := d.readFile(path)
+	missing := errors.Is(err, filestore.ErrKeyNotFound)
+	if err != nil && !missing {
+		return nil, err
+	}
+	if missing && existedBefore {
+		return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it, so nothing was undone", path)
+	}
+	currentHash := contentHash(current)
+	if currentHash == oldHash {
+		return nil, nil
+	}
+	if currentHash != newHash {
+		return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone", path)
+	}
+	undo := &File{Path: path, Old: current, Why: reasonUndo} // without a New, it deletes the file
+	if existedBefore {
+		if undo.New, err = d.readBackup(path, oldHash); err != nil {
+			return nil, err
+		}
+	}
+	return undo, nil
+}
+
+// readBackup searches the backups of the file at path for one whose content has the SHA-256 hash, and returns that content.
+func (d *Dir) readBackup(path, hash string) ([]byte, error) {
+	store, err := d.store(backupDir(path), filepath.Dir(path))
+	if err != nil {
+		return nil, err
+	}
+	allBackups, err := store.Backups()
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Backward(backupsOf(filepath.Base(path), allBackups)) {
+		if blob, err := store.Read(name); err == nil && contentHash(blob) == hash {
+			return blob, nil
+		}
+	}
+	return nil, fmt.Errorf("the backup of %q no longer exists", path)
 }

@@ -20,8 +20,8 @@ type preservingFS struct {
 // Rename moves a temporary file, at the path from, to the path to. If the destination is a file in p.dir, or a backup of
 // such a file, the temporary file first gets the mode, owner and extended attributes of that file.
 func (p preservingFS) Rename(from, to string) error {
-	name, _, _ := strings.Cut(filepath.Base(to), BackupMark)
-	if err := copyMetadata(filepath.Join(p.dir, name), from); err != nil {
+	originalName, _, _ := strings.Cut(filepath.Base(to), BackupMark) // a backup is named FILE.ckpt-backup-TIME
+	if err := copyMetadata(filepath.Join(p.dir, originalName), from); err != nil {
 		return err
 	}
 	return os.Rename(from, to)
@@ -43,7 +43,7 @@ func copyMetadata(original, path string) error {
 	}
 	err = copyAttributes(original, path)
 	if err == nil {
-		err = f.Chmod(info.Mode()) // after the owner, which resets it
+		err = f.Chmod(info.Mode()) // this comes second, because a change of owner clears the setuid and setgid bits
 	}
 	if err == nil {
 		err = f.Sync()

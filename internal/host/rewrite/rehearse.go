@@ -37,34 +37,45 @@ func (d *Dir) Rehearse(files []File) error {
 	if err := d.CheckAttributes(files); err != nil {
 		return err
 	}
-	entries, err := d.readLog()
+	trials, err := d.trialFiles(files)
 	if err != nil {
 		return err
+	}
+	// The log is the first trial. Going backwards, a fault that affects all of them is reported for a state file instead.
+	for _, trial := range slices.Backward(trials) {
+		defer os.Remove(trial.path()) // only at the end, because the disk needs room for all of them at once
+		if err := trial.write(); err != nil {
+			return explainError(trial.original, err)
+		}
+	}
+	return nil
+}
+
+// trialFiles returns a stand-in for everything that replacing the files would write: first the new log, and then the new
+// content and the backup of each file. It fails if the log or one of the files exists but cannot be read.
+func (d *Dir) trialFiles(files []File) ([]trialFile, error) {
+	entries, err := d.readLog()
+	if err != nil {
+		return nil, err
 	}
 	entry, err := d.newEntry(files)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	log, err := encodeLog(append(entries, entry))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	trials := []trialFile{{dir: d.Path, original: filepath.Join(d.Path, Log), content: log}}
 	for _, f := range files {
 		if _, err := d.readFile(f.Path); err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
-			return err
+			return nil, err
 		}
 		trials = append(trials,
 			trialFile{dir: filepath.Dir(f.Path), original: f.Path, content: f.New},
 			trialFile{dir: backupDir(f.Path), original: f.Path, content: f.Old, mark: BackupMark})
 	}
-	for _, t := range slices.Backward(trials) { // an error should name a state file, not the log
-		defer os.Remove(t.path()) // not sooner, since the disk needs room for all at once
-		if err := t.write(); err != nil {
-			return explainError(t.original, err)
-		}
-	}
-	return nil
+	return trials, nil
 }
 
 // trialFile is a temporary file that Rehearse writes in place of a new state file, a backup or the log, to see whether
@@ -80,7 +91,8 @@ func (t trialFile) path() string {
 	return filepath.Join(t.dir, "."+filepath.Base(t.original)+t.mark+trialSuffix)
 }
 
-// write creates the file with the attributes of its original, and syncs it.
+// write creates the trial file, with the mode, owner and attributes of the file that it stands in for, and syncs it. It first
+// removes a trial file that a crash has left behind.
 func (t trialFile) write() error {
 	if err := os.Remove(t.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -89,16 +89,16 @@ type Change struct {
 // ckpt-fix.log, and current is the content of the file now. The result is nil if pods lose nothing, if that change was an
 // undo, or if the file has changed since.
 func CostOf(log []byte, name string, current []byte) *Cost {
-	all := parseLog(log)
-	currentHash := contentHash(current)
-	for _, e := range slices.Backward(all) {
-		for _, c := range e.Files {
-			if c.File == name {
-				if c.Is != currentHash || c.Why == reasonUndo {
-					return nil
-				}
-				return c.Cost
+	for _, entry := range slices.Backward(parseLog(log)) {
+		for _, change := range entry.Files {
+			if change.File != name {
+				continue
 			}
+			changedSince := change.Is != contentHash(current)
+			if changedSince || change.Why == reasonUndo {
+				return nil
+			}
+			return change.Cost
 		}
 	}
 	return nil
@@ -111,15 +111,17 @@ type Dir struct {
 	Root string // of its node; "": this machine
 	Boot bool   // marks changes in the log as made by ckpt fix --boot
 
-	// store opens the store in dir. Files written there get the attributes of their originals in like.
-	store func(dir, like string) (*filestore.Store, error)
+	// store opens the store in dir. Files written there get the attributes of their originals in originalsDir.
+	store func(dir, originalsDir string) (*filestore.Store, error)
 }
 
 // Open returns a Dir that keeps its log in the directory path. It does not touch the disk.
 func Open(path string) *Dir {
-	return &Dir{Path: path, store: func(dir, like string) (*filestore.Store, error) {
-		return filestore.Open(preservingFS{dir: like}, dir)
-	}}
+	openStore := func(dir, originalsDir string) (*filestore.Store, error) {
+		// Each file that is written in dir gets the mode, owner and attributes of its original in originalsDir.
+		return filestore.Open(preservingFS{dir: originalsDir}, dir)
+	}
+	return &Dir{Path: path, store: openStore}
 }
 
 // Replace logs the change, and then replaces all files or, if that fails, none. It sets the Backup of each File, and
@@ -129,16 +131,16 @@ func (d *Dir) Replace(files []File) error {
 	if err != nil {
 		return err
 	}
-	before, err := d.readLog()
-	if err == nil {
-		err = d.writeLog(append(slices.Clip(before), entry)) // before the files, so that a crash cannot leave an unlogged change
-	}
+	oldLog, err := d.readLog()
 	if err != nil {
 		return err
 	}
+	// The log is written first, so that a crash cannot leave an unlogged change.
+	if err := d.writeLog(slices.Concat(oldLog, []Entry{entry})); err != nil {
+		return err
+	}
 	for i := range files {
-		f := &files[i]
-		err := d.replaceFile(f)
+		err := d.replaceFile(&files[i])
 		if err == nil {
 			continue
 		}
@@ -147,17 +149,22 @@ func (d *Dir) Replace(files []File) error {
 			written = files[:i+1]
 		}
 		rollbackErr := d.rollBack(written)
-		if rollbackErr == nil { // otherwise PlanUndo needs the entry
-			_ = d.writeLog(before) // an entry for unchanged files does no harm
+		if rollbackErr == nil { // after a failed rollback the entry stays, so that the change can be undone later
+			_ = d.writeLog(oldLog) // if this fails, the extra entry does no harm
 		}
-		return errors.Join(explainError(f.Path, err), rollbackErr)
+		return errors.Join(explainError(files[i].Path, err), rollbackErr)
 	}
+	return d.checkWritten(files)
+}
+
+// checkWritten reads the files back, and returns an error unless each of them has its new content.
+func (d *Dir) checkWritten(files []File) error {
 	for _, f := range files {
-		now, err := d.readFile(f.Path)
+		current, err := d.readFile(f.Path)
 		if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
 			return err
 		}
-		if contentHash(now) != contentHash(f.New) {
+		if contentHash(current) != contentHash(f.New) { // unlike bytes.Equal, this tells a missing file from an empty one
 			return fmt.Errorf("%q changed right after ckpt wrote it, so another program is also writing this file", f.Path)
 		}
 	}
@@ -181,27 +188,28 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 // replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no longer contains
 // f.Old, or if its kubelet is running.
 func (d *Dir) replaceFile(f *File) error {
-	if dir, ok := KubeletDir(f.Path); ok {
-		if _, err := (Kubelet{d.Root, dir}).checkNotRunning(); err != nil {
+	if kubeletDir, isStateFile := KubeletDir(f.Path); isStateFile {
+		owner := Kubelet{Root: d.Root, Dir: kubeletDir}
+		if _, err := owner.checkNotRunning(); err != nil {
 			return err
 		}
 	}
 	dir, name := filepath.Split(f.Path)
-	s, err := d.store(dir, dir)
+	store, err := d.store(dir, dir)
 	if err != nil {
 		return err
 	}
-	err = s.Update(context.Background(), name, func(now []byte) ([]byte, error) {
-		createdOrDeleted := (now == nil) != (f.Old == nil)
-		if createdOrDeleted || !bytes.Equal(now, f.Old) {
+	err = store.Update(context.Background(), name, func(current []byte) (newContent []byte, err error) {
+		exists, existed := current != nil, f.Old != nil
+		if exists != existed || !bytes.Equal(current, f.Old) {
 			return nil, errChanged
 		}
-		if now != nil {
-			f.Backup, err = d.writeBackup(f.Path, now)
+		if exists {
+			f.Backup, err = d.writeBackup(f.Path, current)
 		}
 		return f.New, err
 	})
-	f.Written = err == nil || errors.Is(err, filestore.ErrUncertain)
+	f.Written = err == nil || errors.Is(err, filestore.ErrUncertain) // an uncertain write may have replaced the file
 	return err
 }
 
@@ -212,130 +220,66 @@ func WriteOutput(f *File) (err error) {
 	if err != nil {
 		return err
 	}
-	return explainError(f.Path, Open(filepath.Dir(f.Path)).replaceFile(f))
+	err = Open(filepath.Dir(f.Path)).replaceFile(f)
+	return explainError(f.Path, err)
 }
 
-// writeBackup saves data as a new backup of the file, returns its path, and prunes the oldest backups.
+// writeBackup saves data as a new backup of the file at path, and returns the path of that backup. It deletes the oldest
+// backups of the file, so that at most maxEntries remain.
 func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	dir, name := filepath.Split(path)
-	s, err := d.store(backupDir(path), dir)
+	store, err := d.store(backupDir(path), dir)
 	if err != nil {
 		return "", err
 	}
-	names, err := s.Backups()
+	allBackups, err := store.Backups()
 	if err != nil {
 		return "", err
 	}
-	first := name + BackupMark + time.Now().UTC().Format("20060102T150405Z")
-	key := first
-	for n := 2; slices.Contains(names, key); n++ {
-		key = fmt.Sprintf("%s-%d", first, n)
+	older := backupsOf(name, allBackups) // oldest first
+	nameWithTime := name + BackupMark + time.Now().UTC().Format("20060102T150405Z")
+	backupName := nameWithTime
+	for n := 2; slices.Contains(older, backupName); n++ { // there may be several backups in one second
+		backupName = fmt.Sprintf("%s-%d", nameWithTime, n)
 	}
-	if err := s.Write(key, data); err != nil {
+	if err := store.Write(backupName, data); err != nil {
 		return "", err
 	}
-	older := slices.DeleteFunc(names, func(other string) bool { return !strings.HasPrefix(other, name+BackupMark) })
 	surplus := max(0, len(older)+1-maxEntries) // the new backup counts too
-	for _, other := range older[:surplus] {
-		_ = s.Delete(other) // one too many does no harm
+	for _, oldBackup := range older[:surplus] {
+		_ = store.Delete(oldBackup) // one backup too many does no harm
 	}
-	return s.Path(key), nil
+	return store.Path(backupName), nil
 }
 
-// rollBack gives written files their old content again, or deletes those that were new, and sets Restored. It goes on
-// after a failure.
-func (d *Dir) rollBack(files []File) (err error) {
+// rollBack puts back the old state of files that were already written, and sets Restored in each File for which that
+// succeeds. It goes on after a failure, and returns all errors.
+func (d *Dir) rollBack(files []File) (allErrors error) {
 	for i, f := range files {
-		s, failed := d.store(filepath.Dir(f.Path), filepath.Dir(f.Path))
-		switch {
-		case failed != nil:
-		case f.Old == nil:
-			failed = s.Delete(filepath.Base(f.Path))
-		default:
-			failed = s.Write(filepath.Base(f.Path), f.Old)
-		}
-		files[i].Restored = failed == nil
-		if failed != nil {
-			err = errors.Join(err, fmt.Errorf("%q could not be put back: %w\nits previous content is in %q", f.Path, failed, f.Backup))
+		err := d.restoreFile(f)
+		files[i].Restored = err == nil
+		if err != nil {
+			allErrors = errors.Join(allErrors, fmt.Errorf("%q could not be put back: %w\nits previous content is in %q", f.Path, err, f.Backup))
 		}
 	}
-	return err
+	return allErrors
 }
 
-// PlanUndo returns the writes that would take back the last logged change that has not been undone yet, or nil if there is
-// none. Each File has the present content as Old and the backup as New. PlanUndo fails if a file has changed since, or if
-// its backup is gone. If the parameter only is not "", just the file at that path is considered.
-func (d *Dir) PlanUndo(only string) ([]File, error) {
-	entries, err := d.readLog()
+// restoreFile gives a file its old content again, or deletes it if it did not exist before.
+func (d *Dir) restoreFile(f File) error {
+	dir, name := filepath.Dir(f.Path), filepath.Base(f.Path)
+	store, err := d.store(dir, dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, e := range slices.Backward(entries) {
-		var files []File
-		for _, c := range e.Files {
-			if c.Why == reasonUndo { // an undo is not undone; go on with the entry before it
-				break
-			}
-			f := File{Path: filepath.Join(d.Path, c.File), Why: reasonUndo}
-			if only != "" && f.Path != only {
-				continue
-			}
-			f.Path, err = resolveWithinRoot(d.Root, f.Path) // the log is untrusted input
-			if err != nil {
-				return nil, err
-			}
-			f.Old, err = d.readFile(f.Path)
-			switch missing := errors.Is(err, filestore.ErrKeyNotFound); {
-			case missing && c.Was != "":
-				return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it, so nothing was undone", f.Path)
-			case err != nil && !missing:
-				return nil, err
-			}
-			switch contentHash(f.Old) {
-			case c.Was: // undone already, or never written
-				continue
-			case c.Is: // still as the change left it
-			default:
-				return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone", f.Path)
-			}
-			if c.Was != "" { // else the change created the file, and New stays nil
-				f.New, err = d.readBackup(f.Path, c.Was)
-			}
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, f)
-		}
-		if files != nil {
-			return files, nil
-		}
+	if f.Old == nil {
+		return store.Delete(name)
 	}
-	return nil, nil
+	return store.Write(name, f.Old)
 }
 
-// readBackup returns the content of the file's backup that has the hash want.
-func (d *Dir) readBackup(path, want string) ([]byte, error) {
-	s, err := d.store(backupDir(path), filepath.Dir(path))
-	if err != nil {
-		return nil, err
-	}
-	names, err := s.Backups()
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Backward(names) {
-		if !strings.HasPrefix(name, filepath.Base(path)+BackupMark) {
-			continue
-		}
-		if blob, err := s.Read(name); err == nil && contentHash(blob) == want {
-			return blob, nil
-		}
-	}
-	return nil, fmt.Errorf("the backup of %q no longer exists", path)
-}
-
-// backupDir returns the directory for the backups of a file. That is never device-plugins,
-// from which a starting kubelet removes all other files.
+// backupDir returns the directory for the backups of the file at path, which is normally the file's own directory. For a
+// file in device-plugins it is the parent, because a starting kubelet deletes the files there that it does not know.
 func backupDir(path string) string {
 	dir := filepath.Dir(path)
 	if filepath.Base(dir) == "device-plugins" {
@@ -354,7 +298,7 @@ func (d *Dir) readFile(path string) ([]byte, error) {
 	return blob, explainError(path, err)
 }
 
-// readLog returns the entries of the log that can be decoded.
+// readLog returns the entries of ckpt-fix.log, oldest first, without lines that cannot be decoded. A missing log has no entries.
 func (d *Dir) readLog() (all []Entry, err error) {
 	blob, err := d.readFile(filepath.Join(d.Path, Log))
 	if errors.Is(err, filestore.ErrKeyNotFound) {
@@ -387,7 +331,7 @@ func encodeLog(all []Entry) (text []byte, err error) {
 	return text, nil
 }
 
-// writeLog replaces the log.
+// writeLog replaces ckpt-fix.log with these entries, or with the newest maxEntries of them.
 func (d *Dir) writeLog(all []Entry) error {
 	text, err := encodeLog(all)
 	if err != nil {
@@ -411,7 +355,8 @@ func contentHash(blob []byte) string {
 	return hex.EncodeToString(s[:])
 }
 
-// explainError adds the path to an error, and what to do about it.
+// explainError turns an error in reading or writing the file at path into a message for the user. The message names the
+// file once, and says what to do if that is known. It returns nil if err is nil.
 func explainError(path string, err error) error {
 	switch {
 	case err == nil:

@@ -1,14 +1,12 @@
 package rewrite
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -26,28 +24,28 @@ var restartDelay = 20 * time.Second
 // cannot be determined. root is that of the node. After a recent failure of the kubelet it waits to see whether a
 // restart follows, and calls onWait repeatedly meanwhile.
 func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
-	dir, ok := KubeletDir(path)
-	if !ok {
+	dir, isStateFile := KubeletDir(path)
+	if !isStateFile {
 		return nil
 	}
-	k := Kubelet{root, dir}
+	k := Kubelet{Root: root, Dir: dir}
 	failedStart, err := k.checkNotRunning()
 	if err != nil {
 		return err
 	}
-	// Watch until restartDelay has passed since the failure. A failure that is dated in the future comes from a wrong
-	// clock, and is not waited for.
-	for until := failedStart.Add(restartDelay); time.Now().Before(until) && time.Until(until) <= restartDelay; {
+	for restartMayFollow(failedStart) {
 		onWait()
+		pollInterval := restartDelay / 100
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(restartDelay / 100):
+		case <-time.After(pollInterval):
 		}
-		switch latestFailedStart, err := k.checkNotRunning(); {
-		case err != nil:
+		latestFailedStart, err := k.checkNotRunning()
+		if err != nil {
 			return err
-		case latestFailedStart.After(failedStart):
+		}
+		if latestFailedStart.After(failedStart) {
 			return fmt.Errorf("the kubelet of %q keeps failing and is started again, so it would overwrite the new files\n"+
 				"first stop whatever restarts the kubelet", dir)
 		}
@@ -55,12 +53,19 @@ func CheckStopped(ctx context.Context, root, path string, onWait func()) error {
 	return nil
 }
 
+// restartMayFollow reports whether the kubelet failed so recently that an automatic restart may still come. It is false for
+// the zero time, which means no failure, and for a time in the future, which comes from a wrong clock.
+func restartMayFollow(failedStart time.Time) bool {
+	age := time.Since(failedStart)
+	return age >= 0 && age < restartDelay
+}
+
 // KubeletDir returns the directory of the kubelet that keeps a file at path. ok is false unless the path, or the
 // target of its links, ends in the name of a state file.
 func KubeletDir(path string) (dir string, ok bool) {
-	real, _ := filepath.EvalSymlinks(path)
-	for _, path := range []string{path, real} {
-		abs, _ := filepath.Abs(path)
+	linkTarget, _ := filepath.EvalSymlinks(path)
+	for _, candidate := range []string{path, linkTarget} {
+		abs, _ := filepath.Abs(candidate)
 		for _, f := range kubelet.Files() {
 			if dir, ok := strings.CutSuffix(filepath.ToSlash(abs), "/"+f.Name); ok {
 				return dir, true
@@ -80,27 +85,33 @@ func findKubeletPID(dir string) string {
 	if err != nil {
 		return ""
 	}
-	for root := dir; ; root = filepath.Dir(root) { // the /proc of another root is below that
+	for root := dir; ; root = filepath.Dir(root) {
 		entries, _ := os.ReadDir(filepath.Join(root, "proc"))
 		for _, entry := range entries {
-			if first := entry.Name()[0]; first < '0' || first > '9' {
-				continue
-			}
-			proc := filepath.Join(root, "proc", entry.Name())
-			if exe, _ := os.Readlink(filepath.Join(proc, "exe")); !launch.IsKubeletBinary(exe) {
-				continue
-			}
-			cmdline, _ := os.ReadFile(filepath.Join(proc, "cmdline"))
-			rootDir := launch.StateDir(strings.Split(string(cmdline), "\x00"))
-			// The kernel has to follow the link /proc/PID/root, so filepath.Join must not clean this path.
-			if rootDirInfo, err := os.Stat(proc + "/root/" + rootDir); err == nil && os.SameFile(dirInfo, rootDirInfo) {
-				return filepath.Base(proc)
+			pid := entry.Name()
+			isProcess := pid[0] >= '0' && pid[0] <= '9'
+			if isProcess && isKubeletOf(filepath.Join(root, "proc", pid), dirInfo) {
+				return pid
 			}
 		}
-		if root == filepath.Dir(root) {
+		if reachedTop := root == filepath.Dir(root); reachedTop {
 			return ""
 		}
 	}
+}
+
+// isKubeletOf reports whether the process with the directory procDir, such as /proc/123, is a kubelet whose --root-dir is
+// stateDir. It compares the directories and not their paths, because the kubelet may see other mounts than this process.
+func isKubeletOf(procDir string, stateDir fs.FileInfo) bool {
+	exe, _ := os.Readlink(filepath.Join(procDir, "exe"))
+	if !launch.IsKubeletBinary(exe) {
+		return false
+	}
+	cmdline, _ := os.ReadFile(filepath.Join(procDir, "cmdline"))
+	rootDir := launch.StateDir(strings.Split(string(cmdline), "\x00"))
+	// The kernel has to follow the link /proc/PID/root, so filepath.Join must not clean this path.
+	rootDirInfo, err := os.Stat(procDir + "/root/" + rootDir)
+	return err == nil && os.SameFile(stateDir, rootDirInfo)
 }
 
 // Kubelet finds out from sockets and processes whether one kubelet runs. Dir is that kubelet's directory as this
@@ -115,22 +126,22 @@ var sockets = [...]string{podsSocket, devicesSocket}
 // defaultDir has the device manager's socket whatever --root-dir says.
 const defaultDir = "/var/lib/kubelet"
 
-// resolveWithinRoot follows the links in path, a path of this process, as the node at root would. It fails if path is
-// outside root. Without a root, it returns path as it is.
+// resolveWithinRoot follows the links in path as if root were "/", so that none can lead out of it. path and the result both
+// include root as their prefix; a path outside root is an error. If root is "", path is returned as it is.
 func resolveWithinRoot(root, path string) (string, error) {
 	if root == "" {
 		return path, nil
 	}
-	files := &input.Reader{Root: root}
-	top, err := files.Resolve("/")
+	reader := &input.Reader{Root: root}
+	realRoot, err := reader.Resolve("/")
 	if err != nil {
 		return "", err
 	}
-	inside, err := filepath.Rel(top, path)
-	if err != nil || !filepath.IsLocal(inside) {
+	relative, err := filepath.Rel(realRoot, path)
+	if err != nil || !filepath.IsLocal(relative) {
 		return "", fmt.Errorf("%q is outside %q", path, root)
 	}
-	return files.Resolve(inside)
+	return reader.Resolve(relative)
 }
 
 // probeSocket connects to a socket below k.Dir, and hangs up. The error is nil if something listens. made is the socket's
@@ -149,7 +160,7 @@ func (k Kubelet) probeSocket(socket string) (made time.Time, err error) {
 // Probe connects to the socket at path, and hangs up. The error is nil if something listens.
 func Probe(path string) error {
 	err := connect(path)
-	if errors.Is(err, syscall.EAGAIN) { // its backlog is full
+	if errors.Is(err, syscall.EAGAIN) { // something listens, but its queue of connections is full
 		return nil
 	}
 	return err
@@ -158,22 +169,34 @@ func Probe(path string) error {
 // Listens reports whether a kubelet answers at one of its sockets in dir, a path on the node at root.
 func Listens(root, dir string) bool {
 	dir, err := (&input.Reader{Root: root}).Resolve(dir)
-	return err == nil && slices.ContainsFunc(sockets[:], func(socket string) bool {
-		_, err := Kubelet{root, dir}.probeSocket(socket)
-		return err == nil
-	})
+	if err != nil {
+		return false
+	}
+	k := Kubelet{Root: root, Dir: dir}
+	for _, socket := range sockets {
+		if _, err := k.probeSocket(socket); err == nil {
+			return true
+		}
+	}
+	return false
 }
 
-// Ready reports whether the kubelet's device manager listens, which shows that the CPU and memory managers have
-// accepted their files. since is when its socket was created, even if that kubelet has ended, or zero if there is none.
-// Ready looks for the socket both in k.Dir and in defaultDir, and takes the time of the newer one.
+// Ready reports whether the kubelet's device manager listens at its socket, which shows that the CPU and memory managers
+// have accepted their files. since is when that socket was last created, even if its kubelet has ended. It is zero if there
+// is no such socket.
 func (k Kubelet) Ready() (ready bool, since time.Time) {
-	usual, _ := (&input.Reader{Root: k.Root}).Resolve(defaultDir) // "" if there is none
-	for _, dir := range slices.Compact([]string{k.Dir, cmp.Or(usual, k.Dir)}) {
-		made, err := Kubelet{k.Root, dir}.probeSocket(devicesSocket)
-		ready = ready || err == nil
-		if made.After(since) {
-			since = made
+	dirs := []string{k.Dir}
+	// The kubelet puts this socket below /var/lib/kubelet whatever --root-dir says.
+	if standardDir, err := (&input.Reader{Root: k.Root}).Resolve(defaultDir); err == nil && standardDir != k.Dir {
+		dirs = append(dirs, standardDir)
+	}
+	for _, dir := range dirs {
+		created, err := Kubelet{Root: k.Root, Dir: dir}.probeSocket(devicesSocket)
+		if err == nil {
+			ready = true
+		}
+		if created.After(since) {
+			since = created
 		}
 	}
 	return ready, since
@@ -182,17 +205,15 @@ func (k Kubelet) Ready() (ready bool, since time.Time) {
 // Visible reports whether the kubelet has a process or a socket that this process can see. Without one, nothing shows
 // how far its start has come.
 func (k Kubelet) Visible() bool {
-	made, _ := k.probeSocket(podsSocket)
-	_, since := k.Ready()
-	return !made.IsZero() || !since.IsZero() || findKubeletPID(k.Dir) != ""
+	podsSocketCreated, _ := k.probeSocket(podsSocket)
+	_, devicesSocketCreated := k.Ready()
+	hasSocket := !podsSocketCreated.IsZero() || !devicesSocketCreated.IsZero()
+	return hasSocket || findKubeletPID(k.Dir) != ""
 }
 
 // checkNotRunning returns an error if the kubelet has a visible process or listens at one of its sockets, or if that
-// cannot be determined. Connecting also finds a kubelet in another container.
-//
-// Otherwise the sockets that the last kubelet left behind tell how it ended. It creates the pod resources socket early,
-// and the device manager's only after it has accepted its state files. So if the second is missing or clearly older, that
-// start failed, and failedStart is its time. It is zero for a kubelet that was stopped, or left no socket.
+// cannot be determined. If the kubelet is down because its last start failed, failedStart is the time of that start.
+// Otherwise failedStart is zero.
 func (k Kubelet) checkNotRunning() (failedStart time.Time, err error) {
 	if pid := findKubeletPID(k.Dir); pid != "" {
 		return time.Time{}, fmt.Errorf("a kubelet is running (process %s) and would overwrite the new files; stop it first", pid)
@@ -205,6 +226,8 @@ func (k Kubelet) checkNotRunning() (failedStart time.Time, err error) {
 	if err != nil {
 		return time.Time{}, err
 	}
+	// A kubelet creates the pod resources socket early, and the device manager's socket only after it has accepted its state
+	// files. So if the device manager's socket is missing or clearly older, the last start did not get that far.
 	if podsCreated.Sub(devicesCreated) > socketSlack {
 		return podsCreated, nil
 	}
@@ -219,13 +242,14 @@ const socketSlack = 5 * time.Second
 // Otherwise it returns when the abandoned socket was created, or the zero time if there is no such socket.
 func (k Kubelet) checkSocketUnused(socket string) (created time.Time, err error) {
 	path := k.Dir + socket
-	switch made, err := k.probeSocket(socket); {
+	created, err = k.probeSocket(socket)
+	switch {
 	case err == nil:
 		return time.Time{}, fmt.Errorf("a kubelet listens at %q and would overwrite the new files; stop it first", path)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		return time.Time{}, nil
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return made, nil
+		return created, nil
 	default:
 		return time.Time{}, fmt.Errorf("ckpt cannot tell whether a kubelet listens at %q: %w", path, err)
 	}

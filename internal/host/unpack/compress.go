@@ -62,13 +62,14 @@ type decompressor struct {
 	err error
 }
 
-// Read returns decompressed bytes. It translates errors with commonError, and repeats the first one on every later
-// call.
-func (d *decompressor) Read(p []byte) (n int, err error) {
-	if d.err == nil {
-		n, err = d.src.Read(p)
-		d.err = commonError(err)
+// Read returns decompressed bytes. After the first error, it returns that error on every call, so that a caller who only
+// peeks through a bufio.Reader cannot lose it.
+func (d *decompressor) Read(p []byte) (int, error) {
+	if d.err != nil {
+		return 0, d.err
 	}
+	n, err := d.src.Read(p)
+	d.err = commonError(err)
 	return n, d.err
 }
 
@@ -94,34 +95,44 @@ func commonError(err error) error {
 // gzipReader reads gzip files in a row. Unlike package gzip, it allows the zeros with which
 // bsdtar pads what it writes to a pipe.
 type gzipReader struct {
-	in  *bufio.Reader
-	z   gzip.Reader
-	err error // io.EOF: between two files
+	in       *bufio.Reader
+	stream   gzip.Reader
+	inStream bool  // false before the first stream, and between two streams
+	err      error // of a damaged stream; every later Read repeats it
 }
 
-// newGzipReader returns a reader of the gzip streams in in. It starts as if a stream had just ended (io.EOF), so that the
-// first Read opens the first stream.
-func newGzipReader(in *bufio.Reader) *gzipReader { return &gzipReader{in: in, err: io.EOF} }
+func newGzipReader(in *bufio.Reader) *gzipReader { return &gzipReader{in: in} }
 
-// Read decompresses the current gzip stream. At its end it skips zero padding, and goes on with the next stream.
-func (g *gzipReader) Read(p []byte) (n int, err error) {
-	for g.err == io.EOF {
-		next, err := g.in.Peek(1)
-		if err != nil {
+// skipZeros discards the zero bytes at the start of in. It returns io.EOF if nothing else follows them.
+func skipZeros(in *bufio.Reader) error {
+	for {
+		next, err := in.Peek(1)
+		if err != nil || next[0] != 0 {
+			return err
+		}
+		in.Discard(1)
+	}
+}
+
+// Read decompresses the current gzip stream. At its end it skips zero padding, and goes on with the next stream. It returns
+// io.EOF only at the end of the whole input.
+func (g *gzipReader) Read(p []byte) (int, error) {
+	if !g.inStream {
+		if err := skipZeros(g.in); err != nil {
 			return 0, err
 		}
-		if next[0] == 0 {
-			g.in.Discard(1)
-			continue
-		}
-		g.err = g.z.Reset(g.in)
-		g.z.Multistream(false)
+		g.err = g.stream.Reset(g.in)
+		g.stream.Multistream(false) // package gzip would report the padding as a bad header
+		g.inStream = true
 	}
-	if g.err == nil {
-		n, g.err = g.z.Read(p)
-		if g.err == io.EOF {
-			return n, nil
-		}
+	if g.err != nil {
+		return 0, g.err
 	}
-	return n, g.err
+	n, err := g.stream.Read(p)
+	if err == io.EOF {
+		g.inStream = false
+		return n, nil
+	}
+	g.err = err
+	return n, err
 }

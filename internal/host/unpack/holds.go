@@ -11,17 +11,18 @@ import (
 // documentMembers mark a zip archive as an office document or a Java program.
 var documentMembers = []string{"[Content_Types].xml", "mimetype", "META-INF/MANIFEST.MF"}
 
-// IsArchive reports whether a file that was not named as an archive should be treated as one. The caller has checked
-// its head with [Recognize]; this reads further, to rule out compressed logs and office documents. A damaged archive,
-// or one in an unsupported format, counts as an archive.
+// IsArchive reports whether a file should be treated as an archive, although its name does not say so. The caller has
+// already checked its first bytes with [Recognize]. IsArchive reads further, to rule out compressed logs and office documents.
+// A damaged archive, or one in an unsupported format, counts as an archive.
 func IsArchive(src io.Reader) bool {
 	members, err := NewReader(src)
-	if content, is := errors.AsType[notTarError](err); is {
-		return sniff.Kind(content).IsPacked()
+	if notTar, ok := errors.AsType[notTarError](err); ok {
+		contentKind := sniff.Kind(notTar)
+		return contentKind.IsPacked()
 	}
-	if z, isZip := members.(*zipReader); isZip {
-		for _, f := range z.left {
-			if slices.Contains(documentMembers, f.Name) {
+	if zipped, isZip := members.(*zipReader); isZip {
+		for _, member := range zipped.unread {
+			if slices.Contains(documentMembers, member.Name) {
 				return false
 			}
 		}

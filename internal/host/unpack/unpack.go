@@ -44,18 +44,21 @@ const HeadSize = 4096
 // the file should go to NewReader.
 func Recognize(head []byte) bool {
 	if kind := sniff.Guess(head); kind != sniff.Gzip {
-		// head is too short to look into the blocks of other compressions. A format that cannot be read counts too, so
-		// that NewReader names it.
+		// Only gzip can be decompressed from so few bytes, so any other compressed file might be an archive. Unsupported
+		// formats count too, so that NewReader can name them in its error.
 		return kind.IsPacked()
 	}
-	inner, _ := io.ReadAll(io.LimitReader(newGzipReader(bufio.NewReader(bytes.NewReader(head))), 1<<20)) // as far as it goes
-	return sniff.Guess(inner).IsPacked()
+	const maxDecompressed = 1 << 20
+	decompressed := newGzipReader(bufio.NewReader(bytes.NewReader(head)))
+	start, _ := io.ReadAll(io.LimitReader(decompressed, maxDecompressed)) // an error is expected, because head is cut off
+	return sniff.Guess(start).IsPacked()
 }
 
 // NewReader returns a Reader of the tar or zip archive in src, which may be compressed. A zip archive has its index at
 // the end, so it is read into memory unless src is an *io.SectionReader.
 func NewReader(src io.Reader) (Reader, error) {
-	in := bufio.NewReaderSize(src, 1<<16)
+	const bufferSize = 64 << 10
+	in := bufio.NewReaderSize(src, bufferSize)
 	head, _ := in.Peek(HeadSize)
 	kind := sniff.Guess(head)
 	if kind == sniff.Zip {
@@ -68,16 +71,22 @@ func NewReader(src io.Reader) (Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tarReader{in: bufio.NewReaderSize(plain, 1<<16)}
-	head, err = t.in.Peek(HeadSize)
-	switch inner := sniff.Guess(head); {
-	case inner == sniff.Tar:
+	return newTarReader(bufio.NewReaderSize(plain, bufferSize))
+}
+
+// newTarReader returns a Reader of the uncompressed tar archive in in. If in has other content, the error is a notTarError
+// that says what kind of content it is.
+func newTarReader(in *bufio.Reader) (Reader, error) {
+	head, err := in.Peek(HeadSize)
+	kind := sniff.Guess(head)
+	if kind == sniff.Tar {
+		t := &tarReader{in: in}
 		return t, t.NextArchive()
-	case err != nil && err != io.EOF:
-		return nil, err
-	default:
-		return nil, notTarError(inner)
 	}
+	if err != nil && err != io.EOF {
+		return nil, err
+	}
+	return nil, notTarError(kind)
 }
 
 // tarReader is the Reader of one tar archive, or of several that were joined with cat.
@@ -89,8 +98,8 @@ type tarReader struct {
 // Members that GNU tar writes with -g and -V.
 const typeDumpDir, typeVolume = 'D', 'V'
 
-// Next advances to the next member, skipping volume labels and global headers. It accepts insecure paths, and reports
-// a GNU dump directory as a directory.
+// Next advances to the next member, skipping volume labels and global headers. It accepts names that are absolute or contain
+// "..", because nothing is written to disk. It reports the directories of an incremental GNU archive as ordinary directories.
 func (t *tarReader) Next() (*tar.Header, error) {
 	for {
 		h, err := t.Reader.Next()
@@ -110,13 +119,15 @@ func (t *tarReader) Next() (*tar.Header, error) {
 // NextArchive skips zero padding and starts the next tar archive. It returns io.EOF at the end of the input, and
 // ErrTrailing for other data.
 func (t *tarReader) NextArchive() error {
+	const tarBlockSize = 512
 	for {
-		block, err := t.in.Peek(512)
+		block, err := t.in.Peek(tarBlockSize)
+		onlyZeros := len(bytes.Trim(block, "\x00")) == 0
 		switch {
 		case sniff.Guess(block) == sniff.Tar:
 			t.Reader = tar.NewReader(noEOFReader{t.in})
 			return nil
-		case len(bytes.Trim(block, "\x00")) > 0:
+		case !onlyZeros:
 			return ErrTrailing
 		case err != nil:
 			return err

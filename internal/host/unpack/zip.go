@@ -27,7 +27,7 @@ var errZipIndex = fmt.Errorf("its index needs more memory than the limit of %d M
 
 // zipReader is the Reader of a zip archive. It presents the members as those of a tar archive, sorted by name.
 type zipReader struct {
-	left    []*zip.File
+	unread  []*zip.File
 	current *zip.File
 	content io.ReadCloser // of current; opened by the first Read
 }
@@ -52,13 +52,13 @@ func onlyFileInZip(src io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	z := members.(*zipReader)
-	z.left = slices.DeleteFunc(z.left, func(f *zip.File) bool {
+	z.unread = slices.DeleteFunc(z.unread, func(f *zip.File) bool {
 		return !f.Mode().IsRegular() || strings.HasPrefix(f.Name, "__MACOSX/")
 	})
-	if len(z.left) != 1 {
-		return nil, fmt.Errorf("it is a zip archive with %d files; unpack it, and pass one of the files", len(z.left))
+	if len(z.unread) != 1 {
+		return nil, fmt.Errorf("it is a zip archive with %d files; unpack it, and pass one of the files", len(z.unread))
 	}
-	_, err = z.Next()
+	_, err = z.Next() // from now on, z reads that file
 	return z, err
 }
 
@@ -73,7 +73,7 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, err
 	}
-	index.done = true
+	index.done = true         // from now on, reads are for content and do not count towards the limit
 	unclaimed := uint64(size) // the bytes of the archive that no member has accounted for yet
 	for _, f := range z.File {
 		if f.Flags&flagEncrypted != 0 {
@@ -83,13 +83,14 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 			return nil, errors.New("its members overlap")
 		}
 		unclaimed -= f.CompressedSize64
-		if f.CreatorVersion>>8 != creatorUnix {
+		creatorSystem := f.CreatorVersion >> 8 // the upper byte
+		if creatorSystem != creatorUnix {
 			f.Name = strings.ReplaceAll(f.Name, `\`, "/") // as Windows PowerShell writes them
 		}
 	}
 	// This keeps the members of a directory together.
 	slices.SortStableFunc(z.File, func(a, b *zip.File) int { return strings.Compare(a.Name, b.Name) })
-	return &zipReader{left: z.File}, nil
+	return &zipReader{unread: z.File}, nil
 }
 
 // indexReader stops package zip, which has no limit of its own, from loading a huge index.
@@ -113,39 +114,56 @@ func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
-// Next closes the current member, and returns the next one as a tar header; io.EOF after the last. A member that was
-// read to its end has its checksum verified.
+// Next closes the current member, and returns the next one as a tar header. It returns io.EOF after the last member.
 func (z *zipReader) Next() (*tar.Header, error) {
-	if z.content != nil {
-		// The checksum is verified by the read that meets the end.
-		_, err := z.Read(make([]byte, 1))
-		z.content.Close()
-		z.content = nil
-		if err != nil && err != io.EOF {
-			return nil, err
-		}
+	if err := z.closeCurrent(); err != nil {
+		return nil, err
 	}
-	if len(z.left) == 0 {
+	if len(z.unread) == 0 {
 		return nil, io.EOF
 	}
-	f := z.left[0]
-	z.current = f
-	z.left[0] = nil // frees its part of the index
-	z.left = z.left[1:]
-	h := &tar.Header{Name: f.Name, Mode: int64(f.Mode().Perm()), ModTime: f.Modified}
-	switch mode := f.Mode(); {
+	z.current = z.unread[0]
+	z.unread[0] = nil // lets the garbage collector free the member's part of the index
+	z.unread = z.unread[1:]
+	return z.currentHeader()
+}
+
+// closeCurrent closes the current member if it is open. If all of its content has been read, closeCurrent also verifies its
+// checksum.
+func (z *zipReader) closeCurrent() error {
+	if z.content == nil {
+		return nil
+	}
+	// Package zip verifies the checksum only when a read goes past the end.
+	_, err := z.Read(make([]byte, 1))
+	z.content.Close()
+	z.content = nil
+	if err == io.EOF {
+		return nil
+	}
+	return err
+}
+
+// currentHeader describes the current zip member as a tar header. For a symbolic link it reads the member's content, which
+// is the link's target.
+func (z *zipReader) currentHeader() (*tar.Header, error) {
+	const maxSize = 1 << 62 // keeps a forged size from overflowing an int64
+	member := z.current
+	mode := member.Mode()
+	header := &tar.Header{Name: member.Name, Mode: int64(mode.Perm()), ModTime: member.Modified}
+	switch {
 	case mode.IsDir():
-		h.Typeflag = tar.TypeDir
+		header.Typeflag = tar.TypeDir
 	case mode.IsRegular():
-		h.Typeflag, h.Size = tar.TypeReg, int64(min(f.UncompressedSize64, 1<<62))
+		header.Typeflag, header.Size = tar.TypeReg, int64(min(member.UncompressedSize64, maxSize))
 	case mode&fs.ModeSymlink != 0:
 		target, err := io.ReadAll(io.LimitReader(z, maxLink))
-		h.Typeflag, h.Linkname = tar.TypeSymlink, string(target)
-		return h, err
+		header.Typeflag, header.Linkname = tar.TypeSymlink, string(target)
+		return header, err
 	default:
-		h.Typeflag = tar.TypeFifo
+		header.Typeflag = tar.TypeFifo // stands for any special file
 	}
-	return h, nil
+	return header, nil
 }
 
 // Read reads the content of the current member, which the first call opens.

@@ -1,0 +1,120 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// Prepare decides whether the service has to be stopped and started, and stores that in j.Steps; it changes nothing on
+// the node. It fails if carrying out the plan would not be safe, and may then set j.Plan.Refusal.
+func (j *Job) Prepare(ctx context.Context) error {
+	j.Steps = Steps{}
+	if j.Boot {
+		if _, err := j.checkUntouchedSinceBoot(); err != nil {
+			j.Plan.Refusal = AfterBoot
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
+	}
+	if j.Needed() {
+		if err := j.openDir().CheckAttributes(j.Plan.Files); err != nil {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
+	}
+	if !j.mayControlService() {
+		return nil
+	}
+	return j.prepareServiceSteps(ctx)
+}
+
+// prepareServiceSteps asks for the service's state, and stores in j.Steps whether to stop and start it. It fails, and leaves
+// j.Steps alone, if those steps are impossible or might harm running pods.
+func (j *Job) prepareServiceSteps(ctx context.Context) error {
+	state, err := j.serviceState(ctx)
+	if err != nil || state.Phase == Waiting { // a waiting service is down, and starts by itself when ckpt has ended
+		return err
+	}
+	var constraints Constraints
+	err = retry(func() (err error) {
+		constraints, err = j.Service.Constraints(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	steps := j.chooseSteps(state.Phase, constraints.Dependents)
+	if err := checkConstraints(steps, constraints); err != nil {
+		return err
+	}
+	restartsRunningKubelet := steps.Stop && steps.Start && state.Phase.isUp()
+	if restartsRunningKubelet {
+		if err := j.checkRestartIsHarmless(ctx); err != nil {
+			return err
+		}
+	}
+	if state.Phase.isDown() {
+		// If the service cannot be started, the files are still written, and the operator is told what is in the way. Files for
+		// another release are not meant to be followed by a start.
+		if constraints.NoStart != nil && !j.Plan.OtherRelease {
+			steps.Start, steps.Obstacle = false, constraints.NoStart
+		}
+		steps.Down = !steps.Start
+	}
+	j.Steps = steps
+	return nil
+}
+
+// mayControlService reports whether the job may have to stop or start the service.
+func (j *Job) mayControlService() bool {
+	mustLeaveServiceAlone := j.Boot || j.writeOnly
+	if j.Service == nil || mustLeaveServiceAlone || j.Plan.Refused() {
+		return false
+	}
+	if len(j.Plan.Files) > 0 {
+		return true
+	}
+	// With nothing to write, the kubelet may still need a start. That concerns only a plan for this node and its installed release.
+	return j.Plan.Scope != NamedFiles && !j.Plan.OtherRelease
+}
+
+// chooseSteps decides whether to stop and start a service that is in this phase. dependents are the units that stop with it.
+// A service that an operator has stopped is not started.
+func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
+	steps := Steps{Dependents: dependents}
+	if interruptedRun := j.readPending(); interruptedRun != nil {
+		steps.Resume = phase != Running
+		// The units that the interrupted run has stopped are no longer active, so dependents lacks them.
+		all := slices.Concat(interruptedRun.Dependents, dependents)
+		slices.Sort(all)
+		steps.Dependents = slices.Compact(all)
+	}
+	downByAccident := phase.hasFailed() || steps.Resume
+	switch {
+	case len(j.Plan.Files) > 0:
+		steps.Stop = !phase.isDown()
+		// Files that are converted for another release are not meant for the installed kubelet.
+		steps.Start = (steps.Stop || downByAccident) && !j.Plan.OtherRelease
+	case j.Plan.Scope == LastFix: // there is nothing to undo
+		steps.Start = steps.Resume
+	default: // there is nothing to fix
+		startIsSafe := j.Plan.Outlook != WillFail && j.Plan.Harm == nil
+		steps.Start = downByAccident && startIsSafe
+		steps.Stop = steps.Start && phase == Restarting // without a stop, older systemd versions wait for the restart delay
+	}
+	return steps
+}
+
+// checkConstraints returns an error if the steps stop a service that must not be stopped, or
+// that would not come back.
+func checkConstraints(s Steps, c Constraints) error {
+	switch {
+	case !s.Stop:
+		return nil
+	case c.NoStop != nil:
+		return c.NoStop
+	case s.Start && c.NoStart != nil:
+		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
+			c.NoStart.Reason, c.NoStart.Remedy)
+	}
+	return nil
+}
