@@ -56,32 +56,37 @@ func First[T any](name string) Version[T] { return Version[T]{name: name} }
 // down converts a new value to the old type. If down is nil, the older version is read but not written. This implements
 // migrate.Next.
 func Next[Old, New any](before Version[Old], name string, up func(Old) (New, error), down func(New) Old) Version[New] {
-	o := &older[New]{links: before.Links()}
-	o.decode = func(d Document) (value New, err error) {
-		old, err := before.Decode(d)
-		if err != nil {
-			return value, err
+	previous := &older[New]{links: before.Links()}
+	previous.decode = func(doc Document) (New, error) { return decodeAndConvert(doc, before, name, up) }
+	if down != nil {
+		previous.encode = func(value New, cache *roundtrip.Cache) (Document, error) {
+			const noCopies = 0
+			old := down(value)
+			doc, _, err := before.marshal(&old, cache, noCopies)
+			return doc, err
 		}
-		value, err = up(old)
-		if errors.Is(err, checksum.ErrCorruptCheckpoint) && d.Version == before.Name() {
-			// up may verify a checksum that was computed with nil maps, which Decode has made empty. Try again without that.
-			if old, derr := before.unmarshal(d.JSON); derr == nil {
-				value, err = up(old)
-			}
-		}
-		if err != nil {
-			err = &StepError{before.Name(), name, err}
-		}
+	}
+	return Version[New]{name: name, older: previous}
+}
+
+// decodeAndConvert decodes doc, a document of the version before or of an earlier one, and converts the value with up to the
+// version named nextName. If up fails, the error is a *StepError.
+func decodeAndConvert[Old, New any](doc Document, before Version[Old], nextName string, up func(Old) (New, error)) (value New, err error) {
+	old, err := before.Decode(doc)
+	if err != nil {
 		return value, err
 	}
-	if down != nil {
-		o.encode = func(value New, cache *roundtrip.Cache) (Document, error) {
-			old := down(value)
-			d, _, err := before.marshal(&old, cache, 0)
-			return d, err
+	value, err = up(old)
+	if errors.Is(err, checksum.ErrCorruptCheckpoint) && doc.Version == before.Name() {
+		// up may verify a checksum that was computed with nil maps, but Decode has made those maps empty. Try again with nil maps.
+		if withNilMaps, decodeErr := before.unmarshal(doc.JSON); decodeErr == nil {
+			value, err = up(withNilMaps)
 		}
 	}
-	return Version[New]{name: name, older: o}
+	if err != nil {
+		return value, &StepError{From: before.Name(), To: nextName, Err: err}
+	}
+	return value, nil
 }
 
 // Verified returns v with a function that checks each decoded value of this version, usually against a checksum within the value.
@@ -89,7 +94,7 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	v.verify = nil
 	if verify != nil {
-		v.verify = &verify
+		v.verify = &verify // a pointer, because a func field would keep Versions from being compared with ==
 	}
 	return v
 }
@@ -101,18 +106,25 @@ func (v Version[T]) Checksummed() Version[T] {
 	return v
 }
 
-// Name returns the name of the newest version.
+// Name returns the name of the newest version in the chain. A Version without a name is "v1".
 func (v Version[T]) Name() string { return cmp.Or(v.name, "v1") }
 
 // Links returns all versions, the newest first.
 func (v Version[T]) Links() []Link {
-	links := []Link{{
-		Name: v.Name(), Checksummed: v.checksummed,
-		MemberNames: roundtrip.MemberNames[T], HasMember: roundtrip.HasMember[T], Dropped: roundtrip.Dropped[T],
-	}}
-	if v.verify != nil {
-		links[0].Verify = func(data []byte) error { _, err := v.unmarshal(data); return err }
+	newest := Link{
+		Name:        v.Name(),
+		Checksummed: v.checksummed,
+		MemberNames: roundtrip.MemberNames[T],
+		HasMember:   roundtrip.HasMember[T],
+		Dropped:     roundtrip.Dropped[T],
 	}
+	if v.verify != nil {
+		newest.Verify = func(data []byte) error {
+			_, err := v.unmarshal(data) // this calls v.verify
+			return err
+		}
+	}
+	links := []Link{newest}
 	if v.older != nil {
 		links = append(links, v.older.links...)
 	}
@@ -133,8 +145,8 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 	return value, err
 }
 
-// unmarshal decodes JSON of this very version, and checks it if the version is Verified. Nil maps stay nil, unless the check
-// passes only with empty ones.
+// unmarshal decodes JSON of the version v itself, without any conversion. If v has a verify function, the value must pass it.
+// Maps that the JSON omits are nil in the result, unless the value passes only with empty maps.
 func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 	if err = json.Unmarshal(data, &value); err != nil {
 		return value, &DecodeError{v.Name(), err}
@@ -142,14 +154,16 @@ func (v Version[T]) unmarshal(data []byte) (value T, err error) {
 	if v.verify == nil {
 		return value, nil
 	}
-	if err = (*v.verify)(&value); err != nil {
-		// The file does not say whether an omitted map was nil or empty, but the checksum does.
-		var filled T
-		if json.Unmarshal(data, &filled) == nil {
-			roundtrip.Fill(&filled)
-			if (*v.verify)(&filled) == nil {
-				return filled, nil
-			}
+	verify := *v.verify
+	if err = verify(&value); err == nil {
+		return value, nil
+	}
+	// The JSON does not say whether an omitted map was nil or empty, but the checksum depends on that. Try empty maps too.
+	var withEmptyMaps T
+	if json.Unmarshal(data, &withEmptyMaps) == nil {
+		roundtrip.Fill(&withEmptyMaps)
+		if verify(&withEmptyMaps) == nil {
+			return withEmptyMaps, nil
 		}
 	}
 	return value, v.wrapError(err)
@@ -161,47 +175,62 @@ type Caches struct{ newest, older *roundtrip.Cache }
 // NewCaches returns empty caches. The zero Caches remember nothing.
 func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} }
 
-// Encode returns the document of a value in the newest version, followed by that in the previous version if there is a conversion
-// down to it. It also returns the requested number of independent copies of the value, as decoded from the newest document. The
-// documents are valid until the caches are used again.
-func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, backs []T, err error) {
-	if v.older == nil || v.older.encode == nil {
-		newest, backs, err := v.marshal(value, caches.newest, copies)
-		return []Document{newest}, backs, err
+// Encode returns the JSON documents of a value: one in the newest version, and then one in the previous version if there is a
+// conversion down to it. The documents are valid until the caches are used again.
+//
+// It also returns as many independent copies of the value as copies asks for. Each is what decoding the newest document gives.
+func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, decoded []T, err error) {
+	writesPrevious := v.older != nil && v.older.encode != nil
+	if !writesPrevious {
+		newest, decoded, err := v.marshal(value, caches.newest, copies)
+		return []Document{newest}, decoded, err
 	}
-	newest, backs, err := v.marshal(value, caches.newest, copies+1) // down may edit its argument
+	// The conversion down may change its argument, so it gets an extra copy.
+	newest, decoded, err := v.marshal(value, caches.newest, copies+1)
 	if err != nil {
 		return []Document{newest}, nil, err
 	}
-	before, err := v.older.encode(backs[copies], caches.older)
-	return []Document{newest, before}, slices.Clone(backs[:copies]), err
+	forCaller, extra := decoded[:copies], decoded[copies]
+	previous, err := v.older.encode(extra, caches.older)
+	return []Document{newest, previous}, slices.Clone(forCaller), err
 }
 
-// marshal returns the document of a value in this version, and that many independent copies of the value as decoded from the
-// document. It fails if encoding would lose a part of the value.
-func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (d Document, backs []T, err error) {
-	d.Version = v.Name()
-	if v.verify == nil {
-		d.JSON, backs, err = roundtrip.MarshalCached(cache, value, copies)
-		if err == nil && v.checksummed {
-			d.JSON, err = setOwnChecksum(d.JSON)
-		}
-		return d, backs, v.wrapError(err)
+// marshal returns the JSON document of a value in the version v itself. It also returns as many independent copies of the value as
+// copies asks for, each as decoded from that document. It fails if encoding would lose a part of the value.
+func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (doc Document, decoded []T, err error) {
+	if v.verify != nil {
+		return v.marshalVerified(value, copies)
 	}
-	// Nil maps must stay nil here. Instead of comparing values, the version's own checksum shows that nothing is lost.
-	d.JSON, err = json.Marshal(value)
+	doc.Version = v.Name()
+	doc.JSON, decoded, err = roundtrip.MarshalCached(cache, value, copies)
+	if err == nil && v.checksummed {
+		doc.JSON, err = setOwnChecksum(doc.JSON)
+	}
+	return doc, decoded, v.wrapError(err)
+}
+
+// marshalVerified returns the JSON document of a value whose version has a verify function, and as many decoded copies of the
+// value as copies asks for. It fails unless the decoded value passes that function, which shows that encoding has lost nothing.
+//
+// It encodes with package json directly. Package roundtrip would write nil maps as empty ones, which changes the value's checksum.
+func (v Version[T]) marshalVerified(value *T, copies int) (doc Document, decoded []T, err error) {
+	doc.Version = v.Name()
+	doc.JSON, err = json.Marshal(value)
 	if err != nil {
-		return d, nil, v.wrapError(err)
+		return doc, nil, v.wrapError(err)
 	}
-	backs = make([]T, max(copies, 1)) // decode at least once, because that verifies the checksum
-	for i := 0; err == nil && i < len(backs); i++ {
-		backs[i], err = v.Decode(d)
-		roundtrip.Fill(&backs[i])
+	decoded = make([]T, max(copies, 1)) // decode at least once, because that verifies the checksum
+	for i := range decoded {
+		decoded[i], err = v.Decode(doc)
+		roundtrip.Fill(&decoded[i])
+		if err != nil {
+			break
+		}
 	}
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
 		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum)", err)
 	}
-	return d, backs[:copies], err
+	return doc, decoded[:copies], err
 }
 
 func (v Version[T]) wrapError(err error) error {

@@ -17,7 +17,8 @@ const checksumMember = "checksum"
 
 var errNoChecksumField = errors.New(`a Checksummed version needs a field of type checksum.Checksum, tagged json:"checksum"`)
 
-// CheckChecksumField returns an error if the version is Checksummed, but its type cannot hold a checksum.
+// CheckChecksumField returns an error if the version is marked as Checksummed, but its Go type has no field that can hold the
+// checksum. It also rejects a version that is both Checksummed and Verified.
 func (l Link) CheckChecksumField() error {
 	if !l.Checksummed {
 		return nil
@@ -26,7 +27,8 @@ func (l Link) CheckChecksumField() error {
 		return fmt.Errorf("version %s cannot be both Verified and Checksummed", l.Name)
 	}
 	// The type can hold a checksum if the largest one survives decoding and encoding.
-	lost, err := l.Dropped(l.Name, []byte(`{"`+checksumMember+`":4294967295}`))
+	withLargestChecksum := []byte(`{"` + checksumMember + `":4294967295}`)
+	lost, err := l.Dropped(l.Name, withLargestChecksum)
 	if err != nil || len(lost) > 0 {
 		return fmt.Errorf("version %s: %w", l.Name, errNoChecksumField)
 	}

@@ -25,34 +25,43 @@ type Cache struct {
 // MarshalCached returns the JSON of value, and as many independent decoded copies of it as copies asks for. It fails if decoding
 // would not restore the value. With a cache, it encodes only the map entries that have changed; c may be nil. The JSON is valid
 // until the next call with that cache.
-func MarshalCached[T any](c *Cache, value *T, copies int) (data []byte, backs []T, err error) {
-	backs = make([]T, copies)
-	targets := make([]reflect.Value, len(backs))
-	for i := range backs {
-		targets[i] = reflect.ValueOf(&backs[i]).Elem()
+func MarshalCached[T any](c *Cache, value *T, copies int) (data []byte, decodedCopies []T, err error) {
+	original := reflect.ValueOf(value).Elem()
+	decodedCopies = make([]T, copies)
+	targets := make([]reflect.Value, copies)
+	for i := range decodedCopies {
+		targets[i] = reflect.ValueOf(&decodedCopies[i]).Elem()
 	}
 	if c != nil {
-		data, err = c.marshal(reflect.ValueOf(value).Elem(), targets)
+		data, err = c.marshal(original, targets)
 		if err == nil {
-			return data, backs, nil
+			return data, decodedCopies, nil
 		}
-		clear(backs) // without the cache, the error has the whole path of the field
+		// Start again without the cache, because only then does the error name the whole path of the faulty field.
+		clear(decodedCopies)
 	}
-	data, err = marshalCopies(reflect.ValueOf(value).Elem(), targets)
-	return data, backs, err
+	data, err = marshalCopies(original, targets)
+	return data, decodedCopies, err
 }
 
-// marshalCopies returns the JSON of value, and sets each of backs to an independent decoded copy of it. It fails if decoding would
-// not restore the value, even if backs is empty.
-func marshalCopies(value reflect.Value, backs []reflect.Value) ([]byte, error) {
-	if len(backs) == 0 {
-		return marshal(value, reflect.New(value.Type()).Elem())
+// marshalCopies returns the JSON of value, and sets each of targets to an independent decoded copy of it. It fails if decoding
+// would not restore the value, even if there are no targets.
+func marshalCopies(value reflect.Value, targets []reflect.Value) ([]byte, error) {
+	if len(targets) == 0 {
+		discarded := reflect.New(value.Type()).Elem()
+		return marshal(value, discarded)
 	}
-	data, err := marshal(value, backs[0])
-	for i := 1; err == nil && i < len(backs); i++ {
-		err = cloneOrDecode(backs[i], backs[0], data)
+	first := targets[0]
+	data, err := marshal(value, first)
+	if err != nil {
+		return data, err
 	}
-	return data, err
+	for _, target := range targets[1:] {
+		if err := cloneOrDecode(target, first, data); err != nil {
+			return data, err
+		}
+	}
+	return data, nil
 }
 
 // A largeMap is a map that is encoded entry by entry.
@@ -63,95 +72,131 @@ type largeMap struct {
 	members []string // the member names that lead to the map in the JSON
 }
 
-// marshal returns the JSON of value, and sets each of backs to a separate decoded copy. It reuses the JSON of the map entries that
-// have not changed since the last call.
+// marshal returns the JSON of value, and sets each of targets to a separate decoded copy. It reuses the JSON of the map entries
+// that have not changed since the last call.
 //
 // It first encodes a skeleton of the value, in which each large map has only one entry. That checks everything outside the
 // entries, and shows where each map is in the JSON. It then inserts the JSON of all entries there.
-func (c *Cache) marshal(value reflect.Value, backs []reflect.Value) ([]byte, error) {
-	known, next := c.maps, map[string]*entries{}
-	c.maps = nil // an error or a panic can leave the entries half updated
+func (c *Cache) marshal(value reflect.Value, targets []reflect.Value) ([]byte, error) {
+	previous, updated := c.maps, map[string]*entries{}
+	c.maps = nil // the cache stays empty unless this call succeeds, because a failure can leave entries half updated
 	skeleton := reflect.New(value.Type()).Elem()
 	skeleton.Set(value)
-	large := cutLargeMaps(planOf(value.Type()), skeleton, 0)
-	data, err := marshalCopies(skeleton, backs)
+	largeMaps := cutLargeMaps(planOf(value.Type()), skeleton, outermost)
+	data, err := marshalCopies(skeleton, targets)
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range large {
-		name := strings.Join(m.members, ".")
-		e := known[name]
-		if e == nil {
-			e = &entries{byKey: make(map[string]*entry, m.value.Len())}
+	for _, large := range largeMaps {
+		name := strings.Join(large.members, ".")
+		cached := previous[name]
+		if cached == nil {
+			cached = &entries{byKey: make(map[string]*entry, large.value.Len())}
 		}
-		next[name] = e
-		decoded := make([]reflect.Value, len(backs))
-		for i, back := range backs {
-			decoded[i] = reflect.MakeMapWithSize(m.plan.typ, m.value.Len())
-			fieldAt(back, m.fields).Set(decoded[i])
-		}
-		if err := e.update(m.plan, m.value, decoded); err != nil {
+		updated[name] = cached
+		if data, err = large.restore(cached, data, targets); err != nil {
 			return nil, err
 		}
-		start, end := nestedSpan(data, m.members)
-		if start == end {
-			return nil, errors.New("the map is not where it was expected")
-		}
-		data = e.join(data[:start], data[end:])
 	}
-	c.maps = next
+	c.maps = updated
 	return data, nil
 }
 
-// cutLargeMaps reduces the large maps in v, a shallow copy, to one entry each, and returns the original maps. It takes only
-// maps that are safe to cache (see [Cache]) and easy to find in the JSON: those with string keys, reached through pointers and
-// plainly named fields.
-func cutLargeMaps(p *plan, v reflect.Value, depth int) (found []largeMap) {
+// restore puts all entries of the map m back into a value that was encoded with only one of them. data is the JSON of that
+// value, and targets are its decoded copies. restore returns the completed JSON, and completes the targets in place. It takes
+// unchanged entries from cached, and brings cached up to date.
+func (m largeMap) restore(cached *entries, data []byte, targets []reflect.Value) ([]byte, error) {
+	targetMaps := make([]reflect.Value, len(targets))
+	for i, target := range targets {
+		targetMaps[i] = reflect.MakeMapWithSize(m.plan.typ, m.value.Len())
+		fieldAt(target, m.fields).Set(targetMaps[i])
+	}
+	if err := cached.update(m.plan, m.value, targetMaps); err != nil {
+		return nil, err
+	}
+	start, end := nestedSpan(data, m.members)
+	if start == end {
+		return nil, errors.New("the map is not where it was expected")
+	}
+	return cached.join(data[:start], data[end:]), nil
+}
+
+// cutLargeMaps finds the large maps in v whose entries can be cached, and returns them. In v it replaces each by a map with just one
+// of its entries, so v must be a shallow copy of the caller's value. p describes the type of v, and depth counts the structs and
+// pointers that enclose it.
+func cutLargeMaps(p *plan, v reflect.Value, depth int) []largeMap {
 	if p.marshals || p.unmarshals || depth > maxCachedDepth {
 		return nil
 	}
 	switch v.Kind() {
 	case reflect.Map:
-		hasStringKeys := p.key.exact && p.key.typ.Kind() == reflect.String
-		if v.Len() < minCachedEntries || !hasStringKeys || p.callsUnknownMethod(map[*plan]bool{}) {
+		return cutMapIfLarge(p, v)
+	case reflect.Struct:
+		return cutLargeMapsInFields(p, v, depth)
+	case reflect.Pointer:
+		if v.IsNil() {
 			return nil
 		}
-		found = []largeMap{{plan: p, value: reflect.ValueOf(v.Interface())}}
-		it := found[0].value.MapRange()
-		it.Next()
-		v.Set(singleEntry(p, it.Key(), it.Value()))
-	case reflect.Pointer:
-		if !v.IsNil() {
-			target := reflect.New(p.elem.typ) // a copy, because v still points into the caller's value
-			target.Elem().Set(v.Elem())
-			found = cutLargeMaps(p.elem, target.Elem(), depth+1)
-			if len(found) > 0 {
-				v.Set(target)
-			}
+		target := reflect.New(p.elem.typ) // a copy, because v still points into the caller's value
+		target.Elem().Set(v.Elem())
+		found := cutLargeMaps(p.elem, target.Elem(), depth+1)
+		if len(found) > 0 {
+			v.Set(target)
 		}
-	case reflect.Struct:
-		for i, f := range p.fields {
-			if !f.simpleTag || f.inline || !v.Field(i).CanSet() || !p.isOnlyMember(f.name) {
-				continue
-			}
-			for _, m := range cutLargeMaps(f.plan, v.Field(i), depth+1) {
-				m.fields, m.members = slices.Insert(m.fields, 0, i), slices.Insert(m.members, 0, f.name)
-				found = append(found, m)
-			}
+		return found
+	}
+	return nil
+}
+
+// cutMapIfLarge replaces the map v by a map with just one of its entries, and returns the original as the only item of the result.
+// It does nothing and returns nil if the map is too small to be worth caching, or is not safe to cache.
+func cutMapIfLarge(p *plan, v reflect.Value) []largeMap {
+	hasPlainStringKeys := p.key.exact && p.key.typ.Kind() == reflect.String
+	if v.Len() < minCachedEntries || !hasPlainStringKeys {
+		return nil
+	}
+	if p.callsUnknownMethod(map[*plan]bool{}) { // the JSON of an entry might change although the entry does not
+		return nil
+	}
+	original := reflect.ValueOf(v.Interface()) // unlike v, this still refers to the whole map after v.Set
+	anyEntry := original.MapRange()
+	anyEntry.Next()
+	v.Set(singleEntry(p, anyEntry.Key(), anyEntry.Value()))
+	return []largeMap{{plan: p, value: original}}
+}
+
+// cutLargeMapsInFields reduces each large map in the fields of the struct v to one entry, and returns the original maps with the
+// path that leads to each. It looks only at fields that are easy to find again in the JSON, by a name that no other field has.
+func cutLargeMapsInFields(p *plan, v reflect.Value, depth int) (found []largeMap) {
+	for i, f := range p.fields {
+		hasOwnName := f.simpleTag && !f.inline && p.isOnlyMember(f.name)
+		if !hasOwnName || !v.Field(i).CanSet() {
+			continue
+		}
+		for _, large := range cutLargeMaps(f.plan, v.Field(i), depth+1) {
+			large.fields = slices.Insert(large.fields, 0, i)
+			large.members = slices.Insert(large.members, 0, f.name)
+			found = append(found, large)
 		}
 	}
 	return found
 }
 
-// isOnlyMember reports whether exactly one field of a struct can have a JSON member of that name. Upper and lower case count as
-// the same. If a field's tag is not simple, encoding/json may ignore the tag, so the field's Go name counts too.
+// isOnlyMember reports whether exactly one field of the struct that p describes can appear under this name in its JSON. Upper and
+// lower case count as the same.
 func (p *plan) isOnlyMember(name string) bool {
-	rivals := slices.DeleteFunc(p.members(), func(f field) bool {
-		return !strings.EqualFold(f.name, name) && (f.simpleTag || !strings.EqualFold(f.goName, name))
-	})
-	return len(rivals) == 1
+	count := 0
+	for _, f := range p.members() {
+		// encoding/json may ignore an unusual tag, and use the field's Go name instead.
+		mayUseGoName := !f.simpleTag
+		if strings.EqualFold(f.name, name) || (mayUseGoName && strings.EqualFold(f.goName, name)) {
+			count++
+		}
+	}
+	return count == 1
 }
 
+// singleEntry returns a new map, of the type that p describes, with just this entry.
 func singleEntry(p *plan, key, element reflect.Value) reflect.Value {
 	m := reflect.MakeMapWithSize(p.typ, 1)
 	m.SetMapIndex(key, element)
@@ -195,33 +240,31 @@ type entry struct {
 	round   int           // the last in which the map had the key
 }
 
-// update brings the cached entries in line with the map m. It adds each entry's decoded value to every map in decoded.
-func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) error {
+// update brings the cache e in line with the map m, whose type p describes. It encodes only the entries that are new or have
+// changed. It also adds an independent decoded copy of every entry to each of targetMaps.
+func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) error {
 	e.round++
-	known := len(e.sorted)
+	countBefore := len(e.sorted)
+	// The loop reuses these variables, so that it does not allocate for each entry.
 	key, element, clone := p.key.newVariable(), p.elem.newVariable(), p.elem.newVariable()
+	storedOnly := p.exact // no custom method can look at the fields that JSON skips
 	for it := m.MapRange(); it.Next(); {
 		key.SetIterKey(it)
 		element.SetIterValue(it)
-		current := e.byKey[key.String()]
-		if current == nil {
-			current = &entry{key: key.String()}
-			e.byKey[current.key] = current
-			e.sorted = append(e.sorted, current)
-		}
-		current.round = e.round
-		if !current.decoded.IsValid() || !identical(p.elem, element, current.decoded, p.exact) {
-			if err := current.encode(p, key, element, decoded); err != nil {
+		cached := e.markPresent(key.String())
+		unchanged := cached.decoded.IsValid() && identical(p.elem, element, cached.decoded, storedOnly)
+		if !unchanged {
+			if err := cached.encode(p, key, element, targetMaps); err != nil {
 				return err
 			}
 			continue
 		}
-		for _, into := range decoded {
-			cloneDecoded(p.elem, clone, current.decoded) // it has been copied before
-			into.SetMapIndex(key, clone)
+		for _, targetMap := range targetMaps {
+			cloneDecoded(p.elem, clone, cached.decoded) // cannot fail, because cached.decoded was made in the same way
+			targetMap.SetMapIndex(key, clone)
 		}
 	}
-	if len(e.sorted) > known { // with a few new keys, this takes linear time
+	if hasNewKeys := len(e.sorted) > countBefore; hasNewKeys {
 		slices.SortFunc(e.sorted, func(a, b *entry) int { return strings.Compare(a.key, b.key) })
 	}
 	if len(e.byKey) > m.Len() {
@@ -230,45 +273,64 @@ func (e *entries) update(p *plan, m reflect.Value, decoded []reflect.Value) erro
 	return nil
 }
 
-// encode stores in e the JSON and the decoded value of one map element. p describes the map. It also adds a separate decoded copy
-// of the element to every map in decoded. It encodes a whole map with one entry, because encoding/json treats a map element
-// differently from a variable.
-func (e *entry) encode(p *plan, key, element reflect.Value, decoded []reflect.Value) error {
-	backs := make([]reflect.Value, max(len(decoded), 1))
-	for i := range backs {
-		backs[i] = p.newVariable()
+// markPresent notes that the current update has found key in the map, and returns the key's cache entry. For a new key it adds an
+// empty entry at the end of e.sorted, which the caller has to sort again.
+func (e *entries) markPresent(key string) *entry {
+	cached := e.byKey[key]
+	if cached == nil {
+		cached = &entry{key: key}
+		e.byKey[key] = cached
+		e.sorted = append(e.sorted, cached)
 	}
-	data, err := marshalCopies(singleEntry(p, key, element), backs)
+	cached.round = e.round
+	return cached
+}
+
+// encode stores in the cache entry e the JSON and the decoded value of one map element. p describes the map. encode also adds an
+// independent decoded copy of the element to each of targetMaps.
+func (e *entry) encode(p *plan, key, element reflect.Value, targetMaps []reflect.Value) error {
+	decodedMaps := make([]reflect.Value, max(len(targetMaps), 1)) // at least one, for the cache itself
+	for i := range decodedMaps {
+		decodedMaps[i] = p.newVariable()
+	}
+	// Encode a map with one entry and not the bare element, because encoding/json calls no pointer methods on a map element.
+	data, err := marshalCopies(singleEntry(p, key, element), decodedMaps)
 	if err != nil {
 		return err
 	}
-	for i, into := range decoded {
-		into.SetMapIndex(key, backs[i].MapIndex(key))
+	for i, targetMap := range targetMaps {
+		targetMap.SetMapIndex(key, decodedMaps[i].MapIndex(key))
 	}
-	e.json, e.decoded = data[1:len(data)-1], p.elem.newVariable()
-	if !cloneDecoded(p.elem, e.decoded, backs[0].MapIndex(key)) {
-		e.decoded = reflect.Value{}
+	e.json = data[1 : len(data)-1] // without the braces
+	e.decoded = p.elem.newVariable()
+	if !cloneDecoded(p.elem, e.decoded, decodedMaps[0].MapIndex(key)) {
+		e.decoded = reflect.Value{} // without a private copy to compare with, the element is encoded again next time
 	}
 	return nil
 }
 
 // dropRemoved forgets the cached entries whose keys the latest update did not find in the map.
 func (e *entries) dropRemoved() {
-	e.sorted = slices.DeleteFunc(e.sorted, func(old *entry) bool {
-		if old.round != e.round {
-			delete(e.byKey, old.key)
+	isRemoved := func(cached *entry) bool { return cached.round != e.round }
+	for _, cached := range e.sorted {
+		if isRemoved(cached) {
+			delete(e.byKey, cached.key)
 		}
-		return old.round != e.round
-	})
+	}
+	e.sorted = slices.DeleteFunc(e.sorted, isRemoved)
 }
 
-// join returns before, the JSON of the map, and after, as one text.
+// join returns the text before, then the JSON object of all cached entries, then the text after. The next call overwrites the result.
 func (e *entries) join(before, after []byte) []byte {
-	data := append(append(e.buffer[:0], before...), '{')
-	for _, next := range e.sorted {
-		data = append(append(data, next.json...), ',')
+	data := append(e.buffer[:0], before...)
+	data = append(data, '{')
+	for i, cached := range e.sorted {
+		if i > 0 {
+			data = append(data, ',')
+		}
+		data = append(data, cached.json...)
 	}
-	data[len(data)-1] = '}'
+	data = append(data, '}')
 	e.buffer = append(data, after...)
 	return e.buffer
 }

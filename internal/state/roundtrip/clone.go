@@ -8,11 +8,11 @@ import (
 
 var stringSlice = reflect.TypeFor[[]string]() // so common that it is worth avoiding reflection for
 
-// cloneOrDecode sets dst to an independent copy of back, the decoded value of data. If back cannot be copied safely, it decodes data
-// again.
-func cloneOrDecode(dst, back reflect.Value, data []byte) error {
-	p := planOf(back.Type())
-	if cloneDecoded(p, dst, back) {
+// cloneOrDecode sets dst to an independent copy of decoded, the value that was decoded from the JSON data. If that value cannot be
+// copied safely, it decodes data again, and replaces the nil maps in the result with empty ones.
+func cloneOrDecode(dst, decoded reflect.Value, data []byte) error {
+	p := planOf(decoded.Type())
+	if cloneDecoded(p, dst, decoded) {
 		return nil
 	}
 	dst.SetZero()
@@ -22,12 +22,15 @@ func cloneOrDecode(dst, back reflect.Value, data []byte) error {
 	return err
 }
 
-// cloneDecoded copies a decoded value, so that dst equals the result of decoding it again. It returns false if it cannot guarantee
-// that, because an UnmarshalJSON method has stored a reference that may be shared on purpose.
+// cloneDecoded sets dst to a deep copy of src, a value that was decoded from JSON, and reports whether it could. p describes their
+// type. It returns false, and dst must not be used, if an UnmarshalJSON method has stored a reference that may be shared on purpose.
 func cloneDecoded(p *plan, dst, src reflect.Value) bool {
 	dst.Set(src)
-	const inUnmarshaler = false // unshare finds out whether p has its own method for decoding
-	return p.flat || unshare(p, dst, src, inUnmarshaler)
+	if p.flat { // the type has no references, so the assignment was enough
+		return true
+	}
+	const inUnmarshaler = false
+	return unshare(p, dst, src, inUnmarshaler)
 }
 
 // unshare turns dst, a shallow copy of src, into a deep copy, and reports whether it could. p describes their type. inUnmarshaler
@@ -38,7 +41,11 @@ func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	switch src.Kind() {
 	case reflect.Struct:
 		for i := range p.fields {
-			if f := p.fields[i].plan; !f.flat && !unshare(f, dst.Field(i), src.Field(i), inUnmarshaler) {
+			fieldPlan := p.fields[i].plan
+			if fieldPlan.flat { // it has no references
+				continue
+			}
+			if !unshare(fieldPlan, dst.Field(i), src.Field(i), inUnmarshaler) {
 				return false
 			}
 		}
@@ -46,7 +53,14 @@ func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	case reflect.Array:
 		return unshareElements(p, dst, src, inUnmarshaler)
 	}
-	return src.IsNil() || (dst.CanSet() && unshareReference(p, dst, src, inUnmarshaler))
+	// What remains is a reference, such as a slice, map or pointer.
+	if src.IsNil() {
+		return true
+	}
+	if !dst.CanSet() { // an unexported field
+		return false
+	}
+	return unshareReference(p, dst, src, inUnmarshaler)
 }
 
 // unshareReference sets dst to a deep copy of src, a slice, map, pointer or interface that is not nil, and reports whether it
@@ -55,35 +69,59 @@ func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 func unshareReference(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	switch src.Kind() {
 	case reflect.Slice:
-		if inUnmarshaler && p.elem.typ.Kind() != reflect.Uint8 {
+		isBytes := p.elem.typ.Kind() == reflect.Uint8
+		if inUnmarshaler && !isBytes {
 			return false
 		}
-		if p.typ == stringSlice {
-			list, _ := reflect.TypeAssert[*[]string](dst.Addr())
-			*list = append(make([]string, 0, len(*list)), *list...)
-			return true
-		}
-		dst.SetZero()
-		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
-		dst.SetLen(src.Len())
-		reflect.Copy(dst, src)
-		return p.elem.flat || unshareElements(p, dst, src, inUnmarshaler)
+		return unshareSlice(p, dst, src, inUnmarshaler)
 	case reflect.Map:
-		return (!inUnmarshaler || src.Len() == 0) && unshareEntries(p, dst, src)
+		if inUnmarshaler && src.Len() > 0 {
+			return false
+		}
+		return unshareEntries(p, dst, src)
 	case reflect.Pointer:
+		if inUnmarshaler {
+			return false
+		}
 		dst.Set(reflect.New(p.elem.typ))
-		return !inUnmarshaler && cloneDecoded(p.elem, dst.Elem(), src.Elem())
+		return cloneDecoded(p.elem, dst.Elem(), src.Elem())
 	case reflect.Interface:
 		content := src.Elem()
-		if isScalar(content.Kind()) {
+		if isScalar(content.Kind()) { // a scalar in an interface cannot be changed, so it may stay shared
 			return true
 		}
 		clone := reflect.New(content.Type()).Elem()
-		ok := !inUnmarshaler && cloneDecoded(planOf(content.Type()), clone, content)
+		if inUnmarshaler || !cloneDecoded(planOf(content.Type()), clone, content) {
+			return false
+		}
 		dst.Set(clone)
-		return ok
+		return true
 	}
 	return false
+}
+
+// unshareSlice turns dst, a shallow copy of the non-nil slice src, into a deep copy, and reports whether it could. inUnmarshaler is
+// set within a type that has its own method for decoding, where most references cannot be copied.
+func unshareSlice(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
+	if p.typ == stringSlice { // a fast path without reflection
+		list, _ := reflect.TypeAssert[*[]string](dst.Addr())
+		*list = append(make([]string, 0, len(*list)), *list...)
+		return true
+	}
+	setToNewSlice(dst, src.Len())
+	reflect.Copy(dst, src)
+	if p.elem.flat { // the elements have no references
+		return true
+	}
+	return unshareElements(p, dst, src, inUnmarshaler)
+}
+
+// setToNewSlice sets dst to a new slice of that length, which is not nil even if it is empty. That takes one allocation, where
+// reflect.MakeSlice takes two.
+func setToNewSlice(dst reflect.Value, length int) {
+	dst.SetZero()
+	dst.Grow(max(length, 1))
+	dst.SetLen(length)
 }
 
 // unshareElements turns each element of the slice or array dst from a shallow copy of that in src into a deep copy, and reports
@@ -119,8 +157,8 @@ func unshareEntries(p *plan, dst, src reflect.Value) bool {
 	return true
 }
 
-// identical reports whether v is the same as clone, a result of cloneDecoded, which has no cycles. Nil and empty maps count as the
-// same. With storedOnly, fields that JSON skips are ignored.
+// identical reports whether v deeply equals clone, a cached copy of the same type, which p describes. Nil and empty maps count as the
+// same. With storedOnly, struct fields that JSON skips are ignored. The recursion ends because a cached copy has no cycles.
 func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	switch v.Kind() {
 	case reflect.String:
@@ -135,7 +173,10 @@ func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 		}
 		for i := range p.fields {
 			f := &p.fields[i]
-			if (f.role == stored || !storedOnly) && !identical(f.plan, v.Field(i), clone.Field(i), storedOnly) {
+			if storedOnly && f.role != stored {
+				continue
+			}
+			if !identical(f.plan, v.Field(i), clone.Field(i), storedOnly) {
 				return false
 			}
 		}
@@ -150,14 +191,23 @@ func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 		if v.IsNil() || clone.IsNil() {
 			return v.IsNil() == clone.IsNil()
 		}
-		v, clone = v.Elem(), clone.Elem()
-		content := p.elem // nil for an interface; a scalar needs none
-		if content == nil && !isScalar(clone.Kind()) {
-			content = planOf(clone.Type())
-		}
-		return v.Type() == clone.Type() && identical(content, v, clone, storedOnly)
+		return identicalContents(p, v.Elem(), clone.Elem(), storedOnly)
 	}
 	return v.Equal(clone)
+}
+
+// identicalContents reports whether v and clone, the values inside two pointers or interfaces, are identical. outer describes the
+// type of those pointers or interfaces. With storedOnly, struct fields that JSON skips are ignored.
+func identicalContents(outer *plan, v, clone reflect.Value, storedOnly bool) bool {
+	if v.Type() != clone.Type() {
+		return false
+	}
+	contentPlan := outer.elem
+	// An interface has no plan for its content. Looking one up takes time, and scalars are compared without it.
+	if contentPlan == nil && !isScalar(clone.Kind()) {
+		contentPlan = planOf(clone.Type())
+	}
+	return identical(contentPlan, v, clone, storedOnly)
 }
 
 // identicalElements reports whether the slices or arrays v and clone have identical elements. With storedOnly, struct fields that
@@ -166,6 +216,7 @@ func identicalElements(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	if v.Len() != clone.Len() {
 		return false
 	}
+	// Slices of strings and bytes are common, and are compared without reflection.
 	if p.typ == stringSlice && v.CanInterface() {
 		a, _ := reflect.TypeAssert[[]string](v)
 		b, _ := reflect.TypeAssert[[]string](clone)

@@ -11,32 +11,38 @@ import (
 // maxDepth leaves room for the file's own object within the 10,000 levels that encoding/json reads.
 const maxDepth = 9_990
 
-// copyValue copies the parts of src that JSON stores to dst, and replaces nil maps with empty ones. It returns a loss if JSON
-// cannot represent a part. p describes the type, and depth counts the values that enclose src.
+// copyValue makes dst a deep copy of src for encoding, in which nil maps are replaced with empty ones. It returns a loss if JSON
+// cannot represent some part of src. p describes the type, and depth counts the values that enclose src.
 //
-// onlyStored is true while the copy can stand in for the result of encoding and decoding, which holds while all enclosing plans
-// are exact. Otherwise dst also gets a shallow copy of the parts that are not stored, because methods such as IsZero may need
-// them.
+// With onlyStored, dst gets only what JSON stores, so that it can stand in for the result of decoding. That is possible only for
+// an exact type, whose decoded result is predictable. Otherwise dst also gets a shallow copy of the parts that JSON skips,
+// because methods such as IsZero and MarshalJSON may read them.
 func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	depth++
 	if depth > maxDepth {
 		return &loss{reason: tooDeep}
 	}
-	kind := src.Kind()
-	onlyStored = onlyStored && p.exact
-	if !onlyStored {
-		if p.typ == rawMessage && src.Len() == 0 {
-			dst.SetZero() // encoding/json writes a nil one as null, and rejects an empty one
-			return nil
-		}
-		if dst.CanSet() {
-			dst.Set(src)
-		}
-		if staysShared(p, dst, src) {
-			return nil
-		}
+	if onlyStored && p.exact {
+		return copyByKind(p, dst, src, depth, onlyStored)
 	}
-	switch kind {
+	if p.typ == rawMessage && src.Len() == 0 {
+		dst.SetZero() // encoding/json writes a nil json.RawMessage as null, but rejects an empty one
+		return nil
+	}
+	if dst.CanSet() {
+		dst.Set(src)
+	}
+	if staysShared(p, dst, src) {
+		return nil
+	}
+	onlyStored = false
+	return copyByKind(p, dst, src, depth, onlyStored)
+}
+
+// copyByKind copies src, of the type that p describes, to dst in the way that its kind requires. It returns a loss if JSON cannot
+// represent some part of src. With onlyStored, the parts that JSON skips are not copied.
+func copyByKind(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
+	switch kind := src.Kind(); kind {
 	case reflect.String:
 		if !utf8.ValidString(src.String()) {
 			return &loss{reason: notUTF8}
@@ -48,9 +54,10 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *los
 		}
 		dst.Set(src)
 	case reflect.Interface:
-		if !src.IsNil() { // the copy is discarded; this only looks for a loss
-			t := src.Elem().Type()
-			return copyValue(planOf(t), reflect.New(t).Elem(), src.Elem(), depth, false)
+		if !src.IsNil() { // dst already shares the content, which is copied here only to look for a loss
+			content := src.Elem()
+			discarded := reflect.New(content.Type()).Elem()
+			return copyValue(planOf(content.Type()), discarded, content, depth, onlyStored)
 		}
 	case reflect.Pointer:
 		if !src.IsNil() {
@@ -75,14 +82,17 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *los
 	return nil
 }
 
-// staysShared reports whether copyValue keeps a shallow copy of a value instead of descending into it. That is the case if the value
-// encodes itself, or if dst cannot be set.
+// staysShared reports whether the shallow copy dst of src is enough for encoding, so that copyValue need not descend into it. That
+// is the case for a value that has its own marshaler, and for a pointer to such a value.
 func staysShared(p *plan, dst, src reflect.Value) bool {
 	switch src.Kind() {
 	case reflect.Map:
-		return p.marshals && !src.IsNil()
+		return p.marshals && !src.IsNil() // a nil map still has to be replaced with an empty one
 	case reflect.Pointer:
-		return (p.elem.marshals && p.elem.typ != rawMessage) || !dst.CanSet()
+		if !dst.CanSet() { // an unexported embedded pointer cannot be replaced
+			return true
+		}
+		return p.elem.marshals && p.elem.typ != rawMessage // an empty json.RawMessage still has to be replaced with nil
 	}
 	return p.marshals
 }
@@ -104,15 +114,19 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		f := &p.fields[i]
 		from := src.Field(i)
 		if f.role == excluded && onlyStored {
-			fillOwn(f.plan, dst.Field(i))
+			fillInlineMaps(f.plan, dst.Field(i))
+			continue
+		}
+		if f.role != stored {
 			continue
 		}
 		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
-		if f.role != stored || (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice) {
-			continue // the JSON does not contain this field
+		omittedByTag := (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice)
+		if omittedByTag {
+			continue
 		}
-		if l := copyValue(f.plan, dst.Field(i), from, depth, onlyStored); l != nil {
-			return l.under("." + f.goName)
+		if lost := copyValue(f.plan, dst.Field(i), from, depth, onlyStored); lost != nil {
+			return lost.under("." + f.goName)
 		}
 	}
 	return nil
@@ -122,17 +136,15 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 // represent. With onlyStored, the parts that JSON skips are not copied.
 func copyElements(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	if src.Kind() == reflect.Slice && !src.IsNil() {
-		dst.SetZero()
-		dst.Grow(max(src.Len(), 1)) // one allocation, where MakeSlice takes two
-		dst.SetLen(src.Len())
-		if isInteger(p.elem.typ.Kind()) {
+		setToNewSlice(dst, src.Len())
+		if isInteger(p.elem.typ.Kind()) { // JSON can represent every integer, so there is nothing to check
 			reflect.Copy(dst, src)
 			return nil
 		}
 	}
 	for i := range src.Len() {
-		if l := copyValue(p.elem, dst.Index(i), src.Index(i), depth, onlyStored); l != nil {
-			return l.atIndex(i)
+		if lost := copyValue(p.elem, dst.Index(i), src.Index(i), depth, onlyStored); lost != nil {
+			return lost.atIndex(i)
 		}
 	}
 	return nil
@@ -154,8 +166,8 @@ func copyEntries(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *l
 		}
 		from.SetIterValue(it)
 		to.SetZero()
-		if l := copyValue(p.elem, to, from, depth, onlyStored); l != nil {
-			return l.atKey(key)
+		if lost := copyValue(p.elem, to, from, depth, onlyStored); lost != nil {
+			return lost.atKey(key)
 		}
 		dst.SetMapIndex(key, to)
 	}

@@ -19,17 +19,22 @@ func allocate(v reflect.Value) {
 }
 
 // fill replaces the nil maps in v with empty ones, and empties each json.RawMessage that contains null. p describes the type of v,
-// and seen stops the walk at cycles. It reports whether it has changed v itself, as opposed to what v points to. A caller that
-// passed a copy of a map element must then store that copy.
+// and seen stops the walk at cycles.
+//
+// It reports whether it has changed v itself, as opposed to something that v refers to. If v is a copy of a map element, the
+// caller must then store it in the map again.
 func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() {
-		return fillOwn(p, v)
+		return fillInlineMaps(p, v)
 	}
-	if p.typ == rawMessage && v.CanSet() && v.Len() > 0 && isNullMessage(v) {
-		v.SetZero()
-		return true
+	if p.typ == rawMessage {
+		return clearNullMessage(v)
 	}
-	if !p.needsFill || p.typ == rawMessage || (!p.exact && seen.revisits(v, v)) {
+	if !p.needsFill {
+		return false
+	}
+	mayHaveCycle := !p.exact
+	if mayHaveCycle && seen.revisits(v, v) {
 		return false
 	}
 	switch v.Kind() {
@@ -38,42 +43,74 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 			fill(p.elem, v.Elem(), seen)
 		}
 	case reflect.Struct:
-		for i, f := range p.fields {
-			if f.role == stored {
-				changed = fill(f.plan, v.Field(i), seen) || changed
-			} else {
-				changed = fillOwn(f.plan, v.Field(i)) || changed
-			}
-		}
+		return fillFields(p, v, seen)
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			if fill(p.elem, v.Index(i), seen) && v.Kind() == reflect.Array {
+			elementChanged := fill(p.elem, v.Index(i), seen)
+			if elementChanged && v.Kind() == reflect.Array { // an array contains its elements, but a slice only refers to them
 				changed = true
 			}
 		}
 	case reflect.Map:
-		for it := v.MapRange(); p.elem.needsFill && it.Next(); {
-			if element := addressable(it.Value()); fill(p.elem, element, seen) {
-				v.SetMapIndex(it.Key(), element)
-			}
-		}
+		fillMapElements(p, v, seen)
 	}
 	return changed
 }
 
-// fillOwn replaces the nil maps in v and in its struct fields with empty ones. It follows no references, because a field that is
-// not stored may point to objects that the state does not own. It reports whether it has replaced any map.
-func fillOwn(p *plan, v reflect.Value) (changed bool) {
+// clearNullMessage sets the json.RawMessage raw to nil if it contains the text null, and reports whether it did.
+func clearNullMessage(raw reflect.Value) bool {
+	if !raw.CanSet() || string(raw.Bytes()) != "null" {
+		return false
+	}
+	raw.SetZero()
+	return true
+}
+
+// fillFields replaces the nil maps in the fields of the struct v with empty ones, and reports whether that has changed the struct
+// itself. It follows references only in the fields that JSON stores.
+func fillFields(p *plan, v reflect.Value, seen visits) (changed bool) {
+	for i, f := range p.fields {
+		var fieldChanged bool
+		if f.role == stored {
+			fieldChanged = fill(f.plan, v.Field(i), seen)
+		} else {
+			fieldChanged = fillInlineMaps(f.plan, v.Field(i))
+		}
+		changed = changed || fieldChanged
+	}
+	return changed
+}
+
+// fillMapElements replaces the nil maps within the elements of the map v with empty ones.
+func fillMapElements(p *plan, v reflect.Value, seen visits) {
+	if !p.elem.needsFill {
+		return
+	}
+	for it := v.MapRange(); it.Next(); {
+		element := addressable(it.Value()) // a copy, because a map element cannot be changed in place
+		if fill(p.elem, element, seen) {
+			v.SetMapIndex(it.Key(), element)
+		}
+	}
+}
+
+// fillInlineMaps replaces the nil maps in v and in its nested struct fields with empty ones, and reports whether it has replaced
+// any. It follows no pointers, slices or maps. That makes it safe for fields that JSON skips, which may refer to objects that
+// belong to other parts of the program.
+func fillInlineMaps(p *plan, v reflect.Value) (changed bool) {
 	if v.Kind() == reflect.Map && v.IsNil() && v.CanSet() {
 		v.Set(reflect.MakeMap(p.typ))
 		return true
 	}
 	for i, f := range p.fields {
-		changed = fillOwn(f.plan, v.Field(i)) || changed
+		if fillInlineMaps(f.plan, v.Field(i)) {
+			changed = true
+		}
 	}
 	return changed
 }
 
+// isNullMessage reports whether a json.RawMessage stands for null: it is empty, or contains that word.
 func isNullMessage(raw reflect.Value) bool { return raw.Len() == 0 || string(raw.Bytes()) == "null" }
 
 // addressable returns v if its address can be taken, and otherwise a copy of v whose address can be taken.

@@ -8,52 +8,60 @@ import (
 // maxLocated bounds the levels that locate descends, as it encodes each level again.
 const maxLocated = 16
 
-// locate turns an error of encoding/json, which seldom has a path, into a loss at the innermost
-// part of v that fails by itself.
+// locate finds out which part of v has caused err, an error from encoding or decoding v, because encoding/json seldom says so. It
+// returns a loss with the path of the innermost part that also fails by itself, or of v if there is none. p describes the type of
+// v, and depth counts the values that enclose it.
 func locate(p *plan, v reflect.Value, err error, depth int) *loss {
-	// try encodes and decodes one part alone. It returns nil if that works, or if the part is unexported.
-	try := func(p *plan, part reflect.Value) *loss {
-		if !part.CanInterface() {
-			return nil
-		}
-		encode := part
-		if part.CanAddr() { // only then does encoding/json call methods on the pointer
-			encode = part.Addr()
-		}
-		data, err := json.Marshal(encode.Interface())
-		if err == nil {
-			err = readBack(data, reflect.New(p.typ))
-		}
-		if err == nil {
-			return nil
-		}
-		return locate(p, part, err, depth+1)
+	wholeValue := &loss{reason: err.Error(), cause: err}
+	if p.marshals || depth == maxLocated { // the parts of a value with its own marshaler are not encoded separately
+		return wholeValue
 	}
-	switch kind := v.Kind(); {
-	case p.marshals || depth == maxLocated: // descend no further, and blame v itself
-	case kind == reflect.Pointer && !v.IsNil():
-		return locate(p.elem, v.Elem(), err, depth+1)
-	case kind == reflect.Struct:
+	switch v.Kind() {
+	case reflect.Pointer:
+		if !v.IsNil() {
+			return locate(p.elem, v.Elem(), err, depth+1)
+		}
+	case reflect.Struct:
 		for i, f := range p.fields {
 			if f.role != stored {
 				continue
 			}
-			if l := try(f.plan, v.Field(i)); l != nil {
-				return l.under("." + f.goName)
+			if lost := tryAlone(f.plan, v.Field(i), depth+1); lost != nil {
+				return lost.under("." + f.goName)
 			}
 		}
-	case kind == reflect.Slice || kind == reflect.Array:
+	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			if l := try(p.elem, v.Index(i)); l != nil {
-				return l.atIndex(i)
+			if lost := tryAlone(p.elem, v.Index(i), depth+1); lost != nil {
+				return lost.atIndex(i)
 			}
 		}
-	case kind == reflect.Map:
+	case reflect.Map:
 		for key, element := range v.Seq2() {
-			if l := try(p.elem, element); l != nil {
-				return l.atKey(key)
+			if lost := tryAlone(p.elem, element, depth+1); lost != nil {
+				return lost.atKey(key)
 			}
 		}
 	}
-	return &loss{reason: err.Error(), cause: err}
+	return wholeValue
+}
+
+// tryAlone encodes and decodes one part of a larger value by itself. If that fails, it returns a loss that says where within the
+// part. It returns nil if it works, or if the part is unexported and cannot be tried.
+func tryAlone(p *plan, part reflect.Value, depth int) *loss {
+	if !part.CanInterface() {
+		return nil
+	}
+	toEncode := part
+	if part.CanAddr() { // encoding/json calls methods with a pointer receiver only on an addressable value
+		toEncode = part.Addr()
+	}
+	data, err := json.Marshal(toEncode.Interface())
+	if err == nil {
+		err = readBack(data, reflect.New(p.typ))
+	}
+	if err == nil {
+		return nil
+	}
+	return locate(p, part, err, depth)
 }

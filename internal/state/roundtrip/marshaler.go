@@ -26,16 +26,26 @@ var pureMarshalers = map[string][]string{
 //
 // The content of an interface is not examined. That is safe, because an interface is decoded into plain JSON values only.
 func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
-	if p == nil || p.exact || seen[p] || isPureMarshaler(p.typ) {
+	if p == nil || seen[p] { // p is nil for the key or the element of a type that has none
+		return false
+	}
+	if p.exact || isPureMarshaler(p.typ) {
 		return false
 	}
 	seen[p] = true
-	if p.marshals || p.unmarshals || p.key.callsUnknownMethod(seen) || p.elem.callsUnknownMethod(seen) {
+	if p.marshals || p.unmarshals {
 		return true
 	}
-	return slices.ContainsFunc(p.fields, func(f field) bool {
-		return f.role == stored && (f.callsUnknownMethod(seen) || (f.omitZero && hasUnknownIsZero(pointedTo(f.typ))))
-	})
+	for _, f := range p.fields {
+		if f.role != stored {
+			continue
+		}
+		callsUnknownIsZero := f.omitZero && hasUnknownIsZero(pointedTo(f.typ))
+		if callsUnknownIsZero || f.callsUnknownMethod(seen) {
+			return true
+		}
+	}
+	return p.key.callsUnknownMethod(seen) || p.elem.callsUnknownMethod(seen)
 }
 
 // isPureMarshaler reports whether the JSON methods of t are known to depend only on the value, and not on a clock or a setting.
@@ -49,66 +59,106 @@ func hasUnknownIsZero(t reflect.Type) bool {
 	return !isPureMarshaler(t) && implements[interface{ IsZero() bool }](reflect.PointerTo(t))
 }
 
-// compareMarshalers compares values of a type that encodes itself. Only the type knows which of its unexported fields matter. So the
-// decoded value must have the same encoding as the original. It must also be equal by the type's Equal method or, if there is none,
-// have the same exported fields.
-func (c comparer) compareMarshalers(p *plan, was, is reflect.Value) *loss {
-	if t, ok := was.Addr().Interface().(*time.Time); ok && t.Equal(is.Interface().(time.Time)) {
-		return nil // a fast path for a common case
-	}
-	if reflect.DeepEqual(was.Addr().Interface(), is.Addr().Interface()) {
+// compareMarshalers compares a value whose type has its own marshaler with its decoded counterpart, and returns nil if nothing was
+// lost. Only the type knows which of its unexported fields matter, so the values need not be deeply equal. It is enough that they
+// have the same JSON, and are equal by the type's Equal method or, without one, in their exported fields.
+func (c comparer) compareMarshalers(p *plan, original, decoded reflect.Value) *loss {
+	if isPlainlyEqual(original, decoded) {
 		return nil
 	}
-	before, after := jsonOf(was), jsonOf(is)
-	// JSON writes U+FFFD for invalid UTF-8. Both values then have the same encoding, although text was lost.
-	hasReplacementChar := strings.Contains(before, `\ufffd`) || strings.Contains(before, "\ufffd")
-	if hasReplacementChar && hasInvalidText(was, visits{}) && !hasInvalidText(is, visits{}) {
+	originalJSON, decodedJSON := jsonOf(original), jsonOf(decoded)
+	if lostInvalidText(original, decoded, originalJSON) {
 		return &loss{reason: notUTF8}
 	}
-	equal, hasEqual := callEqual(was, is)
-	if equal && strings.HasPrefix(before, `"`) && strings.HasPrefix(after, `"`) {
+	equal, hasEqual := callEqual(original, decoded)
+	bothAreStrings := strings.HasPrefix(originalJSON, `"`) && strings.HasPrefix(decodedJSON, `"`)
+	if equal && bothAreStrings {
 		return nil // the notation may differ: a resource.Quantity of "100000000" comes back as "100M"
 	}
-	sameEncoding := before == after || (len(before) == len(after) && encodingVaries(was, before))
-	if before == "" || !sameEncoding {
+	if !sameEncoding(original, originalJSON, decodedJSON) {
 		return notRestored(p)
 	}
-	if len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType {
-		return nil // such a type, like metav1.Time, exists to choose a precision
+	onlyWrapsTime := len(p.fields) == 1 && p.fields[0].inline && p.fields[0].typ == timeType
+	if onlyWrapsTime {
+		return nil // such a type, like metav1.Time, rounds the time on purpose
 	}
-	if hasEqual && !isReformatted(was) {
-		if equal {
-			return nil
+	if hasEqual && !isReformatted(original) { // Equal would object to a mere change of spacing in raw JSON
+		if !equal {
+			return notRestored(p)
 		}
+		return nil
+	}
+	if differInLength(original, decoded) {
 		return notRestored(p)
 	}
-	isList := was.Kind() == reflect.Slice && p.elem.typ.Kind() != reflect.Uint8
-	if (isList || was.Kind() == reflect.Map) && was.Len() != is.Len() {
-		return notRestored(p)
-	}
-	return c.compareFields(p, was, is)
+	return c.compareFields(p, original, decoded)
 }
 
-// callEqual calls was.Equal(is), and returns the result as equal. hasEqual is false if the type has no Equal method that takes one
+// isPlainlyEqual reports whether two addressable values of one type are deeply equal, or are time.Times for the same instant.
+func isPlainlyEqual(a, b reflect.Value) bool {
+	if t, isTime := a.Addr().Interface().(*time.Time); isTime && t.Equal(b.Interface().(time.Time)) {
+		return true
+	}
+	return reflect.DeepEqual(a.Addr().Interface(), b.Addr().Interface())
+}
+
+// lostInvalidText reports whether original has text that is not UTF-8, and decoded no longer has. JSON writes U+FFFD in the place
+// of such bytes, so comparing the JSON of the two values would not show the loss.
+func lostInvalidText(original, decoded reflect.Value, originalJSON string) bool {
+	hasReplacementChar := strings.Contains(originalJSON, `\ufffd`) || strings.Contains(originalJSON, "\ufffd")
+	return hasReplacementChar && hasInvalidText(original, visits{}) && !hasInvalidText(decoded, visits{})
+}
+
+// sameEncoding reports whether the JSON of original and that of its decoded counterpart count as the same. If the JSON of original
+// varies from call to call, as for a set that is written in map order, the same length is enough.
+func sameEncoding(original reflect.Value, originalJSON, decodedJSON string) bool {
+	if originalJSON == "" { // it could not be encoded
+		return false
+	}
+	if originalJSON == decodedJSON {
+		return true
+	}
+	return len(originalJSON) == len(decodedJSON) && encodingVaries(original, originalJSON)
+}
+
+// differInLength reports whether two maps or slices of one type have different numbers of elements. It is false for other kinds,
+// and for byte slices, where one value can have several lengths, as a net.IP has.
+func differInLength(a, b reflect.Value) bool {
+	isList := a.Kind() == reflect.Slice && a.Type().Elem().Kind() != reflect.Uint8
+	if !isList && a.Kind() != reflect.Map {
+		return false
+	}
+	return a.Len() != b.Len()
+}
+
+// callEqual calls a.Equal(b), and returns the result as equal. hasEqual is false if the type has no Equal method that takes one
 // value or pointer of that type and returns a bool.
-func callEqual(was, is reflect.Value) (equal, hasEqual bool) {
-	method := was.Addr().MethodByName("Equal")
+func callEqual(a, b reflect.Value) (equal, hasEqual bool) {
+	method := a.Addr().MethodByName("Equal")
 	if !method.IsValid() {
 		return false, false
 	}
-	for _, other := range []reflect.Value{is, is.Addr()} {
-		if t := method.Type(); t.NumIn() == 1 && t.In(0) == other.Type() && t.NumOut() == 1 && t.Out(0).Kind() == reflect.Bool {
-			return method.Call([]reflect.Value{other})[0].Bool(), true
+	signature := method.Type()
+	returnsBool := signature.NumOut() == 1 && signature.Out(0).Kind() == reflect.Bool
+	if signature.NumIn() != 1 || !returnsBool {
+		return false, false
+	}
+	for _, argument := range []reflect.Value{b, b.Addr()} {
+		if argument.Type() == signature.In(0) {
+			results := method.Call([]reflect.Value{argument})
+			return results[0].Bool(), true
 		}
 	}
 	return false, false
 }
 
+// notRestored returns the loss for a value whose own MarshalJSON and UnmarshalJSON do not give it back. p describes its type.
 func notRestored(p *plan) *loss {
-	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; if these methods have pointer receivers, a map must contain pointers to the type", p.typ)}
+	return &loss{reason: fmt.Sprintf("the JSON methods of %v do not restore it; "+
+		"if these methods have pointer receivers, a map must contain pointers to the type", p.typ)}
 }
 
-// jsonOf returns the JSON of v, or "" if it has none.
+// jsonOf returns the JSON of v, or "" if v cannot be encoded. It encodes a pointer to v, so that pointer methods are used too.
 func jsonOf(v reflect.Value) string {
 	data, err := json.Marshal(addressable(v).Addr().Interface())
 	if err != nil {
@@ -117,22 +167,26 @@ func jsonOf(v reflect.Value) string {
 	return string(data)
 }
 
-// isReformatted reports whether encoding/json changes the spacing or escapes of what v writes. A
-// holder of raw JSON, such as metav1.FieldsV1, is then no longer Equal, though nothing is lost.
+// isReformatted reports whether encoding/json changes the spacing or the escapes in the output of v's MarshalJSON. A type that
+// holds raw JSON, such as metav1.FieldsV1, is then no longer Equal after decoding, although nothing was lost.
 func isReformatted(v reflect.Value) bool {
-	m, ok := v.Addr().Interface().(json.Marshaler)
+	marshaler, ok := v.Addr().Interface().(json.Marshaler)
 	if !ok {
 		return false
 	}
-	raw, err := m.MarshalJSON()
-	return err == nil && string(raw) != jsonOf(reflect.ValueOf(json.RawMessage(raw)))
+	raw, err := marshaler.MarshalJSON()
+	if err != nil {
+		return false
+	}
+	asWritten := jsonOf(reflect.ValueOf(json.RawMessage(raw)))
+	return asWritten != string(raw)
 }
 
-// encodingVaries reports whether v has several encodings, like a set that is written in map order. It needs many attempts, because a
-// map with two entries reverses their order in only one iteration of eight.
-func encodingVaries(v reflect.Value, first string) bool {
-	for range 200 {
-		if jsonOf(v) != first {
+// encodingVaries reports whether encoding v again can give other JSON than firstJSON, as for a set that is written in map order.
+func encodingVaries(v reflect.Value, firstJSON string) bool {
+	const attempts = 200 // a map with two entries reverses their order in only one iteration of eight
+	for range attempts {
+		if jsonOf(v) != firstJSON {
 			return true
 		}
 	}

@@ -21,19 +21,20 @@ func Dropped[T any](root string, data []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return differ{}.diffTexts(planOf(reflect.TypeFor[T]()), root, data, again), nil
+	return differ{changesAreLosses: false}.diffTexts(planOf(reflect.TypeFor[T]()), root, data, again), nil
 }
 
 // Lost returns the paths of the members that the JSON text before has, and that after lacks or has with a different value. Each
 // path begins with root.
 func Lost(root string, before, after []byte) []string {
-	return differ{changes: true}.diffTexts(nil, root, before, after)
+	var unknownType *plan
+	return differ{changesAreLosses: true}.diffTexts(unknownType, root, before, after)
 }
 
-// HasMember reports whether the struct T has a field for a member of its object.
+// HasMember reports whether the struct T has a field into which a JSON member of this name is decoded.
 func HasMember[T any](name string) bool { return planOf(reflect.TypeFor[T]()).member(name) != nil }
 
-// MemberNames returns the members that the object of a struct T can have.
+// MemberNames returns the JSON names of the fields of the struct T, including those of its embedded structs.
 func MemberNames[T any]() (names []string) {
 	for _, f := range planOf(reflect.TypeFor[T]()).members() {
 		names = append(names, f.name)
@@ -41,8 +42,8 @@ func MemberNames[T any]() (names []string) {
 	return names
 }
 
-// MemberSpan returns where the value of a member is in the text of an object, or 0 and 0. Like
-// encoding/json, it ignores the case of names.
+// MemberSpan finds the top-level member name in the text of a JSON object. Its value is object[start:end]. Both are 0 if there is
+// no such member. Like encoding/json, MemberSpan ignores the case of names.
 func MemberSpan(object []byte, name string) (start, end int) {
 	decoder := json.NewDecoder(bytes.NewReader(object))
 	if token, err := decoder.Token(); err != nil || token != json.Delim('{') {
@@ -79,9 +80,9 @@ func (p *plan) member(name string) *plan {
 	return p.elem
 }
 
-// A differ lists what one JSON text has and another lacks. With changes, every different value counts as lost too. Without it,
-// only an integer that was rounded does.
-type differ struct{ changes bool }
+// A differ lists what one JSON text has and another lacks. With changesAreLosses, every different value counts as lost too.
+// Without it, only an integer that was rounded does.
+type differ struct{ changesAreLosses bool }
 
 // diffTexts returns the paths of the members and elements of the JSON text before that are lost in after. Each begins with path. p
 // describes the Go type of the texts, and may be nil. If the texts differ and one is malformed, path itself counts as lost.
@@ -89,66 +90,97 @@ func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
 	if bytes.Equal(before, after) {
 		return nil
 	}
-	var trees [2]any
-	for i, text := range [][]byte{before, after} {
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.UseNumber()
-		if decoder.Decode(&trees[i]) != nil {
-			return []string{path}
-		}
+	beforeTree, beforeErr := decodeTree(before)
+	afterTree, afterErr := decodeTree(after)
+	if beforeErr != nil || afterErr != nil {
+		return []string{path}
 	}
-	return d.diffTrees(p, path, trees[0], trees[1])
+	return d.diffTrees(p, path, beforeTree, afterTree)
 }
 
-// diffTrees returns the paths of the members and elements of the decoded JSON value was that are lost in is. path is where both
-// values are in their documents. p describes their Go type, and is nil if that is not known.
-func (d differ) diffTrees(p *plan, path string, was, is any) (lost []string) {
-	switch was := was.(type) {
-	case map[string]any:
-		is, _ := is.(map[string]any)
-		folded := make(map[string]any, len(is)) // encoding/json ignores the case of field names
-		for name, value := range is {
-			folded[strings.ToLower(name)] = value
-		}
-		for _, name := range slices.Sorted(maps.Keys(was)) {
-			now, ok := is[name]
-			if !ok {
-				now, ok = folded[strings.ToLower(name)]
-			}
-			// A known field may be omitted because it is zero. In an unknown field, zero can be data, such as NUMA node 0.
-			if member := p.member(name); ok {
-				lost = append(lost, d.diffTrees(member, path+"."+name, was[name], now)...)
-			} else if was[name] != nil && (member == nil || !isZero(was[name])) {
-				lost = append(lost, path+"."+name)
-			}
-		}
-	case []any:
-		list, ok := is.([]any)
-		if !ok && is != nil {
-			list = []any{is} // a single value in one version is often a list in the next
-		}
-		for i := range was {
-			at := fmt.Sprintf("%s[%d]", path, i)
-			if i >= len(list) {
-				return append(lost, at)
-			}
-			// No field has an empty name, so member returns the plan of the elements.
-			lost = append(lost, d.diffTrees(p.member(""), at, was[i], list[i])...)
-		}
+// decodeTree decodes JSON into generic maps, lists and scalars. Numbers become json.Numbers, so that none is rounded.
+func decodeTree(text []byte) (tree any, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	err = decoder.Decode(&tree)
+	return tree, err
+}
+
+// diffTrees returns the paths of the members and elements of the decoded JSON value before that are lost in after. path is where
+// both values are in their documents. p describes their Go type, and is nil if that is not known.
+func (d differ) diffTrees(p *plan, path string, before, after any) []string {
+	switch before := before.(type) {
 	case nil:
-	default:
-		if was != is && (d.changes || wasRounded(was, is)) {
-			return []string{path}
+		return nil // null has nothing to lose
+	case map[string]any:
+		afterObject, _ := after.(map[string]any) // if it is not an object, it has none of the members
+		return d.diffObjects(p, path, before, afterObject)
+	case []any:
+		afterList, isList := after.([]any)
+		if !isList && after != nil {
+			afterList = []any{after} // a list may be written as its only element in another version
+		}
+		return d.diffLists(p, path, before, afterList)
+	}
+	if before == after {
+		return nil
+	}
+	if d.changesAreLosses || wasRounded(before, after) {
+		return []string{path}
+	}
+	return nil
+}
+
+// diffObjects returns the paths of everything in the JSON object before that is lost in after. path is where both objects are in
+// their documents. p describes their Go type, and is nil if that is not known.
+func (d differ) diffObjects(p *plan, path string, before, after map[string]any) (lost []string) {
+	afterByLowerName := make(map[string]any, len(after)) // encoding/json ignores the case of field names
+	for name, value := range after {
+		afterByLowerName[strings.ToLower(name)] = value
+	}
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		oldValue, fieldPlan := before[name], p.member(name)
+		newValue, kept := after[name]
+		if !kept {
+			newValue, kept = afterByLowerName[strings.ToLower(name)]
+		}
+		if kept {
+			lost = append(lost, d.diffTrees(fieldPlan, path+"."+name, oldValue, newValue)...)
+			continue
+		}
+		// A field of the Go type may be omitted because it is zero. In any other member, zero can be data, such as NUMA node 0.
+		omittedAsZero := fieldPlan != nil && isZero(oldValue)
+		if oldValue != nil && !omittedAsZero {
+			lost = append(lost, path+"."+name)
 		}
 	}
 	return lost
 }
 
-// wasRounded reports whether an integer has become another number, as a large one does in a float64.
-func wasRounded(was, is any) bool {
-	before, ok := was.(json.Number)
-	after, still := is.(json.Number)
-	return ok && still && !strings.ContainsAny(string(before), ".eE") && !sameNumber(reflect.ValueOf(before), reflect.ValueOf(after))
+// diffLists returns the paths of everything in the JSON list before that is lost in after. If after is shorter, only the first
+// missing element is named. path is where both lists are in their documents. p describes their Go type, and may be nil.
+func (d differ) diffLists(p *plan, path string, before, after []any) (lost []string) {
+	elementPlan := p.member("") // for a list, member returns the plan of the elements whatever the name
+	for i := range before {
+		elementPath := fmt.Sprintf("%s[%d]", path, i)
+		if i >= len(after) {
+			return append(lost, elementPath)
+		}
+		lost = append(lost, d.diffTrees(elementPlan, elementPath, before[i], after[i])...)
+	}
+	return lost
+}
+
+// wasRounded reports whether before is an integer and after is a different number, as happens to a large integer in a float64.
+// Both are decoded JSON values.
+func wasRounded(before, after any) bool {
+	oldNumber, wasNumber := before.(json.Number)
+	newNumber, isNumber := after.(json.Number)
+	if !wasNumber || !isNumber {
+		return false
+	}
+	wasInteger := !strings.ContainsAny(string(oldNumber), ".eE")
+	return wasInteger && !sameNumber(reflect.ValueOf(oldNumber), reflect.ValueOf(newNumber))
 }
 
 // isZero reports whether a decoded JSON value is false, 0, or an empty string, list or object.

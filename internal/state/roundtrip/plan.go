@@ -70,53 +70,79 @@ func (p *plan) newVariable() reflect.Value { return reflect.New(p.typ).Elem() }
 // A planner has the plans that one call of planOf has begun, so that planning a recursive type ends.
 type planner map[reflect.Type]*plan
 
-// plan works out how encoding/json treats t and the types within it. It records each plan in known, which also ends the recursion
-// for a type that contains itself. The type is marked as exact if copying a value with copyValue is sure to give the same result
-// as encoding and decoding it.
+// plan works out how encoding/json treats t and the types within it, and records each result in known. A type is marked as exact
+// if a plain deep copy of a value is sure to equal the result of encoding and decoding it.
 func (known planner) plan(t reflect.Type) *plan {
 	if p := known[t]; p != nil {
 		return p
 	}
+	// A type that contains itself finds this unfinished plan, so the plan starts with cautious values.
 	p := &plan{typ: t, needsFill: true, hasData: true}
-	known[t] = p // what a recursive type sees of itself
-	methods := reflect.PointerTo(t)
-	// MarshalJSONTo, AppendText and UnmarshalJSONFrom count since Go 1.27.
-	_, to := methods.MethodByName("MarshalJSONTo")
-	_, from := methods.MethodByName("UnmarshalJSONFrom")
-	p.marshals = to || implements[json.Marshaler](methods) || implements[encoding.TextMarshaler](methods) || implements[encoding.TextAppender](methods)
-	p.unmarshals = from || implements[json.Unmarshaler](methods) || implements[encoding.TextUnmarshaler](methods)
-
-	var exact bool
-	switch kind := t.Kind(); kind {
-	case reflect.Struct:
-		exact = known.planFields(p)
-	case reflect.Map:
-		p.key, p.elem = known.plan(t.Key()), known.plan(t.Elem())
-		exact = p.key.exact && p.elem.exact && (t.Key().Kind() == reflect.String || isInteger(t.Key().Kind()))
-	case reflect.Slice, reflect.Array:
-		p.elem = known.plan(t.Elem())
-		exact, p.needsFill = p.elem.exact, p.elem.needsFill
-	case reflect.Pointer:
-		p.elem = known.plan(t.Elem())
-		// A pointer to nil is written as null, and comes back as no pointer.
-		exact = p.elem.exact && t.Elem().Kind() != reflect.Pointer && t.Elem().Kind() != reflect.Slice
-		p.needsFill = p.elem.needsFill
-	default:
-		exact, p.needsFill = isScalar(kind) && t != number, false
+	known[t] = p
+	p.marshals, p.unmarshals = hasMarshaler(t), hasUnmarshaler(t)
+	partsAreExact := known.planParts(p)
+	usesOwnMethods := p.marshals || p.unmarshals
+	p.exact = (partsAreExact && !usesOwnMethods) || t == timeType // copyTime imitates the methods of a time.Time
+	if t == rawMessage {
+		p.needsFill = true
 	}
-	p.exact = (exact && !p.marshals && !p.unmarshals) || t == timeType
-	p.needsFill = p.needsFill || t == rawMessage
 	p.flat = isFlat(t)
 	return p
 }
 
+// planParts adds to p the plans of its type's fields, keys or elements, and works out p.needsFill. It reports whether a deep copy
+// equals the result of encoding and decoding, apart from any marshaler that the type itself has.
+func (known planner) planParts(p *plan) (exact bool) {
+	t := p.typ
+	switch t.Kind() {
+	case reflect.Struct:
+		return known.planFields(p)
+	case reflect.Map:
+		p.key, p.elem = known.plan(t.Key()), known.plan(t.Elem())
+		hasPlainKeys := t.Key().Kind() == reflect.String || isInteger(t.Key().Kind())
+		return hasPlainKeys && p.key.exact && p.elem.exact
+	case reflect.Slice, reflect.Array:
+		p.elem = known.plan(t.Elem())
+		p.needsFill = p.elem.needsFill
+		return p.elem.exact
+	case reflect.Pointer:
+		p.elem = known.plan(t.Elem())
+		p.needsFill = p.elem.needsFill
+		// A pointer to a nil pointer or slice is written as null, and comes back as a nil pointer.
+		mayPointToNil := t.Elem().Kind() == reflect.Pointer || t.Elem().Kind() == reflect.Slice
+		return p.elem.exact && !mayPointToNil
+	}
+	p.needsFill = false
+	return isScalar(t.Kind()) && t != number // an empty json.Number comes back as 0
+}
+
+// hasMarshaler reports whether t or a pointer to t has a method with which encoding/json lets it encode itself. MarshalJSONTo and
+// AppendText count since Go 1.27.
+func hasMarshaler(t reflect.Type) bool {
+	pointer := reflect.PointerTo(t)
+	_, hasMarshalJSONTo := pointer.MethodByName("MarshalJSONTo")
+	return hasMarshalJSONTo || implements[json.Marshaler](pointer) ||
+		implements[encoding.TextMarshaler](pointer) || implements[encoding.TextAppender](pointer)
+}
+
+// hasUnmarshaler reports whether a pointer to t has a method with which encoding/json lets it decode itself. UnmarshalJSONFrom
+// counts since Go 1.27.
+func hasUnmarshaler(t reflect.Type) bool {
+	pointer := reflect.PointerTo(t)
+	_, hasUnmarshalJSONFrom := pointer.MethodByName("UnmarshalJSONFrom")
+	return hasUnmarshalJSONFrom || implements[json.Unmarshaler](pointer) || implements[encoding.TextUnmarshaler](pointer)
+}
+
 // isFlat reports whether assigning a value of type t makes an independent copy.
 func isFlat(t reflect.Type) bool {
+	if t == timeType { // it points to its zone, but a zone never changes
+		return true
+	}
 	switch t.Kind() {
 	case reflect.Struct:
 		for sf := range t.Fields() {
 			if !isFlat(sf.Type) {
-				return t == timeType // its zone never changes
+				return false
 			}
 		}
 		return true
@@ -128,62 +154,87 @@ func isFlat(t reflect.Type) bool {
 	return isScalar(t.Kind())
 }
 
-// planFields adds the fields of a struct to its plan p. It reports whether the struct is exact, which means that copying it with
-// copyValue gives the same result as encoding and decoding it.
-//
-// A struct is not exact if one of its fields is not, or if it has only unexported data. Nor is it exact if it lacks the JSON
-// methods of the type that it is defined from, or if two members have the same name apart from case.
+// planFields adds the fields of a struct to its plan p, and sets the flags of p that depend on them. It reports whether the struct
+// is exact, which means that a deep copy of its stored fields equals the result of encoding and decoding it.
 func (known planner) planFields(p *plan) (exact bool) {
-	exact = true
-	var needsFill, hasData, hasPrivate bool
-	for sf := range p.typ.Fields() {
-		f, fieldIsExact := known.planField(sf)
-		exact = exact && fieldIsExact
-		hasData = hasData || f.role == stored
-		hasPrivate = hasPrivate || f.role == private
-		needsFill = needsFill || (f.needsFill && (sf.IsExported() || isEmbeddedStruct(sf)))
+	allFieldsExact := true
+	var needsFill, hasStored, hasPrivate bool
+	for structField := range p.typ.Fields() {
+		f, fieldIsExact := known.planField(structField)
 		p.fields = append(p.fields, f)
-	}
-	p.needsFill, p.hasData = needsFill, hasData
-	p.lostMethods = !p.marshals && hidesForeignData(p.typ)
-	if !exact || p.lostMethods || (hasPrivate && !hasData) {
-		return false
-	}
-	names := map[string]bool{}
-	for _, f := range p.members() {
-		if names[strings.ToLower(f.name)] {
-			return false
+		allFieldsExact = allFieldsExact && fieldIsExact
+		hasStored = hasStored || f.role == stored
+		hasPrivate = hasPrivate || f.role == private
+		reachableByReflection := structField.IsExported() || isEmbeddedStruct(structField)
+		if f.needsFill && reachableByReflection {
+			needsFill = true
 		}
-		names[strings.ToLower(f.name)] = true
 	}
-	return true
+	p.needsFill, p.hasData = needsFill, hasStored
+	p.lostMethods = !p.marshals && hidesForeignData(p.typ)
+	mayLoseHiddenData := p.lostMethods || (hasPrivate && !hasStored)
+	return allFieldsExact && !mayLoseHiddenData && !p.hasClashingNames()
 }
 
-// planField describes one field of a struct. exact is false if copyValue may treat the field differently from encoding/json, as
-// with an unusual tag or an embedded pointer.
+// hasClashingNames reports whether two fields of the struct that p describes have the same JSON name, apart from case.
+func (p *plan) hasClashingNames() bool {
+	seen := map[string]bool{}
+	for _, f := range p.members() {
+		name := strings.ToLower(f.name)
+		if seen[name] {
+			return true
+		}
+		seen[name] = true
+	}
+	return false
+}
+
+// planField describes how encoding/json treats one field of a struct. exact is false if a deep copy of the field may differ from
+// the result of encoding and decoding it, as with an unusual tag or an embedded pointer.
 func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 	tag := sf.Tag.Get("json")
-	parts := strings.Split(tag, ",")
-	target, embedded := pointedTo(sf.Type), isEmbeddedStruct(sf)
+	tagParts := strings.Split(tag, ",")
+	tagName, options := tagParts[0], tagParts[1:]
+	embedded := isEmbeddedStruct(sf)
 	f = field{
-		plan: known.plan(sf.Type), goName: sf.Name, name: cmp.Or(parts[0], sf.Name), inline: embedded && parts[0] == "",
-		omitEmpty: slices.Contains(parts[1:], "omitempty"), omitZero: slices.Contains(parts[1:], "omitzero"),
+		plan:      known.plan(sf.Type),
+		goName:    sf.Name,
+		name:      cmp.Or(tagName, sf.Name),
+		inline:    embedded && tagName == "",
+		omitEmpty: slices.Contains(options, "omitempty"),
+		omitZero:  slices.Contains(options, "omitzero"),
+		role:      known.roleOf(sf),
 	}
-	switch {
-	case tag == "-":
-		f.role, exact = excluded, true
-	case slices.Contains(locks, target):
-		f.role, exact = lock, !sf.IsExported()
-	case !sf.IsExported() && (!embedded || !known.plan(target).hasData):
-		f.role, exact = private, !embedded
-	default:
-		plainEmbedding := sf.Type == target && !f.marshals
-		f.simpleTag = simpleTag.MatchString(tag)
-		exact = f.exact && f.simpleTag && (!embedded || plainEmbedding)
+	switch f.role {
+	case excluded:
+		return f, true
+	case lock:
+		return f, !sf.IsExported() // encoding/json skips an unexported lock, but writes an exported one as {}
+	case private:
+		return f, !embedded
 	}
-	return f, exact
+	f.simpleTag = simpleTag.MatchString(tag)
+	unusualEmbedding := embedded && (sf.Type.Kind() == reflect.Pointer || f.marshals)
+	return f, f.exact && f.simpleTag && !unusualEmbedding
 }
 
+// roleOf returns whether a field of a struct holds data that JSON stores, or else what kind of field it is.
+func (known planner) roleOf(sf reflect.StructField) role {
+	fieldType := pointedTo(sf.Type)
+	switch {
+	case sf.Tag.Get("json") == "-":
+		return excluded
+	case slices.Contains(locks, fieldType):
+		return lock
+	case sf.IsExported():
+		return stored
+	case isEmbeddedStruct(sf) && known.plan(fieldType).hasData: // JSON stores the exported fields of an unexported embedded struct
+		return stored
+	}
+	return private
+}
+
+// pointedTo returns the type that t points to, or t itself if it is not a pointer.
 func pointedTo(t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Pointer {
 		return t.Elem()
@@ -195,37 +246,42 @@ func isEmbeddedStruct(sf reflect.StructField) bool {
 	return sf.Anonymous && pointedTo(sf.Type).Kind() == reflect.Struct
 }
 
-// hidesForeignData reports whether a struct has a field that JSON skips, although the author of the
-// struct never chose that: an unexported field of another package, or the Raw of a runtime.RawExtension,
-// which is tagged "-" but has a protobuf tag.
+// hidesForeignData reports whether the struct t was defined from another package's type, as in "type Memory resource.Quantity",
+// and so has inherited a field with data that JSON skips.
 func hidesForeignData(t reflect.Type) bool {
-	if _, isMessage := t.FieldByName("sizeCache"); isMessage { // generated by protoc, with caches only
+	if _, isProtobufMessage := t.FieldByName("sizeCache"); isProtobufMessage { // its unexported fields are only caches
 		return false
 	}
+	isNamed := t.PkgPath() != ""
 	for sf := range t.Fields() {
-		foreign := !sf.IsExported() && t.PkgPath() != "" && sf.PkgPath != t.PkgPath()
-		raw := sf.Name == "Raw" && sf.Tag.Get("json") == "-" && sf.Tag.Get("protobuf") != ""
-		if foreign || raw {
+		unexportedByOtherPackage := isNamed && !sf.IsExported() && sf.PkgPath != t.PkgPath()
+		// runtime.RawExtension keeps its data in Raw, which is tagged "-" because the type's own marshaler stores it.
+		isRawOfRawExtension := sf.Name == "Raw" && sf.Tag.Get("json") == "-" && sf.Tag.Get("protobuf") != ""
+		if unexportedByOtherPackage || isRawOfRawExtension {
 			return true
 		}
 	}
 	return false
 }
 
-// members returns the fields that may be members of a struct's object: its own, then those of embedded structs. Callers omit
-// outer. It has the enclosing types during the recursion, so that a struct that embeds itself ends it.
-func (p *plan) members(outer ...*plan) []field {
-	if slices.Contains(outer, p) {
+// members returns the fields that can appear in the JSON object of the struct that p describes: first its own, then those of its
+// embedded structs. Callers pass no argument. The recursion passes the enclosing types, to stop at a struct that embeds itself.
+func (p *plan) members(enclosing ...*plan) []field {
+	if slices.Contains(enclosing, p) {
 		return nil
 	}
 	if p.typ.Kind() == reflect.Pointer {
-		return p.elem.members(append(outer, p)...)
+		return p.elem.members(append(enclosing, p)...)
 	}
 	var own, promoted []field
 	for _, f := range p.fields {
-		if f.role == stored && f.inline {
-			promoted = append(promoted, f.members(append(outer, p)...)...)
-		} else if f.role == stored {
+		if f.role != stored {
+			continue
+		}
+		if f.inline {
+			embeddedMembers := f.members(append(enclosing, p)...)
+			promoted = append(promoted, embeddedMembers...)
+		} else {
 			own = append(own, f)
 		}
 	}
@@ -234,8 +290,10 @@ func (p *plan) members(outer ...*plan) []field {
 
 func implements[I any](t reflect.Type) bool { return t.Implements(reflect.TypeFor[I]()) }
 
+// isInteger reports whether k is a signed or unsigned integer. Package reflect numbers those kinds from Int to Uintptr.
 func isInteger(k reflect.Kind) bool { return reflect.Int <= k && k <= reflect.Uintptr }
 
+// isScalar reports whether k is a bool, an integer, a float or a string. Package reflect numbers the first three from Bool to Float64.
 func isScalar(k reflect.Kind) bool {
 	return (reflect.Bool <= k && k <= reflect.Float64) || k == reflect.String
 }

@@ -12,65 +12,84 @@ import (
 	"reflect"
 )
 
-// Marshal returns the JSON of a value, and the value that decoding and [Fill] would give. If that differs from the original, Marshal
-// fails and names the field. Nil maps are written as empty ones. The original is not changed.
-func Marshal[T any](value *T) (data []byte, back T, err error) {
-	data, err = marshal(reflect.ValueOf(value).Elem(), reflect.ValueOf(&back).Elem())
-	return data, back, err
+// Marshal returns the JSON of a value, and the value that decoding that JSON would give, with empty maps in the place of nil ones.
+// If the decoded value has lost something, Marshal fails and names the field. The original is not changed.
+func Marshal[T any](value *T) (data []byte, decoded T, err error) {
+	data, err = marshal(reflect.ValueOf(value).Elem(), reflect.ValueOf(&decoded).Elem())
+	return data, decoded, err
 }
 
-// marshal encodes value, and sets back to the decoded result. If decoding changes the notation, it returns the JSON of the decoded
-// value, which is what the next call would write. For example, a resource.Quantity of "100000000" becomes "100M".
-func marshal(value, back reflect.Value) ([]byte, error) {
-	data, err := marshalAsIs(value, back)
-	if err != nil || planOf(back.Type()).exact {
+// marshal returns the JSON of value, and sets decoded to the result of decoding that JSON. It fails if that would lose anything.
+//
+// Some types change their notation when they are decoded: a resource.Quantity of "100000000" becomes "100M". marshal then returns
+// the new notation, so that reading and writing the value again gives the same JSON.
+func marshal(value, decoded reflect.Value) ([]byte, error) {
+	data, err := marshalAsIs(value, decoded)
+	if err != nil {
 		return data, err
 	}
-	if next, err := json.Marshal(back.Addr().Interface()); err != nil || bytes.Equal(next, data) {
+	if planOf(decoded.Type()).exact { // such a type never changes its notation
 		return data, nil
 	}
-	nextBack := reflect.New(back.Type()).Elem()
-	if next, err := marshalAsIs(back, nextBack); err == nil {
-		data = next
-		back.Set(nextBack)
+	reencoded, err := json.Marshal(decoded.Addr().Interface())
+	notationChanges := err == nil && !bytes.Equal(reencoded, data)
+	if !notationChanges {
+		return data, nil
 	}
-	return data, nil
+	decodedAgain := reflect.New(decoded.Type()).Elem()
+	newNotation, err := marshalAsIs(decoded, decodedAgain)
+	if err != nil {
+		return data, nil // the first JSON has passed the check, and is good enough
+	}
+	decoded.Set(decodedAgain)
+	return newNotation, nil
 }
 
-// marshalAsIs encodes value once, and sets back to the decoded result. It fails if that result would differ from value.
-//
-// It encodes a copy of value in which nil maps are empty ones. If the type's plan is exact, that copy is known to equal the
-// decoded result, so nothing is decoded or compared.
-func marshalAsIs(value, back reflect.Value) ([]byte, error) {
-	p, written := planOf(value.Type()), back
-	if !p.exact {
-		written = p.newVariable()
-	}
+// marshalAsIs encodes value once, with nil maps written as empty ones, and sets decoded to the result of decoding that JSON. It
+// fails if that result would differ from value.
+func marshalAsIs(value, decoded reflect.Value) ([]byte, error) {
+	p := planOf(value.Type())
 	if value.Kind() == reflect.Pointer && value.IsNil() {
 		value = reflect.New(p.elem.typ)
 	}
-	const depth, onlyStored = 0, true
-	if l := copyValue(p, written, value, depth, onlyStored); l != nil {
-		return nil, l
-	}
-	data, err := json.Marshal(written.Addr().Interface())
-	if err == nil && !p.exact {
-		err = readBack(data, back.Addr())
-	}
-	if err != nil {
-		return nil, locate(p, written, err, 0)
-	}
 	if p.exact {
-		return data, nil
+		// For such a type, the copy that is encoded is known to equal the decoded result, so nothing has to be decoded.
+		return copyAndEncode(p, decoded, value)
 	}
-	allocate(back)
-	if l := (comparer{seen: visits{}}).compare(p, written, back); l != nil {
-		return nil, l
+	encoded := p.newVariable()
+	data, err := copyAndEncode(p, encoded, value)
+	if err != nil {
+		return nil, err
 	}
-	fill(p, back, visits{})
+	if err := readBack(data, decoded.Addr()); err != nil {
+		return nil, locate(p, encoded, err, outermost)
+	}
+	allocate(decoded)
+	if lost := (comparer{seen: visits{}}).compare(p, encoded, decoded); lost != nil {
+		return nil, lost
+	}
+	fill(p, decoded, visits{})
 	return data, nil
 }
 
+// outermost is the depth of a value that nothing encloses.
+const outermost = 0
+
+// copyAndEncode sets dst to a copy of value in which nil maps are empty ones, and returns the JSON of that copy. p describes
+// their type. If JSON cannot represent some part of the value, the error says which.
+func copyAndEncode(p *plan, dst, value reflect.Value) ([]byte, error) {
+	const onlyStored = true
+	if lost := copyValue(p, dst, value, outermost, onlyStored); lost != nil {
+		return nil, lost
+	}
+	data, err := json.Marshal(dst.Addr().Interface())
+	if err != nil {
+		return nil, locate(p, dst, err, outermost)
+	}
+	return data, nil
+}
+
+// readBack decodes JSON that was just encoded into the variable that the pointer into points to.
 func readBack(data []byte, into reflect.Value) error {
 	if err := json.Unmarshal(data, into.Interface()); err != nil {
 		return fmt.Errorf("it could not be read again: %w", err)
@@ -124,16 +143,17 @@ type visit struct {
 // revisits records a pair of pointers, maps or slices of one type, and reports whether it was recorded before. That lets a walk
 // stop at a cycle. It returns false for other kinds of values, which cannot form one.
 func (seen visits) revisits(a, b reflect.Value) bool {
-	at := visit{typ: a.Type()}
-	switch a.Kind() {
-	case reflect.Slice:
-		at.length = a.Len()
-	case reflect.Pointer, reflect.Map:
-	default:
+	kind := a.Kind()
+	if kind != reflect.Pointer && kind != reflect.Map && kind != reflect.Slice {
 		return false
 	}
-	at.a, at.b = a.Pointer(), b.Pointer()
-	before := seen[at]
-	seen[at] = true
-	return before
+	pair := visit{typ: a.Type(), a: a.Pointer(), b: b.Pointer()}
+	if kind == reflect.Slice {
+		pair.length = a.Len() // slices of different lengths can start at the same address
+	}
+	if seen[pair] {
+		return true
+	}
+	seen[pair] = true
+	return false
 }

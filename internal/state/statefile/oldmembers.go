@@ -39,28 +39,37 @@ func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	if members == nil {
 		return nil, errors.New("the result is not a JSON object")
 	}
-	names, hasChecksum := sorted.Keys(members), false
+	names := sorted.Keys(members)
+	withSumMember := true
 	for _, name := range names {
 		folded := strings.ToLower(name) // as encoding/json matches names
 		switch {
 		case slices.ContainsFunc(docs, func(d chain.Document) bool { return d.Version == folded }):
 			return nil, fmt.Errorf("member %q is also a version of the State; give that version another name", name)
 		case folded == sumMember:
-			hasChecksum = true
+			withSumMember = false // the old program needs the name "checksum" for itself, and the State can do without it
 		case isReserved(folded):
 			return nil, fmt.Errorf("the member name %q is reserved for the State", name)
 		}
 	}
-	text := members.canonical()
-	header, err := json.Marshal(Export{Members: names, Checksum: checksum.New(text)})
+	oldObject := members.canonical()
+	export, err := json.Marshal(Export{Members: names, Checksum: checksum.New(oldObject)})
 	if err != nil {
 		return nil, err
 	}
-	tail := fmt.Appendf(nil, `,"%s":%s`, exportMember, header)
-	if len(names) > 0 {
-		tail = append(append(tail, ','), text[1:len(text)-1]...)
+	tail := fmt.Appendf(nil, `,"%s":%s`, exportMember, export)
+	return encodeState2(docs, withSumMember, appendMembers(tail, oldObject)), nil
+}
+
+// appendMembers appends a comma and the members of the compact JSON object to text, without the object's braces. It appends
+// nothing for an empty object.
+func appendMembers(text, compactObject []byte) []byte {
+	members := compactObject[1 : len(compactObject)-1]
+	if len(members) == 0 {
+		return text
 	}
-	return encodeState2(docs, !hasChecksum, tail), nil
+	text = append(text, ',')
+	return append(text, members...)
 }
 
 // EncodeWithGuards returns the State2 file of docs, which are given newest first, and adds a guard under each of the names. A
@@ -74,13 +83,8 @@ func EncodeWithGuards(docs []chain.Document, names []string) []byte {
 			guards[name] = json.RawMessage(guardValue)
 		}
 	}
-	if len(guards) == 0 {
-		return Encode(docs)
-	}
-	tail := guards.canonical()
-	tail[0] = ',' // replaces the opening brace; the closing one is cut off below
 	const withSumMember = true
-	return encodeState2(docs, withSumMember, tail[:len(tail)-1])
+	return encodeState2(docs, withSumMember, appendMembers(nil, guards.canonical()))
 }
 
 // isReserved reports whether the file formats use a member of this lower-case name for their own data.
@@ -97,8 +101,9 @@ func (o object) canonical() []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// takeExport removes the export from members, and returns its description, or nil if there is none. The export is the members that
-// were written for the old program, and the member "exported" that lists them. Intact is set if they match their checksum.
+// takeExport removes from members the export: the members that were written for the old program (the release that had no State
+// yet), and the member "exported" that lists them. It returns that list, with Intact set if the members match their checksum. If
+// there is no valid list, it removes nothing and returns nil.
 func takeExport(members object) *Export {
 	var export Export
 	if json.Unmarshal(members[exportMember], &export) != nil || export.Checksum == 0 {
@@ -129,15 +134,17 @@ func takeGuards(members object) (names []string) {
 	return names
 }
 
-// rewrittenByOldProgram distinguishes a file that the old program has rewritten from a damaged one. Most old programs drop the
-// members that they do not know. A program that keeps them in a map writes them in sorted order, which moves the versions after the
-// member "exported". Damage does not do that.
+// rewrittenByOldProgram reports whether the old program (the release that had no State yet) has rewritten a file that has an
+// export for it. f is what was parsed from text. Such a file fails its checks, and must be told from a damaged one.
+//
+// The sign is the order of the members. A State writes its versions before the member "exported". An old program that keeps
+// unknown members in a map writes them in sorted order, which puts "exported" before "v1". Damage does not reorder members.
 func rewrittenByOldProgram(text []byte, f File) bool {
 	untouched := f.Export.Intact && !f.Damaged && len(f.Others) == 0
 	if untouched || len(f.Versions) == 0 {
 		return false
 	}
-	export, _ := roundtrip.MemberSpan(text, exportMember)
-	version, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
-	return export < version
+	exportOffset, _ := roundtrip.MemberSpan(text, exportMember)
+	versionOffset, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
+	return exportOffset < versionOffset
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
@@ -44,43 +45,51 @@ func hasEnvelope(members object) bool {
 	return e["seal"] != nil && e["versions"] != nil
 }
 
-// parseState1 reads the members of a State1 file, and removes those that it recognizes from the map. If the envelope's seal
-// does not match, nothing in the envelope can be trusted, and the result has no versions.
+// parseState1 reads a file in the State1 format from its JSON members, and deletes those that it recognizes from the map. In that
+// format, one member (the envelope) holds all versions, and a digest (the seal) that covers them. If the seal does not match,
+// nothing in the envelope can be trusted, and the result has no versions.
 func parseState1(members object) File {
-	var e envelope
-	if json.Unmarshal(compact(members[EnvelopeMember]), &e) != nil || e.seal() != e.Seal {
+	var env envelope
+	err := json.Unmarshal(compact(members[EnvelopeMember]), &env)
+	if err != nil || env.seal() != env.Seal {
 		return File{Format: State1, Damaged: true, Fault: errors.New("the seal does not match")}
 	}
-	f := File{Format: State1}
-	var last uint64
+	file := File{Format: State1}
+	file.Versions, file.Stale = env.versions()
+	file.Damaged = slices.ContainsFunc(file.Versions, func(v Version) bool { return !v.Intact })
+
+	if env.Legacy != nil { // beside the envelope, there are members for a program that uses the kubelet's package
+		legacy := members.only(env.Legacy.Members)
+		if digest(legacy) == env.Legacy.SHA256 {
+			for _, name := range env.Legacy.Members {
+				delete(members, name)
+			}
+		} else {
+			file.Legacy = legacy // they have changed since the State wrote them
+		}
+	}
+	delete(members, EnvelopeMember)
+	file.Others = sorted.Keys(members)
+	return file
+}
+
+// versions returns the versions in the envelope, each checked against its checksums. latest are those of the last write, and stale
+// those that earlier writes have left.
+func (e envelope) versions() (latest, stale []Version) {
+	var lastGeneration uint64
 	for _, v := range e.Versions {
-		last = max(last, v.Generation)
+		lastGeneration = max(lastGeneration, v.Generation)
 	}
 	for _, v := range e.Versions {
 		intact := digest(v.Payload) == v.SHA256 && checksum.OfString(string(v.Payload)) == v.FNV32a
 		version := Version{Name: versionName(v.Version), JSON: v.Payload, Intact: intact}
-		if v.Generation < last {
-			f.Stale = append(f.Stale, version)
-			continue
-		}
-		f.Versions = append(f.Versions, version)
-		if !intact {
-			f.Damaged = true
-		}
-	}
-	known := []string{EnvelopeMember}
-	if e.Legacy != nil {
-		if legacy := members.only(e.Legacy.Members); digest(legacy) == e.Legacy.SHA256 {
-			known = append(known, e.Legacy.Members...)
+		if v.Generation == lastGeneration {
+			latest = append(latest, version)
 		} else {
-			f.Legacy = legacy
+			stale = append(stale, version)
 		}
 	}
-	for _, name := range known {
-		delete(members, name)
-	}
-	f.Others = sorted.Keys(members)
-	return f
+	return latest, stale
 }
 
 // seal computes the digest that Seal should contain. It covers the payloads and the legacy part through their own digests.
@@ -97,7 +106,7 @@ func (e envelope) seal() string {
 
 func digest(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }
 
-// only returns the text of an object with the named members, each once, in that order.
+// only returns the text of a JSON object with just the named members of o, in the order of names. Repeated and missing names are skipped.
 func (o object) only(names []string) []byte {
 	left := maps.Clone(o)
 	var members []string
@@ -110,14 +119,16 @@ func (o object) only(names []string) []byte {
 	return []byte("{" + strings.Join(members, ",") + "}")
 }
 
-// versionName converts the ID of a version in a State1 file to a name such as "v2". An ID that ends in such a name, as in
-// "example.com/v2", keeps it. Otherwise the number at its end counts, and 0 becomes "v1alpha1", which comes before "v1".
+// versionName converts the ID of a version in a State1 file to a name such as "v2". An ID such as "example.com/v2" already ends in
+// a name. For any other ID, the name is "v" followed by the number at its end.
 func versionName(id string) string {
 	if name := path.Base(id); chain.IsName(name) {
 		return name
 	}
-	if number := id[len(strings.TrimRight(id, "0123456789")):]; number != "0" {
-		return "v" + number
+	prefix := strings.TrimRight(id, "0123456789")
+	number := strings.TrimPrefix(id, prefix)
+	if number == "0" {
+		return "v1alpha1" // "v0" is not a valid name, and this one also comes before "v1"
 	}
-	return "v1alpha1"
+	return "v" + number
 }

@@ -21,29 +21,29 @@ const (
 	sumsMember = "checksums" // the checksums of all versions; only a State writes this member
 )
 
-// parseState2 reads a text that is not a State1 file. members are its JSON members, or nil if it is not a JSON object. selfChecked
-// names the versions that have a checksum within their own JSON.
-//
-// If no version is intact, it tries again without indentation, and then searches the raw text for versions. The result is Foreign
-// unless the text shows that a State wrote it.
+// parseState2 reads a text in the State2 format, even a damaged one. members are its JSON members, or nil if it is not a JSON
+// object. selfChecked names the versions that have a checksum within their own JSON. The result's Format is Foreign unless the
+// text shows that a State wrote it.
 func parseState2(text []byte, members object, selfChecked []string) File {
-	f := splitMembers(members, selfChecked)
-	if len(f.Intact()) == 0 {
-		f = splitMembers(membersOf(compact(text)), selfChecked)
+	badSyntax := members == nil
+	file := splitMembers(members, selfChecked)
+	if len(file.Intact()) == 0 { // the file may only have been reformatted, and the checksums cover compact JSON
+		file = splitMembers(membersOf(compact(text)), selfChecked)
 	}
-	if f.Export != nil && rewrittenByOldProgram(text, f) {
-		return File{Others: f.Export.Members} // the versions are out of date, so this is the old program's file
+	if file.Export != nil && rewrittenByOldProgram(text, file) {
+		// A release that has no State has written the file since. Its members count, and the versions are out of date.
+		return File{Format: Foreign, Others: file.Export.Members}
 	}
-	if len(f.Intact()) == 0 {
+	if len(file.Intact()) == 0 { // as a last resort, search the raw text for versions
 		if salvaged := salvage(text); len(salvaged.Intact()) > 0 {
-			salvaged.Export, salvaged.Guards = f.Export, f.Guards
-			f = salvaged
+			salvaged.Export, salvaged.Guards = file.Export, file.Guards
+			file = salvaged
 		}
 	}
-	if isState2(text, members == nil, f) {
-		f.Format = State2
+	if isState2(text, badSyntax, file) {
+		file.Format = State2
 	}
-	return f
+	return file
 }
 
 // splitMembers sorts the members of a State2 file into versions, members for the old program, and others. It verifies each version
@@ -51,15 +51,16 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
-	// A malformed checksum is 0 and matches nothing.
-	var first checksum.Checksum
+	// A missing or malformed checksum stays 0. That matches no version, so the file counts as damaged.
+	var singleSum checksum.Checksum
 	var sums []checksum.Checksum
-	_ = json.Unmarshal(members[sumMember], &first)
+	_ = json.Unmarshal(members[sumMember], &singleSum)
 	_ = json.Unmarshal(members[sumsMember], &sums)
-	// The member "checksum" is optional if the export may use that name, or if the versions have their own checksums.
-	optional := export != nil || (members[sumsMember] == nil && len(selfChecked) > 0)
-	if members[sumMember] != nil || !optional {
-		sums = append(sums, first)
+	// The member "checksum" may be absent if the old program needs that name, or if the file relies on the versions' own checksums.
+	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
+	singleSumRequired := export == nil && !reliesOnOwnSums
+	if singleSumRequired || members[sumMember] != nil {
+		sums = append(sums, singleSum)
 	}
 	f := verifyVersions(members, sums, selfChecked)
 	f.Export, f.Guards = export, guards
@@ -73,35 +74,40 @@ func splitMembers(members object, selfChecked []string) File {
 // The file is Damaged if a version is not intact, or if one of sums belongs to no version, which means that a version is
 // missing. A checksum covers both the JSON and the name of its version, so the order of sums does not matter.
 func verifyVersions(members object, sums []checksum.Checksum, selfChecked []string) File {
-	var f File
+	var file File
 	matched := map[checksum.Checksum]bool{} // for each of sums, whether a version has it
 	for _, sum := range sums {
 		matched[sum] = false
 	}
 	for _, name := range sorted.Keys(members) {
-		if chain.IsName(name) {
-			sum := sumOf(chain.Document{Version: name, JSON: members[name]})
-			_, intact := matched[sum]
-			if intact {
-				matched[sum] = true
-			} else if slices.Contains(selfChecked, name) {
-				intact = chain.VerifyOwnChecksum(members[name]) == nil
-			}
-			f.Versions = append(f.Versions, Version{Name: name, JSON: members[name], Intact: intact})
-			if !intact {
-				f.Damaged = true
-			}
-		} else if name != sumMember && name != sumsMember {
-			f.Others = append(f.Others, name)
+		if name == sumMember || name == sumsMember {
+			continue
+		}
+		if !chain.IsName(name) {
+			file.Others = append(file.Others, name)
+			continue
+		}
+		version := Version{Name: name, JSON: members[name]}
+		sum := sumOf(chain.Document{Version: name, JSON: version.JSON})
+		if _, isStored := matched[sum]; isStored {
+			version.Intact, matched[sum] = true, true
+		} else if slices.Contains(selfChecked, name) {
+			version.Intact = chain.VerifyOwnChecksum(version.JSON) == nil
+		}
+		file.Versions = append(file.Versions, version)
+		if !version.Intact {
+			file.Damaged = true
 		}
 	}
 	for _, hasVersion := range matched {
-		f.Damaged = f.Damaged || !hasVersion
+		if !hasVersion {
+			file.Damaged = true
+		}
 	}
-	return f
+	return file
 }
 
-const head = 64 // the checksums are within this many bytes of the start of a file
+const headSize = 64 // the checksums are within this many bytes of the start of a file
 
 var (
 	memberStart = regexp.MustCompile(`"(v[1-9][a-z0-9]*)":`)
@@ -112,21 +118,23 @@ var (
 	signed      = regexp.MustCompile(`^\s*\{\s*"` + sumMember + `"`)
 )
 
-// salvage finds the versions in a text whose structure is damaged. One changed quotation mark or member name must not make all
-// versions unreadable.
+// salvage searches a text whose JSON structure is damaged for members that are named like a version, and verifies each against the
+// checksums at the start of the text. That way, one changed quotation mark or member name does not make all versions unreadable.
 func salvage(text []byte) File {
-	const most = 16 // how many members that are named like a version are tried
+	const maxCandidates = 16
 	sums := firstNumbers(text)
 	members := object{}
-	for _, at := range memberStart.FindAllSubmatchIndex(text, most) {
-		name := string(text[at[2]:at[3]])
-		var data json.RawMessage
-		if json.NewDecoder(bytes.NewReader(text[at[1]:])).Decode(&data) != nil {
+	for _, match := range memberStart.FindAllSubmatchIndex(text, maxCandidates) {
+		valueStart, nameStart, nameEnd := match[1], match[2], match[3]
+		name := string(text[nameStart:nameEnd])
+		var value json.RawMessage
+		if err := json.NewDecoder(bytes.NewReader(text[valueStart:])).Decode(&value); err != nil {
 			continue
 		}
-		// A damaged name can be that of another version.
-		if members[name] == nil || slices.Contains(sums, sumOf(chain.Document{Version: name, JSON: data})) {
-			members[name] = data
+		// Damage can give two members the same name. The first is kept, unless a later one matches a checksum.
+		isFirst := members[name] == nil
+		if isFirst || slices.Contains(sums, sumOf(chain.Document{Version: name, JSON: value})) {
+			members[name] = value
 		}
 	}
 	return verifyVersions(members, sums, nil)
@@ -135,7 +143,8 @@ func salvage(text []byte) File {
 // firstNumbers returns the 32-bit numbers near the start of a file. Encode writes the checksums there, so they are among the
 // result even if the JSON is damaged. The result may have other numbers too.
 func firstNumbers(text []byte) (sums []checksum.Checksum) {
-	for _, digits := range number.FindAll(text[:min(head, len(text))], -1) {
+	head := text[:min(headSize, len(text))]
+	for _, digits := range number.FindAll(head, -1) {
 		if n, err := strconv.ParseUint(string(digits), 10, 32); err == nil {
 			sums = append(sums, checksum.Checksum(n))
 		}
@@ -150,22 +159,31 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 	if f.Export != nil && f.Export.Intact {
 		return true
 	}
-	if start := state2Start.FindSubmatch(text); start != nil {
-		hasFirstSum := start[1] != nil || f.Export != nil
-		hasVersion := start[2] != nil
-		if badSyntax || (hasFirstSum && hasVersion) {
+	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
+		singleSum, startOfVersion := groups[1], groups[2]
+		// A file with an export may have left the member "checksum" to the old program.
+		hasWholeHeader := (singleSum != nil || f.Export != nil) && startOfVersion != nil
+		if badSyntax || hasWholeHeader {
 			return true
 		}
 	}
-	// A program that uses the kubelet's package also writes a matching checksum, but no list of checksums. If the name of the list
-	// is damaged, the list still shows, because it repeats the first checksum.
-	sums, _, _ := bytes.Cut(text[:min(head, len(text))], []byte(`"v`))
-	first := number.Find(sums)
-	hasList := bytes.Contains(sums, []byte(`"`+sumsMember+`"`)) || (first != nil && bytes.Count(sums, first) > 1)
-	return hasList && len(f.Intact()) > 0
+	// A program that uses the kubelet's package also writes a matching checksum, but only a State writes a list of them.
+	return len(f.Intact()) > 0 && hasChecksumList(text)
 }
 
-// Signed reports whether a text begins with a checksum, as the files of most drivers do.
+// hasChecksumList reports whether text has the member "checksums" before its first version. If the name of that list is damaged,
+// the list can still be recognized, because it repeats the number in the member "checksum".
+func hasChecksumList(text []byte) bool {
+	head := text[:min(headSize, len(text))]
+	beforeVersions, _, _ := bytes.Cut(head, []byte(`"v`))
+	if bytes.Contains(beforeVersions, []byte(`"`+sumsMember+`"`)) {
+		return true
+	}
+	firstSum := number.Find(beforeVersions)
+	return firstSum != nil && bytes.Count(beforeVersions, firstSum) > 1
+}
+
+// Signed reports whether text is a JSON object whose first member is "checksum", as in the checkpoint files of most drivers.
 func Signed(text []byte) bool { return signed.Match(text) }
 
 // Encode returns the State2 file of documents, which are given newest first and written oldest first.
@@ -179,27 +197,33 @@ func Encode(docs []chain.Document) []byte {
 // "checksum" that repeats the checksum of the oldest document.
 func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte {
 	var sums []string
-	parts := [][]byte{nil} // parts[0] is filled in below, when all checksums are known
-	for _, d := range slices.Backward(docs) {
-		sums = append(sums, strconv.FormatUint(uint64(sumOf(d)), 10))
-		parts = append(parts, []byte(`,"`+d.Version+`":`), d.JSON)
+	for _, doc := range slices.Backward(docs) {
+		sums = append(sums, strconv.FormatUint(uint64(sumOf(doc)), 10))
 	}
-	parts[0] = []byte("{")
+	header := []byte("{")
 	if withSumMember {
-		parts[0] = fmt.Appendf(parts[0], `"%s":%s,`, sumMember, sums[0])
+		header = fmt.Appendf(header, `"%s":%s,`, sumMember, sums[0])
 	}
-	parts[0] = fmt.Appendf(parts[0], `"%s":[%s]`, sumsMember, strings.Join(sums, ","))
-	return bytes.Join(append(parts, tail, []byte("}")), nil)
+	header = fmt.Appendf(header, `"%s":[%s]`, sumsMember, strings.Join(sums, ","))
+
+	parts := [][]byte{header} // joined at the end, so that the large documents are copied only once
+	for _, doc := range slices.Backward(docs) {
+		parts = append(parts, []byte(`,"`+doc.Version+`":`), doc.JSON)
+	}
+	parts = append(parts, tail, []byte("}"))
+	return bytes.Join(parts, nil)
 }
 
 // Newest returns the part of file that is the JSON of docs[0], the newest document. file must have been encoded from docs, because
 // the position is computed from their lengths.
 func Newest(file []byte, docs []chain.Document) []byte {
-	end := bytes.IndexByte(file, ']') + 1 // of the checksums
-	for _, d := range docs {
-		end += len(`,"":`) + len(d.Version) + len(d.JSON)
+	// The list of checksums is followed by each document as ,"VERSION":JSON, and the newest document comes last.
+	end := bytes.IndexByte(file, ']') + 1
+	for _, doc := range docs {
+		end += len(`,"":`) + len(doc.Version) + len(doc.JSON)
 	}
-	return file[end-len(docs[0].JSON) : end]
+	start := end - len(docs[0].JSON)
+	return file[start:end]
 }
 
 // buffers saves sumOf from allocating the size of the file.

@@ -68,10 +68,9 @@ func (f File) Intact() (names []string) {
 func Parse(text []byte, selfChecked ...string) File {
 	members := membersOf(text)
 	var f File
-	switch {
-	case hasEnvelope(members), !state2Start.Match(text) && envelopeSigns.Match(text): // an envelope, or the remains of one
+	if isState1(text, members) {
 		f = parseState1(members)
-	default:
+	} else {
 		f = parseState2(text, members, selfChecked)
 	}
 	if members == nil {
@@ -83,6 +82,16 @@ func Parse(text []byte, selfChecked ...string) File {
 		f.Fault = errors.New("no checksum matches a version")
 	}
 	return f
+}
+
+// isState1 reports whether text is in the State1 format, even if it is damaged. members are its JSON members, or nil if it is not a
+// JSON object. That format is recognized by the envelope in which it keeps its versions, or by the remains of one.
+func isState1(text []byte, members object) bool {
+	if hasEnvelope(members) {
+		return true
+	}
+	startsLikeState2 := state2Start.Match(text)
+	return !startsLikeState2 && envelopeSigns.Match(text)
 }
 
 // Check returns the first sign that a State's file is not as it was written, even if a State can
@@ -102,11 +111,14 @@ func (f File) Check() error {
 	if f.Export != nil && !f.Export.Intact {
 		return errors.New("the checksum of the exported members does not match")
 	}
-	if f.Legacy == nil && len(f.Others) > 0 {
+	if f.Legacy != nil {
+		// The part of a State1 file that is for an older program has changed. That is fine if its own checksums still match.
+		legacy := splitMembers(membersOf(f.Legacy), nil)
+		if legacy.Damaged {
+			return errors.New("the legacy part has changed")
+		}
+	} else if len(f.Others) > 0 {
 		return errors.New("the file has a JSON member that a State did not write")
-	}
-	if f.Legacy != nil && splitMembers(membersOf(f.Legacy), nil).Damaged {
-		return errors.New("the legacy part has changed")
 	}
 	return nil
 }
