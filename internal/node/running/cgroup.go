@@ -62,104 +62,135 @@ func isControlFile(name string) bool {
 // maxKubepodsDepth is how many levels are searched for kubepods, which --cgroup-root puts deeper.
 const maxKubepodsDepth = 4
 
-// readCgroups finds the cgroup hierarchy that has cpusets, and records all pods in it with their running containers.
-// What it cannot read makes the observation incomplete.
+// readCgroups finds the cgroup hierarchy that has cpusets, and records all pods in it with their running containers. If
+// something cannot be read, it sets r.Incomplete, because pods may then be missing from the result.
 func (r *reader) readCgroups() {
 	hierarchies, err := r.listDir(cgroupMount)
 	r.markIncomplete(err)
 	r.hierarchy = cgroupMount
-	if slices.Contains(hierarchies, "cpuset") {
+	if slices.Contains(hierarchies, "cpuset") { // only cgroup v1 has a directory for each controller
 		r.hierarchy = cpusetV1
 	}
-	// The search records the pods, and returns the cgroups of containers outside any pod. Those matter only if it finds no pod.
-	for _, dir := range r.searchForPods(r.hierarchy, maxKubepodsDepth) {
-		if len(r.pods) == 0 {
+	podlessCgroups := r.searchForPods(r.hierarchy, maxKubepodsDepth)
+	if len(r.pods) > 0 {
+		r.Busy = true
+	} else {
+		// A kubelet can be configured to create no cgroups for pods. The node is not idle if containers run elsewhere.
+		for _, dir := range podlessCgroups {
 			r.expectEmpty(dir)
 		}
 	}
-	r.Busy = r.Busy || len(r.pods) > 0
 	if r.hierarchy == cpusetV1 {
 		r.markIncomplete(r.checkProcessesVisible())
 	}
 }
 
-// checkProcessesVisible returns an error if the process lists of cgroup v1 cannot be trusted, so that a cgroup may only seem
-// empty. The lists omit the processes of other PID namespaces, and tar stores them as empty files. In both cases the list of the
-// root cgroup is empty, so a process in that list proves that all is well.
-//
-// Without one, the lists are still accepted if a live pod was found and no cgroup was judged empty by its list alone.
+// checkProcessesVisible returns an error if a cgroup v1 that seemed empty may really have processes. That can happen because
+// cgroup.procs omits the processes of other PID namespaces, and because tar stores such files as empty ones.
 func (r *reader) checkProcessesVisible() error {
-	procs, err := r.readText(r.hierarchy + "/cgroup.procs")
-	if procs != "" {
+	rootProcs, err := r.readText(r.hierarchy + "/cgroup.procs")
+	if rootProcs != "" { // in both of those cases, the root cgroup would seem empty too
 		return nil
 	}
-	for _, p := range r.pods {
-		if p.Stopped {
-			continue
-		}
-		// The pids controller has shown this pod's processes, so only cgroups that it does not count are in doubt.
+	if r.hasLivePod() {
+		// The pids controller has shown that pod's processes. Only the cgroups that it does not count remain in doubt.
 		if err == nil && r.emptyByListAlone {
-			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; run ckpt with hostPID")
+			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
+				"run ckpt with hostPID")
 		}
 		return nil
 	}
-	if !r.Busy && errors.Is(err, ErrMissing) { // checkAllVisible reports that
-		return nil
+	noCgroupsAtAll := !r.Busy && errors.Is(err, ErrMissing)
+	if noCgroupsAtAll {
+		return nil // checkAllVisible reports that
 	}
 	return errors.New("the cgroups list no process at all")
 }
 
-// searchForPods looks for kubepods cgroups up to depth levels below dir, and records their pods. If a kubepods cgroup has live
-// pods, it also records that cgroup's CPU request, memory limit and memory use in r.Room. It returns the cgroups that it finds for
-// containers that belong to no pod's cgroup.
-func (r *reader) searchForPods(dir string, depth int) (outside []string) {
+// hasLivePod reports whether any of the pods found so far has, or may have, a process.
+func (r *reader) hasLivePod() bool {
+	for _, p := range r.pods {
+		if !p.Stopped {
+			return true
+		}
+	}
+	return false
+}
+
+// searchForPods looks for the cgroups of pods up to depth levels below dir, and records those pods in r.pods. It returns the
+// other cgroups it has passed in which a runtime may run containers that have no pod cgroup.
+func (r *reader) searchForPods(dir string, depth int) (podless []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
 	for _, name := range names {
-		at := path.Join(dir, name)
-		parts := strings.Split(name, ":")
+		child := path.Join(dir, name)
+		podSlice, containerID, isFlatContainer := parseFlatContainerCgroup(name)
 		mayHoldPods := path.Ext(name) == "" || path.Ext(name) == ".slice" || runtimeService.MatchString(name)
 		switch {
-		case name == "kubepods", name == "kubepods.slice", strings.HasSuffix(name, "-kubepods.slice"):
-			const guaranteed = true // the pods directly in kubepods are the Guaranteed ones
-			if hasLivePod := r.readQoSClass(at, guaranteed); hasLivePod {
-				r.Room.MilliCPU, _ = r.readCPURequest(at)
-				r.Room.Memory = r.readMemoryLimit(at)
-				r.Room.UsedMemory = r.readWorkingSet(at)
-			}
-		case len(parts) == 3 && podUID(parts[0]) != "":
-			// A runtime with the cgroupfs driver uses systemd's SLICE:PREFIX:ID as the name of a directory.
-			slice, id := parts[0], parts[2]
-			r.readContainer(r.getOrAddPod(podUID(slice), isGuaranteed(slice)), at, id)
+		case isKubepods(name):
+			r.readKubepods(child)
+		case isFlatContainer:
+			p := r.getOrAddPod(podUID(podSlice), isGuaranteed(podSlice))
+			r.readContainer(p, child, containerID)
 		case podlessCgroup.MatchString(name):
-			outside = append(outside, at)
+			podless = append(podless, child)
 		case depth > 1 && mayHoldPods:
-			outside = append(outside, r.searchForPods(at, depth-1)...)
+			podless = append(podless, r.searchForPods(child, depth-1)...)
 		}
 	}
-	return outside
+	return podless
+}
+
+// isKubepods reports whether name is that of the parent cgroup of all pods, under either cgroup driver. With --cgroup-root, the
+// systemd driver puts the name of that root in front.
+func isKubepods(name string) bool {
+	return name == "kubepods" || name == "kubepods.slice" || strings.HasSuffix(name, "-kubepods.slice")
+}
+
+// parseFlatContainerCgroup splits a cgroup name of the form SLICE:PREFIX:ID, where SLICE is the slice of a pod. ok is false for
+// any other name. A runtime with the cgroupfs driver creates such a directory if the kubelet uses the systemd driver.
+func parseFlatContainerCgroup(name string) (podSlice, containerID string, ok bool) {
+	parts := strings.Split(name, ":")
+	if len(parts) != 3 || podUID(parts[0]) == "" {
+		return "", "", false
+	}
+	return parts[0], parts[2], true
+}
+
+// readKubepods records the pods below dir, the parent cgroup of all pods. If any of them has processes, it also records that
+// cgroup's CPU request, memory limit and memory use in r.Room.
+func (r *reader) readKubepods(dir string) {
+	const guaranteed = true // the pods directly in kubepods are the Guaranteed ones
+	if hasLivePod := r.readQoSClass(dir, guaranteed); hasLivePod {
+		r.Room.MilliCPU, _ = r.readCPURequest(dir)
+		r.Room.Memory = r.readMemoryLimit(dir)
+		r.Room.UsedMemory = r.readWorkingSet(dir)
+	}
 }
 
 // readQoSClass records the pods in the cgroup of a QoS class, and reports whether any of them has processes. guaranteed
 // is true for kubepods itself, which has the Guaranteed pods and the cgroups of the other two classes; those are read
 // too. Processes that belong to no pod make the observation incomplete.
 func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
-	wasPopulated, err := r.isPopulated(dir)
-	names, listErr := r.childCgroups(dir)
-	r.markIncomplete(listErr)
+	populated, err := r.isPopulated(dir)
+	mayHaveHadProcesses := populated || err != nil
+	names, err := r.childCgroups(dir)
+	r.markIncomplete(err)
 	for _, name := range names {
+		child := path.Join(dir, name)
 		if uid := podUID(name); uid != "" {
 			p := r.getOrAddPod(uid, guaranteed)
-			r.readPod(p, path.Join(dir, name))
+			r.readPod(p, child)
 			hasLivePod = hasLivePod || !p.Stopped
-		} else if guaranteed && !isGuaranteed(name) {
-			classHasLivePod := r.readQoSClass(path.Join(dir, name), false)
+		} else if guaranteed && !isGuaranteed(name) { // the cgroup of the Burstable or the BestEffort class
+			const childIsGuaranteed = false
+			classHasLivePod := r.readQoSClass(child, childIsGuaranteed)
 			hasLivePod = hasLivePod || classHasLivePod
 		}
 	}
-	// The cgroup is checked both before and after its pods are read, so that a pod that starts or ends meanwhile does
-	// not count as a gap.
-	if !hasLivePod && (wasPopulated || err != nil) {
+	// Processes count as stray only if they are there both before and after the pods are read. Otherwise a pod may just have
+	// started or ended in between.
+	if !hasLivePod && mayHaveHadProcesses {
 		r.expectEmpty(dir)
 	}
 	return hasLivePod
@@ -176,24 +207,11 @@ func (r *reader) expectEmpty(dir string) {
 	r.markIncomplete(err)
 }
 
-// readPod fills in p from its cgroup: running containers, CPU request and, if it is Guaranteed, memory and
-// hugepage limits. Unreadable containers mark it unknown.
+// readPod fills in p from its cgroup in dir: the running containers, the CPU request and, if the pod is Guaranteed, its memory
+// and hugepage limits. If the pod may have processes that cannot be attributed to a container, it is marked as unknown.
 func (r *reader) readPod(p *pod, dir string) {
 	p.hasCgroup = true
-	names, err := r.childCgroups(dir)
-	for _, name := range names {
-		if m := containerCgroup.FindStringSubmatch(name); m != nil {
-			r.readContainer(p, path.Join(dir, name), m[1])
-		}
-	}
-	if err == nil && p.Stopped {
-		var populated bool
-		populated, err = r.isPopulated(dir)
-		if populated {
-			err = errors.New("the pod has processes that are not in any container's cgroup")
-		}
-	}
-	if err != nil {
+	if err := r.readContainers(p, dir); err != nil {
 		p.Stopped = false
 		p.markUnknown("%v", err)
 	}
@@ -204,9 +222,28 @@ func (r *reader) readPod(p *pod, dir string) {
 	}
 }
 
-// readContainer adds the container with this ID and cgroup directory to the pod, if it has processes. It skips the
-// sandbox, and containers that CRI-O created but never started. If the container cannot be read, it marks the pod as
-// unknown.
+// readContainers adds the running containers below the pod's cgroup in dir to p. It returns an error if that cgroup cannot be
+// listed, or if the pod may have processes although none of its containers has any.
+func (r *reader) readContainers(p *pod, dir string) error {
+	names, err := r.childCgroups(dir)
+	for _, name := range names {
+		if match := containerCgroup.FindStringSubmatch(name); match != nil {
+			containerID := match[1]
+			r.readContainer(p, path.Join(dir, name), containerID)
+		}
+	}
+	if err != nil || !p.Stopped {
+		return err
+	}
+	populated, err := r.isPopulated(dir)
+	if populated {
+		return errors.New("the pod has processes that are not in any container's cgroup")
+	}
+	return err
+}
+
+// readContainer adds the container with this ID and cgroup directory to the pod, if it has processes. If the container cannot
+// be read, it marks the pod as unknown.
 func (r *reader) readContainer(p *pod, dir, id string) {
 	r.inCgroup[id] = true
 	populated, err := r.isPopulated(dir)
@@ -214,25 +251,33 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 		return
 	}
 	p.Stopped = false
-	var rec record
 	if err == nil {
-		rec, err = r.findRecord(id)
-		if rec.sandbox || r.isAbandoned(id, rec) {
-			return
-		}
+		err = r.addRunningContainer(p, dir, id)
 	}
-	if err == nil {
-		err = r.readCpuset(&rec.Container, dir, p.guaranteed)
-	}
-	if err == nil {
-		if p.guaranteed {
-			rec.dropSharedCPUs()
-		}
-		rec.Runs = true
-		p.Containers = append(p.Containers, rec.Container)
-	} else if !r.isRemoved(dir) {
+	if err != nil && !r.isRemoved(dir) { // a container that has ended while it was read does not matter
 		p.markUnknown("container %.12s: %v", id, err)
 	}
+}
+
+// addRunningContainer adds a container that has processes to the pod, with the facts from the runtime's record and from its
+// cgroup in dir. It skips the sandbox, and containers that CRI-O created but never started.
+func (r *reader) addRunningContainer(p *pod, dir, id string) error {
+	rec, err := r.findRecord(id)
+	if rec.sandbox || r.isAbandoned(id, rec) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.readCpuset(&rec.Container, dir, p.guaranteed); err != nil {
+		return err
+	}
+	if p.guaranteed {
+		rec.dropSharedCPUs()
+	}
+	rec.Runs = true
+	p.Containers = append(p.Containers, rec.Container)
+	return nil
 }
 
 // isRemoved reports whether a cgroup's directory does not exist, as when its container ended while it was being
@@ -245,66 +290,83 @@ func (r *reader) isRemoved(dir string) bool {
 // maxVisits bounds the search for a process in version 1, since links in a copy can form loops.
 const maxVisits = 4096
 
-// isPopulated reports whether a process lives in a cgroup or below it. It asks cgroup.events in version 2, then the
-// pids controller, and last the process lists. An error means that the cgroup may have processes although none was
-// found. If only empty lists say that it has none, it notes that for checkProcessesVisible.
+// isPopulated reports whether a process lives in a cgroup or below it. An error means that the cgroup may have processes although
+// none was found. It uses the most reliable source that answers: cgroup.events, then the pids controller, then cgroup.procs.
 func (r *reader) isPopulated(dir string) (bool, error) {
-	if r.hierarchy != cpusetV1 {
-		switch events, _ := r.readText(dir + "/cgroup.events"); {
-		case strings.Contains(events, "populated 1"):
+	if r.hierarchy != cpusetV1 { // only version 2 has cgroup.events
+		events, _ := r.readText(dir + "/cgroup.events")
+		if strings.Contains(events, "populated 1") {
 			return true, nil
-		case strings.Contains(events, "populated 0"):
-			return false, nil
-		case r.isRemoved(dir):
+		}
+		if strings.Contains(events, "populated 0") || r.isRemoved(dir) {
 			return false, nil
 		}
 	}
 	// Unlike cgroup.procs, the pids controller includes the processes of other PID namespaces.
-	tasks, counted := r.readNumber(controllerDir("pids", dir) + "/pids.current")
+	tasks, hasTaskCount := r.readNumber(controllerDir("pids", dir) + "/pids.current")
 	if tasks > 0 {
 		return true, nil
 	}
-	var unknown error
+	found, err := r.searchProcessLists(dir)
+	if found || errors.Is(err, errTooManyCgroups) {
+		return found, err
+	}
+	if !hasTaskCount && !r.isRemoved(dir) {
+		r.emptyByListAlone = true // checkProcessesVisible later decides whether the empty lists can be trusted
+	}
+	return false, err
+}
+
+var errTooManyCgroups = fmt.Errorf("more than %d cgroups", maxVisits)
+
+// searchProcessLists reports whether the file cgroup.procs lists a process, in the cgroup dir or in any below it. If none does, an
+// error means that this does not prove them empty.
+func (r *reader) searchProcessLists(dir string) (found bool, doubt error) {
 	queue := []string{dir}
-	for i := 0; i < len(queue); i++ {
+	for i := 0; i < len(queue); i++ { // the queue grows during the loop
 		if i == maxVisits {
-			return false, fmt.Errorf("%s has more than %d cgroups", dir, maxVisits)
+			return false, fmt.Errorf("%s has %w", dir, errTooManyCgroups)
 		}
-		procs, err := r.readText(queue[i] + "/cgroup.procs")
+		cgroup := queue[i]
+		procs, readErr := r.readText(cgroup + "/cgroup.procs")
 		if procs != "" {
 			return true, nil
 		}
-		names, unlisted := r.childCgroups(queue[i])
-		// In version 2, an empty list proves nothing once cgroup.events has failed to answer.
-		inconclusive := err != nil || unlisted != nil || r.hierarchy != cpusetV1
-		if inconclusive && unknown == nil && !r.isRemoved(queue[i]) {
-			unknown = fmt.Errorf("cannot determine whether %s has processes", queue[i])
+		children, listErr := r.childCgroups(cgroup)
+		// In version 2, this search runs only if cgroup.events has failed to answer, and an empty list then proves nothing.
+		inconclusive := readErr != nil || listErr != nil || r.hierarchy != cpusetV1
+		if inconclusive && doubt == nil && !r.isRemoved(cgroup) {
+			doubt = fmt.Errorf("cannot determine whether %s has processes", cgroup)
 		}
-		room := maxVisits + 1 - len(queue) // one more than is visited, so that the excess is noticed
-		for _, name := range names[:min(len(names), room)] {
-			queue = append(queue, path.Join(queue[i], name))
+		for _, child := range children {
+			if len(queue) > maxVisits { // one more than the limit is enough to notice the excess
+				break
+			}
+			queue = append(queue, path.Join(cgroup, child))
 		}
 	}
-	if !counted && !r.isRemoved(dir) {
-		r.emptyByListAlone = true
-	}
-	return false, unknown
+	return false, doubt
 }
 
 // checkAllVisible returns an error if only a part of the node's cgroups is visible, as from inside a pod. It accepts
 // the root cgroup of a machine, and that of a container with its own systemd, which is a node itself.
 func (r *reader) checkAllVisible() error {
-	here, err := r.listDir(r.hierarchy)
-	has := func(name string) bool { return slices.Contains(here, name) }
-	switch {
-	case err != nil:
+	names, err := r.listDir(r.hierarchy)
+	if err != nil {
 		return err
-	case !has("cgroup.procs"):
+	}
+	has := func(name string) bool { return slices.Contains(names, name) }
+	if !has("cgroup.procs") {
 		return errors.New("no cgroups were found")
-	case has("release_agent"), has("cgroup.controllers") && !has("cgroup.type"): // the root cgroup of version 1, or of version 2
+	}
+	isRootOfV1 := has("release_agent")                             // only the root has this file
+	isRootOfV2 := has("cgroup.controllers") && !has("cgroup.type") // only the root lacks cgroup.type
+	if isRootOfV1 || isRootOfV2 {
 		return nil
 	}
-	if units, _ := r.listDir(cgroupMount + "/systemd"); has("init.scope") || slices.Contains(units, "init.scope") {
+	v1Units, _ := r.listDir(cgroupMount + "/systemd")
+	hasOwnSystemd := has("init.scope") || slices.Contains(v1Units, "init.scope")
+	if hasOwnSystemd {
 		return nil
 	}
 	return errors.New("only the cgroups of one container are visible")

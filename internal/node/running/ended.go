@@ -13,33 +13,42 @@ import (
 // podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
 const podLogsDir = "/var/log/pods"
 
-// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers. For the pods in r.Shared,
-// which are not Guaranteed, it adds only the names of those containers. It takes them from the pod's directory, or else from its
-// logs.
+// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers. For a Guaranteed pod it
+// also finds out their CPUs and memory. For other pods it adds only their names.
 func (r *reader) addEnded() {
-	logDirs := map[string]string{}
-	names, _ := r.listDir(podLogsDir) // only a second source, and may be configured to be elsewhere
-	for _, name := range names {
-		uid := name[strings.LastIndexByte(name, '_')+1:]
-		logDirs[uid] = path.Join(podLogsDir, name)
-	}
-	for i := range r.Shared {
+	logDirs := r.podLogDirs()
+	for i := range r.Shared { // the pods that are not Guaranteed
 		p := &r.Shared[i]
-		p.EndedListed = r.addEndedByName(p, logDirs[p.UID]) == nil
-		if !p.EndedListed {
-			neverStarted := func(c Container) bool { return c.Starts == 0 }
-			p.Containers = append(p.Containers, slices.DeleteFunc(r.listLogged(p, logDirs[p.UID]), neverStarted)...)
+		err := r.addEndedByName(p, logDirs[p.UID])
+		p.EndedListed = err == nil
+		if err != nil { // the pod's directory cannot be read, so fall back on its logs
+			for _, logged := range r.listLogged(p, logDirs[p.UID]) {
+				if logged.Starts > 0 {
+					p.Containers = append(p.Containers, logged)
+				}
+			}
 		}
 		markLastAsCrashed(p.Containers)
 	}
 	r.addEndedWithRecords(logDirs)
 }
 
+// podLogDirs returns the path of each pod's log directory, by pod UID. It ignores errors, because the logs are only a second
+// source, and may be configured to be elsewhere.
+func (r *reader) podLogDirs() map[string]string {
+	logDirs := map[string]string{}
+	names, _ := r.listDir(podLogsDir)
+	for _, name := range names { // NAMESPACE_NAME_UID
+		uid := name[strings.LastIndexByte(name, '_')+1:]
+		logDirs[uid] = path.Join(podLogsDir, name)
+	}
+	return logDirs
+}
+
 // addEndedWithRecords adds the ended containers of Guaranteed pods to the observation, because the kubelet keeps their
-// assignments. Their CPUs and memory come from the records of CRI-O or containerd. If those are available, a container
-// that has logs but no record is dropped. logDirs has each pod's log directory by UID.
+// assignments. Their CPUs and memory come from the runtime's records. logDirs has each pod's log directory by UID.
 func (r *reader) addEndedWithRecords(logDirs map[string]string) {
-	firstLogged := make([]int, len(r.Pods)) // from this index on, a pod's containers are known only by their logs
+	certainCount := make([]int, len(r.Pods)) // for each pod, how many of its containers are known by more than their logs
 	for i := range r.Pods {
 		p := &r.Pods[i]
 		err := r.addEndedByName(p, logDirs[p.UID])
@@ -47,54 +56,55 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 			p.markUnknown("%v", err)
 		}
 		p.EndedListed = err == nil
-		firstLogged[i] = len(p.Containers)
+		certainCount[i] = len(p.Containers)
 		p.Containers = append(p.Containers, r.listLogged(p, logDirs[p.UID])...)
 	}
-	if len(r.podsLackingRecords()) > 0 {
-		r.applyRecords(r.crioRecords())
-	}
-	// The remaining records can only come from containerd, so do not ask on a node that has only CRI-O.
-	onlyCRIO := slices.Equal(r.stores, []store{crioStore})
-	if pods := r.podsLackingRecords(); len(pods) > 0 && !onlyCRIO {
-		records, err := r.QueryRuntime(pods)
-		r.markNoRecords(err)
-		r.applyRecords(newestRecords(records))
-	}
+	r.fillInFromRuntime()
+	recordsAvailable := r.NoRecords == ""
 	for i := range r.Pods {
 		p := &r.Pods[i]
-		if r.NoRecords == "" {
-			confirmed := slices.DeleteFunc(p.Containers[firstLogged[i]:], lacksRecord)
-			p.Containers = p.Containers[:firstLogged[i]+len(confirmed)]
+		if recordsAvailable { // a container that has logs but no record no longer exists, and is dropped
+			certain, onlyLogged := p.Containers[:certainCount[i]], p.Containers[certainCount[i]:]
+			p.Containers = append(certain, slices.DeleteFunc(onlyLogged, lacksRecord)...)
 		}
 		markLastAsCrashed(p.Containers)
 	}
 }
 
-// addEndedByName adds the names of a pod's ended containers to the pod, and sets how often each container has started.
-// It reads the pod's directory, where the kubelet leaves a file for each attempt to create a container, and the logs in
-// logDir. An ended container with more attempts than the pod has had sandboxes counts as crashing.
+// fillInFromRuntime adds the CPUs and memory to those containers of Guaranteed pods of which only the name is known. It reads the
+// records that CRI-O keeps on disk, and asks containerd for the rest. If either fails, r.NoRecords says why.
+func (r *reader) fillInFromRuntime() {
+	if len(r.podsLackingRecords()) > 0 {
+		r.applyRecords(r.crioRecords())
+	}
+	nodeHasOnlyCRIO := slices.Equal(r.stores, []store{crioStore})
+	if pods := r.podsLackingRecords(); len(pods) > 0 && !nodeHasOnlyCRIO {
+		records, err := r.QueryRuntime(pods)
+		r.markNoRecords(err)
+		r.applyRecords(newestRecords(records))
+	}
+}
+
+// addEndedByName adds the names of a pod's ended containers to p, which so far has only its running ones. It also sets how often
+// each container has started. It reads the pod's directory, where the kubelet leaves a file for each attempt to create a
+// container, and the logs in logDir. It returns an error if the pod's directory is missing or cannot be read in full.
 func (r *reader) addEndedByName(p *Pod, logDir string) error {
+	running := p.Containers
 	dir := path.Join(r.StateDir, "pods", p.UID, "containers")
 	names, err := r.listDir(dir)
-	if err != nil || (len(names) == 0 && len(p.Containers) > 0) {
+	isMissing := len(names) == 0 && len(running) > 0 // every running container has an entry there
+	if err != nil || isMissing {
 		return fmt.Errorf("its ended containers are unknown, because %s is missing or unreadable", dir)
 	}
-	var unreadable error
+	var firstErr error
 	attempts := map[string]int{}
 	for _, name := range names {
 		files, err := r.listDir(path.Join(dir, name))
-		unreadable = cmp.Or(unreadable, err)
+		firstErr = cmp.Or(firstErr, err)
 		attempts[name] = len(files)
 	}
-	// A new sandbox, as after a reboot, starts init containers again along with all others. So the
-	// fewest attempts of a running container are an estimate of the number of sandboxes.
-	sandboxes := 1
-	for i, c := range p.Containers {
-		if i == 0 || attempts[c.Name] < sandboxes {
-			sandboxes = max(attempts[c.Name], 1)
-		}
-	}
-	running := p.Containers
+	// An init container that completes runs once for each sandbox. An ended container with more attempts is crashing.
+	sandboxes := estimateSandboxes(running, attempts)
 	for _, name := range names {
 		if !hasContainer(running, name) {
 			p.Containers = append(p.Containers, Container{Name: name, Crashes: attempts[name] > sandboxes})
@@ -102,14 +112,34 @@ func (r *reader) addEndedByName(p *Pod, logDir string) error {
 	}
 	for i := range p.Containers {
 		c := &p.Containers[i]
-		c.Starts = attempts[c.Name]
-		if c.Starts != 1 { // attempts may have failed, or a copy may lack them
-			if logged := r.loggedStarts(logDir, c.Name); logged > 0 {
-				c.Starts = logged
-			}
-		}
+		c.Starts = r.countStarts(c.Name, attempts[c.Name], logDir)
 	}
-	return unreadable
+	return firstErr
+}
+
+// estimateSandboxes estimates how many sandboxes a pod has had, given its running containers and the number of attempts to create
+// each. A new sandbox, as after a reboot, starts all containers again, so the estimate is the fewest attempts, and at least 1.
+func estimateSandboxes(running []Container, attempts map[string]int) int {
+	if len(running) == 0 {
+		return 1
+	}
+	fewest := attempts[running[0].Name]
+	for _, c := range running {
+		fewest = min(fewest, attempts[c.Name])
+	}
+	return max(fewest, 1)
+}
+
+// countStarts returns how often a container was started, given the number of attempts to create it that the pod's directory shows.
+// Unless there was exactly one, the logs in logDir are more reliable: an attempt may have failed, or be missing from a copy.
+func (r *reader) countStarts(container string, attempts int, logDir string) int {
+	if attempts == 1 {
+		return 1
+	}
+	if logged := r.loggedStarts(logDir, container); logged > 0 {
+		return logged
+	}
+	return attempts
 }
 
 func hasContainer(containers []Container, name string) bool {
@@ -122,10 +152,11 @@ func (r *reader) loggedStarts(logDir, container string) (starts int) {
 	if logDir == "" {
 		return 0
 	}
+	const maxBits = 30 // so that the result fits into an int on every platform
 	files, _ := r.listDir(path.Join(logDir, container))
 	for _, file := range files {
 		number, _, _ := strings.Cut(file, ".log")
-		if restarts, err := strconv.ParseUint(number, 10, 30); err == nil {
+		if restarts, err := strconv.ParseUint(number, 10, maxBits); err == nil {
 			starts = max(starts, int(restarts)+1)
 		}
 	}
@@ -140,7 +171,8 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	}
 	names, _ := r.listDir(logDir)
 	for _, name := range names {
-		if !strings.Contains(name, ".") && !hasContainer(p.Containers, name) {
+		isContainerName := !strings.Contains(name, ".") // Kubernetes allows no dot in one
+		if isContainerName && !hasContainer(p.Containers, name) {
 			logged = append(logged, Container{Name: name, Starts: r.loggedStarts(logDir, name)})
 		}
 	}
@@ -151,22 +183,31 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 // its assignments even if it is an init container, because the kubelet releases them only when the next container
 // starts.
 func markLastAsCrashed(containers []Container) {
-	var last *Container
+	var newest *Container
 	for i, c := range containers {
 		if c.Runs {
 			return
 		}
-		// Without creation times, the container with the most starts counts as the newest.
-		if last == nil || cmp.Or(c.Created.Compare(last.Created), cmp.Compare(c.Starts, last.Starts)) > 0 {
-			last = &containers[i]
+		if newest == nil || isNewer(c, *newest) {
+			newest = &containers[i]
 		}
 	}
-	if last != nil {
-		last.Crashes = true
+	if newest != nil {
+		newest.Crashes = true
 	}
 }
 
-// lacksRecord reports whether only the name of a container is known. Every record sets Memory.
+// isNewer reports whether container a was created after b. If the times are the same or both unknown, the container with more
+// starts counts as the newer one.
+func isNewer(a, b Container) bool {
+	if a.Created.Equal(b.Created) {
+		return a.Starts > b.Starts
+	}
+	return a.Created.After(b.Created)
+}
+
+// lacksRecord reports whether only the name of a container is known, because the runtime's record of it has not been found.
+// Reading a record always sets Memory.
 func lacksRecord(c Container) bool { return c.Memory == nil }
 
 // podsLackingRecords returns the Guaranteed pods with a container of which only the name is known.
@@ -188,9 +229,12 @@ func newestRecords(records []Record) map[containerKey]Container {
 	newest := map[containerKey]Container{}
 	for _, raw := range records {
 		rec, err := parseRecord(raw.Spec)
+		if err != nil || rec.sandbox {
+			continue
+		}
 		rec.Created = raw.Created
-		key := containerKey{raw.Pod, rec.Name}
-		if err == nil && !rec.sandbox && !rec.Created.Before(newest[key].Created) {
+		key := containerKey{pod: raw.Pod, name: rec.Name}
+		if isOlder := rec.Created.Before(newest[key].Created); !isOlder {
 			newest[key] = rec.Container
 		}
 	}
@@ -203,14 +247,15 @@ func (r *reader) applyRecords(newest map[containerKey]Container) {
 	for _, p := range r.Pods {
 		for i, c := range p.Containers {
 			if found, ok := newest[containerKey{p.UID, c.Name}]; ok && !c.Runs {
-				found.Crashes, found.Starts = c.Crashes, c.Starts
+				found.Crashes, found.Starts = c.Crashes, c.Starts // a record has neither
 				p.Containers[i] = found
 			}
 		}
 	}
 }
 
-// readCRIORecords reads the records that CRI-O keeps on disk.
+// readCRIORecords returns the records that CRI-O keeps on disk, reduced to the fields that ckpt reads. It skips those that are
+// missing or do not parse. If one cannot be read, r.NoRecords says why.
 func (r *reader) readCRIORecords() (all []Record) {
 	ids, err := r.listDir(crioStorage.dir)
 	r.markNoRecords(err)

@@ -16,11 +16,13 @@ import (
 // readSet reads a cpuset file. Most containers have the same few cpusets, so each distinct text is parsed only once.
 func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 	text, err := r.readText(file)
-	set, parsed := r.sets[text]
-	if err != nil || parsed {
-		return set, err
+	if err != nil {
+		return cpuset.CPUSet{}, err
 	}
-	set, err = cpulist.ParseSet(text)
+	if set, cached := r.sets[text]; cached {
+		return set, nil
+	}
+	set, err := cpulist.ParseSet(text)
 	if err == nil {
 		r.sets[text] = set
 	}
@@ -31,49 +33,62 @@ func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 // the runtime's record become its InitialCPUs. If the pod is guaranteed, it also reads the container's NUMA nodes.
 func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err error) {
 	c.InitialCPUs = c.CPUs
-	c.CPUs, err = r.readSet(dir + "/cpuset.cpus")
+	c.CPUs, dir, err = r.readConfiguredCPUs(dir)
 	if err != nil {
 		return err
 	}
-	// crun keeps the processes in an inner cgroup. Either level may have a cpuset, and the inner one wins.
-	if inner := dir + "/container"; !r.isRemoved(inner) {
-		cpus, err := r.readSet(inner + "/cpuset.cpus")
-		switch {
-		case errors.Is(err, ErrMissing) && !c.CPUs.IsEmpty(): // the controller ends at the outer level
-		case err != nil:
-			return err
-		case cpus.IsEmpty(): // it inherits those of the outer level
-			dir = inner
-		default:
-			dir, c.CPUs = inner, cpus
-		}
-	}
-	// A container that was created with a cpuset and shows none may be in yet another cgroup.
+	// If a container was created with a cpuset and this cgroup shows none, it may be the wrong cgroup.
 	if c.CPUs.IsEmpty() && !c.InitialCPUs.IsEmpty() {
 		if procs, err := r.readText(dir + "/cgroup.procs"); err == nil && procs == "" {
 			return errors.New("the cgroup that has its processes was not found")
 		}
 	}
-	sharesSaturated := c.Asked == maxShares/sharesPerCPU // then it may have asked for more
-	if sharesSaturated && c.CPUs.Size() > c.Asked {
-		c.Asked = c.CPUs.Size()
+	// The CPU request (Asked) was derived from cpu.shares, which has a maximum. At that maximum, the cpuset is the better guide.
+	const maxRequestFromShares = maxShares / sharesPerCPU
+	if c.Asked == maxRequestFromShares {
+		c.Asked = max(c.Asked, c.CPUs.Size())
 	}
-	effective := func(kind string) cpuset.CPUSet {
-		file := "/cpuset." + kind + ".effective"
-		if r.hierarchy == cpusetV1 {
-			file = "/cpuset.effective_" + kind
-		}
-		set, _ := r.readSet(dir + file) // empty stands for unknown
-		return set
-	}
-	c.EffectiveCPUs = effective("cpus")
+	c.EffectiveCPUs = r.readEffectiveSet(dir, "cpus")
 	if guaranteed {
 		c.EffectiveMems, _ = r.readSet(dir + "/cpuset.mems")
-		if c.EffectiveMems.IsEmpty() {
-			c.EffectiveMems = effective("mems")
+		if c.EffectiveMems.IsEmpty() { // it is inherited from the parent cgroup
+			c.EffectiveMems = r.readEffectiveSet(dir, "mems")
 		}
 	}
 	return nil
+}
+
+// readConfiguredCPUs returns the cpuset of the container with the cgroup dir, and the cgroup from which to read its other cpuset
+// files. That is normally dir. But crun keeps the processes in an inner cgroup, whose cpuset takes precedence if it has one.
+func (r *reader) readConfiguredCPUs(dir string) (cpus cpuset.CPUSet, cpusetDir string, err error) {
+	outerCPUs, err := r.readSet(dir + "/cpuset.cpus")
+	innerDir := dir + "/container"
+	if err != nil || r.isRemoved(innerDir) {
+		return outerCPUs, dir, err
+	}
+	innerCPUs, err := r.readSet(innerDir + "/cpuset.cpus")
+	onlyOuterHasController := errors.Is(err, ErrMissing) && !outerCPUs.IsEmpty()
+	if onlyOuterHasController {
+		return outerCPUs, dir, nil
+	}
+	if err != nil {
+		return outerCPUs, dir, err
+	}
+	if innerCPUs.IsEmpty() { // the inner cgroup inherits the CPUs of the outer one
+		return outerCPUs, innerDir, nil
+	}
+	return innerCPUs, innerDir, nil
+}
+
+// readEffectiveSet returns the CPUs (kind "cpus") or NUMA nodes (kind "mems") that the kernel really grants the cgroup in dir. The
+// set is empty if that is unknown.
+func (r *reader) readEffectiveSet(dir, kind string) cpuset.CPUSet {
+	file := "/cpuset." + kind + ".effective"
+	if r.hierarchy == cpusetV1 {
+		file = "/cpuset.effective_" + kind
+	}
+	set, _ := r.readSet(dir + file)
+	return set
 }
 
 // controllerDir returns the directory that has a cgroup's files for a controller such as "memory". In cgroup v2 that is
@@ -93,7 +108,8 @@ func (r *reader) readNumber(file string) (n uint64, ok bool) {
 	if err != nil {
 		return 0, false
 	}
-	n, err = strconv.ParseUint(text, 10, 62)
+	const maxBits = 62 // too few for the "no limit" of version 1, which therefore fails to parse
+	n, err = strconv.ParseUint(text, 10, maxBits)
 	if err != nil {
 		return 0, false
 	}
@@ -120,12 +136,17 @@ func (r *reader) readCPURequest(dir string) (least, most int64) {
 	if weight < minWeight || weight > maxWeight {
 		return 0, 0
 	}
-	// The kubelet maps shares to weights linearly. The logarithmic mapping of newer runc and crun
-	// applies only to the cgroups of containers.
-	leastShares := func(weight int64) int64 {
-		return minShares + divideUp((weight-minWeight)*(maxShares-minShares), maxWeight-minWeight)
-	}
-	return milliCPURange(leastShares(int64(weight)), min(leastShares(int64(weight)+1)-1, maxShares))
+	// Many values of cpu.shares map to the same weight: all those below the first value of the next weight.
+	leastShares := leastSharesFor(int64(weight))
+	mostShares := min(leastSharesFor(int64(weight)+1)-1, maxShares)
+	return milliCPURange(leastShares, mostShares)
+}
+
+// leastSharesFor returns the smallest cpu.shares that the kubelet converts to this cpu.weight. The kubelet maps the range of shares
+// linearly to the range of weights, and rounds down. The logarithmic mapping of newer runc and crun applies only to containers.
+func leastSharesFor(weight int64) int64 {
+	const sharesRange, weightRange = maxShares - minShares, maxWeight - minWeight
+	return minShares + divideUp((weight-minWeight)*sharesRange, weightRange)
 }
 
 // milliCPURange returns the range of CPU requests, in millicores, that the kubelet's MilliCPUToShares maps to a range
@@ -135,8 +156,10 @@ func milliCPURange(leastShares, mostShares int64) (least, most int64) {
 	if leastShares < minShares || mostShares > maxShares {
 		return 0, 0
 	}
-	least = divideUp(leastShares*1000, sharesPerCPU)
-	most = divideUp((mostShares+1)*1000, sharesPerCPU) - 1
+	const milliPerCPU = 1000
+	smallestRequestFor := func(shares int64) int64 { return divideUp(shares*milliPerCPU, sharesPerCPU) }
+	least = smallestRequestFor(leastShares)
+	most = smallestRequestFor(mostShares+1) - 1
 	if leastShares == minShares {
 		least = 0
 	}
@@ -189,25 +212,26 @@ func hugePagesResource(size string) string { return "hugepages-" + strings.TrimS
 
 // readHugePageLimits returns how many bytes of hugepages the pod with the cgroup dir may use, by resource name, or nil
 // if that is unknown. A kubelet sets a limit for each page size, even if it is zero.
-func (r *reader) readHugePageLimits(dir string) (all map[string]uint64) {
+func (r *reader) readHugePageLimits(dir string) (limits map[string]uint64) {
 	dir = controllerDir("hugetlb", dir)
 	names, err := r.listDir(dir)
 	if err != nil {
 		return nil
 	}
 	for _, name := range names {
-		m := hugePageLimitFile.FindStringSubmatch(name)
-		if m == nil {
+		match := hugePageLimitFile.FindStringSubmatch(name)
+		if match == nil {
 			continue
 		}
-		n, ok := r.readNumber(path.Join(dir, name))
-		if !ok {
+		pageSize := match[1]
+		limit, ok := r.readNumber(path.Join(dir, name))
+		if !ok { // unreadable or unlimited, so it does not show what the pod has asked for
 			return nil
 		}
-		if all == nil {
-			all = map[string]uint64{}
+		if limits == nil {
+			limits = map[string]uint64{}
 		}
-		all[hugePagesResource(m[1])] = n
+		limits[hugePagesResource(pageSize)] = limit
 	}
-	return all
+	return limits
 }

@@ -19,26 +19,34 @@ import (
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
-	// List the tasks before reading the cgroups. Otherwise a container that starts in between would look like a task
-	// without a cgroup.
+	// List the runtime's containers (tasks) before reading the cgroups. Otherwise a container that starts in between would look
+	// like a task without a cgroup.
 	tasks := r.listTasks()
 	r.readCgroups()
-	dirs, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
-	// No pod was seen. That proves an idle node only if the runtime could be read, and all cgroups are visible.
+	podsWithDir, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
 	if !r.Busy {
+		// No pod was seen. That proves an idle node only if the runtime could be read, and all cgroups are visible.
 		r.Incomplete = cmp.Or(r.Incomplete, r.NoRecords)
 		if err := r.checkAllVisible(); err != nil && r.Incomplete == "" {
-			return Observation{Incomplete: err.Error(), NoTrace: len(tasks) == 0 && !slices.ContainsFunc(dirs, r.hadContainers)}
+			hasTraceOfContainers := len(tasks) > 0 || slices.ContainsFunc(podsWithDir, r.hadContainers)
+			return Observation{Incomplete: err.Error(), NoTrace: !hasTraceOfContainers}
 		}
 	}
 	for _, t := range tasks {
 		if !r.inCgroup[t.id] {
-			r.checkTaskWithoutCgroup(t, dirs)
+			r.checkTaskWithoutCgroup(t, podsWithDir)
 		}
 	}
 	if r.Incomplete != "" {
 		return Observation{Busy: r.Busy, Incomplete: r.Incomplete, Transient: r.Transient}
 	}
+	r.listPods(podsWithDir)
+	return r.Observation
+}
+
+// listPods fills in the observation's lists of pods from the pods that were found, and adds their ended containers.
+// podsWithDir are the UIDs in the kubelet's pods directory. Those that were not found are listed in r.NoCgroup.
+func (r *reader) listPods(podsWithDir []string) {
 	for _, p := range sorted.All(r.pods) {
 		if p.guaranteed {
 			r.Pods = append(r.Pods, p.Pod)
@@ -50,9 +58,9 @@ func Read(src Source) Observation {
 	for _, p := range slices.Concat(r.Pods, r.Shared) {
 		slices.SortStableFunc(p.Containers, func(a, b Container) int { return cmp.Compare(a.Name, b.Name) })
 	}
-	r.NoCgroup = slices.DeleteFunc(dirs, func(uid string) bool { return r.pods[uid] != nil })
+	wasFound := func(uid string) bool { return r.pods[uid] != nil }
+	r.NoCgroup = slices.DeleteFunc(podsWithDir, wasFound)
 	r.HasToken = r.readTokenVolumes(r.NoCgroup)
-	return r.Observation
 }
 
 // reader collects the Observation of a node from its Source, during one call of [Read].
@@ -122,34 +130,39 @@ func (r *reader) readText(file string) (string, error) {
 // harmless leftover, it marks the container's pod as unknown, or the whole observation as incomplete. podsWithDir are
 // the UIDs in the kubelet's pods directory.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
-	status := ""
-	if t.store == crioStore { // which also lists ended containers
-		status = r.crioStatus(t.id)
-		if status == "stopped" {
+	byCRIO, crioStatus := t.store == crioStore, ""
+	if byCRIO {
+		crioStatus = r.crioStatus(t.id)
+		if crioStatus == "stopped" { // CRI-O also lists ended containers
 			return
 		}
 	}
 	rec, err := r.readRecord(t.store.recordPath(t.id))
-	p := r.pods[rec.pod]
-	irrelevant := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
-	podDeleted := p == nil && len(podsWithDir) > 0 && !slices.Contains(podsWithDir, rec.pod)
-	noCRIOStatus := t.store == crioStore && status == ""
-	switch {
-	case irrelevant && (r.Busy || t.store == crioStore):
-		// The task is not a pod's container. If no pod was seen at all, a task of containerd goes on to the next case,
-		// because the cgroups may be hidden.
-	case !r.Busy || rec.pod == "":
-		r.Transient = r.Transient || r.Incomplete == "" // runtimes do not write records atomically
-		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
-	case podDeleted:
-		// The runtime has leaked it.
-	case noCRIOStatus && p != nil && p.hasCgroup && r.isReadable(crioStorage.recordPath(t.id)):
-		// Nothing says that it runs, and addEnded will find its record.
-	default:
-		p = r.getOrAddPod(rec.pod, rec.guaranteed)
-		p.Stopped = false
-		p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
+	isNoPodContainer := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
+	// If no pod was seen at all, any task of containerd suggests that the cgroups are hidden, so it is not dismissed.
+	if isNoPodContainer && (r.Busy || byCRIO) {
+		return
 	}
+	if !r.Busy || rec.pod == "" { // the problem cannot be confined to one pod
+		if r.Incomplete == "" {
+			r.Transient = true // the runtime may be in the middle of writing the record
+		}
+		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
+		return
+	}
+	p := r.pods[rec.pod]
+	podDeleted := p == nil && len(podsWithDir) > 0 && !slices.Contains(podsWithDir, rec.pod)
+	if podDeleted { // the runtime has leaked the container
+		return
+	}
+	podHasCgroup := p != nil && p.hasCgroup
+	lacksCRIOStatus := byCRIO && crioStatus == ""
+	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioStorage.recordPath(t.id)) {
+		return // nothing says that the container runs, and it will be listed as an ended one
+	}
+	p = r.getOrAddPod(rec.pod, rec.guaranteed)
+	p.Stopped = false
+	p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
 }
 
 // hadContainers reports whether a pod's directory shows that the kubelet ever created a container for it.

@@ -71,7 +71,8 @@ func (r *reader) isAbandoned(id string, rec record) bool {
 	if !rec.byCRIO || r.crioStatus(id) != "created" {
 		return false
 	}
-	return r.crioRecords()[containerKey{rec.pod, rec.Name}].Created.After(rec.Created)
+	newest := r.crioRecords()[containerKey{pod: rec.pod, name: rec.Name}]
+	return newest.Created.After(rec.Created)
 }
 
 // record is what a runtime wrote down when it created a container.
@@ -87,7 +88,7 @@ type record struct {
 // dropSharedCPUs removes from a running container's CPUs those that CRI-O added for the annotation cpu-shared.crio.io,
 // so that the kubelet's assignment remains. It does nothing if no CPU would be left.
 func (rec *record) dropSharedCPUs() {
-	added := rec.sharedCPUs.Difference(rec.InitialCPUs)
+	added := rec.sharedCPUs.Difference(rec.InitialCPUs) // a CPU that the container was created with counts as assigned
 	if !rec.byCRIO || added.IsEmpty() || rec.CPUs.IsSubsetOf(added) {
 		return
 	}
@@ -95,7 +96,8 @@ func (rec *record) dropSharedCPUs() {
 	rec.EffectiveCPUs = rec.EffectiveCPUs.Difference(added)
 }
 
-// findRecord reads the record of a running container.
+// findRecord reads what the runtime has recorded about the running container with this ID. It tries the state directory of each
+// runtime on the node.
 func (r *reader) findRecord(id string) (record, error) {
 	for _, s := range r.stores {
 		if rec, err := r.readRecord(s.recordPath(id)); !errors.Is(err, ErrMissing) {
@@ -170,7 +172,7 @@ type sharedCPUsEnv []string
 
 // UnmarshalJSON decodes a container's list of environment variables, and keeps only the one in which CRI-O lists shared CPUs.
 func (env *sharedCPUsEnv) UnmarshalJSON(text []byte) error {
-	if !bytes.Contains(text, []byte(sharedCPUsVariable)) { // environments are large
+	if !bytes.Contains(text, []byte(sharedCPUsVariable)) { // environments are large, so avoid decoding them
 		return nil
 	}
 	var all []string
@@ -179,29 +181,29 @@ func (env *sharedCPUsEnv) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// decodeSpec decodes a container's OCI configuration or state into s. If CRI-O wrote it, l has the labels that the kubelet gave
-// the container. All environment variables but sharedCPUsVariable are dropped.
-func decodeSpec(blob []byte) (s spec, l labels, err error) {
-	err = json.Unmarshal(blob, &s)
-	if err == nil && s.Annotations.CRIOLabels != "" {
-		err = json.Unmarshal([]byte(s.Annotations.CRIOLabels), &l)
+// decodeSpec decodes a container's OCI configuration or state, without the environment variables that ckpt does not need. If CRI-O
+// wrote it, kubeletLabels has the pod UID and container name with which the kubelet labelled the container.
+func decodeSpec(blob []byte) (decoded spec, kubeletLabels labels, err error) {
+	err = json.Unmarshal(blob, &decoded)
+	if err == nil && decoded.Annotations.CRIOLabels != "" {
+		err = json.Unmarshal([]byte(decoded.Annotations.CRIOLabels), &kubeletLabels)
 	}
-	return s, l, err
+	return decoded, kubeletLabels, err
 }
 
 // Redact reduces a runtime's config.json or state.json to what this package reads. That
 // drops commands, mounts and all other variables, which can hold secrets. It returns nil if blob
 // does not decode.
 func Redact(blob []byte) []byte {
-	s, l, err := decodeSpec(blob)
+	decoded, kubeletLabels, err := decodeSpec(blob)
 	if err != nil {
 		return nil
 	}
-	if s.Annotations.CRIOLabels != "" {
-		text, _ := json.Marshal(l) // strings and integers always encode
-		s.Annotations.CRIOLabels = string(text)
+	if decoded.Annotations.CRIOLabels != "" { // this annotation is JSON too, and is reduced in the same way
+		text, _ := json.Marshal(kubeletLabels) // strings and integers always encode
+		decoded.Annotations.CRIOLabels = string(text)
 	}
-	blob, _ = json.Marshal(s)
+	blob, _ = json.Marshal(decoded)
 	return blob
 }
 
@@ -211,53 +213,73 @@ var errForeign = errors.New("the runtime's record of it has no container name")
 // parseRecord reads a container's OCI configuration, as containerd or CRI-O writes it. It returns errForeign
 // for a container that no kubelet has named. If no annotation names the pod, the cgroup's path does.
 func parseRecord(blob []byte) (rec record, err error) {
-	s, l, err := decodeSpec(blob)
+	config, crioLabels, err := decodeSpec(blob)
 	if err != nil {
 		return rec, fmt.Errorf("the runtime's record of it cannot be read: %w", err)
 	}
-	notes, res := s.Annotations, s.Linux.Resources
-	rec.Name = cmp.Or(l.Name, notes.Name)
-	rec.byCRIO = notes.CRIOLabels != ""
-	rec.sandbox = cmp.Or(notes.CRIOType, notes.Type) == "sandbox"
+	// Each fact comes from CRI-O's annotations if there are any, and otherwise from containerd's.
+	annotations := config.Annotations
+	rec.byCRIO = annotations.CRIOLabels != ""
+	rec.Name = cmp.Or(crioLabels.Name, annotations.Name)
+	rec.sandbox = cmp.Or(annotations.CRIOType, annotations.Type) == "sandbox"
 	if rec.Name == "" && !rec.sandbox {
 		return rec, errForeign
 	}
-	// The pod's cgroup is the SLICE of systemd's SLICE:PREFIX:ID, or else the parent directory.
-	parent, _, systemd := strings.Cut(s.Linux.CgroupsPath, ":")
-	if !systemd {
-		parent = path.Dir(parent)
+	podCgroupPath := parentCgroup(config.Linux.CgroupsPath)
+	rec.pod = cmp.Or(crioLabels.Pod, annotations.Pod, podUID(path.Base(podCgroupPath)))
+	rec.guaranteed = isGuaranteed(podCgroupPath)
+	rec.Created, _ = time.Parse(time.RFC3339Nano, annotations.CRIOCreated) // zero for containerd
+	rec.setProcessFacts(&config)
+	err = rec.setResources(&config)
+	return rec, err
+}
+
+// parentCgroup returns the parent of the cgroup that the field cgroupsPath of an OCI configuration names. With the systemd driver,
+// that field has the form SLICE:PREFIX:ID, and the parent is SLICE. With the cgroupfs driver, it is a path.
+func parentCgroup(cgroupsPath string) string {
+	if slice, _, isSystemd := strings.Cut(cgroupsPath, ":"); isSystemd {
+		return slice
 	}
-	rec.pod = cmp.Or(l.Pod, notes.Pod, podUID(path.Base(parent)))
-	rec.guaranteed = isGuaranteed(parent)
-	rec.Created, _ = time.Parse(time.RFC3339Nano, notes.CRIOCreated)
-	if shares := res.CPU.Shares; shares%sharesPerCPU == 0 {
-		rec.Asked = int(min(shares/sharesPerCPU, cpulist.MaxID))
-	}
-	for _, variable := range s.Process.Env {
+	return path.Dir(cgroupsPath)
+}
+
+// setProcessFacts copies the OOM score adjustment, and the shared CPUs that CRI-O lists in an environment variable, from a
+// container's OCI configuration to rec.
+func (rec *record) setProcessFacts(config *spec) {
+	for _, variable := range config.Process.Env { // only that variable was decoded, and its last value counts
 		// If the value does not parse, all the container's CPUs count as assigned by the kubelet.
 		rec.sharedCPUs, _ = cpulist.ParseSet(strings.TrimPrefix(variable, sharedCPUsVariable))
 	}
-	if score := s.Process.OOMScoreAdj; score != nil {
+	if score := config.Process.OOMScoreAdj; score != nil {
 		rec.OOMScoreAdj = *score
 		if *score == 0 { // a runtime that may not lower the score writes this in place of a negative one
 			rec.OOMScoreAdj = ProtectedOOMScoreAdj
 		}
 	}
-	rec.NoQuota = res.CPU.Quota < 0
-	rec.CPUs, err = cpulist.ParseSet(res.CPU.CPUs)
-	if err != nil {
-		return rec, err
+}
+
+// setResources copies the CPU request, cpuset, NUMA nodes and memory limits from a container's OCI configuration to rec. It fails
+// if the list of CPUs or of NUMA nodes does not parse.
+func (rec *record) setResources(config *spec) (err error) {
+	resources := config.Linux.Resources
+	if requestsWholeCPUs := resources.CPU.Shares%sharesPerCPU == 0; requestsWholeCPUs {
+		rec.Asked = int(min(resources.CPU.Shares/sharesPerCPU, cpulist.MaxID))
 	}
-	mems, err := cpulist.ParseSet(res.CPU.Mems)
+	rec.NoQuota = resources.CPU.Quota < 0
+	rec.CPUs, err = cpulist.ParseSet(resources.CPU.CPUs)
 	if err != nil {
-		return rec, err
+		return err
+	}
+	mems, err := cpulist.ParseSet(resources.CPU.Mems)
+	if err != nil {
+		return err
 	}
 	rec.NUMANodes = mems.List()
-	rec.Memory = map[string]uint64{"memory": uint64(max(res.Memory.Limit, 0))}
-	for _, h := range res.HugepageLimits {
-		if h.Limit > 0 {
-			rec.Memory[hugePagesResource(h.PageSize)] = h.Limit
+	rec.Memory = map[string]uint64{"memory": uint64(max(resources.Memory.Limit, 0))} // a negative limit means none
+	for _, hugePages := range resources.HugepageLimits {
+		if hugePages.Limit > 0 {
+			rec.Memory[hugePagesResource(hugePages.PageSize)] = hugePages.Limit
 		}
 	}
-	return rec, nil
+	return nil
 }

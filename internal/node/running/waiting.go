@@ -10,8 +10,9 @@ import (
 // the dashes of a UUID.
 func IsStaticUID(uid string) bool { return len(uid) == 32 && !strings.Contains(uid, "-") }
 
-// readTokenVolumes returns whether each of the pods has a projected volume, and leaves out those that never had one.
-// A kubelet removes these directories when a pod finishes, while a reboot leaves them.
+// readTokenVolumes reports, by pod UID, whether each pod still has a projected volume, such as that of its service account token.
+// A pod that never had one is left out of the map. The kubelet removes these volumes when a pod finishes, but a reboot leaves
+// their directories. So they tell a finished pod from one that waits to start.
 func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 	for _, uid := range uids {
 		volumes, err := r.Files.Names(path.Join(r.StateDir, "pods", uid, "volumes/kubernetes.io~projected"))
@@ -32,19 +33,27 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 // A pod's token volume decides, if it ever had one. Otherwise the pod counts as finished if the kubelet has started
 // another pod from the same source since the boot. The two sources are static pod manifests and the API server.
 func (o *Observation) FinishedAndWaiting() (finished, waiting []string) {
-	sourceSeen := map[bool]bool{} // the key is true for manifests, and false for the API server
+	var startedStaticPod, startedAPIPod bool
 	for _, p := range slices.Concat(o.Pods, o.Shared) {
-		sourceSeen[IsStaticUID(p.UID)] = true
+		if IsStaticUID(p.UID) {
+			startedStaticPod = true
+		} else {
+			startedAPIPod = true
+		}
 	}
 	for _, uid := range o.NoCgroup {
-		waits, known := o.HasToken[uid]
-		if !known {
-			waits = !sourceSeen[IsStaticUID(uid)]
-		}
-		if waits {
-			waiting = append(waiting, uid)
+		var hasFinished bool
+		if hasToken, everHadToken := o.HasToken[uid]; everHadToken {
+			hasFinished = !hasToken // the kubelet removes the volume when the pod finishes
+		} else if IsStaticUID(uid) {
+			hasFinished = startedStaticPod
 		} else {
+			hasFinished = startedAPIPod
+		}
+		if hasFinished {
 			finished = append(finished, uid)
+		} else {
+			waiting = append(waiting, uid)
 		}
 	}
 	return finished, waiting

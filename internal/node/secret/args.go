@@ -19,27 +19,28 @@ var vocabulary = sync.OnceValue(func() Words { return WordsOf(append(config.Voca
 // shortFlags matches the kubelet's -h and -v with their values, which may share a dash.
 var shortFlags = regexp.MustCompile(`^-(h+(=(?i:[01tf]|true|false))?|h*v[= ]?\d*)$`)
 
-// Args masks a kubelet's arguments. exists reports whether a path exists on the node. Such a path is never masked, whatever it looks
-// like.
+// Args returns a kubelet's arguments with everything that may be secret masked. exists reports whether a path exists on the node.
+// If the value of a path flag exists, it is never masked, whatever it looks like.
 func Args(args []string, exists func(path string) bool) []string {
 	masked := make([]string, len(args))
-	for _, f := range config.SplitFlags(args) {
-		name, _, joined := strings.Cut(args[f.Start], "=")
-		masked[f.Start] = "--" + FlagName(strings.TrimPrefix(name, "--"))
-		switch {
-		case joined:
-			masked[f.Start] += "=" + maskFlagValue(f, exists)
-		case f.End > f.Start+1:
-			masked[f.Start+1] = maskFlagValue(f, exists)
+	for _, flag := range config.SplitFlags(args) { // the long flags; each is args[flag.Start:flag.End]
+		name, _, hasEqualsSign := strings.Cut(args[flag.Start], "=")
+		masked[flag.Start] = "--" + FlagName(strings.TrimPrefix(name, "--"))
+		valueIsNextArg := flag.End > flag.Start+1
+		if hasEqualsSign {
+			masked[flag.Start] += "=" + maskFlagValue(flag, exists)
+		} else if valueIsNextArg {
+			masked[flag.Start+1] = maskFlagValue(flag, exists)
 		}
 	}
 	for i, arg := range args {
+		if masked[i] != "" { // a long flag or its value, which the first loop has handled
+			continue
+		}
 		isShortFlagValue := i > 0 && shortFlags.MatchString(args[i-1]+" "+arg) // the 2 of "-v 2"
-		switch {
-		case masked[i] != "": // a long flag or its value, which the first loop has handled
-		case isShortFlagValue, shortFlags.MatchString(arg):
+		if isShortFlagValue || shortFlags.MatchString(arg) {
 			masked[i] = arg
-		default:
+		} else {
 			masked[i] = maskStrayArg(arg)
 		}
 	}
@@ -51,11 +52,14 @@ func Args(args []string, exists func(path string) bool) []string {
 func Line(line string) string {
 	args, err := config.SplitShellWords(line)
 	if err != nil {
-		return newRedactor(nil).redact(line) // which has the same fault
+		return newRedactor(nil).redact(line) // this keeps the quotes, so the masked line fails to split in the same way
 	}
-	// The node cannot be asked yet. A path may have spaces, but a misplaced quote brings an assignment or a flag into it.
-	masked := Args(args, func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") })
-	if len(args) > 0 && IsPath(args[0]) && path.Base(args[0]) == "kubelet" {
+	// The node cannot be asked yet whether a path exists, so any plausible one is kept. A path may have spaces, but an assignment
+	// or a flag in it shows a misplaced quote.
+	isPlausiblePath := func(file string) bool { return !strings.Contains(file, "=") && !strings.Contains(file, " -") }
+	masked := Args(args, isPlausiblePath)
+	startsWithProgram := len(args) > 0 && IsPath(args[0]) && path.Base(args[0]) == "kubelet"
+	if startsWithProgram {
 		masked[0] = args[0]
 	}
 	if slices.Equal(masked, args) {
@@ -67,7 +71,8 @@ func Line(line string) string {
 	return strings.Join(masked, " ")
 }
 
-// FlagName masks the name of a flag, without its dashes, unless it reads as a name.
+// FlagName returns the name of a flag, given without its dashes, if it looks like a name that a person has chosen, or has only
+// the kubelet's own words. Anything else may be a misplaced secret, and gives Hidden.
 func FlagName(name string) string {
 	if IsName(name) {
 		return name
@@ -75,7 +80,8 @@ func FlagName(name string) string {
 	return vocabulary().Mask(name)
 }
 
-// maskStrayArg masks an argument that is no long flag, and no value of one. A dash stays, because it decides the kubelet's error.
+// maskStrayArg masks an argument that is neither a long flag nor the value of one. A leading dash is kept, because the kubelet
+// reports a different error for an unknown short flag than for a bare word.
 func maskStrayArg(arg string) string {
 	rest, dashed := strings.CutPrefix(arg, "-")
 	if !dashed {
@@ -90,24 +96,25 @@ func maskStrayArg(arg string) string {
 // refusedLetter matches the letters after a dash up to the first one that the kubelet can refuse.
 var refusedLetter = regexp.MustCompile(`^h*.?`)
 
-// maskShortFlags masks the letters after a single dash. It keeps the letter that the kubelet names in its error.
+// maskShortFlags masks the letters that follow a single dash in an argument, unless they are harmless words. The kubelet reads
+// them as short flags, and its error names the first one that it does not know. So the letters up to that one are kept.
 func maskShortFlags(letters string) string {
 	if vocabulary().Covers(letters) {
 		return letters
 	}
-	kept := refusedLetter.FindString(letters)
+	kept := refusedLetter.FindString(letters) // any number of h (for help), and one more letter
 	if kept == letters {
 		return letters
 	}
 	return kept + Hidden
 }
 
-// maskFlagValue keeps a flag's value if it looks like what the flag should hold: a host name, a path or settings.
-// Otherwise it masks the value, or the words of it that may be secret.
+// maskFlagValue keeps a flag's value if it looks like what the flag should hold, such as a host name, a path or a number.
+// Otherwise it masks the value, or the words of it that may be secret. exists reports whether a path exists on the node.
 func maskFlagValue(f config.Flag, exists func(path string) bool) string {
-	public := Words{}
+	public := Words{} // the words of the value that may stay
 	switch f.Content() {
-	case config.Foreign:
+	case config.Foreign: // a flag that no known release has
 		return vocabulary().Mask(f.Value)
 	case config.HostName:
 		if IsHostName(strings.TrimSpace(f.Value)) {
@@ -118,7 +125,8 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 		if isPathOrSocket(f.Value) || exists(f.Value) {
 			return f.Value
 		}
-		if !strings.HasPrefix(f.Value, "npipe:") { // by which Windows is recognised
+		// A named pipe is masked word by word, because ckpt recognises a Windows node by the prefix.
+		if !strings.HasPrefix(f.Value, "npipe:") {
 			return Path(f.Value)
 		}
 	case config.Scalar:
@@ -126,7 +134,8 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 			return f.Value
 		}
 	case config.FreeText:
-		for _, key := range f.ReservedLabels() { // for which the kubelet does not start
+		// The kubelet does not start if --node-labels has a reserved key, so ckpt must be able to name that key.
+		for _, key := range f.ReservedLabels() {
 			public.Add(strings.Fields(key)[0])
 		}
 	case config.Settings:
@@ -135,9 +144,15 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 		}
 		addSettings(public, f.Value)
 	}
+	return redactFlagValue(f, public)
+}
+
+// redactFlagValue masks the words of a flag's value that are not in public, and keeps the syntax between them. If that would turn
+// a value that the kubelet rejects into one that it accepts, the whole value is hidden instead.
+func redactFlagValue(f config.Flag, public Words) string {
 	masked := f
 	masked.Value = newRedactor(public).redact(f.Value)
-	if masked.Parses() && !f.Parses() { // the fault was within a word
+	if masked.Parses() && !f.Parses() {
 		return Hidden
 	}
 	return masked.Value
@@ -150,35 +165,44 @@ var nearlyNumber = regexp.MustCompile(`^(\PL*\pL){0,3}\PL*$|^\PL*\d ?\pL{1,10}$`
 
 // isNearlyScalar reports whether text is a number, a duration or a boolean, or a mistyped one such as 512 MB, 11O or ture.
 func isNearlyScalar(text string) bool {
-	const maxLength = 24
-	isNear := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= maxTypos }
-	_, errDuration := time.ParseDuration(text)
-	if errDuration == nil || IsNumbers(text) {
+	if _, err := time.ParseDuration(text); err == nil || IsNumbers(text) {
 		return true
 	}
-	return len(text) <= maxLength && (nearlyNumber.MatchString(text) || isNear("true") || isNear("false"))
+	const maxMistypedLength = 24
+	if len(text) > maxMistypedLength {
+		return false
+	}
+	isTypoOf := func(want string) bool { return words.Distance(want, strings.ToLower(text)) <= maxTypos }
+	return nearlyNumber.MatchString(text) || isTypoOf("true") || isTypoOf("false")
 }
 
 // addSettings adds the harmless words of a list such as cpu=1,memory=1Gi to public, the set of words that are not masked. An item
-// is harmless if it consists only of names and numbers, and does not look like a credential. Stray quotes and spaces are allowed,
-// because ckpt has to point out such mistakes. A number or a boolean is harmless under any key, since the kubelet would refuse a
-// mask in its place.
+// is harmless if it consists only of names and numbers, and does not look like a credential.
 func addSettings(public Words, list string) {
-	isForeign := func(part string) bool {
-		part = strings.TrimFunc(part, isSeparator)
-		return !IsName(part) && !isNearlyScalar(part) && !isResourceName(part)
-	}
 	for item := range strings.FieldsFuncSeq(list, isOneOf(",;")) {
 		_, value, _ := strings.Cut(item, "=")
-		isScalar := isNearlyScalar(strings.TrimSpace(value))
-		if isScalar {
+		// A number or a boolean is kept under any key, because the kubelet would refuse a mask in its place.
+		valueIsScalar := isNearlyScalar(strings.TrimSpace(value))
+		if valueIsScalar {
 			public.Add(value)
 		}
-		isCredential := announcement.MatchString(item) && !isScalar
-		if !isCredential && !slices.ContainsFunc(strings.FieldsFunc(item, isOneOf("=<>:")), isForeign) {
+		isCredential := !valueIsScalar && announcement.MatchString(item) // such as token=abc
+		if !isCredential && hasOnlyNamesAndNumbers(item) {
 			public.Add(item)
 		}
 	}
+}
+
+// hasOnlyNamesAndNumbers reports whether each side of a setting such as memory.available<100Mi is a name, a resource name, a number
+// or a boolean. Stray quotes and spaces are allowed, because ckpt has to point out such mistakes.
+func hasOnlyNamesAndNumbers(setting string) bool {
+	for part := range strings.FieldsFuncSeq(setting, isOneOf("=<>:")) {
+		part = strings.TrimFunc(part, isSeparator)
+		if !IsName(part) && !isNearlyScalar(part) && !isResourceName(part) {
+			return false
+		}
+	}
+	return true
 }
 
 func isOneOf(signs string) func(rune) bool {

@@ -20,18 +20,22 @@ var (
 	podList   = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)
 )
 
-// Explanation returns x with the data of pods and plugins masked in its old and new values. If that masks anything, the text of x
-// may quote the data too, so it is replaced by one that only says what was changed.
-func Explanation(x kubelet.Explanation) kubelet.Explanation {
-	masked := x
-	masked.Old, masked.New, masked.Also = maskValue(x.Path, x.Old), maskValue(x.Path, x.New), Changes(x.Also)
-	if masked.Old != x.Old || masked.New != x.New || !slices.Equal(masked.Also, x.Also) {
-		masked.Text = cmp.Or(x.Path, "the file") + " was changed"
+// Explanation returns a copy of the explanation of a damaged state file, in which the data of pods and plugins is masked in all
+// old and new values. If that masks anything, the text may quote the data too, so it is replaced by one that only names the field.
+func Explanation(original kubelet.Explanation) kubelet.Explanation {
+	masked := original
+	masked.Old = maskValue(original.Path, original.Old)
+	masked.New = maskValue(original.Path, original.New)
+	masked.Also = Changes(original.Also)
+	maskedAnything := masked.Old != original.Old || masked.New != original.New || !slices.Equal(masked.Also, original.Also)
+	if maskedAnything {
+		masked.Text = cmp.Or(original.Path, "the file") + " was changed"
 	}
 	return masked
 }
 
-// Changes masks what the differences between two state files quote of pods and plugins. The result is never nil.
+// Changes returns a copy of the differences between two state files, in which the data of pods and plugins is masked in the old
+// and new values. The result is never nil.
 func Changes(changes []kubelet.Change) []kubelet.Change {
 	masked := make([]kubelet.Change, len(changes))
 	for i, c := range changes {
@@ -41,14 +45,17 @@ func Changes(changes []kubelet.Change) []kubelet.Change {
 	return masked
 }
 
-// maskValue masks the value at path in a state file. value is JSON, or a string without its quotes. The fields AllocResp, podList
-// and Data are opaque: they have arbitrary data from a plugin or a pod's author. The value of such a field is hidden, unless it is
-// empty or only a size. In any other value, the opaque members are hidden, and so are long runs of base64 that are not an ID.
+// maskValue masks the data of pods and plugins in the value at path in a state file. value is JSON, or a string without its quotes.
+// Such data is in the opaque fields AllocResp, podList and Data.
 func maskValue(path, value string) string {
-	if opaquePath.MatchString(path) && value != "" && !byteCount.MatchString(value) {
+	revealsNothing := value == "" || byteCount.MatchString(value) // such as "12 bytes"
+	if opaquePath.MatchString(path) && !revealsNothing {
 		return Hidden
 	}
-	return base64Run.ReplaceAllStringFunc(opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`), func(run string) string {
+	// The value may be an object that contains opaque fields.
+	value = opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`)
+	// If the name of such a field is damaged, its data can still be recognised as a long run of base64.
+	return base64Run.ReplaceAllStringFunc(value, func(run string) string {
 		if IsID(run) {
 			return run
 		}

@@ -13,62 +13,78 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
-// Config masks a configuration file. It keeps the names of fields, and the names, numbers and paths that an answer can depend
-// on. Of comments, free text and a file with a syntax error, only the syntax, small numbers and the kubelet's own words
-// remain. The result must not be changed.
+// Config returns a kubelet's configuration file with everything that may be secret masked. It keeps the names of fields, and the
+// names, numbers and paths that ckpt's answer can depend on. In comments, in free text and in a file with a syntax error, it keeps
+// only punctuation, small numbers and the kubelet's own words. The result is cached, so the caller must not change it.
 func Config(blob []byte) []byte {
 	return maskedConfigs.Get(string(blob), func(text string) []byte { return maskConfig([]byte(text)) })
 }
 
 var maskedConfigs recent.Results[string, []byte]
 
-// maskConfig returns a configuration file with the words that may be secret masked. It masks the file's own text, so that its
-// layout stays. It also masks the JSON form of the file, and returns that instead if the two no longer have the same values.
+// maskConfig returns a configuration file with the words that may be secret masked. Normally it masks the file's own text, so that
+// the layout stays. If that would change how the YAML is parsed, it returns the masked JSON form of the file instead.
 func maskConfig(blob []byte) []byte {
-	doc, hasDuplicates, err := config.ToJSON(blob)
-	r := newRedactor(Words{})
+	asJSON, hasDuplicates, err := config.ToJSON(blob)
+	masker := newRedactor(Words{})
 	// If a long number has to be masked, its mask is 0, so that the field keeps its type.
-	for _, number := range bareNumber.FindAllSubmatch(slices.Concat(blob, doc), -1) {
-		r.masks[string(number[1])] = "0"
+	for _, match := range bareNumber.FindAllSubmatch(slices.Concat(blob, asJSON), -1) {
+		masker.masks[string(match[1])] = "0"
 	}
-	if err != nil || !json.Valid(doc) {
-		return maskBroken(blob, r)
+	if err != nil || !json.Valid(asJSON) {
+		return maskBroken(blob, masker)
 	}
-	// Collect the harmless words in r.public, which c shares.
-	c := publicFields{decoder: json.NewDecoder(bytes.NewReader(doc)), redactor: r}
-	c.decoder.UseNumber()
-	c.addValue("", config.Subfields)
-	want, masked := []byte(r.redact(string(doc))), []byte(r.redact(string(blob)))
-	if bytes.Equal(masked, blob) || saysTheSame(masked, want) {
-		return masked
+	addPublicWords(masker, asJSON)
+	maskedJSON := []byte(masker.redact(string(asJSON)))
+	maskedText := []byte(masker.redact(string(blob)))
+	if bytes.Equal(maskedText, blob) || saysTheSame(maskedText, maskedJSON) {
+		return maskedText
 	}
-	// A kubelet refuses duplicate keys in a drop-in. The conversion to JSON has lost them, so add one.
-	if hasDuplicates && bytes.HasPrefix(want, []byte(`{"`)) {
-		return slices.Concat([]byte(`{"kind":null,`), want[1:])
+	// A kubelet refuses duplicate keys in a drop-in. The conversion to JSON has lost them, so repeat the key "kind".
+	if hasDuplicates && bytes.HasPrefix(maskedJSON, []byte(`{"`)) {
+		return slices.Concat([]byte(`{"kind":null,`), maskedJSON[1:])
 	}
-	return want
+	return maskedJSON
+}
+
+// addPublicWords tells masker which words of a configuration file are harmless and must not be masked. asJSON is that file as
+// valid JSON.
+func addPublicWords(masker redactor, asJSON []byte) {
+	collector := publicFields{decoder: json.NewDecoder(bytes.NewReader(asJSON)), redactor: masker} // this shares the masker's maps
+	collector.decoder.UseNumber()
+	const topLevel = ""
+	collector.addValue(topLevel, config.Subfields)
 }
 
 // bareNumber is a long number without quotes. Its mask has to be a number too.
 var bareNumber = regexp.MustCompile(`(?:[:,\[]|\s-)\s*-?(\d[-+.e\d]{4,})`)
 
-// maskBroken masks a file that has a syntax error, and makes sure that the result has one too.
+// maskBroken masks a configuration file that has a syntax error. The result has a syntax error too, so that ckpt gives the same
+// verdict for the masked file.
 func maskBroken(blob []byte, r redactor) []byte {
-	if charset.Detect(blob).IsUTF16() { // that is the fault, and all that needs to remain
+	if charset.Detect(blob).IsUTF16() {
+		// The encoding is the error, so nothing else needs to remain. Return asterisks in UTF-16.
 		return bytes.Repeat([]byte("*\x00"), len(Hidden))
 	}
 	masked := []byte(r.redact(string(blob)))
 	if doc, _, err := config.ToJSON(masked); err == nil && json.Valid(doc) {
-		return []byte("[") // the fault was within a word
+		return []byte("[") // masking has removed the error, so return the shortest text that has one
 	}
 	return masked
 }
 
-// saysTheSame reports whether a configuration file has the values of a JSON document.
+// saysTheSame reports whether the YAML or JSON configuration file blob has exactly the values of the JSON document doc. It is false
+// if either does not parse.
 func saysTheSame(blob, doc []byte) bool {
+	blobAsJSON, _, err := config.ToJSON(blob)
+	if err != nil {
+		return false
+	}
 	var got, want any
-	converted, _, err := config.ToJSON(blob)
-	return err == nil && json.Unmarshal(converted, &got) == nil && json.Unmarshal(doc, &want) == nil && reflect.DeepEqual(got, want)
+	if json.Unmarshal(blobAsJSON, &got) != nil || json.Unmarshal(doc, &want) != nil {
+		return false
+	}
+	return reflect.DeepEqual(got, want)
 }
 
 // publicFields collects the harmless words of a valid JSON document. It reads tokens, so that it sees duplicate fields too.
@@ -77,8 +93,9 @@ type publicFields struct {
 	redactor
 }
 
-// addValue reads the next value, which belongs to the field at path, and adds its harmless words to c.public. content is
-// what that field should hold. Within a map, path is empty.
+// addValue reads the next JSON value of a configuration file, and adds its harmless words to c.public, the set of words that are
+// not masked. The value belongs to the field at path, and content is the sort of value that this field should hold. For a value
+// in a map, path is empty.
 func (c *publicFields) addValue(path string, content config.Content) {
 	token, _ := c.decoder.Token()
 	switch token := token.(type) {
@@ -88,7 +105,8 @@ func (c *publicFields) addValue(path string, content config.Content) {
 			c.keepInvalid(token)
 		}
 	case json.Number:
-		if content == config.FreeText && path != "" { // the answer says to put it in quotes
+		// A number in a field for text is a mistake. It is kept, because ckpt tells the user to put it in quotes.
+		if content == config.FreeText && path != "" {
 			content = config.Scalar
 		}
 		c.addText(token.String(), content)
@@ -110,10 +128,11 @@ func (c *publicFields) addValue(path string, content config.Content) {
 func (c *publicFields) addMember(path string, content config.Content) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
-	if content != config.Subfields {
+	if isMap := content != config.Subfields; isMap {
 		c.addText(key, content)
 		if content == config.Settings && credentialKey.MatchString(key) {
-			content = config.Scalar // a number or a boolean stays, since the kubelet would refuse a mask in its place
+			// Under a key such as "token", only a number or a boolean is kept, since the kubelet would refuse a mask in its place.
+			content = config.Scalar
 		}
 		c.addValue("", content)
 		return
@@ -121,23 +140,33 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	if IsName(key) { // an unknown field may be a misspelt one
 		c.public.Add(key)
 	}
+	fieldPath := key
 	if path != "" {
-		key = path + "." + key
+		fieldPath = path + "." + key
 	}
-	key = cmp.Or(config.IntendedModelledField(key), key) // correcting its name is simulated, with its value
-	c.addValue(key, config.FieldContent(key))
+	// ckpt simulates what correcting a misspelt name would do, so such a field's value is treated like that of the intended field.
+	fieldPath = cmp.Or(config.IntendedModelledField(fieldPath), fieldPath)
+	c.addValue(fieldPath, config.FieldContent(fieldPath))
 }
 
 // addText adds the harmless words of text to c.public, the set of words that are not masked. content is the sort of value that the
 // field should hold, such as a number or a path. Text that does not look like that sort is not added.
 func (c *publicFields) addText(text string, content config.Content) {
-	switch {
-	case content == config.Settings && timestamp.MatchString(text),
-		content == config.Scalar && isNearlyScalar(text),
-		content == config.Path && isPathOrSocket(text):
-		c.public.Add(text)
-	case content == config.Settings:
-		addSettings(c.public, text)
+	switch content {
+	case config.Scalar:
+		if isNearlyScalar(text) {
+			c.public.Add(text)
+		}
+	case config.Path:
+		if isPathOrSocket(text) {
+			c.public.Add(text)
+		}
+	case config.Settings:
+		if timestamp.MatchString(text) {
+			c.public.Add(text)
+		} else {
+			addSettings(c.public, text)
+		}
 	}
 }
 

@@ -46,24 +46,25 @@ var (
 func maskCredentials(text string) string {
 	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
 	var out strings.Builder
-	copied := 0
-	// The search goes on within a value, which may announce another one, as in "token: Bearer abc".
-	for _, at := range announcement.FindAllStringIndex(text, -1) {
-		start := at[1]
-		if start < copied {
+	doneUpTo := 0 // text[:doneUpTo] has been copied or masked
+	// A value may itself announce another one, as in "token: Bearer abc", so all announcements are found first.
+	for _, match := range announcement.FindAllStringIndex(text, -1) {
+		valueStart := match[1]
+		if valueStart < doneUpTo { // within a value that is already masked
 			continue
 		}
-		if length := valueLength(text[start-1], text[start:]); length > 0 {
-			out.WriteString(text[copied:start] + Hidden)
-			copied = start + length
+		if length := valueLength(text[valueStart-1], text[valueStart:]); length > 0 {
+			out.WriteString(text[doneUpTo:valueStart] + Hidden)
+			doneUpTo = valueStart + length
 		}
 	}
-	out.WriteString(text[copied:])
+	out.WriteString(text[doneUpTo:])
+	// Last, mask values that follow their key after only a space, as in "password is abc123".
 	return spacedValue.ReplaceAllString(out.String(), "${1}"+Hidden)
 }
 
-// valueLength returns the length of the value that text begins with. A value is one word, unless the character before it
-// is a quote.
+// valueLength returns the length of the value that text begins with. before is the character in front of text. If that is a quote,
+// the value ends at the same quote or at a backslash. Otherwise it ends at white space, a quote or a backslash.
 func valueLength(before byte, text string) int {
 	ends := " \t\r\n\"'\\"
 	if before == '"' || before == '\'' {

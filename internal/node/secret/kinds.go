@@ -53,8 +53,11 @@ func IsName(text string) bool {
 
 // isNameWord reports whether one word can be a part of a name: a short ID, an amount, or letters that do not look generated.
 func isNameWord(word string) bool {
-	isShortID := len(word) <= maxShortID && hasOneCase(word)
-	return isShortID || amount.MatchString(word) || (nameShape.MatchString(word) && !hasRandomCase(word))
+	isShortID := len(word) <= maxShortID && hasOneCase(word) // such as k8s
+	if isShortID || amount.MatchString(word) {
+		return true
+	}
+	return nameShape.MatchString(word) && !hasRandomCase(word)
 }
 
 func hasOneCase(word string) bool {
@@ -71,28 +74,34 @@ var (
 // hasRandomCase reports whether a long word in mixed case looks generated, not like a name in camel case. That is so if few of its
 // three-letter sequences occur in the names of the kubelet's settings, and it is not a misspelling of such a name.
 func hasRandomCase(word string) bool {
-	const minLetters, minParts, lettersPerKnownRun = 10, 3, 5
-	parts := hump.FindAllString(word, -1)
+	const minLetters, minParts = 10, 3
+	parts := hump.FindAllString(word, -1) // "cpuManagerPolicy" has three
 	if len(word) < minLetters || len(parts) < minParts {
 		return false
 	}
-	// Each known sequence explains lettersPerKnownRun letters of the word.
-	unexplained := len(word)
+	// The word counts as a real name if it has at least one known sequence for every five letters.
+	const sequenceLength, lettersPerKnownSequence = 3, 5
+	knownSequences := 0
 	for _, part := range parts {
-		for i := 0; i+3 <= len(part) && unexplained > 0; i++ {
-			if strings.Contains(spelling(), strings.ToLower(part[i:i+3])) {
-				unexplained -= lettersPerKnownRun
+		for start := 0; start+sequenceLength <= len(part); start++ {
+			sequence := strings.ToLower(part[start : start+sequenceLength])
+			if strings.Contains(spelling(), sequence) {
+				knownSequences++
+			}
+			if knownSequences*lettersPerKnownSequence >= len(word) {
+				return false
 			}
 		}
 	}
-	return unexplained > 0 && !isNearVocabulary(strings.ToLower(word))
+	return !isNearVocabulary(strings.ToLower(word))
 }
 
 // isNearVocabulary reports whether word, in lower case and at least three bytes long, is a known word with at most maxTypos
 // errors. It tries only the known words that have the same first or last three letters.
 func isNearVocabulary(word string) bool {
+	firstLetters, lastLetters := word[:3], word[len(word)-3:]
 	for known := range vocabulary() {
-		sharesEnd := strings.HasPrefix(known, word[:3]) || strings.HasSuffix(known, word[len(word)-3:]) // spares most of the work
+		sharesEnd := strings.HasPrefix(known, firstLetters) || strings.HasSuffix(known, lastLetters) // spares most of the work
 		if sharesEnd && words.Distance(known, word) <= maxTypos {
 			return true
 		}
@@ -107,17 +116,25 @@ func isObjectName(text string) bool { return len(text) <= maxName && objectName.
 // nvidia.com/gpu=0. It is false if a word alternates between digits and letters of both cases, as in a token, because no vendor
 // uses such a name.
 func isResourceName(text string) bool {
-	isVendors := func(word string) bool { return hasOneCase(word) || !alternating.MatchString(word) }
-	kind, device, _ := strings.Cut(text, "=")
-	return strings.Contains(kind, "/") && config.IsQualifiedName(kind) && cdiName.MatchString(device) && allWords(text, isVendors)
+	resource, device, _ := strings.Cut(text, "=")
+	hasVendorPrefix := strings.Contains(resource, "/")
+	if !hasVendorPrefix || !config.IsQualifiedName(resource) || !cdiName.MatchString(device) {
+		return false
+	}
+	isUnlikeToken := func(word string) bool { return hasOneCase(word) || !alternating.MatchString(word) }
+	return allWords(text, isUnlikeToken)
 }
 
 // IsID reports whether text looks like the name or ID of a node, pod, container, resource or device, and so need not be masked. A
 // word in it may mix letters and digits freely if all its letters have the same case.
 func IsID(text string) bool {
+	if len(text) > maxName {
+		return false
+	}
 	isIDWord := func(word string) bool { return hasOneCase(word) || isNameWord(word) }
-	isPlain := idChars.MatchString(text) && !strings.Contains(text, "://") && allWords(text, isIDWord)
-	return len(text) <= maxName && (isPlain || isResourceName(text))
+	isURL := strings.Contains(text, "://")
+	isPlainID := idChars.MatchString(text) && !isURL && allWords(text, isIDWord)
+	return isPlainID || isResourceName(text)
 }
 
 // IsValue reports whether text is numbers, a name or an ID, as the values in the kubelet's messages are.

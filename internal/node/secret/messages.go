@@ -18,7 +18,8 @@ import (
 // plainValues are harmless as the value of any variable.
 const plainValues = "true false null all none"
 
-// DeviceWords returns the words that are harmless in what device plugins have returned: those of the devices' IDs.
+// DeviceWords returns the words that need no mask in the responses of device plugins: those in the resource names and device IDs of
+// the state s, and a few plain values such as "true".
 func DeviceWords(s *kubelet.DeviceState) Words {
 	public := WordsOf(plainValues)
 	for resource, ids := range s.RegisteredDevices {
@@ -75,11 +76,13 @@ func maskedClaims(s kubelet.DRAState) *kubelet.DRAState {
 	return &s
 }
 
-// maskMessage masks the base64 text of the protobuf message in a field of a state file, in place. Text that is not plain base64
-// is overwritten with the letter A, except for its white space, control characters and padding.
+// maskMessage masks a protobuf message in a state file, in place. text is the message in base64, and field is the name of its JSON
+// member: podList for a list of pods, and otherwise that of a device plugin's response, in which the words in public are kept.
 func maskMessage(field string, text []byte, public Words) {
 	message, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
-	if err != nil || base64.StdEncoding.EncodedLen(len(message)) != len(text) {
+	hasLineBreaks := base64.StdEncoding.EncodedLen(len(message)) != len(text) // the decoder skips them
+	if err != nil || hasLineBreaks {
+		// The message cannot be masked field by field. Overwrite it, but keep its white space, control characters and padding.
 		for i, c := range text {
 			if c > ' ' && c != '=' {
 				text[i] = 'A'
@@ -95,13 +98,17 @@ func maskMessage(field string, text []byte, public Words) {
 	base64.StdEncoding.Encode(text, message)
 }
 
+// invalidByte is valid neither in UTF-8 nor, when repeated, as protobuf. It masks data that has to stay undecodable.
+const invalidByte = 0xff
+
 // maskPodText overwrites one value of a protobuf-encoded list of pods in place, if content says that it is free text, or if it has
 // control characters. Names and resources stay. Malformed bytes are replaced by others that do not decode either.
 func maskPodText(text []byte, content kubepod.Content) {
-	isControl := func(c byte) bool { return c < ' ' } // a damaged length has made other fields a part of the text
+	// A control character suggests that a damaged length has made other fields, which may be secret, a part of this text.
+	isControl := func(c byte) bool { return c < ' ' }
 	switch {
 	case content == kubepod.Malformed:
-		fillWith(text, 0xff)
+		fillWith(text, invalidByte)
 	case content == kubepod.FreeText, slices.ContainsFunc(text, isControl):
 		fillWith(text, '*')
 	}
@@ -118,15 +125,21 @@ func maskResponse(message []byte, public Words) {
 		if number == fieldMounts || number == fieldDevices || number == fieldCDIDevices {
 			return
 		}
-		eachField(entry, func(number protowire.Number, value []byte) {
-			switch {
-			case number == fieldKey:
-			case !utf8.Valid(value): // for which newer kubelets drop the entry
-				fillWith(value, 0xff)
-			case !public.Covers(string(value)):
-				fillWith(value, '*')
-			}
-		})
+		maskMapEntry(entry, public)
+	})
+}
+
+// maskMapEntry masks the value in an entry of a protobuf map, in place, unless all its words are in public. The key stays.
+func maskMapEntry(entry []byte, public Words) {
+	eachField(entry, func(number protowire.Number, value []byte) {
+		if number == fieldKey {
+			return
+		}
+		if !utf8.Valid(value) {
+			fillWith(value, invalidByte) // it must stay invalid, because newer kubelets drop such an entry
+		} else if !public.Covers(string(value)) {
+			fillWith(value, '*')
+		}
 	})
 }
 
@@ -136,11 +149,12 @@ func eachField(message []byte, visit func(protowire.Number, []byte)) {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)
 		if size < 0 {
-			fillWith(message, 0xff)
+			fillWith(message, invalidByte)
 			return
 		}
-		if _, _, tag := protowire.ConsumeTag(message); kind == protowire.BytesType {
-			value, _ := protowire.ConsumeBytes(message[tag:])
+		if kind == protowire.BytesType {
+			_, _, tagSize := protowire.ConsumeTag(message)
+			value, _ := protowire.ConsumeBytes(message[tagSize:])
 			visit(number, value)
 		}
 		message = message[size:]

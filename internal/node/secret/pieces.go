@@ -35,52 +35,89 @@ type piece struct {
 	messageField string // set if the text is a protobuf message in base64
 }
 
-// cutAtQuotes splits a state file, which may be damaged, into the pieces between its quotes. The pieces share the bytes of blob.
-// For each piece it sets kept, the number of leading bytes that need no mask. That is all of a key or value that a kubelet can
-// have written, and of any other piece only the JSON syntax at its start. A piece with a protobuf message in base64 gets
-// messageField instead.
+// cutAtQuotes splits a state file, which may be damaged, into the pieces between its quotes, and decides how much of each piece
+// can stay unmasked (its field kept). A key or value that a kubelet can have written stays whole. Of any other piece, only the JSON
+// syntax at its start stays. A piece with a protobuf message is marked with messageField instead.
 //
-// vouched are the words of the file if its checksum is valid. They allow device IDs that IsID would refuse.
-func cutAtQuotes(blob []byte, vouched Words) (pieces []piece) {
-	start := 0
-	// An empty match at the end of blob closes the last piece.
-	for _, at := range append(quote.FindAllIndex(blob, -1), []int{len(blob), len(blob)}) {
-		pieces = append(pieces, piece{text: blob[start:at[0]]})
-		start = at[1]
-	}
-	neighbour := func(i int) string {
-		if i < 0 || i >= len(pieces) {
-			return ""
-		}
-		return strings.TrimSpace(string(pieces[i].text))
-	}
-	field := "" // the last key
+// vouched are the words of the file if its checksum is valid. They allow unusual device IDs. The pieces share the bytes of blob.
+func cutAtQuotes(blob []byte, vouched Words) []piece {
+	pieces := splitAtQuotes(blob)
+	lastKey := ""
 	for i := range pieces {
-		p, before, after := &pieces[i], neighbour(i-1), neighbour(i+1)
-		text := strings.TrimSuffix(unwrap.Replace(string(p.text)), `\`) // as in a truncated file
-		followsKey := strings.HasSuffix(before, ":")
-		isItem := strings.HasSuffix(before, "[") || before == ","
-		opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
-		isKey := opensMember && (strings.HasPrefix(after, ":") || after == "") // a truncated file may end in one
+		p := &pieces[i]
+		at := positionOf(pieces, i)
+		// A terminal may have wrapped the line, and a truncated file may end in the middle of an escape.
+		text := strings.TrimSuffix(unwrap.Replace(string(p.text)), `\`)
 		switch {
-		case isKey && (isObjectName(text) || IsName(text) || isResourceName(text)):
-			p.kept, field = len(p.text), text
-		case followsKey && messageFields.Has(field) && base64Text.MatchString(text):
-			p.messageField = field
-		case isItem && listsDevices(field) && (IsID(text) || vouched.Covers(text)), (followsKey || isItem) && isValueOf(field, text):
+		case at.isKey && isPlausibleKey(text):
+			p.kept, lastKey = len(p.text), text
+		case at.followsKey && messageFields.Has(lastKey) && base64Text.MatchString(text):
+			p.messageField = lastKey
+		case isPlausibleValue(text, lastKey, at, vouched):
 			p.kept = len(p.text)
-		case isKey:
-			p.kept, field = syntaxLength(string(p.text)), ""
 		default:
 			p.kept = syntaxLength(string(p.text))
+			if at.isKey { // no kubelet writes this key, so nothing is known about its value
+				lastKey = ""
+			}
 		}
 	}
 	return pieces
 }
 
-// listsDevices reports whether a list under a key has the IDs of devices. The key may be a NUMA node, resource or driver.
+// splitAtQuotes returns the pieces of blob before, between and after its quotes. They share the bytes of blob.
+func splitAtQuotes(blob []byte) (pieces []piece) {
+	start := 0
+	for _, match := range quote.FindAllIndex(blob, -1) {
+		quoteStart, quoteEnd := match[0], match[1]
+		pieces = append(pieces, piece{text: blob[start:quoteStart]})
+		start = quoteEnd
+	}
+	return append(pieces, piece{text: blob[start:]})
+}
+
+// position says what a string is in a JSON text, judging by the punctuation around it. In a damaged text, several can apply.
+type position struct{ isKey, followsKey, isListItem bool }
+
+// positionOf guesses whether pieces[i] is a key, the value of a key, or an item of a list, from the pieces before and after it.
+func positionOf(pieces []piece, i int) position {
+	var before, after string
+	if i > 0 {
+		before = strings.TrimSpace(string(pieces[i-1].text))
+	}
+	if i+1 < len(pieces) {
+		after = strings.TrimSpace(string(pieces[i+1].text))
+	}
+	opensMember := strings.HasSuffix(before, "{") || strings.HasSuffix(before, ",")
+	return position{
+		isKey:      opensMember && (strings.HasPrefix(after, ":") || after == ""), // a truncated file may end in a key
+		followsKey: strings.HasSuffix(before, ":"),
+		isListItem: strings.HasSuffix(before, "[") || before == ",",
+	}
+}
+
+// isPlausibleKey reports whether a kubelet can have written text as a key in a state file: a field, a UID, or the name of a
+// container or a resource.
+func isPlausibleKey(text string) bool {
+	return isObjectName(text) || IsName(text) || isResourceName(text)
+}
+
+// isPlausibleValue reports whether a kubelet can have written the string text at this position under key. A device ID is also
+// accepted if all its words are in vouched, the words of a file whose checksum is valid.
+func isPlausibleValue(text, key string, at position, vouched Words) bool {
+	inDeviceList := at.isListItem && listsDevices(key)
+	if inDeviceList && (IsID(text) || vouched.Covers(text)) {
+		return true
+	}
+	isValue := at.followsKey || at.isListItem
+	return isValue && isValueOf(key, text)
+}
+
+// listsDevices reports whether the list under this key in a state file has the IDs of devices.
 func listsDevices(key string) bool {
-	return strings.HasSuffix(key, "DeviceIDs") || (key != "" && IsNumbers(key)) || strings.ContainsAny(key, "./")
+	isNUMANode := key != "" && IsNumbers(key)
+	isResourceOrDriver := strings.ContainsAny(key, "./") // such as nvidia.com/gpu
+	return strings.HasSuffix(key, "DeviceIDs") || isNUMANode || isResourceOrDriver
 }
 
 // isValueOf reports whether a kubelet can have written the string text under field.
@@ -101,9 +138,12 @@ func isValueOf(field, text string) bool {
 // syntaxLength returns how many bytes at the start of text are JSON syntax, as it occurs between two strings, and so need no mask.
 // text is a piece of a state file between two quotes.
 func syntaxLength(text string) int {
-	prefix := syntax.FindString(text)
-	if len(prefix) == len(text) && strings.ContainsAny(text, "{}[],:") {
+	const punctuation = "{}[],:"
+	prefix := syntax.FindString(text) // punctuation, white space, numbers, true, false and null
+	isAllSyntax := len(prefix) == len(text) && strings.ContainsAny(text, punctuation)
+	if isAllSyntax {
 		return len(text)
 	}
-	return strings.LastIndexAny(prefix, "{}[],:") + 1 // a number behind that is part of the foreign text
+	// Keep the prefix only up to its last punctuation. A number after that may be the start of a secret.
+	return strings.LastIndexAny(prefix, punctuation) + 1
 }

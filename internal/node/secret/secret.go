@@ -22,7 +22,7 @@ const Hidden = "********"
 // redacted begins a mask within a kubelet's settings. Unlike Hidden, it is valid wherever a word is, also in YAML.
 const redacted = "REDACTED-"
 
-// HasMask reports whether text has a mask.
+// HasMask reports whether a part of text was masked by this package, with asterisks or with a numbered placeholder.
 func HasMask(text string) bool {
 	return strings.Contains(text, "***") || strings.Contains(text, redacted)
 }
@@ -35,7 +35,7 @@ func Path(text string) string {
 	if end := strings.IndexFunc(text, unicode.IsSpace); end > 0 && IsPath(text[:end]) {
 		return text[:end] + " " + Hidden
 	}
-	if strings.HasPrefix(text, "/") {
+	if strings.HasPrefix(text, "/") { // an absolute path stays absolute
 		return "/" + Hidden
 	}
 	return Hidden
@@ -54,13 +54,13 @@ func newRedactor(public Words) redactor { return redactor{public, map[string]str
 // next sign of syntax.
 var settingRun = regexp.MustCompile(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
 
-// redact replaces each run of words in text with a numbered mask, unless all its words are public, in the vocabulary or small
-// amounts. Punctuation between the runs and escaped signs stay.
+// redact masks text piece by piece, and keeps the quotes, brackets and other syntax between the pieces. A piece stays if each of
+// its words is in r.public, is one of the kubelet's own words, or is a small amount. Any other piece becomes a placeholder such as
+// REDACTED-1. r remembers the placeholders, so that equal pieces get the same one.
 func (r redactor) redact(text string) string {
 	isPublic := func(word string) bool { return r.public.Has(word) || vocabulary().allows(word) }
 	return settingRun.ReplaceAllStringFunc(text, func(run string) string {
-		isSign := run[0] == '\\' && settingRun.FindStringSubmatch(run)[1] != ""
-		if isSign || allWords(run, isPublic) {
+		if isEscapeSequence(run) || allWords(run, isPublic) {
 			return run
 		}
 		if r.masks[run] == "" {
@@ -68,6 +68,12 @@ func (r redactor) redact(text string) string {
 		}
 		return r.masks[run]
 	})
+}
+
+// isEscapeSequence reports whether run, a match of settingRun, is an escaped character such as \n, and not a run of words. The
+// first group of that expression matches such escapes.
+func isEscapeSequence(run string) bool {
+	return run[0] == '\\' && settingRun.FindStringSubmatch(run)[1] != ""
 }
 
 // keepInvalid makes r mask the words of an invalid name with Hidden, instead of a numbered mask. Hidden is not a valid name

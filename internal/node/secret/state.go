@@ -7,48 +7,61 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
 // StateFile masks a state file for an archive: the texts of pods, what plugins have returned, and whatever no kubelet has
-// written. A valid file gets new checksums. A corrupt one stays corrupt. If its original can be found before ctx ends, it
-// gets the checksums of the masked original, so that the damage can still be diagnosed.
+// written. name is its file name. The masked file gets the same verdict as blob: a valid file gets new checksums, and a corrupt one
+// stays corrupt.
 //
-// A file whose content does not fit its name is masked completely. The exception is an intact state file of another kind. It is
-// masked as a file of that kind, so that the answer can still point out the wrong name.
+// For a corrupt file, StateFile searches for the content before the damage, until ctx ends. If it finds that original, the result
+// gets the checksums of the masked original, so that the damage can still be diagnosed.
 func StateFile(ctx context.Context, name string, blob []byte) []byte {
-	options := kubelet.Options{FileName: name}
-	before := kubelet.Judge(blob, options)
-	if byContent := kubelet.Judge(blob, kubelet.Options{}); before.State != kubelet.StateOK && byContent.State == kubelet.StateOK {
-		options, before = kubelet.Options{}, byContent
-	}
-	m := newStateMask(blob, before)
-	masked := m.apply(blob)
+	verdict, options := judgeForMasking(name, blob)
+	mask := newStateMask(blob, verdict)
+	masked := mask.apply(blob)
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
-	// was is the verdict on the file before any damage. Unless an original is found, the file stands for its own original.
-	maskedOriginal, was := masked, before
-	if original := findOriginal(ctx, name, blob, before); original != nil {
-		was = kubelet.Judge(original, options)
-		m.isWhole = isMisnamed(original, was) // damage can disguise the kind
-		maskedOriginal = m.apply(original)
+	// Unless an original is found, the file stands for its own original.
+	maskedOriginal, originalVerdict := masked, verdict
+	if original := findOriginal(ctx, name, blob, verdict); original != nil {
+		originalVerdict = kubelet.Judge(original, options)
+		mask.maskEverything = isMisnamed(original, originalVerdict) // the damage may have disguised the kind of the file
+		maskedOriginal = mask.apply(original)
 		masked = withSmallDamage(masked, blob, maskedOriginal, original)
 	}
-	signed := replaceChecksums(masked, was.Checksums, kubelet.Judge(maskedOriginal, options).Checksums)
-	if kubelet.Judge(signed, options).State == kubelet.StateOK && before.State != kubelet.StateOK {
-		return masked // the mask covers the damage
+	newChecksums := kubelet.Judge(maskedOriginal, options).Checksums
+	withNewChecksums := replaceChecksums(masked, originalVerdict.Checksums, newChecksums)
+	looksRepaired := verdict.State != kubelet.StateOK && kubelet.Judge(withNewChecksums, options).State == kubelet.StateOK
+	if looksRepaired {
+		return masked // the mask has covered the damage, so only the old checksums keep the file corrupt
 	}
-	return signed
+	return withNewChecksums
+}
+
+// judgeForMasking returns the verdict on the state file blob, and the options that it was judged with. Normally the file name
+// decides its kind. But an intact state file of another kind is judged, and so masked, as what it really is. That lets ckpt still
+// point out the wrong name in the masked copy.
+func judgeForMasking(name string, blob []byte) (kubelet.Verdict, kubelet.Options) {
+	byName, byContent := kubelet.Options{FileName: name}, kubelet.Options{}
+	verdict := kubelet.Judge(blob, byName)
+	if verdict.State != kubelet.StateOK {
+		if asOtherKind := kubelet.Judge(blob, byContent); asOtherKind.State == kubelet.StateOK {
+			return asOtherKind, byContent
+		}
+	}
+	return verdict, byName
 }
 
 // Unsigned masks what may be secret in the state file blob, whose file name is name, and leaves its stored checksums unchanged.
 // Use it where the output explains the checksums of the original file.
 func Unsigned(name string, blob []byte) []byte {
 	v := kubelet.Judge(blob, kubelet.Options{FileName: name})
-	if v.Kind == kubelet.CPU || v.Kind == kubelet.Memory { // which have nothing of pods or plugins
+	if v.Kind == kubelet.CPU || v.Kind == kubelet.Memory { // these files contain no data from pod specs or plugins
 		return blob
 	}
 	return newStateMask(blob, v).apply(blob)
@@ -65,7 +78,14 @@ func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
 		return !layoutField.Match(withoutNULs(blob))
 	}
-	return v.Kind == kubelet.Unknown || (v.State != kubelet.StateOK && kubelet.Judge(blob, kubelet.Options{}).Kind != v.Kind)
+	if v.Kind == kubelet.Unknown {
+		return true
+	}
+	if v.State == kubelet.StateOK {
+		return false
+	}
+	kindByContent := kubelet.Judge(blob, kubelet.Options{}).Kind // without a file name, only the content counts
+	return kindByContent != v.Kind
 }
 
 // findOriginal returns the content that a corrupt state file had before it was damaged. v is the verdict on blob. It returns nil
@@ -88,63 +108,81 @@ func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdi
 // If the damage is a few bytes in a part that needs no mask, it returns maskedOriginal with those bytes copied in. They cannot be
 // a secret, and masking them would hide the cause. Otherwise it returns masked.
 func withSmallDamage(masked, damaged, maskedOriginal, original []byte) []byte {
-	const maxDamagedBytes = 4
-	// The damage begins at the first byte that differs. tail is the file after the damage, and must be original[end:].
-	start := 0
-	for start < min(len(original), len(damaged)) && original[start] == damaged[start] {
-		start++
-	}
-	tail := damaged[min(start+maxDamagedBytes, len(damaged)):]
-	end := len(original) - len(tail)
-	isSmall := end >= start && end <= start+2*maxDamagedBytes && bytes.HasSuffix(original, tail)
-	if !isSmall || !bytes.Equal(maskedOriginal[start:end], original[start:end]) {
+	const maxDamagedBytes, maxReplacedBytes = 4, 8
+	// The damage has replaced original[start:originalEnd] with damaged[start:damagedEnd].
+	start := commonPrefixLength(original, damaged)
+	damagedEnd := min(start+maxDamagedBytes, len(damaged))
+	tail := damaged[damagedEnd:]
+	if !bytes.HasSuffix(original, tail) { // there is more damage further on
 		return masked
 	}
-	return slices.Concat(maskedOriginal[:start], damaged[start:len(damaged)-len(tail)], maskedOriginal[end:])
+	originalEnd := len(original) - len(tail)
+	if originalEnd < start || originalEnd-start > maxReplacedBytes {
+		return masked
+	}
+	inMaskedPart := !bytes.Equal(maskedOriginal[start:originalEnd], original[start:originalEnd])
+	if inMaskedPart {
+		return masked
+	}
+	return slices.Concat(maskedOriginal[:start], damaged[start:damagedEnd], maskedOriginal[originalEnd:])
 }
 
-// replaceChecksums returns the masked state file blob with valid checksums again. was are the checksums before masking, and now
-// those after it. A checksum that did not match before masking is left as it is, so that a corrupt file stays corrupt.
-func replaceChecksums(blob []byte, was, now []kubelet.Checksum) []byte {
-	for i := range min(len(was), len(now)) {
-		if was[i].Stored == was[i].Computed {
-			stored := regexp.MustCompile(fmt.Sprintf(`(?i)(checksum"\s*:\s*)%d\b`, was[i].Stored))
-			blob = stored.ReplaceAll(blob, fmt.Appendf(nil, "${1}%d", now[i].Computed))
+func commonPrefixLength(a, b []byte) int {
+	n := 0
+	for n < len(a) && n < len(b) && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
+// replaceChecksums returns the masked state file blob with valid checksums again. before are the file's checksums before masking,
+// and after those after it, in the same order. A checksum that did not match before masking is left as it is, so that a corrupt
+// file stays corrupt.
+func replaceChecksums(blob []byte, before, after []kubelet.Checksum) []byte {
+	for i := range min(len(before), len(after)) {
+		if before[i].Stored != before[i].Computed {
+			continue
 		}
+		oldMember := regexp.MustCompile(fmt.Sprintf(`(?i)(checksum"\s*:\s*)%d\b`, before[i].Stored))
+		sameKeyWithNewSum := fmt.Appendf(nil, "${1}%d", after[i].Computed)
+		blob = oldMember.ReplaceAll(blob, sameKeyWithNewSum)
 	}
 	return blob
 }
 
 // stateMask masks one state file, and keeps its length. Equal words get equal masks, and others get different ones.
 type stateMask struct {
-	vouched Words // words that a valid checksum covers; the only way to recognise unusual device IDs
-	isWhole bool  // the file is not of the expected kind, so all of it is masked
-	masks   map[string]string
+	vouched        Words // words that a valid checksum covers; the only way to recognise unusual device IDs
+	maskEverything bool  // the file is not of the expected kind, so all of it is masked
+	masks          map[string]string
 }
 
 // newStateMask returns a mask for the state file blob, whose verdict is v. If the content is not of the kind that v expects, all
 // of it will be masked. If the file is valid, its words are noted, so that even unusual device IDs in it can be kept.
 func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
-	m := stateMask{isWhole: isMisnamed(blob, v), masks: map[string]string{}}
+	m := stateMask{maskEverything: isMisnamed(blob, v), masks: map[string]string{}}
 	if v.State == kubelet.StateOK {
 		m.vouched = WordsOf(fmt.Sprint(Content(v.Content)))
 	}
 	return m
 }
 
-// apply returns a masked copy of blob, with the checksums unchanged.
+// apply returns a masked copy of the state file blob, with the same length. It does not compute new checksums.
 func (m stateMask) apply(blob []byte) []byte {
-	text := withoutNULs(blob)
-	if m.isWhole {
-		m.overwrite(text, WordsOf(layoutFields, "true false null data version v1 v2 v3 v4").Has)
+	text := withoutNULs(blob) // so that the words of a file in UTF-16 are found too
+	if m.maskEverything {
+		structuralWords := WordsOf(layoutFields, "true false null data version v1 v2 v3 v4")
+		m.overwrite(text, structuralWords.Has)
 	} else {
 		m.maskPieces(text)
 	}
-	masked := bytes.Clone(blob)
 	// Put the masked text back between the NUL bytes.
-	for i, c := range masked {
+	masked := bytes.Clone(blob)
+	next := 0
+	for i, c := range blob {
 		if c != 0 {
-			masked[i], text = text[0], text[1:]
+			masked[i] = text[next]
+			next++
 		}
 	}
 	return masked
@@ -157,15 +195,17 @@ func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, 
 // words that no kubelet can have written.
 func (m stateMask) maskPieces(text []byte) {
 	pieces := cutAtQuotes(text, m.vouched)
+	// The first p.kept bytes of a piece are what a kubelet writes. Their words stay visible anyway, so they need no mask elsewhere.
 	public := WordsOf(plainValues)
 	for _, p := range pieces {
 		public.Add(string(p.text[:p.kept]))
 	}
+	isPublic := func(word string) bool { return public.Has(word) || vocabulary().allows(word) }
 	for _, p := range pieces {
 		if p.messageField != "" {
 			maskMessage(p.messageField, p.text, public)
 		} else {
-			m.overwrite(p.text[p.kept:], func(word string) bool { return public.Has(word) || vocabulary().allows(word) })
+			m.overwrite(p.text[p.kept:], isPublic)
 		}
 	}
 }
@@ -175,25 +215,42 @@ var escapeOrWord = regexp.MustCompile(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
 
 // overwrite masks the words of text that are not public, in place. It leaves words of one byte, and escapes such as \n.
 func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
-	for _, at := range escapeOrWord.FindAllIndex(text, -1) {
-		word := text[at[0]:at[1]]
-		isEscapedSign := word[0] == '\\' && (!bytes.Contains(word, []byte(`\u`)) || bytes.Contains(word, []byte(`\u00`)))
-		switch {
-		case isEscapedSign, len(word) == 1, isPublic(string(word)):
-		case m.isWhole && isDigits(string(word)):
-			fillWith(word, '1') // which keeps the JSON valid
-		default:
+	for _, match := range escapeOrWord.FindAllIndex(text, -1) {
+		word := text[match[0]:match[1]]
+		if isEscapedSign(word) || len(word) == 1 || isPublic(string(word)) {
+			continue
+		}
+		if m.maskEverything && isDigits(string(word)) {
+			fillWith(word, '1') // this may be a JSON number, which asterisks would make invalid
+		} else {
 			copy(word, m.maskOf(string(word)))
 		}
 	}
 }
 
-// maskOf returns asterisks as long as word, and the same ones for the same word. To keep different words apart, all but the
-// first mask end with a serial number, or with as many of its last digits as fit after one asterisk.
-func (m stateMask) maskOf(word string) string {
-	if m.masks[word] == "" {
-		mask := strings.Repeat("*", len(word)) + strings.TrimPrefix(fmt.Sprint(len(m.masks)), "0")
-		m.masks[word] = "*" + mask[len(mask)-len(word)+1:]
+// isEscapedSign reports whether word is a JSON escape such as \n or \u003c, which reveals nothing. An escape above \u00ff counts as
+// a letter instead, because it can be a part of a secret.
+func isEscapedSign(word []byte) bool {
+	if word[0] != '\\' {
+		return false
 	}
+	isUnicodeEscape := bytes.Contains(word, []byte(`\u`))
+	return !isUnicodeEscape || bytes.Contains(word, []byte(`\u00`))
+}
+
+// maskOf returns the mask for a word, which is as long as the word. The same word always gets the same mask. The first mask is all
+// asterisks. Later ones end in a serial number, such as "****12", so that different words stay different.
+func (m stateMask) maskOf(word string) string {
+	if mask, known := m.masks[word]; known {
+		return mask
+	}
+	serial := ""
+	if len(m.masks) > 0 {
+		serial = strconv.Itoa(len(m.masks))
+	}
+	if maxDigits := len(word) - 1; len(serial) > maxDigits { // a mask starts with at least one asterisk
+		serial = serial[len(serial)-maxDigits:]
+	}
+	m.masks[word] = strings.Repeat("*", len(word)-len(serial)) + serial
 	return m.masks[word]
 }

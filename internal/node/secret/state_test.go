@@ -214,8 +214,8 @@ func TestChecksumVouchesForDeviceIDs(t *testing.T) {
 func TestMisnamedFiles(t *testing.T) {
 	pods := planted(t)[allocatedFile]
 	for _, tt := range []struct {
-		blob    string
-		isWhole bool
+		blob           string
+		maskEverything bool
 	}{
 		{`{"name":"pod-1","pin":739201846655,"key":["` + password + `"]}`, true},
 		{`{"name":"pod-1","pin":739201846655`, true},
@@ -224,7 +224,7 @@ func TestMisnamedFiles(t *testing.T) {
 	} {
 		for _, name := range []string{"cpu_manager_state", "memory_manager_state", "dra_manager_state", deviceFile} {
 			masked := StateFile(ended(t), name, []byte(tt.blob))
-			if reveals(masked, password) || (tt.isWhole && (reveals(masked, "pod-1") || reveals(masked, "739201846655"))) {
+			if reveals(masked, password) || (tt.maskEverything && (reveals(masked, "pod-1") || reveals(masked, "739201846655"))) {
 				t.Errorf("%s as %s became %s", tt.blob, name, masked)
 			}
 			if got, want := verdicts(name, masked), verdicts(name, []byte(tt.blob)); got != want {

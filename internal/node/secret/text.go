@@ -72,9 +72,14 @@ func Text(text string, known ...Words) string {
 	isHarmless := func(word string) bool {
 		return isPlainWord(word) || slices.ContainsFunc(known, func(w Words) bool { return w.Has(word) })
 	}
-	return phrase.ReplaceAllStringFunc(maskCredentials(maskYAMLValue(text)), func(p string) string {
-		if allWords(generatedID.ReplaceAllString(p, "-"), isHarmless) {
-			return p
+	// First mask what is secret because of its context, whatever it looks like.
+	text = maskYAMLValue(text)
+	text = maskCredentials(text)
+	// Then judge each phrase (the text between spaces, quotes and brackets) as a whole, so that no piece of a token remains.
+	return phrase.ReplaceAllStringFunc(text, func(onePhrase string) string {
+		withoutUIDs := generatedID.ReplaceAllString(onePhrase, "-") // UIDs and the hashes in pod names look random, but are harmless
+		if allWords(withoutUIDs, isHarmless) {
+			return onePhrase
 		}
 		return Hidden
 	})
@@ -98,16 +103,20 @@ var (
 	yamlWords = WordsOf("or not a as interface nil character found value contains itself int str float bool map")
 )
 
-// maskYAMLValue masks what the error of a YAML parser in text quotes from the document.
+// maskYAMLValue looks in text for the error message of a YAML parser, and masks the part in which the parser quotes the document.
+// The parser's own words in that part are kept.
 func maskYAMLValue(text string) string {
-	at := yamlValue.FindStringSubmatchIndex(text)
-	if at == nil {
+	match := yamlValue.FindStringSubmatchIndex(text)
+	if match == nil {
 		return text
 	}
-	return text[:at[2]] + phrase.ReplaceAllStringFunc(text[at[2]:at[3]], yamlWords.Mask) + text[at[3]:]
+	start, end := match[2], match[3] // of the first group, which is the quoted part
+	masked := phrase.ReplaceAllStringFunc(text[start:end], yamlWords.Mask)
+	return text[:start] + masked + text[end:]
 }
 
-// ParseError masks what an error of a parser quotes from a user's document, such as a manifest. It returns nil for nil.
+// ParseError wraps the error of a parser, and masks anything in its message that may be a secret quoted from the user's document.
+// It returns nil if err is nil.
 func ParseError(err error) error {
 	if err == nil {
 		return nil
