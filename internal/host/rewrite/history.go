@@ -157,7 +157,8 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 	}
 	undo := &File{Path: path, Old: current, Why: reasonUndo} // without a New, it deletes the file
 	if existedBefore {
-		if undo.New, err = d.readBackup(path, oldHash); err != nil {
+		undo.New, err = d.readBackup(path, oldHash)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -94,7 +94,8 @@ func (c *Cache) marshal(value reflect.Value, targets []reflect.Value) ([]byte, e
 			cached = &entries{byKey: make(map[string]*entry, large.value.Len())}
 		}
 		updated[name] = cached
-		if data, err = large.restore(cached, data, targets); err != nil {
+		data, err = large.restore(cached, data, targets)
+		if err != nil {
 			return nil, err
 		}
 	}
