@@ -148,7 +148,8 @@ func newLaunchHost(files nodeFiles, opts Options) launchHost {
 	return host
 }
 
-// Read returns a file of the node, up to config.MaxSize bytes. A missing one gives systemd.ErrMissing.
+// Read returns the content of a file of the node, which may have up to config.MaxSize bytes. If the file does not exist, the
+// error is systemd.ErrMissing.
 func (h launchHost) Read(path string) ([]byte, error) {
 	c, err := h.limited.ReadFile(h.files.pathInRoot(path), nil)
 	if err != nil {
@@ -157,7 +158,8 @@ func (h launchHost) Read(path string) ([]byte, error) {
 	return c.Bytes, nil
 }
 
-// Names lists a directory of the node, sorted and without hidden names. A missing one gives systemd.ErrMissing.
+// Names returns the sorted names in a directory of the node, without hidden names. If the directory does not exist, the error
+// is systemd.ErrMissing.
 func (h launchHost) Names(dir string) ([]string, error) {
 	names, err := h.files.names(dir)
 	return names, withoutPath(err)
@@ -174,13 +176,15 @@ func (h launchHost) Exists(path string) bool {
 	return exists(h.files.root, h.files.pathInRoot(path))
 }
 
-// LocalPath returns where a path of the node is for this process, with links resolved; "" if it cannot be resolved.
+// LocalPath returns the path at which this process reaches a path of the node, with links resolved. It returns "" if the path
+// cannot be resolved.
 func (h launchHost) LocalPath(path string) string {
 	resolved, _ := h.files.resolve(path)
 	return resolved
 }
 
-// Script returns the text of the file at an absolute path if it starts with "#!" and has no NUL; else "".
+// Script returns the text of a script on the node: a text file that starts with "#!". It returns "" for any other file, for one
+// that cannot be read, and for a relative path.
 func (h launchHost) Script(file string) string {
 	if !path.IsAbs(file) {
 		return ""
@@ -191,17 +195,18 @@ func (h launchHost) Script(file string) string {
 	}
 	defer f.Close()
 	var head [2]byte
-	if _, err := io.ReadFull(f, head[:]); err != nil || string(head[:]) != "#!" {
+	if _, err := io.ReadFull(f, head[:]); err != nil || string(head[:]) != "#!" { // do not read all of a large binary
 		return ""
 	}
 	text, _ := h.Read(file)
-	if slices.Contains(text, 0) { // the script has an embedded binary
+	if slices.Contains(text, 0) { // a NUL byte shows that the script has an embedded binary
 		return ""
 	}
 	return string(text)
 }
 
-// Version scans the binary at an absolute path for its Kubernetes version, without running it; "" if it has none.
+// Version returns the Kubernetes version in a binary of the node, without running it, or "" if the binary has none. A relative
+// path counts as missing.
 func (h launchHost) Version(file string) (string, error) {
 	if !path.IsAbs(file) {
 		return "", systemd.ErrMissing

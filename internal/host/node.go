@@ -83,7 +83,8 @@ func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
 // ErrNoKubelet is the error of [ReadKubelet] for a machine that is not a Kubernetes node.
 var ErrNoKubelet = errors.New("there is no kubelet")
 
-// ReadKubelet is Read, but fails for a node without a kubelet, unless opts names a release.
+// ReadKubelet returns the snapshot of the node at opts, like [Read]. But if the machine has no kubelet, it fails with
+// ErrNoKubelet. A caller that asks for particular releases gets the snapshot even then.
 func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	snap, err := Read(ctx, opts)
 	if err == nil && snap.NoKubelet() && opts.Releases == nil {

@@ -118,10 +118,10 @@ func (r *reader) streamPods(files *input.Reader) (*podList, error) {
 func parsePods(src io.Reader, specLimit int) (*podList, error) {
 	list := &podList{names: map[string]node.Pod{}, specs: map[string]*inventory.Spec{}, byNode: map[string][]*inventory.Spec{}}
 	p := &podParser{
-		list:         list,
-		roomForSpecs: specLimit,
-		members:      map[string]json.RawMessage{},
-		resources:    map[string]kubelet.ResourceList{},
+		list:          list,
+		specBytesLeft: specLimit,
+		members:       map[string]json.RawMessage{},
+		resources:     map[string]kubelet.ResourceList{},
 	}
 	text := bufio.NewReader(charset.NewReader(src))
 	skipped, head, err := skipWarnings(text)
@@ -191,8 +191,8 @@ type podParser struct {
 	// members are those of the document, in case it is a single pod.
 	members map[string]json.RawMessage
 	// resources are the distinct lists of resources. Replicas share one.
-	resources               map[string]kubelet.ResourceList
-	nameBytes, roomForSpecs int
+	resources                map[string]kubelet.ResourceList
+	nameBytes, specBytesLeft int
 }
 
 // parseDocument reads the whole JSON document, and adds its pods to p.list. The document is either a list of pods or a single
@@ -289,27 +289,27 @@ func (p *podParser) addName(uid string, name node.Pod) error {
 }
 
 // addSpec stores a pod's spec by UID and by node, unless it has no UID or is stored already. It subtracts the spec's
-// estimated size from p.roomForSpecs, the number of bytes that specs may still take. When that is used up, it drops all
+// estimated size from p.specBytesLeft, the number of bytes that specs may still take. When that is used up, it drops all
 // specs and sets specsDropped.
 func (p *podParser) addSpec(spec *inventory.Spec) {
 	if spec.UID == "" || p.list.specs[spec.UID] != nil {
 		return
 	}
-	p.roomForSpecs -= podSpecCost + len(spec.Node)
+	p.specBytesLeft -= podSpecCost + len(spec.Node)
 	p.internResources(&spec.Overhead)
 	if spec.Resources != nil {
 		p.internResources(&spec.Resources.Requests, &spec.Resources.Limits)
 	}
 	for i := range spec.Containers {
 		c := &spec.Containers[i]
-		p.roomForSpecs -= containerCost + len(c.Name)
+		p.specBytesLeft -= containerCost + len(c.Name)
 		p.internResources(&c.Resources.Requests, &c.Resources.Limits)
 	}
 	p.list.specs[spec.UID] = spec
 	if spec.Node != "" {
 		p.list.byNode[spec.Node] = append(p.list.byNode[spec.Node], spec)
 	}
-	if p.roomForSpecs < 0 {
+	if p.specBytesLeft < 0 {
 		p.list.specs = nil
 		p.list.byNode = nil
 		p.list.specsDropped = true
@@ -318,7 +318,7 @@ func (p *podParser) addSpec(spec *inventory.Spec) {
 }
 
 // internResources makes equal resource lists share one map, to save memory. It subtracts the size of each new map from
-// p.roomForSpecs, the number of bytes that pod specs may still take.
+// p.specBytesLeft, the number of bytes that pod specs may still take.
 func (p *podParser) internResources(lists ...*kubelet.ResourceList) {
 	for _, list := range lists {
 		if len(*list) == 0 {
@@ -330,7 +330,7 @@ func (p *podParser) internResources(lists ...*kubelet.ResourceList) {
 			p.resources[key] = *list
 			mapBytes := resourceCost * (1 + len(*list)) // the map itself, and each entry
 			textBytes := 2 * len(key)                   // the text is held both in the map and in its key
-			p.roomForSpecs -= mapBytes + textBytes
+			p.specBytesLeft -= mapBytes + textBytes
 		}
 		*list = p.resources[key]
 	}

@@ -29,7 +29,7 @@ type runningFiles struct {
 // maxRecords bounds the files of cgroups and of the runtime together: some 6,000 containers.
 const maxRecords = 128 << 20
 
-// Names lists a directory of the node. A missing one gives running.ErrMissing.
+// Names returns the names in a directory of the node. If the directory does not exist, the error is running.ErrMissing.
 func (n runningFiles) Names(dir string) ([]string, error) {
 	names, err := n.files.names(dir)
 	if IsMissing(err) {
@@ -38,7 +38,7 @@ func (n runningFiles) Names(dir string) ([]string, error) {
 	return names, err
 }
 
-// Read returns the content and modification time of a file of the node. The error for a missing one wraps
+// Read returns the content and modification time of a file of the node. If the file does not exist, the error wraps
 // running.ErrMissing.
 func (n runningFiles) Read(file string) ([]byte, time.Time, error) {
 	c, err := n.limited.ReadFile(n.files.pathInRoot(file), nil)
@@ -55,7 +55,7 @@ func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
 	observed := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
 	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(observed)...)
-	if observed.Incomplete == "" {
+	if foundAllPods := observed.Incomplete == ""; foundAllPods {
 		r.snap.Running = &startup.Running{
 			Alive:          observed.Busy,
 			Pods:           observed.Pods,
@@ -113,12 +113,17 @@ func (r runningReader) isWorthRepeating(observed running.Observation) bool {
 	return allRead && r.gapsOf(observed).Has(gap.Pods)
 }
 
-// mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the
-// configuration or the CPU manager's state file has such a policy, or if the configuration is not known.
+// mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the simulated
+// configuration has such a policy, if the node has used one so far, or if the configuration is not known.
 func mayUseStaticPolicy(snap *node.Snapshot) bool {
-	c := &snap.Input.Config
-	return c.StaticCPU() || c.StaticMemory() || snap.Configured.StaticMemory() ||
-		staticCPUState(snap) != nil || c.Unreadable || snap.Gaps.Has(gap.Config)
+	simulated := &snap.Input.Config
+	willBeStatic := simulated.StaticCPU() || simulated.StaticMemory()
+	configIsUnknown := simulated.Unreadable || snap.Gaps.Has(gap.Config)
+	if willBeStatic || configIsUnknown {
+		return true
+	}
+	// The node's own memory policy is taken from its configuration, and its CPU policy from cpu_manager_state.
+	return snap.Configured.StaticMemory() || staticCPUState(snap) != nil
 }
 
 // containerdDirs returns the state directory of the containerd that the kubelet uses. If that is unknown, it returns

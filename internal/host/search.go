@@ -89,7 +89,8 @@ func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 // false if dir cannot be resolved.
 func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
-	if root, inPlace := strings.CutSuffix(s.opts.absolutePath(opts.Root), node.StateDir); inPlace && opts.Archive == nil {
+	root, isAtUsualPath := strings.CutSuffix(s.opts.absolutePath(opts.Root), node.StateDir)
+	if isAtUsualPath && opts.Archive == nil {
 		opts.Root = root
 	} else {
 		opts.Bare = true

@@ -86,8 +86,8 @@ func launcherOf(c command) *launcher {
 
 var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
-// IsKubeletBinary reports whether exe, the target of a process's exe link, is named like a kubelet. The file may have
-// been replaced since the process started.
+// IsKubeletBinary reports whether exe, the target of the link /proc/PID/exe, is named like a kubelet. It ignores the suffix
+// " (deleted)", which the kernel adds if the file has been replaced since the process started.
 func IsKubeletBinary(exe string) bool {
 	return kubeletName.MatchString(path.Base(strings.TrimSuffix(exe, " (deleted)")))
 }
@@ -109,9 +109,10 @@ func (l *launch) readKubelet(c command) {
 func (l *launch) followMainCommand(main command) {
 	commands := l.unwrapCommand(main)
 	start, found := onlyKubeletCommand(commands)
-	if found && l.steps <= maxSteps {
+	followedToTheEnd := l.unwrapSteps <= maxSteps // unwrapCommand gives up after too many wrappers and scripts
+	if found && followedToTheEnd {
 		l.startsKubelet = true
-		launcherOf(start).read(l, start)
+		launcherOf(start).read(l, start) // this sets the kubelet's arguments and version
 		l.findDeletions(commands)
 		return
 	}
@@ -172,7 +173,7 @@ const maxWrapperWords = 200
 // scripts. It returns c itself if c is neither a wrapper nor a script. To bound the work, it also does so after it has
 // looked through more than maxSteps wrappers and scripts of this service.
 func (l *launch) unwrapCommand(c command) []command {
-	if l.steps > maxSteps {
+	if l.unwrapSteps > maxSteps {
 		return []command{c}
 	}
 	if slices.Contains(transparentWrappers, c.baseName()) {
@@ -180,7 +181,7 @@ func (l *launch) unwrapCommand(c command) []command {
 		if !ok {
 			return []command{c}
 		}
-		l.steps++
+		l.unwrapSteps++
 		wrapperWords := c.argv[:len(c.argv)-len(inner.argv)] // these may set variables, as in "env A=1 kubelet"
 		inner.env = withAssignments(c.env, wrapperWords)
 		return l.unwrapCommand(inner)
@@ -189,7 +190,7 @@ func (l *launch) unwrapCommand(c command) []command {
 	if script.Text == "" {
 		return []command{c}
 	}
-	l.steps++
+	l.unwrapSteps++
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
 	var all []command

@@ -74,7 +74,7 @@ type launch struct {
 	workDir            string
 	startsKubelet      bool     // a command starts a kubelet
 	mayStartAnyKubelet bool     // the service's main command is not understood
-	steps              int      // commands that were unwrapped
+	unwrapSteps        int      // commands that were unwrapped
 	sourced            []string // files that scripts have sourced
 	versionErr         error    // why Version is empty
 }

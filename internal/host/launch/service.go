@@ -192,7 +192,8 @@ func (l *launch) unitCommand(c systemd.Command) command {
 }
 
 // checkEnvFiles judges the environment files that the service names but the node lacks; start is the service's ExecStart. If
-// such a file is certainly or likely needed, it adds a gap. If the file only might be needed, it lists it in l.Omitted.
+// such a file is certainly or likely needed, it adds a gap, which marks the kubelet's flags as unknown. If the file only might be
+// needed, it lists it in l.Omitted, among the files that a copy of the node may have left out.
 //
 // Most nodes lack some optional file, such as /etc/default/kubelet, so that alone means nothing. But kubeadm always writes
 // its file of flags, so its absence counts even though the unit marks it as optional.
@@ -211,21 +212,23 @@ func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) 
 }
 
 // checkMissingDropIn looks for signs that a systemd drop-in with the kubelet's flags is missing; start is the service's
-// ExecStart. It adds a gap if that is likely. If it is only possible, it lists the drop-in in l.Omitted, unless a file that is
-// already listed there could explain the signs.
+// ExecStart. If that is likely, it adds a gap, which marks the kubelet's flags as unknown. If it is only possible, it lists the
+// drop-in in l.Omitted, among the files that a copy of the node may have left out.
 func (l *launch) checkMissingDropIn(service *systemd.Service, start systemd.Command) {
 	isPlainKubelet := l.startsKubelet && l.Distribution == ""
 	if !isPlainKubelet || l.kubeletFlag("config") != "" { // kubeadm's drop-in is what passes --config
 		return
 	}
 	usesUnsetVariables := len(start.Unset) > 0
-	if len(l.Args) == 0 && (usesUnsetVariables || l.partialCopy || configMentionsPolicy(l.host)) {
-		// A kubelet without flags joins no cluster. This is what kubeadm's unit looks like without its drop-in.
+	// kubeadm's unit gives the kubelet no flags if its drop-in is missing. Any one further sign makes that the likely reason.
+	hasNoFlags := len(l.Args) == 0
+	if hasNoFlags && (usesUnsetVariables || l.partialCopy || configMentionsPolicy(l.host)) {
 		err := fmt.Errorf("%s gives the kubelet no flags, so a drop-in or an environment file is likely missing", service.Name)
 		l.addGap(start.File, err)
 		return
 	}
-	if l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0 {
+	otherFileMaySetThem := len(l.Omitted) > 0
+	if l.partialCopy && usesUnsetVariables && !otherFileMaySetThem {
 		l.Omitted = append(l.Omitted, "a drop-in of "+service.Name)
 	}
 }

@@ -23,7 +23,8 @@ var snaps = map[string]*snap{
 
 // startsSnap reports whether c is "snap run" of a known application that starts a kubelet.
 func startsSnap(c command) bool {
-	return c.baseName() == "snap" && len(c.argv) == 3 && c.hasArg("run") && snaps[c.argv[2].Text] != nil
+	isSnapRun := c.baseName() == "snap" && len(c.argv) == 3 && c.hasArg("run") // the three words "snap run APP"
+	return isSnapRun && snaps[c.argv[2].Text] != nil
 }
 
 var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)

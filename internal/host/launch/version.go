@@ -82,8 +82,9 @@ func versionsIn(chunk []byte) iter.Seq[[]byte] {
 	}
 }
 
-// readVersion sets l.Binary and l.Version from a binary, unless the version is known already. A failure goes to
-// l.versionErr.
+// readVersion scans the binary file for its Kubernetes version, and sets l.Binary and l.Version. It does nothing if the version is
+// known already. If it finds no version, it stores the reason in l.versionErr; a merely missing file does not replace an earlier
+// reason.
 func (l *launch) readVersion(file string) {
 	if l.Version != "" {
 		return

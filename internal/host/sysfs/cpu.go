@@ -132,6 +132,7 @@ func parseRange(part string) (cpus cpuRange, ok bool) {
 	return cpuRange{int(first), int(last)}, ok
 }
 
+// isOnline reports whether the CPU with this number is in the list of online CPUs.
 func (r *reader) isOnline(cpu int) bool {
 	return slices.ContainsFunc(r.online, func(cpus cpuRange) bool { return cpus.first <= cpu && cpu <= cpus.last })
 }

@@ -105,8 +105,8 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 		if err != nil {
 			return nil, "", err
 		}
-		l.expanded += len(word)
-		if l.expanded > maxCommand {
+		l.expandedBytes += len(word)
+		if l.expandedBytes > maxCommand {
 			return nil, "", errTooLong
 		}
 		words = append(words, word)
@@ -181,8 +181,8 @@ func (l *loader) lookupVariable(c *Command, name string) (Word, *Error) {
 	if !set {
 		c.Unset = append(c.Unset, name)
 	}
-	l.expanded += len(value.Text)
-	if l.expanded > maxCommand {
+	l.expandedBytes += len(value.Text)
+	if l.expandedBytes > maxCommand {
 		return Word{}, &Error{File: c.File, Err: errTooLong}
 	}
 	return value, nil

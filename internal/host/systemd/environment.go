@@ -38,8 +38,8 @@ func (l *loader) loadEnvironment() {
 
 var assignment = regexp.MustCompile(`\w+=`)
 
-// applyEnvironment sets the variables of one Environment= line. A variable whose value cannot be worked out goes to
-// l.Uncertain instead: one with an unknown specifier, and all that follow a quoting error.
+// applyEnvironment sets the variables of one Environment= line. If ckpt cannot work out a variable's value, it lists the variable
+// in l.Uncertain instead. That happens if the value has an unknown specifier, or if the line has a quoting error at or before it.
 func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)
@@ -59,8 +59,8 @@ func (l *loader) applyEnvironment(s setting) {
 			l.Uncertain[name] = s.wrapError(err)
 			continue
 		}
-		l.expanded += len(value)
-		if l.expanded > maxCommand {
+		l.expandedBytes += len(value)
+		if l.expandedBytes > maxCommand {
 			l.addError(s.wrapError(errTooLong))
 			return
 		}

@@ -117,7 +117,7 @@ type loader struct {
 	specifiers specifiers
 	settings   map[string][]setting
 	// What counts against maxFiles, maxBytes and maxCommand.
-	opened, size, expanded int
+	fileCount, fileBytes, expandedBytes int
 }
 
 // Load reads a service, such as "kubelet.service", from its unit file, its drop-ins and its environment files. What cannot be
@@ -255,8 +255,8 @@ func (l *loader) countFile(file string, size int) bool {
 	if l.overLimits() {
 		return false
 	}
-	l.opened++
-	l.size += size
+	l.fileCount++
+	l.fileBytes += size
 	if l.overLimits() {
 		l.addError(&Error{File: file, Err: fmt.Errorf("the service has more than %d files or %d MiB", maxFiles, maxBytes>>20)})
 	}
@@ -264,7 +264,7 @@ func (l *loader) countFile(file string, size int) bool {
 }
 
 // overLimits reports whether the service has used more than maxFiles files or maxBytes bytes.
-func (l *loader) overLimits() bool { return l.opened > maxFiles || l.size > maxBytes }
+func (l *loader) overLimits() bool { return l.fileCount > maxFiles || l.fileBytes > maxBytes }
 
 // readFile returns a file's text, and whether the file exists. A link to /dev/null exists and is empty. A file that cannot
 // be read or exceeds the limits is also returned as existing and empty, and the error is added to l.Errors.

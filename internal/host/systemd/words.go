@@ -48,7 +48,7 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 			out = append(out, c)
 		}
 	}
-	if quote != 0 && d != inVariable {
+	if quote != 0 && d != inVariable { // systemd tolerates an unclosed quote only in the value of a variable
 		return "", "", errQuote
 	}
 	return string(out), "", nil
