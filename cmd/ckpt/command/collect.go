@@ -53,35 +53,35 @@ Exit codes: 0 the archive was written; 2 wrong usage; 3 it was not written.`,
 // run runs ckpt collect: it packs the files that ckpt reads from a node into an archive, and writes that to a new file
 // or to standard output.
 func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
-	given := cmd.Flags().Arg(0)
-	terminal := o.env.Columns > 0
-	if given == "-" && terminal {
+	givenFile := cmd.Flags().Arg(0)
+	stdoutIsTerminal := o.env.Columns > 0
+	if givenFile == "-" && stdoutIsTerminal {
 		return errors.New("collect does not write an archive to a terminal: name a file, or redirect the output")
 	}
-	where, err := o.hostOptions(cmd, nil)
+	where, err := o.hostOptions(cmd, nil /* settings */)
 	if err != nil {
 		return err
 	}
-	c, err := host.Collect(cmd.Context(), where)
+	collected, err := host.Collect(cmd.Context(), where)
 	if err != nil {
 		return asUndecided(err)
 	}
-	for _, name := range c.Masked {
+	for _, name := range collected.Masked {
 		printNote(cmd, "possible secrets are masked in the copy of "+name)
 	}
-	if c.Specs.NamesOnly {
+	if collected.Specs.NamesOnly { // the specs in the list of --pods were not read, so the archive would lack them
 		return asUndecided(errors.New("the list of pods is too large: list only the pods of this node, with --field-selector spec.nodeName=NODE"))
 	}
-	file := cmp.Or(given, "ckpt-"+c.Top+".tar.gz")
-	toStdout := given == "-" || (given == "" && !terminal)
+	file := cmp.Or(givenFile, "ckpt-"+collected.Top+".tar.gz") // Top is the archive's top directory, which is named after the node
+	toStdout := givenFile == "-" || (givenFile == "" && !stdoutIsTerminal)
 	if toStdout {
-		_, err = cmd.OutOrStdout().Write(c.Archive)
+		_, err = cmd.OutOrStdout().Write(collected.Archive)
 		return asUndecided(err)
 	}
-	if err := createFile(file, c.Archive); err != nil {
+	if err := createFile(file, collected.Archive); err != nil {
 		return asUndecided(err)
 	}
-	sizeKiB := (len(c.Archive) + 1023) / 1024
+	sizeKiB := (len(collected.Archive) + 1023) / 1024
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s (%d KiB).\n", termtext.Sanitize(file), sizeKiB)
 	return asUndecided(err)
 }

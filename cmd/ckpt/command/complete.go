@@ -43,11 +43,12 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 // node. In a list such as "1.36,1.37", the last element is completed.
 func completeReleases(cmd *cobra.Command, releases []string, keywords ...string) {
 	complete := func(_ *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0
 		values := releases
-		if mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0; !mayFixSingleFiles {
+		if !mayFixSingleFiles {
 			values = slices.Concat(releases, keywords)
 		}
-		earlier := typed[:strings.LastIndex(typed, ",")+1]
+		earlier := typed[:strings.LastIndex(typed, ",")+1] // up to and including the last comma; "" if there is none
 		var offers []cobra.Completion
 		for _, release := range values {
 			offers = append(offers, earlier+release)

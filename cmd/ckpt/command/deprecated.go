@@ -27,8 +27,8 @@ func deprecatedCommands(env Env) []*cobra.Command {
 	}
 }
 
-// deprecate hides a command, and makes it name its successor on standard error. Cobra's own
-// Deprecated would print into the JSON on standard output.
+// deprecate hides cmd from the help, and makes it print a note on standard error that names its successor. It returns
+// cmd. Cobra's own field Deprecated is not used, because its note would go into the JSON on standard output.
 func deprecate(cmd *cobra.Command, successor string) *cobra.Command {
 	cmd.Hidden = true
 	cmd.Long = cmd.Short + ".\n\nDeprecated: use " + successor + "."
@@ -72,13 +72,13 @@ func newPreflight(env Env) *cobra.Command {
 		Short: "Say whether the kubelet will start",
 		Args:  noPaths,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
-			case len(o.set) > 0 && !plan:
+			if len(o.set) > 0 && !plan {
 				return errors.New("--set only asks what would happen: add --plan")
-			case o.output == "table":
+			}
+			if o.output == "table" { // the table of preflight is now the text of verify --steps
 				o.output, o.steps = string(report.Text), true
 			}
-			return o.run(cmd, nil)
+			return o.run(cmd, nil /* paths */)
 		},
 	}
 	o.nodeFlags.addFlags(cmd)

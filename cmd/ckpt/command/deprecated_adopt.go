@@ -43,23 +43,30 @@ func newAdopt(env Env) *cobra.Command {
 	return cmd
 }
 
-// run runs the deprecated adopt: it adapts the CPU and memory files to the machine, and prints a summary. With
-// --in-place it writes the adapted files, but none if any file cannot be adapted.
-func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
+// checkFlags requires exactly one of --dry-run and --in-place, and one release. The release must be given by its
+// number, and not as "current" or "next".
+func (o *adoptOptions) checkFlags() error {
 	switch {
 	case o.inPlace == o.dryRun:
 		return errors.New("want one of --dry-run and --in-place")
 	case len(o.releases) != 1:
 		return fmt.Errorf("give --kubelet once, got it %d times", len(o.releases))
 	}
-	if _, err := parseSimulatedReleases(o.releases); err != nil { // neither "current" nor "next"
+	_, err := parseSimulatedReleases(o.releases)
+	return err
+}
+
+// run runs the deprecated adopt: it adapts the CPU and memory files to the machine, and prints a summary. With
+// --in-place it writes the adapted files, but none if any file cannot be adapted.
+func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
+	if err := o.checkFlags(); err != nil {
 		return err
 	}
-	w, err := o.hostOptions(cmd, nil)
+	where, err := o.hostOptions(cmd, nil /* settings */)
 	if err != nil {
 		return err
 	}
-	snap, err := readNode(cmd.Context(), w)
+	snap, err := readNode(cmd.Context(), where)
 	if err != nil {
 		return err
 	}
@@ -68,18 +75,19 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return asUndecided(err)
 	}
-	if g := cmp.Or(before[0].Gap, in.Gaps.Find(gap.StateFile)); g != nil {
-		return asUndecided(g.Err)
+	// No change can be planned if the simulation lacks a fact about the node, or if a state file is unreadable.
+	if missing := cmp.Or(before[0].Gap, in.Gaps.Find(gap.StateFile)); missing != nil {
+		return asUndecided(missing.Err)
 	}
 
-	s := &adoptSummary{SchemaVersion: 1, Release: in.Releases[0], DryRun: o.dryRun}
-	changes, err := s.planChanges(snap)
+	result := &adoptSummary{SchemaVersion: 1, Release: in.Releases[0], DryRun: o.dryRun}
+	changes, err := result.planChanges(snap)
 	if err != nil {
 		return asUndecided(err)
 	}
 	code := assess.Good
 	var writeErr error
-	if slices.ContainsFunc(s.Files, func(f *adoptedFile) bool { return f.Refused }) {
+	if slices.ContainsFunc(result.Files, func(f *adoptedFile) bool { return f.Refused }) {
 		code = exitBad
 	} else if o.inPlace {
 		writeErr = repair.Write(cmd.Context(), o.root, changes)
@@ -87,13 +95,15 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 			code = exitUndecided
 		}
 	}
-	in.Files = s.recordWrites(in.Files, changes, writeErr)
+
+	// The summary also says whether the kubelet starts with the adapted files.
+	in.Files = result.recordWrites(in.Files, changes, writeErr)
 	after, err := startup.Start(in)
 	if err != nil {
 		return asUndecided(errors.Join(writeErr, err))
 	}
-	s.Kubelets = output.Starts(after)
-	return o.printSummary(cmd, s, code, writeErr)
+	result.Kubelets = output.Starts(after)
+	return o.printSummary(cmd, result, code, writeErr)
 }
 
 // planChanges works out how the CPU and memory files (with --only, one of them) must change to fit the node's machine,
@@ -107,44 +117,55 @@ func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File,
 		if in.Directories[name] {
 			return nil, fmt.Errorf("%q is a directory", path.Join(snap.HostDir, name))
 		}
-		a, err := remedy.Adopt(in, name)
+		adoption, err := remedy.Adopt(in, name)
 		if err != nil {
 			return nil, err
 		}
-		f := &adoptedFile{File: name, Changes: orEmpty(a.Changes)}
-		switch old, found := in.Files[name]; {
-		case a.Refusal == "":
-			f.Adopted, f.Change = true, a.Change
-			f.Before, f.After = &a.Before, &a.After
-			changes = append(changes, rewrite.File{Path: path.Join(snap.Dir, name), Old: old, New: a.Bytes, Why: "ckpt adopt", Basis: a.Change})
+		file := &adoptedFile{File: name, Changes: orEmpty(adoption.Changes)}
+		old, found := in.Files[name]
+		switch {
+		case adoption.Refusal == "": // the file can be adapted
+			file.Adopted, file.Change = true, adoption.Change
+			file.Before, file.After = &adoption.Before, &adoption.After
+			changes = append(changes, rewrite.File{
+				Path: path.Join(snap.Dir, name), Old: old, New: adoption.Bytes, Why: "ckpt adopt", Basis: adoption.Change,
+			})
 		case !found:
-			f.Reason = "there is no such file"
-		case a.Before.Starts:
-			f.Reason = "the kubelet accepts it as it is"
+			file.Reason = "there is no such file"
+		case adoption.Before.Starts:
+			file.Reason = "the kubelet accepts it as it is"
 		default:
-			f.Refused, f.Reason = true, a.Refusal
+			file.Refused, file.Reason = true, adoption.Refusal
 		}
-		s.Files = append(s.Files, f)
+		s.Files = append(s.Files, file)
 	}
 	return changes, nil
 }
 
-// recordWrites adds to the summary whether each of changes, the result of planChanges, was written, backed up or rolled
-// back. It returns a copy of files, the node's state files by name, with the new contents. If writing failed with
-// writeErr, only the changes that remain on disk are applied to that copy.
+// recordWrites records in the summary what happened to each of changes, which planChanges has returned: whether the
+// file was written, backed up or rolled back. writeErr is the error from writing them, or nil.
+//
+// It returns a copy of files, the node's state files by name, with the changes applied. After a failed write, only the
+// changes that remain on disk are applied.
 func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.File, writeErr error) map[string][]byte {
 	files = maps.Clone(files)
-	adopted := slices.DeleteFunc(slices.Clone(s.Files), func(f *adoptedFile) bool { return !f.Adopted })
-	for i, c := range changes {
-		f := adopted[i]
-		f.Backup, f.Restored = c.Backup, c.Restored
-		if c.Written && !c.Restored {
-			f.Out = c.Path
+	var adopted []*adoptedFile // adopted[i] is the summary of changes[i]
+	for _, file := range s.Files {
+		if file.Adopted {
+			adopted = append(adopted, file)
 		}
-		if writeErr == nil || f.Out != "" {
-			files[f.File] = c.New
-		} else if !c.Restored {
-			f.Error = writeErr.Error()
+	}
+	for i, change := range changes {
+		file := adopted[i]
+		file.Backup, file.Restored = change.Backup, change.Restored
+		switch {
+		case change.Written && !change.Restored:
+			file.Out = change.Path
+			files[file.File] = change.New
+		case writeErr == nil: // no write was tried, as in a dry run
+			files[file.File] = change.New
+		case !change.Restored:
+			file.Error = writeErr.Error()
 		}
 	}
 	return files
@@ -175,6 +196,7 @@ type adoptedFile struct {
 	After    *startup.Result  `json:"after,omitempty"`
 }
 
+// writeText says for each file whether it was adapted, and how. It then names any kubelet that will still not start.
 func (s *adoptSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
 		sentence := ": nothing to do, " + f.Reason

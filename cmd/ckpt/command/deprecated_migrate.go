@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -52,31 +51,19 @@ func newMigrate(env Env) *cobra.Command {
 // parseFlags validates the flags for migrating the file or directory at path. It sets o.isDir, the target o.to, and
 // o.opts, the options for reading the source files. A directory is always migrated in place.
 func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
-	var formats []string
-	for _, f := range kubelet.Formats() {
-		if len(f.Written) > 0 {
-			formats = append(formats, f.ID)
-		}
-	}
 	info, err := os.Stat(path)
 	o.isDir = err == nil && path != input.Stdin && info.IsDir()
-	switch err := o.checkDestination(path); {
-	case err != nil:
+	if err := o.checkDestination(path); err != nil {
 		return err
+	}
+	switch {
 	case o.isDir && o.out != "":
 		return errors.New("a directory is migrated with --in-place, not to --output")
 	case o.isDir && o.to.Format != "":
 		return errors.New("--format is for one file; a directory has files of several kinds")
-	case (o.to.Release == "") == (o.to.Format == ""):
-		return errors.New("want one of --kubelet RELEASE and --format FORMAT")
-	case o.to.Release != "":
-		o.to.Release, err = parseRelease(o.to.Release)
-		if err != nil {
-			return err
-		}
-		o.releases = []string{o.to.Release}
-	case !slices.Contains(formats, o.to.Format):
-		return unknownValueError("--format", o.to.Format, formats)
+	}
+	if err := o.parseTarget(); err != nil {
+		return err
 	}
 	o.inPlace = o.inPlace || o.isDir
 	o.opts, err = o.fileFlags.kubeletOptions(r)
@@ -86,34 +73,46 @@ func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	return err
 }
 
-// run runs the deprecated migrate: it converts a file, or a directory's state files, and prints a summary. It writes
-// nothing in a dry run, if a file fails, or on a loss without --allow-loss.
-func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
-	path := args[0]
-	r := new(rootFlag).newReader(cmd)
-	if err := o.parseFlags(r, path); err != nil {
+// parseTarget checks that exactly one of --kubelet and --format is given, with a known value. It shortens a release
+// such as v1.35.4 to 1.35, and stores that in o.to and o.releases.
+func (o *migrateOptions) parseTarget() (err error) {
+	hasRelease, hasFormat := o.to.Release != "", o.to.Format != ""
+	if hasRelease == hasFormat {
+		return errors.New("want one of --kubelet RELEASE and --format FORMAT")
+	}
+	if hasFormat {
+		var writable []string // the formats that some release writes
+		for _, f := range kubelet.Formats() {
+			if len(f.Written) > 0 {
+				writable = append(writable, f.ID)
+			}
+		}
+		return checkValue("--format", o.to.Format, writable)
+	}
+	o.to.Release, err = parseRelease(o.to.Release)
+	if err != nil {
 		return err
 	}
-	s := &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun}
-	for item := range r.Expand([]string{path}) {
-		name, known := stateFileAt(item.Name)
-		if o.isDir && !known {
-			return asUndecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
-		}
-		c, err := item.Load(nil)
-		f := o.convertFile(item.Name, c.Bytes, err)
-		if o.inPlace && known && err == nil {
-			o.followRename(r, f, name, s.Files)
-		}
-		s.Files = append(s.Files, f)
-	}
+	o.releases = []string{o.to.Release}
+	return nil
+}
 
-	for _, f := range s.Files {
-		f.Gates, f.Losses, f.Gaps = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps)
-		f.Findings, f.Then = orEmpty(f.Findings), orEmpty(f.Then)
-		f.Differences = output.MaskChanges(f.Differences, o.showSecrets)
+// run runs the deprecated migrate: it converts a file, or a directory's state files, and prints a summary. The files
+// are written only if all of them can be converted, and either nothing is lost or --allow-loss is given.
+func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
+	path := args[0]
+	reader := new(rootFlag).newReader(cmd) // migrate has no --root
+	if err := o.parseFlags(reader, path); err != nil {
+		return err
 	}
-	code, faultsCode, cause := o.exitCodes(s.Files)
+	files, err := o.convertAll(reader, path)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		f.prepareForOutput(o.showSecrets)
+	}
+	code, faultsCode, cause := o.exitCodes(files)
 	switch {
 	case cmd.Context().Err() != nil:
 		return cmd.Context().Err()
@@ -121,12 +120,41 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	case code != exitGood:
 		cause = errors.Join(cause, errors.New("nothing was written"))
 	default:
-		cause = o.writeMigrated(cmd, s.Files)
+		cause = o.writeMigrated(cmd, files)
 		if cause != nil {
 			code = exitUndecided
 		}
 	}
-	return o.printSummary(cmd, s, cmp.Or(code, faultsCode), cause)
+	if code == exitGood { // a new error in a converted file does not prevent the write, but still fails the command
+		code = faultsCode
+	}
+	return o.printSummary(cmd, &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}, code, cause)
+}
+
+// convertAll converts the file at path, or each state file in that directory, in memory. The failure of a file is
+// recorded in its result. The error is only for a directory without state files.
+func (o *migrateOptions) convertAll(reader *input.Reader, path string) (files []*migratedFile, err error) {
+	for item := range reader.Expand([]string{path}) {
+		stateFile, isStateFile := stateFileAt(item.Name)
+		if o.isDir && !isStateFile { // Expand yields the directory itself if it has no state files
+			return nil, asUndecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
+		}
+		content, readErr := item.Load(nil)
+		f := o.convertFile(item.Name, content.Bytes, readErr)
+		if o.inPlace && isStateFile && readErr == nil {
+			o.followRename(reader, f, stateFile, files)
+		}
+		files = append(files, f)
+	}
+	return files, nil
+}
+
+// prepareForOutput replaces the nil lists of f, so that JSON has [] instead of null. It also masks the values in the
+// differences, unless showSecrets is set.
+func (f *migratedFile) prepareForOutput(showSecrets bool) {
+	f.Gates, f.Losses, f.Gaps = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps)
+	f.Findings, f.Then = orEmpty(f.Findings), orEmpty(f.Then)
+	f.Differences = output.MaskChanges(f.Differences, showSecrets)
 }
 
 // exitCodes decides whether the converted files may be written. code is exitGood, which allows the write, if every
@@ -140,10 +168,11 @@ func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode exit
 		if f.code != exitGood {
 			continue
 		}
-		if len(f.Losses)+len(f.Gaps) > 0 && !o.allowLoss {
+		losesData := len(f.Losses) > 0 || len(f.Gaps) > 0 // a gap is a value that the target needs and the source lacks
+		if losesData && !o.allowLoss {
 			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
 		}
-		if slices.ContainsFunc(f.Then, isError) {
+		if hasNewError := slices.ContainsFunc(f.Then, isError); hasNewError {
 			faultsCode = exitBad
 		}
 	}
@@ -157,7 +186,8 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 	var changed []*migratedFile
 	for _, f := range all {
 		upToDate := f.Same && o.inPlace && f.Out == f.File
-		if f.Unused == "" && !upToDate {
+		targetReadsIt := f.Unused == ""
+		if targetReadsIt && !upToDate {
 			changes = append(changes, rewrite.File{Path: f.Out, Old: f.old, New: f.new, Why: "ckpt migrate for kubelet " + f.Release})
 			changed = append(changed, f)
 		}
@@ -173,8 +203,8 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 	return err
 }
 
-// convertFile converts one file in memory. A failure, including readErr, is recorded in the result with its exit
-// code.
+// convertFile converts blob, the content of the file at path, for the target release or format. It writes nothing. If
+// reading the file failed with readErr, or if the conversion fails, the result has that error and its exit code.
 func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *migratedFile {
 	f := &migratedFile{File: path, Out: o.out, old: blob}
 	if o.inPlace {
@@ -187,36 +217,48 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	opts := optionsFor(path, blob, o.opts)
 	f.source = kubelet.Judge(blob, opts)
 	//lint:ignore SA1019 The deprecated command forwards to it.
-	m, err := kubelet.Migrate(blob, o.to, opts)
+	migration, err := kubelet.Migrate(blob, o.to, opts)
 	if err != nil {
 		o.recordFailure(f, err)
 		return f
 	}
-	f.Kind, f.From, f.To, f.Release = m.Kind, m.From, m.To, m.Release
-	f.Same, f.Verdict = m.Same, m.Answer.Verdict
-	f.Losses, f.Gaps = m.Losses, m.Gaps
-	f.Differences, f.Then, f.new = m.Changes(), m.Findings, m.Bytes
-	f.Gates = slices.DeleteFunc(sorted.Keys(m.Gates), func(gate string) bool { return !m.Gates[gate] })
-	f.Findings = slices.DeleteFunc(m.Source.Findings, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo })
+	f.Kind, f.From, f.To, f.Release = migration.Kind, migration.From, migration.To, migration.Release
+	f.Same, f.Verdict = migration.Same, migration.Answer.Verdict
+	f.Losses, f.Gaps = migration.Losses, migration.Gaps
+	f.Differences, f.new = migration.Changes(), migration.Bytes
+	for gate, isOn := range sorted.All(migration.Gates) {
+		if isOn {
+			f.Gates = append(f.Gates, gate)
+		}
+	}
+	// The summary lists the errors and warnings of the source file, and then the findings that only the result has.
+	isInfo := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityInfo }
+	f.Findings = slices.DeleteFunc(migration.Source.Findings, isInfo)
+	f.Then = migration.Findings
 	return f
 }
 
-// recordFailure records in f why kubelet.Migrate failed, and the exit code for that. A state file that is migrated
-// in place to a release without a format for it does not fail: it is skipped, and its content counts as lost.
+// recordFailure records in f why kubelet.Migrate failed, and the exit code for that. One case is not a failure: a state
+// file is migrated in place, and the target release has no format for it. That file is skipped, and counts as lost.
 func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	f.Error, f.code = err.Error(), exitUndecided
+	//lint:ignore SA1019 This is an error of Migrate.
+	_, targetHasNoFormat := errors.AsType[*kubelet.TargetError](err)
+	//lint:ignore SA1019 This is an error of Migrate.
+	_, sourceIsBroken := errors.AsType[*kubelet.BrokenError](err)
+	//lint:ignore SA1019 This is an error of Migrate.
+	_, isRefused := errors.AsType[*kubelet.RefusedError](err)
+	//lint:ignore SA1019 This is an error of Migrate.
+	_, needsContainers := errors.AsType[*kubelet.ContainersError](err)
 	_, isStateFile := stateFileAt(f.File)
-	//lint:ignore SA1019 These are the errors of Migrate.
-	target, broken := new(*kubelet.TargetError), new(*kubelet.BrokenError)
-	//lint:ignore SA1019 These are the errors of Migrate.
-	refused, containers := new(*kubelet.RefusedError), new(*kubelet.ContainersError)
-	switch noTarget := errors.As(err, target); {
-	case noTarget && isStateFile && o.inPlace && o.to.Format == "":
+	targetIsRelease := o.to.Format == ""
+	switch {
+	case targetHasNoFormat && targetIsRelease && isStateFile && o.inPlace:
 		f.Kind = f.source.Kind
 		f.skipAsLost(f.Error)
-	case noTarget, errors.As(err, broken), errors.As(err, refused):
+	case targetHasNoFormat, sourceIsBroken, isRefused:
 		f.code = exitBad
-	case errors.As(err, containers) && o.containers == "":
+	case needsContainers && o.containers == "":
 		f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
 	}
 }
@@ -261,6 +303,8 @@ type migratedFile struct {
 	code     exitCode
 }
 
+// writeText says for each file whether and how it was converted. Rows below that list the findings before and after the
+// conversion, the changes and losses, and where the file and its backup were written.
 func (s *migrateSummary) writeText(p *page.Page) {
 	for _, f := range s.Files {
 		sentence := fmt.Sprintf(": %s → %s, as kubelet %s writes it", f.From, f.To, f.Release)

@@ -32,21 +32,19 @@ func stateFileAt(path string) (kubelet.File, bool) {
 	return kubelet.File{}, false
 }
 
-// followRename handles a file f that is migrated in place although the target release may read it under another name,
-// or not at all. stateFile says which of the kubelet's files f is, and earlier are the files converted before it.
-//
-// If the target has no such file, f is skipped and its content counts as lost. If the target has renamed the file, f is
-// written under the new name, unless that exists. If both names exist, only the file that the target reads is written,
-// and their modification times say which is stale. Rewriting f alone therefore counts as a loss if the other file is at
-// least as new.
+// followRename adjusts the in-place migration of f if the target release reads that file under another name, or not at
+// all. stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
-	if release == "" || f.Unused != "" {
+	isSkipped := f.Unused != ""
+	if release == "" || isSkipped {
 		return
 	}
-	otherName, targetReadsIt := otherFileName[stateFile.Name], stateFile.Span.Has(release)
-	if otherName == "" {
-		if !targetReadsIt && f.code == exitGood {
+	targetReadsIt := stateFile.Span.Has(release)
+	isConverted := f.code == exitGood
+	otherName, wasRenamed := otherFileName[stateFile.Name]
+	if !wasRenamed {
+		if isConverted && !targetReadsIt {
 			f.skipAsLost("kubelet " + release + " keeps no such file")
 			f.keepOnlyResizeLosses(earlier)
 		}
@@ -54,20 +52,28 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	}
 	otherPath := strings.TrimSuffix(f.File, stateFile.Name) + otherName
 	if _, err := os.Lstat(otherPath); errors.Is(err, fs.ErrNotExist) {
-		if !targetReadsIt && f.code == exitGood {
+		if isConverted && !targetReadsIt { // the result becomes a new file with the name that the target reads
 			f.Out, f.old = otherPath, nil
 			f.Info = fmt.Sprintf("kubelet %s keeps this in %s; %s stays as it is", release, otherName, stateFile.Name)
 		}
 		return
 	}
-	if !targetReadsIt {
+	// The file exists under both names. Only the one that the target reads may be written.
+	if targetReadsIt {
+		o.checkOtherFileIsOlder(f, otherPath, otherName)
+	} else {
 		o.deferToOtherFile(r, f, otherPath, fmt.Sprintf("kubelet %s reads %s instead, which ", release, otherName))
-		return
 	}
-	// A new modification time would make the other file look stale.
+}
+
+// checkOtherFileIsOlder is for a file f that also exists under its other name, at otherPath. Only their modification
+// times show which of the two is stale, and rewriting f would make f look newer. So a loss is added to f if the other
+// file is not older. That does not apply to the migration of a directory, which compares the two files.
+func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, otherName string) {
 	order, err := compareModTimes(f.File, otherPath)
-	rewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
-	if err == nil && order <= 0 && rewrittenAlone {
+	otherMayBeCurrent := err == nil && order <= 0
+	isRewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
+	if isRewrittenAlone && otherMayBeCurrent {
 		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"
 		f.Losses = append(f.Losses, loss{Path: otherName, Reason: reason})
 	}
@@ -78,17 +84,18 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 // could not be converted, it keeps that error. reasonPrefix starts the sentence that tells the user why f is skipped.
 func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, reasonPrefix string) {
 	order, err := compareModTimes(f.File, otherPath)
-	c, readErr := r.ReadFile(otherPath, nil)
-	other := o.convertFile(otherPath, c.Bytes, readErr)
+	content, readErr := r.ReadFile(otherPath, nil)
+	other := o.convertFile(otherPath, content.Bytes, readErr)
 	otherIsNewer := order < 0
+	isConverted := f.code == exitGood
 	switch {
 	case err != nil:
 		f.Error, f.code = err.Error(), exitUndecided
-	case f.code == exitGood && bytes.Equal(f.new, other.new):
+	case isConverted && bytes.Equal(f.new, other.new):
 		f.skipWithoutLoss(reasonPrefix + "says the same, as far as its format can")
 	case otherIsNewer && other.source.State == kubelet.StateOK:
 		f.skipWithoutLoss(reasonPrefix + "is newer: this one is stale")
-	case f.code == exitGood:
+	case isConverted:
 		f.skipAsLost(reasonPrefix + "differs, and is broken or not newer")
 		if len(f.Losses) > 0 {
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
@@ -107,22 +114,31 @@ func compareModTimes(a, b string) (int, error) {
 	return x.ModTime().Compare(y.ModTime()), nil
 }
 
-// skipWithoutLoss marks f as not to be written, for the reason why, and clears its losses, findings and error.
+// skipWithoutLoss marks f as a file that is not written, because the target release does not read it. why is the reason
+// to show the user. The results of converting f no longer matter then, so its losses, findings and error are cleared.
 func (f *migratedFile) skipWithoutLoss(why string) {
-	f.Losses, f.Gaps, f.Then, f.Findings, f.Differences = nil, nil, nil, nil, nil
-	f.Unused, f.Error, f.code = why, "", exitGood
+	f.Unused = why
+	f.Losses, f.Gaps, f.Differences = nil, nil, nil
+	f.Findings, f.Then = nil, nil // those before and after the conversion
+	f.Error, f.code = "", exitGood
 }
 
 // skipAsLost marks f as not to be written, for the reason why, and records each of its non-empty fields as a loss.
 func (f *migratedFile) skipAsLost(why string) {
 	f.skipWithoutLoss(why)
 	const reason = "the kubelet does not read this file"
+	// Each kind of file has its own Go type, so the fields are found by way of JSON.
 	var fields map[string]json.RawMessage
-	if blob, err := json.Marshal(f.source.Content); err != nil || json.Unmarshal(blob, &fields) != nil {
+	blob, err := json.Marshal(f.source.Content)
+	if err == nil {
+		err = json.Unmarshal(blob, &fields)
+	}
+	if err != nil { // one loss without a path stands for the whole file
 		f.Losses = []loss{{Reason: reason}}
 	}
+	emptyValues := []string{"null", "{}", "[]", `""`}
 	for name, value := range sorted.All(fields) {
-		if !slices.Contains([]string{"null", "{}", "[]", `""`}, string(value)) {
+		if !slices.Contains(emptyValues, string(value)) {
 			f.Losses = append(f.Losses, loss{Path: name, Reason: reason})
 		}
 	}

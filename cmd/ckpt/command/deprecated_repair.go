@@ -13,7 +13,6 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
-	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // repairOptions are the flags of the deprecated ckpt repair.
@@ -73,12 +72,10 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	opts = optionsFor(path, blob, opts)
 	file := report.File{Name: path, Verdict: judgeBytes(path, blob, opts)}
-	detected := kubelet.Judge(blob, kubelet.Options{})
-	goodAsOtherKind := detected.State == kubelet.StateOK && detected.Kind != opts.Kind
-	if o.kind != "" && file.Verdict.State != kubelet.StateOK && goodAsOtherKind {
-		return &exitError{exitBad, fmt.Errorf("%q is a good %s file, not a broken %s file", path, detected.Kind, o.kind)}
+	if err := o.checkKind(file, blob); err != nil {
+		return err
 	}
-	if !o.fix.Reseal {
+	if !o.fix.Reseal { // resealing only computes a new checksum, so it needs no diagnosis
 		diagnose, err := o.newDiagnoser(cmd, o.patience(), source.newReader(cmd), opts)
 		if err != nil {
 			return err
@@ -89,26 +86,51 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 
-	repaired, s := o.repairInMemory(path, blob, opts)
-	if s.Repaired && !o.dryRun {
-		change := []rewrite.File{{Path: path, Old: orEmpty(blob), New: repaired, Why: "ckpt repair"}}
-		if o.fix.Reseal {
-			change[0].Why += " --reseal"
-		}
-		if err := o.writeFiles(cmd, change); err != nil {
+	repaired, result := o.repairInMemory(path, blob, opts)
+	if result.Repaired && !o.dryRun {
+		result.Out, result.Backup, err = o.writeRepaired(cmd, path, blob, repaired)
+		if err != nil {
 			return asUndecided(err)
 		}
-		s.Out, s.Backup = cmp.Or(o.out, change[0].Path), change[0].Backup
 	}
-	code := assess.Good
+	return o.printSummary(cmd, result, o.exitCodeFor(file, result), nil /* cause */)
+}
+
+// checkKind fails if file, whose content is blob, only looks broken because --kind names the wrong kind.
+func (o *repairOptions) checkKind(file report.File, blob []byte) error {
+	detected := kubelet.Judge(blob, kubelet.Options{})
+	brokenAsGivenKind := o.kind != "" && file.Verdict.State != kubelet.StateOK
+	goodAsOtherKind := detected.State == kubelet.StateOK && string(detected.Kind) != o.kind
+	if brokenAsGivenKind && goodAsOtherKind {
+		return &exitError{exitBad, fmt.Errorf("%q is a good %s file, not a broken %s file", file.Name, detected.Kind, o.kind)}
+	}
+	return nil
+}
+
+// writeRepaired writes repaired, the new content for the file at path, to where the flags say. old is the content that
+// was read. It returns the path that was written, and the path of the backup if one was made.
+func (o *repairOptions) writeRepaired(cmd *cobra.Command, path string, old, repaired []byte) (written, backup string, err error) {
+	why := "ckpt repair"
+	if o.fix.Reseal {
+		why += " --reseal"
+	}
+	files := []rewrite.File{{Path: path, Old: orEmpty(old), New: repaired, Why: why}}
+	if err := o.writeFiles(cmd, files); err != nil {
+		return "", "", err
+	}
+	return cmp.Or(o.out, files[0].Path), files[0].Backup, nil
+}
+
+// exitCodeFor returns the exit code for a repair of file. If there was no damage to undo, the file's own outcome
+// decides. With --output that case is a failure, because the output file was not written.
+func (o *repairOptions) exitCodeFor(file report.File, result *repairSummary) exitCode {
 	switch {
-	case s.Reason == undo.Nothing && o.out == "":
-		// There was no damage to undo. With -o that counts as a failure, because the output file was not written.
-		code = file.Outcome(false /* strict */)
-	case !s.Repaired || len(s.Faults) > 0:
-		code = exitBad
+	case result.Reason == undo.Nothing && o.out == "":
+		return file.Outcome(false /* strict */)
+	case !result.Repaired || len(result.Faults) > 0:
+		return exitBad
 	}
-	return o.printSummary(cmd, s, code, nil)
+	return exitGood
 }
 
 // repairSummary is the report of ckpt repair: the damage that was found and undone, or why the file was not changed.
@@ -137,25 +159,38 @@ type repairSummary struct {
 // returns the repaired bytes and the summary to print, which also holds any error.
 func (o *repairOptions) repairInMemory(path string, blob []byte, opts kubelet.Options) ([]byte, *repairSummary) {
 	//lint:ignore SA1019 The deprecated command forwards to it.
-	r, err := kubelet.Repair(blob, o.fix, opts)
-	s := &repairSummary{SchemaVersion: 1, File: path, Repaired: err == nil,
-		Explanations: output.MaskExplanations(o.fix.Explanations, o.showSecrets),
-		LegacyToo:    r.LegacyToo, Half: r.Half, Faults: r.Faults(), Certified: r.Certified, Exact: r.Exact,
-		Changes: output.MaskChanges(r.Changes, o.showSecrets), Gone: orEmpty(r.Gone), Kubelets: orEmpty(r.After.Kubelets), DryRun: o.dryRun}
-	if r.Undone != nil {
-		undone := output.MaskExplanations([]kubelet.Explanation{*r.Undone}, o.showSecrets)
-		s.Undone = &undone[0]
+	result, err := kubelet.Repair(blob, o.fix, opts)
+	summary := &repairSummary{
+		SchemaVersion: 1,
+		File:          path,
+		DryRun:        o.dryRun,
+		Repaired:      err == nil,
+		Explanations:  output.MaskExplanations(o.fix.Explanations, o.showSecrets),
+		Changes:       output.MaskChanges(result.Changes, o.showSecrets),
+		LegacyToo:     result.LegacyToo,
+		Half:          result.Half,
+		Faults:        result.Faults(),
+		Certified:     result.Certified,
+		Exact:         result.Exact,
+		Gone:          orEmpty(result.Gone),
+		Kubelets:      orEmpty(result.After.Kubelets),
+	}
+	if result.Undone != nil {
+		undone := output.MaskExplanations([]kubelet.Explanation{*result.Undone}, o.showSecrets)
+		summary.Undone = &undone[0]
 	}
 	if err != nil {
-		s.Error = err.Error()
+		summary.Error = err.Error()
 	}
-	if refusal, ok := errors.AsType[*undo.Error](err); ok {
-		s.Reason, s.Half = refusal.Reason, refusal.Reason == undo.Half
-		s.Faults, s.Gone = refusal.Faults, orEmpty(refusal.Gone)
+	if refusal, ok := errors.AsType[*undo.Error](err); ok { // a refused repair says what its result would have lacked
+		summary.Reason, summary.Half = refusal.Reason, refusal.Reason == undo.Half
+		summary.Faults, summary.Gone = refusal.Faults, orEmpty(refusal.Gone)
 	}
-	return r.Bytes, s
+	return result.Bytes, summary
 }
 
+// writeText says whether the file was repaired, and lists what was undone, changed, lost and written. If the file was
+// not repaired, it lists the possible causes with the numbers that --apply takes.
 func (s *repairSummary) writeText(p *page.Page) {
 	var rows output.Rows
 	sentence := " was repaired"
@@ -168,7 +203,7 @@ func (s *repairSummary) writeText(p *page.Page) {
 	case s.DryRun:
 		sentence = " can be repaired"
 	}
-	if s.Repaired && (s.Half || len(s.Faults) > 0) {
+	if faultsRemain := s.Half || len(s.Faults) > 0; s.Repaired && faultsRemain {
 		sentence += " only in part"
 	}
 	if s.Undone != nil {

@@ -46,40 +46,24 @@ func (t *fileTable) writeRow(cells ...string) {
 	fmt.Fprintln(t.w, strings.Join(cells, "\t")) // only Flush writes
 }
 
-// File adds the row for f to the table of the deprecated -o table and -o wide. Findings are counted by severity, as in
-// "1E 2W" for one error and two warnings. The table is flushed after every alignedRows rows.
+// File adds the row for f to the table of the deprecated -o table and -o wide. The table is flushed after every
+// alignedRows rows.
 func (t *fileTable) File(f report.File) error {
 	v := f.Verdict
 	state := string(v.State)
-	if v.State == kubelet.StateOK && f.Outcome(false /* strict */) == assess.Bad {
+	if v.State == kubelet.StateOK && f.Outcome(false /* strict */) == assess.Bad { // "ok" is only about the file's integrity
 		state = "error"
 	}
-	counts := map[kubelet.Severity]int{}
-	for _, x := range v.Findings {
-		counts[x.Severity]++
-	}
-	var findings, sums []string
-	for i, s := range []kubelet.Severity{kubelet.SeverityError, kubelet.SeverityWarning, kubelet.SeverityInfo} {
-		if counts[s] > 0 {
-			findings = append(findings, fmt.Sprintf("%d%c", counts[s], "EWI"[i]))
-		}
-	}
-	for _, c := range v.Checksums {
-		sum := fmt.Sprintf("%s=%d", c.Field, c.Stored)
-		if !c.OK {
-			sum += fmt.Sprintf("!=%d", c.Computed)
-		}
-		sums = append(sums, sum)
-	}
-	if v.Format == "" && v.Kind != kubelet.Unknown {
-		v.Format = string(v.Kind)
+	format := v.Format
+	if format == "" && v.Kind != kubelet.Unknown {
+		format = string(v.Kind)
 	}
 	_, verdict := f.Sentence()
 	if f.OnNode != nil {
 		verdict = "the kubelet" + f.OnNode.Main.SentenceWithReasons
 	}
-	verdict = strings.TrimLeft(strings.TrimPrefix(verdict, f.Name), ": ")
-	t.writeRow(state, v.Format, v.Policy, strings.Join(findings, " "), strings.Join(sums, " "), f.Name, verdict)
+	verdict = strings.TrimLeft(strings.TrimPrefix(verdict, f.Name), ": ") // the file's name has its own column
+	t.writeRow(state, format, v.Policy, findingsCell(v.Findings), checksumsCell(v.Checksums), f.Name, verdict)
 	t.rows++
 	if t.rows%alignedRows == 0 {
 		return t.w.Flush()
@@ -87,37 +71,71 @@ func (t *fileTable) File(f report.File) error {
 	return nil
 }
 
+// findingsCell counts findings by severity, as in "1E 2W" for one error and two warnings.
+func findingsCell(findings []kubelet.Finding) string {
+	counts := map[kubelet.Severity]int{}
+	for _, f := range findings {
+		counts[f.Severity]++
+	}
+	letters := map[kubelet.Severity]string{kubelet.SeverityError: "E", kubelet.SeverityWarning: "W", kubelet.SeverityInfo: "I"}
+	var parts []string
+	for _, severity := range []kubelet.Severity{kubelet.SeverityError, kubelet.SeverityWarning, kubelet.SeverityInfo} {
+		if counts[severity] > 0 {
+			parts = append(parts, fmt.Sprintf("%d%s", counts[severity], letters[severity]))
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+// checksumsCell lists checksums as FIELD=STORED. One that does not match is followed by !=COMPUTED.
+func checksumsCell(checksums []kubelet.Checksum) string {
+	var parts []string
+	for _, c := range checksums {
+		text := fmt.Sprintf("%s=%d", c.Field, c.Stored)
+		if !c.OK {
+			text += fmt.Sprintf("!=%d", c.Computed)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, " ")
+}
+
 // Close writes the rows that are still buffered.
 func (t *fileTable) Close() error { return t.w.Flush() }
+
+// releaseWithGates returns a short label for a release with some feature gates on, such as "1.36P". Each gate is
+// abbreviated to one letter.
+func releaseWithGates(release string, gates []string) string {
+	letters := strings.NewReplacer(kubelet.GatePodLevelResourceManagers, "P", kubelet.GateExclusiveCPUResize, "X")
+	return release + letters.Replace(strings.Join(gates, ""))
+}
 
 // writeMatrix prints the output of explain --matrix. For each kind of state file, a table says whether each kubelet
 // release reads the file that each other release writes.
 func writeMatrix(cmd *cobra.Command) error {
-	short := strings.NewReplacer(kubelet.GatePodLevelResourceManagers, "P", kubelet.GateExclusiveCPUResize, "X")
-	label := func(release string, gates []string) string { return release + short.Replace(strings.Join(gates, "")) }
-	cell := map[kubelet.Outcome]string{kubelet.Accepted: "yes", kubelet.Lossy: "part", kubelet.Refused: "no"}
-	p := page.New(0, false)
+	cellOf := map[kubelet.Outcome]string{kubelet.Accepted: "yes", kubelet.Lossy: "part", kubelet.Refused: "no"}
+	p := page.New(0 /* columns */, false /* color */)
 	p.Prose("Read down: the kubelet that wrote the file. Read across: the kubelet that reads it.")
 	p.Prose("P: with " + kubelet.GatePodLevelResourceManagers + ", X: with " + kubelet.GateExclusiveCPUResize + ".")
 	//lint:ignore SA1019 The deprecated flag forwards to it.
-	for _, c := range kubelet.Compatibilities() {
+	for _, matrix := range kubelet.Compatibilities() {
 		head := []string{"written by", "format"}
-		for _, r := range c.Readers {
-			head = append(head, label(r.Release, r.Gates))
+		for _, reader := range matrix.Readers {
+			head = append(head, releaseWithGates(reader.Release, reader.Gates))
 		}
-		t := &page.Table{Columns: strings.Repeat("l", len(head))}
-		t.Head(head...)
-		for _, row := range c.Rows {
-			for _, w := range row.Writers {
-				cells := []string{label(w.Release, w.Gates), row.Format}
-				for _, a := range row.Answers {
-					cells = append(cells, cell[a.Verdict])
+		table := &page.Table{Columns: strings.Repeat("l", len(head))} // all aligned left
+		table.Head(head...)
+		for _, row := range matrix.Rows {
+			for _, writer := range row.Writers {
+				cells := []string{releaseWithGates(writer.Release, writer.Gates), row.Format}
+				for _, answer := range row.Answers {
+					cells = append(cells, cellOf[answer.Verdict])
 				}
-				t.Row(cells...)
+				table.Row(cells...)
 			}
 		}
-		p.Section(t)
-		for _, remark := range c.Remarks {
+		p.Section(table)
+		for _, remark := range matrix.Remarks {
 			p.Prose(remark)
 		}
 	}

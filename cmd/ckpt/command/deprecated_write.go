@@ -41,20 +41,24 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.out, "output", "o", "", "write the result to `FILE`; - for standard output")
 }
 
-// checkDestination fails unless the flags say where to put the result for the input file at path: --output or
-// --in-place, but not both, or only --dry-run. It changes an --output such as /dev/stdout to "-".
+// stdoutPath is the value of --output that stands for standard output.
+const stdoutPath = "-"
+
+// checkDestination checks that the flags say where to write the result for the input file at path. That takes either
+// --output or --in-place; a dry run needs neither. It also changes an --output such as /dev/stdout to "-".
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
 	case "": // an ordinary file
 	case "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1", "/proc/thread-self/fd/1", fmt.Sprintf("/proc/%d/fd/1", os.Getpid()):
-		o.out = input.Stdin
+		o.out = stdoutPath
 	default:
 		return fmt.Errorf("%q is an open file, which is not replaced: give -o - or a file's own name", o.out)
 	}
 	source, _ := os.Stat(path) // if either file is missing, SameFile is false
 	target, _ := os.Stat(o.out)
+	overwritesSource := o.out != stdoutPath && os.SameFile(source, target)
 	switch {
-	case !o.dryRun && o.out != input.Stdin && os.SameFile(source, target):
+	case overwritesSource && !o.dryRun:
 		return fmt.Errorf("%q is the file itself: give --in-place to replace it", o.out)
 	case o.out != "" && o.inPlace:
 		return errors.New("--output and --in-place exclude each other")
@@ -69,49 +73,48 @@ func (o *destination) checkDestination(path string) error {
 // fileDescriptorName follows the symbolic links from path, and returns the first that names a file descriptor, such as
 // /dev/stdout; "" if none does. Replacing the file behind a descriptor would drop what others have written there.
 func fileDescriptorName(path string) string {
-	names := regexp.MustCompile(`^/dev/std(in|out|err)$|^/(dev|proc/.+)/fd/\d+$`)
+	descriptorName := regexp.MustCompile(`^/dev/std(in|out|err)$|^/(dev|proc/.+)/fd/\d+$`)
 	for range 40 { // as many links as Linux follows
 		path = filepath.Clean(path)
-		if names.MatchString(path) {
+		if descriptorName.MatchString(path) {
 			return path
 		}
-		to, err := os.Readlink(path)
+		target, err := os.Readlink(path)
 		if err != nil {
 			break
 		}
-		if !filepath.IsAbs(to) {
-			to = filepath.Join(filepath.Dir(path), to)
+		if !filepath.IsAbs(target) {
+			target = filepath.Join(filepath.Dir(path), target)
 		}
-		path = to
+		path = target
 	}
 	return ""
 }
 
-// writeFiles replaces the files with --in-place. Otherwise it writes the only file to --output, which may be standard
-// output. An output that is a kubelet's state file gets the same precautions as a replacement. The outcome is recorded
-// in files.
+// writeFiles writes the results of a deprecated command. With --in-place, it replaces each of the files. Otherwise there
+// is at most one file, and it goes to --output. The elements of files are updated to say what was written and backed up.
 func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
 	if o.inPlace || len(files) == 0 {
-		return repair.Write(cmd.Context(), "", files)
+		return repair.Write(cmd.Context(), "" /* root */, files)
 	}
-	f := &files[0]
-	f.Path, f.Old = o.out, nil
-	if o.out == input.Stdin {
-		_, err := cmd.OutOrStdout().Write(f.New)
-		f.Written = err == nil
+	file := &files[0]
+	file.Path, file.Old = o.out, nil // a nil Old says that the output does not exist yet
+	if o.out == stdoutPath {
+		_, err := cmd.OutOrStdout().Write(file.New)
+		file.Written = err == nil
 		return err
 	}
 	if _, err := os.Lstat(o.out); err == nil {
-		old, err := new(input.Reader).ReadFile(o.out, nil)
+		existing, err := new(input.Reader).ReadFile(o.out, nil)
 		if err != nil {
 			return err
 		}
-		f.Old = orEmpty(old.Bytes)
+		file.Old = orEmpty(existing.Bytes)
 	}
-	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile {
-		return repair.Write(cmd.Context(), "", files)
+	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile { // repair.Write refuses to write while the kubelet runs
+		return repair.Write(cmd.Context(), "" /* root */, files)
 	}
-	return rewrite.WriteOutput(f)
+	return rewrite.WriteOutput(file)
 }
 
 // summary is the report of the deprecated repair, migrate or adopt. Scripts depend on its JSON fields.
@@ -121,7 +124,7 @@ type summary interface{ writeText(*page.Page) }
 // error that ends the command with the exit code, and with cause as its message if that is not nil.
 func (o *destination) printSummary(cmd *cobra.Command, s summary, code exitCode, cause error) (err error) {
 	w := cmd.OutOrStdout()
-	if o.out == input.Stdin && !o.dryRun {
+	if o.out == stdoutPath && !o.dryRun {
 		w = cmd.ErrOrStderr()
 	}
 	if o.json {
@@ -143,6 +146,7 @@ func (o *destination) printSummary(cmd *cobra.Command, s summary, code exitCode,
 	return exitWith(code)
 }
 
+// addChanges adds a row "PATH: OLD → NEW" for each change. An empty value is shown as "".
 func addChanges(rows *output.Rows, changes []kubelet.Change) {
 	for _, c := range changes {
 		rows.Add("change", c.Path+": "+cmp.Or(c.Old, `""`)+" → "+cmp.Or(c.New, `""`))

@@ -67,8 +67,8 @@ be read.`,
 // are any.
 func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	a, b := args[0], args[1]
-	question := fileFlags{kind: o.kind}
-	opts, err := question.kubeletOptions(o.newReader(cmd))
+	flags := fileFlags{kind: o.kind}
+	opts, err := flags.kubeletOptions(o.newReader(cmd))
 	if err != nil {
 		return err
 	}
@@ -76,37 +76,40 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return asUndecided(err)
 	}
-	var all []report.Diff
+	comparesNodes := nodes != nil
+	var diffs []report.Diff
 	code := assess.Good
 	for _, pair := range pairs {
-		d, err := compareFiles(cmd, pair, opts)
+		diff, err := compareFiles(cmd, pair, opts)
 		if err != nil {
 			return asUndecided(err)
 		}
-		if !d.Same {
+		if !diff.Same {
 			code = exitBad
 		}
-		all = append(all, d)
+		diffs = append(diffs, diff)
 	}
+
 	show := o.reportOptions()
-	show.Pod = podNames(nodes...)
-	if nodes == nil {
+	if comparesNodes {
+		show.Pod = podNames(nodes...)
+	} else {
 		show.Pod, err = podNamesForFile(cmd.Context(), host.Options{Root: o.root}, b)
 		if err != nil {
 			return asUndecided(err)
 		}
 	}
 	if o.output == "json" {
-		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), all, nodes != nil, show))
+		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), diffs, comparesNodes, show))
 	}
-	if err := report.WriteDiffs(cmd.OutOrStdout(), all, show); err != nil {
+	if err := report.WriteDiffs(cmd.OutOrStdout(), diffs, show); err != nil {
 		return asUndecided(err)
 	}
-	scope := "Checksums were not compared. Use ckpt verify to check them."
-	if nodes != nil {
-		scope = "The machines, the kubelets' configurations and the checksums were not compared. Use ckpt verify to check each node."
+	notCompared := "Checksums were not compared. Use ckpt verify to check them."
+	if comparesNodes {
+		notCompared = "The machines, the kubelets' configurations and the checksums were not compared. Use ckpt verify to check each node."
 	}
-	return exitAfterWrite(code, o.printProse(cmd, scope))
+	return exitAfterWrite(code, o.printProse(cmd, notCompared))
 }
 
 // namedBlob is the name and the bytes of a file. The bytes are nil if the file does not exist.
@@ -128,7 +131,7 @@ func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]nam
 		if bIsNode {
 			dir, file = b, a
 		}
-		if _, err := o.readBytes(cmd, file); err != nil {
+		if _, err := o.readBytes(cmd, file); err != nil { // a mistyped path should be reported as missing
 			return nil, nil, err
 		}
 		return nil, nil, fmt.Errorf("%q is the directory of a node, and %q is a file", dir, file)
@@ -155,21 +158,22 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 		if err != nil {
 			return nil, nil, err
 		}
-		if g := n.Gaps.Denied(); g != nil {
-			return nil, nil, fmt.Errorf("%q: %s cannot be read: permission denied; try sudo", args[i], g.Path)
+		if denied := n.Gaps.Denied(); denied != nil {
+			return nil, nil, fmt.Errorf("%q: %s cannot be read: permission denied; try sudo", args[i], denied.Path)
 		}
-		if g := n.Gaps.Find(gap.StateFile); g != nil { // an unreadable file must not be reported as missing
-			return nil, nil, fmt.Errorf("%q: %w", args[i], g.Err)
+		if unreadable := n.Gaps.Find(gap.StateFile); unreadable != nil { // such a file must not be reported as missing
+			return nil, nil, fmt.Errorf("%q: %w", args[i], unreadable.Err)
 		}
 		nodes = append(nodes, n)
 	}
-	if host.MaskAlike(cmd.Context(), nodes) {
+	// If one node's secrets are masked, the other's must be masked too, or each secret would count as a difference.
+	if wereMasked := host.MaskAlike(cmd.Context(), nodes); wereMasked {
 		printNote(cmd, "possible secrets were not compared, because they are masked in an archive from ckpt collect")
 	}
 	for _, f := range kubelet.Files() {
 		var pair [2]namedBlob
 		for i, where := range places {
-			pair[i] = namedBlob{where.StatePath(nodes[i], f), nodes[i].Input.Files[path.Base(f.Name)]}
+			pair[i] = namedBlob{name: where.StatePath(nodes[i], f), blob: nodes[i].Input.Files[path.Base(f.Name)]}
 			if where.Archive != nil {
 				pair[i].name = path.Join(args[i], pair[i].name)
 			}
@@ -181,17 +185,19 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 	return pairs, nodes, nil
 }
 
-// nodeAt reports whether dir is a node, and returns the options for reading it. An archive or a copy of one node
-// counts, and so does a bare directory with at least one readable state file.
-func nodeAt(cmd *cobra.Command, root, dir string) (host.Options, bool, error) {
-	if at, err := onlyNode(cmd, root, dir); err != nil {
+// nodeAt reports whether dir, a path below root, is a node, and returns the options for reading that node. A node is a
+// copy or an archive of one node's files, or just a kubelet's directory with at least one readable state file.
+func nodeAt(cmd *cobra.Command, root, dir string) (where host.Options, isNode bool, err error) {
+	found, err := onlyNode(cmd, root, dir)
+	if err != nil {
 		return host.Options{}, false, err
-	} else if at != nil {
-		return *at, true, nil
 	}
-	r := host.NewFileReader(root, nil)
+	if found != nil {
+		return *found, true, nil
+	}
+	reader := host.NewFileReader(root, nil /* stdin */)
 	hasStateFile := slices.ContainsFunc(kubelet.Files(), func(f kubelet.File) bool {
-		_, err := r.ReadFile(path.Join(dir, f.Name), nil)
+		_, err := reader.ReadFile(path.Join(dir, f.Name), nil)
 		return err == nil
 	})
 	return host.Options{Root: path.Join(root, dir), Bare: true}, hasStateFile, nil
@@ -219,7 +225,8 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 	legacyA, legacyB := legacyHalfDifferences(old), legacyHalfDifferences(now)
 	noteLegacyHalf(cmd, a.name, legacyA)
 	noteLegacyHalf(cmd, b.name, legacyB)
-	return report.DiffOf(a.name, b.name, old, now, !slices.Equal(legacyA, legacyB)), nil
+	halvesDiffer := !slices.Equal(legacyA, legacyB)
+	return report.DiffOf(a.name, b.name, old, now, halvesDiffer), nil
 }
 
 // noteLegacyHalf prints a note that the given fields of a file differ between its state and the copy that it keeps for
@@ -249,7 +256,8 @@ func hasMatchingChecksum(v kubelet.Verdict) bool {
 	return slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return c.OK })
 }
 
-// decodeForDiff judges a file, and fails if it has no content of the wanted kind to compare.
+// decodeForDiff decodes a file for a comparison, and returns its verdict, which has the content. It fails if the
+// content cannot be decoded reliably, or if opts.Kind is set and the file is of another kind.
 func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
 	v := judgeBytes(f.name, f.blob, opts)
 	why := "the file cannot be decoded"
@@ -259,7 +267,7 @@ func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
 	switch {
 	case v.Content == nil || v.Kind == kubelet.Unknown:
 		return v, fmt.Errorf("%q: %s", f.name, why)
-	case v.State == kubelet.StateOther && !hasMatchingChecksum(v):
+	case v.State == kubelet.StateOther && !hasMatchingChecksum(v): // nothing confirms that the content was decoded correctly
 		return v, fmt.Errorf("%q cannot be read as a %s file: %s", f.name, v.Kind, why)
 	}
 	if opts.Kind != "" && v.Kind != opts.Kind {

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"errors"
+
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -29,6 +31,13 @@ func (e *exitError) Error() string {
 }
 
 func (e *exitError) Unwrap() error { return e.err }
+
+// isUsageError reports whether err is an error without an exit code, which is how a wrong command line is reported.
+// The bare error of an interrupt has no exit code either, so a caller that must tell the two apart checks its context.
+func isUsageError(err error) bool {
+	_, hasExitCode := errors.AsType[*exitError](err)
+	return err != nil && !hasExitCode
+}
 
 // exitWith returns the error that ends a command with code and no message; nil for exitGood.
 func exitWith(code exitCode) error {

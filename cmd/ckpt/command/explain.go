@@ -98,11 +98,12 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	if isLog, err := o.explainIfLog(cmd, paths); isLog {
 		return err
 	}
-	switch at, err := o.oneNodeIn(cmd, paths); {
-	case err != nil:
+	place, err := o.oneNodeIn(cmd, paths)
+	if err != nil {
 		return err
-	case at != nil:
-		return o.explainNode(cmd, *at)
+	}
+	if place != nil {
+		return o.explainNode(cmd, *place)
 	}
 	return o.explainFiles(cmd, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }
@@ -110,43 +111,45 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 // readNodeToExplain reads and assesses the node at place. It returns all that explain shows of a node (the answer, the
 // assignments, and the checkpoints of DRA drivers), and the outcome for the exit code.
 func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Options) (report.Explained, assess.Outcome, error) {
-	w, err := o.nodeOptions(cmd)
+	where, err := o.nodeOptions(cmd)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
-	w.Whole = true // read all state files, and ask the kubelet where its devices are
-	result, err := o.assessNode(cmd, w, place, false /* oneOfSeveral */)
+	where.Whole = true // read all state files, and ask the kubelet where its devices are
+	result, err := o.assessNode(cmd, where, place, false /* oneOfSeveral */)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
-	a := o.nodeAnswer(cmd, result)
-	e := report.Explained{NodeAnswer: a, Holdings: nodeHoldings(a.Node, a.Answers).Observed(result), Drivers: driverCheckpoints(a.Node)}
-	return e, result.Outcome, nil
+	answer := o.nodeAnswer(cmd, result)
+	assignments := nodeHoldings(answer.Node, answer.Answers).Observed(result)
+	explained := report.Explained{NodeAnswer: answer, Holdings: assignments, Drivers: driverCheckpoints(answer.Node)}
+	return explained, result.Outcome, nil
 }
 
 // explainNode prints the answer for the node at place and its assignments. With --cpu, --numa or --pod it answers
 // only that question, after the node's answer if that is not good. Its error carries the node's exit code.
 func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) error {
-	e, outcome, err := o.readNodeToExplain(cmd, place)
+	explained, outcome, err := o.readNodeToExplain(cmd, place)
 	if err != nil {
 		return err
 	}
 	show := o.reportOptions()
 	show.Content = true
-	if o.who.Asked() && e.Denied == "" {
+	filesWereRead := explained.Denied == ""
+	if o.who.Asked() && filesWereRead {
 		if outcome != assess.Good { // a bad file can make the answer wrong or incomplete
-			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, e.NodeAnswer, show); err != nil {
+			if err := report.WriteNode(cmd.OutOrStdout(), report.Text, explained.NodeAnswer, show); err != nil {
 				return asUndecided(err)
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
-		return exitAfterWrite(outcome, report.WriteWho(cmd.OutOrStdout(), o.who, e.Holdings, show))
+		return exitAfterWrite(outcome, report.WriteWho(cmd.OutOrStdout(), o.who, explained.Holdings, show))
 	}
 	write := report.ExplainNode
 	if o.output == "json" {
 		write = report.ExplainNodeJSON
 	}
-	return exitAfterWrite(outcome, write(cmd.OutOrStdout(), e, show))
+	return exitAfterWrite(outcome, write(cmd.OutOrStdout(), explained, show))
 }
 
 // nodeHoldings returns the assignments in a node's state files. If a file is pasted text around one state
@@ -172,27 +175,28 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
 }
 
-// explainFiles explains the single files that paths stand for: a page or JSON object each, or one answer to --cpu,
-// --numa or --pod.
+// explainFiles runs ckpt explain for single files. It prints a page or a JSON object for each file at paths. With
+// --cpu, --numa or --pod, it answers only that question from all files together.
 func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error {
 	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd}
-	q, err := nodes.flagsForFiles(paths)
+	flags, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
 	defer nodes.noteWhatWasNotChecked()
-	r := o.newReader(cmd)
-	opts, err := q.kubeletOptions(r)
+	reader := o.newReader(cmd)
+	opts, err := flags.kubeletOptions(reader)
 	if err != nil {
 		return err
 	}
-	diagnose, err := o.newDiagnoser(cmd, o.patience(), r, opts)
+	diagnose, err := o.newDiagnoser(cmd, o.patience(), reader, opts)
 	if err != nil {
 		return err
 	}
+
 	show := o.fileOptions(cmd, opts.Releases)
 	show.Content = true
-	if nodes.snap != nil {
+	if nodes.snap != nil { // the first file lies on a node, which has the names of its pods
 		show.Pod = podNames(nodes.snap)
 	} else {
 		sources := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
@@ -201,18 +205,18 @@ func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error 
 			return asUndecided(err)
 		}
 	}
-	how := judgeOptions{opts: opts, settings: nodes.settings, diagnose: diagnose, findPasted: true, onNode: nodes.assessFile}
-	out := cmd.OutOrStdout()
-	if o.who.Asked() {
-		how.onNode = nil // the question is about the content alone
-		return o.judgeAll(cmd, r, paths, &whoPrinter{w: out, who: o.who, show: show}, how)
+
+	how := judgeOptions{opts: opts, settings: nodes.settings, diagnose: diagnose, findPasted: true}
+	if o.who.Asked() { // the question is only about the content, so the files' nodes are not assessed
+		return o.judgeAll(cmd, reader, paths, &whoPrinter{w: cmd.OutOrStdout(), who: o.who, show: show}, how)
 	}
-	p, err := o.newPrinter(out, show)
+	pages, err := o.newPrinter(cmd.OutOrStdout(), show)
 	if err != nil {
 		return err
 	}
+	how.onNode = nodes.assessFile
 	how.judgeLogs = true
-	return o.judgeAll(cmd, r, paths, p, how)
+	return o.judgeAll(cmd, reader, paths, pages, how)
 }
 
 // newPrinter returns a printer of a page or a JSON object for each file.
@@ -239,7 +243,8 @@ func podNamesForFile(ctx context.Context, where host.Options, file string) (func
 	return podNames(n), nil
 }
 
-// podNames returns a lookup of the names of the nodes' pods by UID.
+// podNames returns a function that gives the name of a pod by its UID. The name comes from the first of nodes that
+// knows the pod, and is "" if none does.
 func podNames(nodes ...*node.Snapshot) func(uid string) string {
 	return func(uid string) string {
 		for _, n := range nodes {
@@ -254,8 +259,8 @@ func podNames(nodes ...*node.Snapshot) func(uid string) string {
 // driverCheckpoints returns the checkpoints of a node's DRA drivers, matched with the kubelet's claims.
 func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 	var claims []kubelet.Claim
-	if s, _, _ := kubelet.ReadDRA(n.Input.Files["dra_manager_state"]); s != nil {
-		claims = s.List()
+	if state, _, _ := kubelet.ReadDRA(n.Input.Files["dra_manager_state"]); state != nil { // nil if the file is missing or cannot be decoded
+		claims = state.List()
 	}
 	for file, checkpoint := range sorted.All(n.Drivers) {
 		all = append(all, report.DriverOf(file, checkpoint, claims))
@@ -319,7 +324,7 @@ func (p *whoPrinter) printVerdict(f report.File) error {
 
 // printHolders prints the answer to --cpu, --numa or --pod from the given decoded files.
 func (p *whoPrinter) printHolders(contents ...any) error {
-	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil, ""), p.show)
+	return report.WriteWho(p.w, p.who, report.HoldingsOf(contents, p.show.Pod, nil /* machine */, "" /* reserved */), p.show)
 }
 
 // pagePrinter writes a page for each file, with an empty line between pages.

@@ -30,12 +30,12 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if place == nil {
 		return errors.New("--fits needs one node: give its directory or archive, or no path for this node")
 	}
-	w, err := o.nodeOptions(cmd)
+	where, err := o.nodeOptions(cmd)
 	if err != nil {
 		return err
 	}
-	w.Whole = admission.NewPod(pod).NeedsDevices() // Whole also asks the kubelet for the NUMA nodes of its devices
-	result, err := o.assessNode(cmd, w, *place, false /* oneOfSeveral */)
+	where.Whole = admission.NewPod(pod).NeedsDevices() // Whole also asks the kubelet for the NUMA nodes of its devices
+	result, err := o.assessNode(cmd, where, *place, false /* oneOfSeveral */)
 	if err != nil {
 		return err
 	}
@@ -47,20 +47,20 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	return exitAfterWrite(fit.Outcome(), err)
 }
 
-// readPod returns the pod of --fits: from a manifest file or, if that cannot be read, from a list such as
-// cpu=8,memory=16Gi. The file is the user's, so --root does not apply.
+// readPod returns the pod that the value of --fits describes. That value is normally the path of a manifest, to which
+// --root does not apply. If no such file can be read, it may be a list of requests, such as cpu=8,memory=16Gi.
 func (o *explainOptions) readPod(cmd *cobra.Command) (*inventory.Spec, error) {
-	arg := o.fits
-	var spec *inventory.Spec
-	text, err := new(rootFlag).readBytes(cmd, arg)
-	switch {
-	case err == nil:
-		spec, err = inventory.ParseManifest(text)
-		if !o.showSecrets {
-			err = secret.ParseError(err)
+	var withoutRoot rootFlag
+	manifest, err := withoutRoot.readBytes(cmd, o.fits)
+	if err != nil {
+		if mayBeList := o.fits == "" || strings.Contains(o.fits, "="); mayBeList {
+			return inventory.ParseRequests(o.fits)
 		}
-	case arg == "" || strings.Contains(arg, "="):
-		spec, err = inventory.ParseRequests(arg)
+		return nil, err
+	}
+	spec, err := inventory.ParseManifest(manifest)
+	if !o.showSecrets {
+		err = secret.ParseError(err) // masks any text that the error quotes from the manifest
 	}
 	return spec, err
 }

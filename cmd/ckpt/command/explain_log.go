@@ -30,7 +30,7 @@ import (
 func scanLog(blob []byte) *logscan.Report {
 	text := charset.Decode(blob)
 	switch sniff.Guess(text) {
-	case sniff.Text, sniff.JSON, sniff.YAML, sniff.HTML, sniff.XML:
+	case sniff.Text, sniff.JSON, sniff.YAML, sniff.HTML, sniff.XML: // any kind of text may be a log
 	case sniff.Binary, sniff.LeadingNULs: // a log may have control characters, and zeros after a power cut
 	default:
 		return nil
@@ -49,23 +49,25 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 	var in io.Reader
 	if path == input.Stdin {
 		const patience = 3 * time.Second
-		defer time.AfterFunc(patience, func() {
+		reminder := time.AfterFunc(patience, func() {
 			printNote(cmd, "waiting for the end of standard input; press Ctrl-C for an answer about the log so far")
-		}).Stop()
+		})
+		defer reminder.Stop()
 		in = untilInterrupt{cmd.InOrStdin()}
 	} else {
 		file, err := o.openLog(cmd, path)
-		if file == nil {
+		if file == nil { // if err is nil too, the caller tries path as a state file and reports the failure then
 			return nil, err
 		}
 		defer file.Close()
 		in = &cancellableReader{ctx: cmd.Context(), r: file}
 	}
+	// The start of the input shows whether it is a log. It must be long enough to hold any pasted state file.
 	head, err := io.ReadAll(io.LimitReader(in, paste.MaxSize+1))
 	if err != nil {
 		return nil, err
 	}
-	isEmptyPipe := path == input.Stdin && len(head) == 0
+	isEmptyPipe := path == input.Stdin && len(head) == 0 // as after a grep that found no line
 	countsAsLog := isEmptyPipe || isOnlyALog(path, head)
 	if !countsAsLog {
 		if path == input.Stdin {
@@ -108,8 +110,8 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 	return file, nil
 }
 
-// isOnlyALog reports whether a file that starts with head is a log, and has neither a state file nor a readable part
-// of one in it.
+// isOnlyALog reports whether the file at path is a log and nothing else. head is the start of the file, which may be
+// compressed. Text that also has a state file in it, or the readable start of one, does not count.
 func isOnlyALog(path string, head []byte) bool {
 	if sniff.Guess(head).IsPacked() {
 		text, err := unpack.Decompress(bytes.NewReader(head))
@@ -118,53 +120,60 @@ func isOnlyALog(path string, head []byte) bool {
 		}
 		head, _ = io.ReadAll(io.LimitReader(text, input.HeadSize)) // a truncated archive still yields its start
 	}
-	if judgeBytes(path, head, kubelet.Options{}).Kind != kubelet.Unknown || readablePart(head) != nil {
+	hasStateFile := judgeBytes(path, head, kubelet.Options{}).Kind != kubelet.Unknown
+	if hasStateFile || readablePart(head) != nil {
 		return false
 	}
-	// The first lines are normally enough to recognise a log. Other text may quote a message anywhere.
-	return scanLog(head[:min(len(head), input.HeadSize)]) != nil || scanLog(head) != nil
+	firstLines := head[:min(len(head), input.HeadSize)]
+	if scanLog(firstLines) != nil { // this is normally enough, and is faster
+		return true
+	}
+	return scanLog(head) != nil // other text may quote a message of the kubelet anywhere
 }
 
 // explainIfLog handles ckpt explain if paths are one or more logs, and at most one node. The logs are explained
-// together with that node, or with this machine's node if paths name none. handled reports whether the command is
-// finished, with an answer or an error. For other paths, and with --kind or --policy, nothing is printed and handled is
-// false.
+// together with that node, or with this machine's node if paths name none.
+//
+// handled is true if the command is finished, with an answer or an error. If it is false, no answer was printed, and
+// the caller must explain paths as a node or as state files.
 func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handled bool, err error) {
-	if o.hasSingleFileFlags() {
+	if o.hasSingleFileFlags() { // --kind and --policy say that the paths are state files
 		return false, nil
 	}
 	var logs []report.File
-	var others []string
+	var notLogs []string
 	for _, path := range paths {
-		if len(others) > 1 {
+		if len(notLogs) > 1 { // only one of them could be the node, so there is no need to read on
 			break
 		}
-		found, err := o.readLog(cmd, path)
-		switch {
-		case err != nil:
+		log, err := o.readLog(cmd, path)
+		if err != nil {
 			return true, asUndecided(fmt.Errorf("%s: %w", report.DisplayName(path), err))
-		case found == nil:
-			others = append(others, path)
-		default:
-			logs = append(logs, report.File{Name: path, Log: found, Verdict: kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}})
 		}
+		if log == nil {
+			notLogs = append(notLogs, path)
+			continue
+		}
+		notAStateFile := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
+		logs = append(logs, report.File{Name: path, Log: log, Verdict: notAStateFile})
 	}
 	if logs == nil {
 		return false, nil
 	}
-	hasStdin := slices.ContainsFunc(logs, func(f report.File) bool { return f.Name == input.Stdin })
-	if hasStdin { // Ctrl-C may have ended the input, and must not cancel the answer too
+	hasLogFromStdin := slices.ContainsFunc(logs, func(f report.File) bool { return f.Name == input.Stdin })
+	if hasLogFromStdin { // Ctrl-C may have ended the input, and must not cancel the answer too
 		cmd.SetContext(context.WithoutCancel(cmd.Context()))
 	}
-	switch place, err := o.oneNodeIn(cmd, others); {
+	place, err := o.oneNodeIn(cmd, notLogs)
+	switch {
 	case err != nil:
 		return true, err
 	case place != nil:
 		return true, o.explainLogs(cmd, logs, *place)
-	case hasStdin:
-		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", others[len(others)-1])
+	case hasLogFromStdin: // the caller could not read that log again
+		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", notLogs[len(notLogs)-1])
 	}
-	return false, nil // each is explained as a single file
+	return false, nil
 }
 
 // explainLogs prints what the messages of logs mean, followed by the answer for the node at place. If that node cannot
@@ -176,33 +185,33 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 	explained, nodeOutcome, err := o.readNodeToExplain(cmd, place)
 	isThisMachine := place.Root == "" && place.Archive == nil
 	noKubeletHere := isThisMachine && errors.Is(err, host.ErrNoKubelet)
-	var unreadable *exitError
 	hasNode := err == nil
 	switch {
-	case hasNode:
+	case hasNode: // the node's answer is printed once, after the last log
 		logs[len(logs)-1].LogNode = &explained
-	case !errors.As(err, &unreadable) || cmd.Context().Err() != nil: // wrong usage, or an interrupt
+	case isUsageError(err), cmd.Context().Err() != nil:
 		return err
-	case !noKubeletHere:
+	case !noKubeletHere: // the note follows the explanations
 		defer printNote(cmd, "the node was not checked: "+err.Error())
 	}
-	show := o.fileOptions(cmd, nil)
+	show := o.fileOptions(cmd, nil /* releases */)
 	show.Content = true
-	p, err := o.newPrinter(cmd.OutOrStdout(), show)
+	out, err := o.newPrinter(cmd.OutOrStdout(), show)
 	if err != nil {
 		return err
 	}
 	code := assess.Good
-	for _, f := range logs {
-		outcome := report.LogOutcome(f.Log)
+	for _, file := range logs {
+		outcome := report.LogOutcome(file.Log)
 		if hasNode {
-			f.Log.ResolveBy(func(pod string) bool { return runsOn(explained.Node, pod) })
-			outcome = report.LogOutcomeOn(f.Log, nodeOutcome)
+			// A message that a pod had to wait is out of date if the pod runs now.
+			file.Log.ResolveBy(func(pod string) bool { return runsOn(explained.Node, pod) })
+			outcome = report.LogOutcomeOn(file.Log, nodeOutcome)
 		}
 		code = assess.Worse(code, outcome)
-		err = errors.Join(err, p.File(f))
+		err = errors.Join(err, out.File(file))
 	}
-	err = errors.Join(err, p.Close())
+	err = errors.Join(err, out.Close())
 	return exitAfterWrite(code, err)
 }
 
@@ -212,7 +221,8 @@ func runsOn(n *node.Snapshot, name string) bool {
 	if n == nil || n.Running == nil {
 		return false
 	}
-	return slices.ContainsFunc(slices.Concat(n.Running.Pods, n.Running.Shared), func(p running.Pod) bool {
+	allPods := slices.Concat(n.Running.Pods, n.Running.Shared) // the Guaranteed pods, and the others
+	return slices.ContainsFunc(allPods, func(p running.Pod) bool {
 		runs := slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Runs })
 		crashes := slices.ContainsFunc(p.Containers, func(c running.Container) bool { return c.Crashes })
 		return n.PodName(p.UID) == name && runs && !crashes

@@ -32,7 +32,9 @@ func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePi
 	descriptor, _ := strconv.Atoi(filepath.Base(paths[i]))
 	pipe := os.NewFile(uintptr(descriptor), paths[i])
 	cmd.SetIn(&cancellableReader{ctx: cmd.Context(), r: pipe})
-	return slices.Replace(slices.Clone(paths), i, i+1, input.Stdin), func() { pipe.Close() }
+	newPaths = slices.Clone(paths)
+	newPaths[i] = input.Stdin
+	return newPaths, func() { pipe.Close() }
 }
 
 // isShellPipe reports whether path is a pipe that a shell has made for <(COMMAND), such as /dev/fd/63.

@@ -36,9 +36,8 @@ func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 // readBytes returns the bytes of one file below --root, or of standard input for "-".
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	r := o.newReader(cmd)
-	r.Known = nil // the names to look for in a directory are not needed for one file
-	// Only Expand reads standard input. Other paths avoid it, because it would list a directory.
-	if path == input.Stdin {
+	r.Known = nil            // these are the names to look for in a directory, and path is meant to be a file
+	if path == input.Stdin { // ReadFile cannot read standard input, but Expand yields it as its only item
 		for item := range r.Expand([]string{path}) {
 			c, err := item.Load(nil)
 			return c.Bytes, err
@@ -72,72 +71,90 @@ type judgeOptions struct {
 	showSecrets bool
 }
 
-// judgeItem reads one file and returns its verdict, together with its node's answer and a diagnosis if the options ask
-// for those. A file that is not the kubelet's is also tried as a DRA driver's checkpoint, a checkpoint.State and a log.
-// A read error is recorded in the result.
+// judgeItem reads one file and returns all that is to be printed about it: its verdict and, if the options ask for
+// them, its node's answer and a diagnosis. A read error is recorded in the result.
 func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
-	c, err := item.Load(w.buf)
-	w.buf = c.Bytes
+	content, err := item.Load(w.buf)
+	w.buf = content.Bytes // the worker reuses the buffer for its next file
 	f := report.File{Name: item.Name}
 	if err == nil && how.onNode != nil {
 		f.OnNode, err = how.onNode(item.Name)
 	}
 	if err != nil {
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
-		if !how.judgeLogs { // if the file is too large, c still has its start
-			f.Log = scanLog(c.Bytes)
+		// A file that is too large still has its start read. That is enough to recognise a log, but not to judge it.
+		if !how.judgeLogs {
+			f.Log = scanLog(content.Bytes)
 		}
 		return f
 	}
-	f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
+	how.judgeContent(&f, content.Bytes)
+	return f
+}
+
+// judgeContent sets f.Verdict from blob, the content of f. A file that is not the kubelet's is also tried as the file of
+// another program, and as a log. If the options ask for it, judgeContent adds a diagnosis and any pasted state files.
+func (how judgeOptions) judgeContent(f *report.File, blob []byte) {
+	f.Verdict = judgeBytes(f.Name, blob, how.opts)
+	// Which policy of --set applies depends on the kind of file, so the file is judged again now that its kind is known.
 	if policy := how.settings.policies[f.Verdict.Kind]; policy != "" && f.OnNode == nil {
 		how.opts.Policy = policy
-		f.Verdict = judgeBytes(item.Name, c.Bytes, how.opts)
+		f.Verdict = judgeBytes(f.Name, blob, how.opts)
 	}
-	recogniseMistake(&f.Verdict, item.Name, c.Bytes)
-	how.recogniseOtherOwner(&f, c.Bytes)
-	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && f.StateFile == nil {
-		how.addLog(&f, c.Bytes)
+	recogniseMistake(&f.Verdict, f.Name, blob)
+	how.recogniseOtherOwner(f, blob)
+	isProgramState := f.StateFile != nil // written with the library type checkpoint.State
+	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && !isProgramState {
+		how.addLog(f, blob)
 	}
-	// The diagnosis would take a shell prompt for the start of a damaged JSON array.
-	isBracketedText := f.Verdict.Kind == kubelet.Unknown && bytes.HasPrefix(c.Bytes, []byte("[")) && sniff.Guess(c.Bytes) == sniff.Text
-	isFlawless := f.Verdict.State == kubelet.StateOK && len(f.Verdict.Findings) == 0
-	if how.diagnose != nil && f.StateFile == nil && !isFlawless && !isBracketedText {
-		f.Explanations = how.diagnose(f.Name, c.Bytes)
+	if how.diagnose != nil && !isProgramState && isWorthDiagnosing(f.Verdict, blob) {
+		f.Explanations = how.diagnose(f.Name, blob)
 	}
-	if how.findPasted && f.StateFile == nil {
-		how.addPasted(&f, c.Bytes)
+	if how.findPasted && !isProgramState {
+		how.addPasted(f, blob)
 	}
-	how.settings.reportUnchecked(&f)
-	return f
+	how.settings.reportUnchecked(f)
+}
+
+// isWorthDiagnosing reports whether to search for damage in blob, whose verdict is v. A flawless file needs no search.
+// Nor does plain text that starts with "[", as a shell prompt may: the search would take it for a damaged JSON array.
+func isWorthDiagnosing(v kubelet.Verdict, blob []byte) bool {
+	isFlawless := v.State == kubelet.StateOK && len(v.Findings) == 0
+	isBracketedText := v.Kind == kubelet.Unknown && bytes.HasPrefix(blob, []byte("[")) && sniff.Guess(blob) == sniff.Text
+	return !isFlawless && !isBracketedText
 }
 
 // recogniseOtherOwner checks whether blob, the content of f, was written by a program other than the kubelet. It sets
 // f.Driver for the checkpoint of a DRA driver, and f.StateFile for a file of the library type checkpoint.State. In both
 // cases it drops the findings that came from reading blob as a kubelet's file.
 func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
-	if f.Verdict.Kind == kubelet.Unknown {
-		f.Driver = dradriver.Read(blob)
-		if f.Driver != nil {
-			f.Verdict.Findings = nil // a driver's checkpoint is not meant to be a file of the kubelet
-			if !how.showSecrets {
-				*f.Driver = f.Driver.Masked()
-			}
+	if f.Verdict.Kind != kubelet.Unknown {
+		// The file looks like the kubelet's, but a checkpoint.State can write the same JSON fields.
+		if !how.mayBeProgramState(*f) {
+			return
 		}
 		f.CheckState(blob)
-	} else if how.mayBeExport(*f) {
-		f.CheckState(blob)
-		if f.StateFile != nil {
+		if f.StateFile != nil { // only the findings of CheckState apply, and nothing else in the verdict
 			f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
 		}
+		return
 	}
+	f.Driver = dradriver.Read(blob)
+	if f.Driver != nil {
+		f.Verdict.Findings = nil
+		if !how.showSecrets {
+			*f.Driver = f.Driver.Masked()
+		}
+	}
+	f.CheckState(blob)
 }
 
-// mayBeExport reports whether f, which looks like a kubelet's file, may really have been written by another program
+// mayBeProgramState reports whether f, which looks like a kubelet's file, may really have been written by another program
 // with the library type checkpoint.State. The two can have the same JSON fields. That is possible if f has findings,
 // and its kind was guessed from its content alone: not from --kind, its node or its name.
-func (how judgeOptions) mayBeExport(f report.File) bool {
-	return len(f.Verdict.Findings) > 0 && how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
+func (how judgeOptions) mayBeProgramState(f report.File) bool {
+	kindWasGuessed := how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
+	return kindWasGuessed && len(f.Verdict.Findings) > 0
 }
 
 // addLog checks whether blob, the content of f, is a log. If so, it stores the known messages in f.Log, and makes the
@@ -157,20 +174,21 @@ func (how judgeOptions) addLog(f *report.File, blob []byte) {
 // judged. Its error carries the worst exit code of any file.
 func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, p printer, how judgeOptions) error {
 	how.showSecrets = o.showSecrets
-	n := workerCount()
+	workers := workerCount()
 	if how.diagnose != nil {
-		n = 1 // a diagnosis may print its progress
+		workers = 1 // a diagnosis may print its progress
 	}
 	code := assess.Good
 	status := newProgress(o.env, "files", fractionDone(r.Expand(paths)))
 	var interrupted error
-	for f, err := range inOrder(cmd.Context(), r.Expand(paths), n, how.judgeItem) {
+	for f, err := range inOrder(cmd.Context(), r.Expand(paths), workers, how.judgeItem) {
 		if err != nil {
-			interrupted = err
+			interrupted = err // returned only after p is closed, so that JSON output stays valid
 			break
 		}
 		code = assess.Worse(code, f.Outcome(how.strict))
-		if how.judgeLogs && f.Log != nil && report.LogOutcome(f.Log) == assess.Bad {
+		logShowsFault := f.Log != nil && report.LogOutcome(f.Log) == assess.Bad
+		if how.judgeLogs && logShowsFault {
 			code = exitBad
 		}
 		status.clearLine()

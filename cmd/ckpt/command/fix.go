@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -92,8 +93,8 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	o.yes = true
 	err := repair.RunWithTimeout(bootLimit, func() error { return o.planAndApply(cmd) })
 	exit, hasCode := errors.AsType[*exitError](err)
-	onlyCode := hasCode && exit.err == nil
-	if err != nil && !onlyCode {
+	lacksMessage := hasCode && exit.err == nil
+	if err != nil && !lacksMessage {
 		printNote(cmd, err.Error())
 	}
 	return nil // a failed repair must not keep the kubelet from starting
@@ -102,11 +103,11 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
-// planAndApply plans an undo, a fix of single files or a fix of the whole node, and passes it to confirmAndApply.
-// With --boot it first reverts an earlier fix of this boot if the machine has changed again since.
+// planAndApply plans an undo, a fix of single files or a fix of the whole node. It then shows the plan, and applies it
+// if the user agrees. With --boot, an earlier fix of this boot is first reverted if the machine has changed again since.
 func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	o.readAllFiles = true
-	w, err := o.hostOptions(cmd, nil)
+	where, err := o.hostOptions(cmd, nil /* settings */)
 	if err != nil {
 		return err
 	}
@@ -114,28 +115,26 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	w.Root = o.root
-	job := &repair.Job{Root: o.root, Boot: o.boot, AllowLoss: o.allowLoss, DryRun: o.dryRun, Replan: o.newPlanner(w), Progress: func(string) {}}
+	where.Root = o.root // resolvePaths may have changed it
+	job := &repair.Job{
+		Root: o.root, Boot: o.boot, AllowLoss: o.allowLoss, DryRun: o.dryRun,
+		Replan:   o.newPlanner(where),
+		Progress: func(string) {}, // showWaiting replaces it on a terminal
+	}
 	switch {
 	case o.undo:
-		onlyFile := ""
+		onlyFile := "" // undo the last fix for all its files
 		if len(files) > 0 {
 			onlyFile = files[0]
 		}
-		job.Plan, err = repair.Undo(w, onlyFile)
+		job.Plan, err = repair.Undo(where, onlyFile)
 		err = asUndecided(err)
 	case len(files) > 0:
 		job.Plan, err = o.planFiles(cmd, files)
 	default:
 		job.Plan, err = job.Replan(cmd.Context())
 		if err == nil {
-			snap := job.Plan.Assessment.Before.Snapshot
-			for _, text := range snap.Notes {
-				printNote(cmd, text)
-			}
-			if text := assess.PodListNote(snap); text != "" {
-				printNote(cmd, text)
-			}
+			printNotesOnNode(cmd, job.Plan.Assessment.Before.Snapshot)
 		}
 	}
 	if err != nil {
@@ -156,21 +155,33 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	return o.confirmAndApply(cmd, job)
 }
 
-// newPlanner returns a function that reads the node with the options w, and plans its repair. The function can be
-// called more than once, even if a flag reads standard input, because w.Cache keeps that input.
-func (o *fixOptions) newPlanner(w host.Options) func(context.Context) (repair.Plan, error) {
+// printNotesOnNode prints the notes from reading the node in snap, and any note about the list of --pods.
+func printNotesOnNode(cmd *cobra.Command, snap *node.Snapshot) {
+	for _, text := range snap.Notes {
+		printNote(cmd, text)
+	}
+	if text := assess.PodListNote(snap); text != "" {
+		printNote(cmd, text)
+	}
+}
+
+// newPlanner returns a function that reads the node that where locates, and plans its repair. The function can be
+// called more than once, even if a flag reads standard input, because where.Cache keeps that input.
+func (o *fixOptions) newPlanner(where host.Options) func(context.Context) (repair.Plan, error) {
 	return func(ctx context.Context) (repair.Plan, error) {
 		if o.boot {
-			// The search for a file's damage may find nothing. Half of the time limit is kept for another remedy.
+			// The search for what has damaged a file can use up all its time and find nothing. So it gets only half of the
+			// time limit of --boot, which leaves time to repair the file in another way.
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, bootLimit/2)
 			defer cancel()
 		}
-		snap, err := readNode(ctx, w)
+		snap, err := readNode(ctx, where)
 		if err != nil {
 			return repair.Plan{}, err
 		}
-		plan, err := repair.ForNode(ctx, o.root, snap, assess.FixOptions{Flags: o.sameNodeArgs(), PodList: o.pods, AllowLoss: o.allowLoss, Boot: o.boot})
+		opts := assess.FixOptions{Flags: o.sameNodeArgs(), PodList: o.pods, AllowLoss: o.allowLoss, Boot: o.boot}
+		plan, err := repair.ForNode(ctx, o.root, snap, opts)
 		return plan, asUndecided(err)
 	}
 }

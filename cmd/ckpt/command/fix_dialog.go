@@ -33,8 +33,8 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 	show := o.reportOptions()
 	show.Asked.Release = strings.Join(o.releases, ",")
 	jobErr := job.Prepare(ctx)
-	if asText {
-		if err := report.WritePlan(out, o.reportOfJob(job, nil), show); err != nil {
+	if asText { // the plan is shown even if it cannot be applied; jobErr is printed at the end
+		if err := report.WritePlan(out, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
 			return asUndecided(err)
 		}
 	}
@@ -56,100 +56,138 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 			job.Plan.Refusal = repair.NotConfirmed
 			fmt.Fprintln(out, nothingChanged)
 		}
-		jobErr = job.Recheck(ctx)
+		jobErr = job.Recheck(ctx) // the node may have changed while ckpt waited for the answer
 	}
-	if jobErr == nil && job.Needed() && !o.dryRun {
-		defer repair.HoldSignals()()
-		done := showWaiting(o.env, job)
-		jobErr = job.Apply(ctx)
-		if job.OwnNode && (job.Applied.Written || job.Applied.Begun) {
-			logToJournal(o.env, o.reportOfJob(job, jobErr)) // first, since the terminal may be gone
-		}
-		done()
+	if jobErr == nil && job.Needed() && !o.dryRun { // a job that was not confirmed is no longer needed
+		releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
+		defer releaseSignals()
+		jobErr = o.applyJob(ctx, job)
 	}
 	return o.reportResult(cmd, job, jobErr, show)
 }
 
-// reportResult prints how a job ended, and returns the error that carries the exit code. If the plan changed while it
-// was applied, the new plan is printed first. After an undo for the whole node, the node is checked again and its
-// answer follows.
-func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	asText := o.output == "text"
-	result := o.reportOfJob(job, jobErr)
-	write := report.WriteFixJSON
-	if asText {
-		write = report.WriteFixed
-		if job.Applied.Replanned {
-			printNote(cmd, "the node has changed, so ckpt made a new plan")
-			_ = report.WritePlan(out, result, show) // the next write reports the error
-		}
+// applyJob carries out a job, and shows on a terminal what it waits for. If the job has touched the node on which ckpt
+// runs, the result goes to the journal. That happens before any result is printed, since the terminal may be gone.
+func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
+	stopShowing := showWaiting(o.env, job)
+	jobErr := job.Apply(ctx)
+	touchedNode := job.Applied.Written || job.Applied.Begun
+	if job.OwnNode && touchedNode {
+		logToJournal(o.env, o.reportOfJob(job, jobErr))
 	}
-	if err := write(out, result, show); err != nil {
+	stopShowing()
+	return jobErr
+}
+
+// reportResult prints how a job ended, and returns the error that carries the exit code. jobErr is the error from
+// preparing or applying the job, or nil. After an undo for the whole node, it also prints the node's new answer,
+// because the undo may have broken the node again.
+func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
+	ctx := cmd.Context()
+	if err := o.printResult(cmd, job, jobErr, show); err != nil {
 		return asUndecided(errors.Join(jobErr, err))
 	}
-	if text := o.whyNothingChanged(job); asText && jobErr == nil && text != "" {
-		fmt.Fprintln(out, text)
-	}
-	switch {
-	case errors.Is(jobErr, context.Canceled) && ctx.Err() != nil:
+	if wasInterrupted := errors.Is(jobErr, context.Canceled) && ctx.Err() != nil; wasInterrupted {
 		return ctx.Err()
-	case jobErr != nil:
+	}
+	if jobErr != nil {
 		return &exitError{job.Outcome(jobErr), jobErr}
-	case result.Undo && result.Written && len(o.paths) == 0 && asText:
-		if now, err := job.Replan(ctx); err == nil { // the undo may have broken the node again
-			return asUndecided(report.WriteNode(out, report.Text, report.AnswerOf(now.Assessment.Before), show))
+	}
+	undidWholeNode := o.undo && job.Applied.Written && len(o.paths) == 0
+	if undidWholeNode && o.output == "text" {
+		// Planning reads and assesses the node. Only that assessment is used.
+		if plan, err := job.Replan(ctx); err == nil {
+			answer := report.AnswerOf(plan.Assessment.Before)
+			return asUndecided(report.WriteNode(cmd.OutOrStdout(), report.Text, answer, show))
 		}
 	}
 	return exitWith(job.Outcome(nil))
 }
 
+// printResult prints what a job has done, as text or JSON. jobErr is the job's own error, or nil. If the plan changed
+// while it was applied, the text starts with the new plan. The returned error is only that of printing.
+func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
+	out := cmd.OutOrStdout()
+	result := o.reportOfJob(job, jobErr)
+	if o.output != "text" {
+		return report.WriteFixJSON(out, result, show)
+	}
+	if job.Applied.Replanned {
+		printNote(cmd, "the node has changed, so ckpt made a new plan")
+		_ = report.WritePlan(out, result, show) // the next write reports the error
+	}
+	if err := report.WriteFixed(out, result, show); err != nil {
+		return err
+	}
+	if text := o.whyNothingChanged(job); jobErr == nil && text != "" {
+		fmt.Fprintln(out, text)
+	}
+	return nil
+}
+
 const nothingChanged = "Nothing was changed."
 
-// whyNothingChanged returns the closing line of ckpt fix that says that nothing was changed. There is such a line for a
-// dry run with work to do, and for an ordinary fix with nothing to do. The result is "" in all other cases: the job was
-// begun, was not confirmed, or had work to do and was not a dry run, or --undo or --boot found nothing to do.
+// whyNothingChanged returns the closing line of ckpt fix for a job that has changed nothing. There is such a line for a
+// dry run with work to do, and for an ordinary fix with nothing to do. In all other cases the result is "".
 func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
-	switch {
-	case job.Applied.Begun, job.Applied.Written, job.Plan.Refusal == repair.NotConfirmed:
-		return ""
-	case job.Needed() && o.dryRun:
-		return "Nothing was changed, because this is a dry run."
-	case job.Needed(), o.undo, o.boot:
+	if job.Applied.Begun || job.Applied.Written {
 		return ""
 	}
-	return nothingChanged
+	if job.Plan.Refusal == repair.NotConfirmed { // the dialog has already said that nothing was changed
+		return ""
+	}
+	if job.Needed() && o.dryRun {
+		return "Nothing was changed, because this is a dry run."
+	}
+	if isOrdinaryFix := !o.undo && !o.boot; isOrdinaryFix && !job.Needed() {
+		return nothingChanged
+	}
+	return ""
 }
 
 // reportOfJob converts a job to the form that package report prints.
 func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	plan, steps := job.Plan, job.Steps
-	// The report leaves out a refused plan, except for a risky restart. There jobErr says what to do.
-	refused := plan.Refused() && plan.Refusal != repair.RiskyRestart
-	f := report.Fix{Assessment: plan.Assessment, Undo: o.undo, DryRun: o.dryRun, Refused: refused, Unlogged: plan.Unlogged,
-		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume, Written: job.Applied.Written, Err: jobErr,
-		Active: job.Applied.Seen >= repair.Active, Running: job.Applied.Seen == repair.Running}
+	fix := report.Fix{
+		Assessment: plan.Assessment,
+		Undo:       o.undo,
+		DryRun:     o.dryRun,
+		Unlogged:   plan.Unlogged,
+		// A refused plan is not printed. If only the restart is too risky, the plan is still shown, and jobErr says what to do.
+		Refused: plan.Refused() && plan.Refusal != repair.RiskyRestart,
+
+		// What the plan does with the kubelet's service.
+		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume,
+
+		// How far the job has got.
+		Written: job.Applied.Written,
+		Active:  job.Applied.Seen >= repair.Active, // Running implies Active
+		Running: job.Applied.Seen == repair.Running,
+		Err:     jobErr,
+	}
 	if job.Service != nil {
-		f.Services, f.StartCommand = append([]string{job.Service.Name()}, steps.Dependents...), job.StartCommand()
+		fix.Services = append([]string{job.Service.Name()}, steps.Dependents...)
+		fix.StartCommand = job.StartCommand()
 	}
 	if steps.Obstacle != nil {
-		f.Obstacle, f.Remedy = steps.Obstacle.Reason, steps.Obstacle.Remedy
+		fix.Obstacle, fix.Remedy = steps.Obstacle.Reason, steps.Obstacle.Remedy
 	}
 	for _, item := range plan.Items {
-		f.Files = append(f.Files, report.Fixed{Change: item.Change, Path: item.Path, Left: item.Left, Foreign: item.Foreign, Backup: job.Backup(item.Path)})
+		file := report.Fixed{Change: item.Change, Path: item.Path, Left: item.Left, Foreign: item.Foreign, Backup: job.Backup(item.Path)}
+		fix.Files = append(fix.Files, file)
 	}
-	return f
+	return fix
 }
 
 // showWaiting sets job.Progress to show on a terminal what the job waits for, until done is called. It writes from a
 // separate goroutine, so that a stalled terminal does not keep the kubelet stopped.
 func showWaiting(env Env, job *repair.Job) (done func()) {
-	line := newProgress(env, "", nil)
-	if line == nil {
+	line := newProgress(env, "" /* unit */, nil /* fraction */) // nothing is counted
+	if line == nil {                                            // no terminal
 		return func() {}
 	}
-	var what atomic.Pointer[string]
-	job.Progress = func(text string) { what.Store(&text) }
+	var waitingFor atomic.Pointer[string]
+	job.Progress = func(text string) { waitingFor.Store(&text) }
 	var writer sync.WaitGroup
 	end := make(chan struct{})
 	writer.Go(func() {
@@ -159,9 +197,8 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 			case <-end:
 				return
 			case <-time.After(progressEvery):
-				if text := what.Load(); text != nil {
-					line.shown = true
-					fmt.Fprintf(line.w, "\rwaiting for %s (%.0f s)\x1b[K", termtext.SanitizeLines(*text), time.Since(line.start).Seconds())
+				if text := waitingFor.Load(); text != nil {
+					line.redraw(fmt.Sprintf("waiting for %s (%.0f s)", termtext.SanitizeLines(*text), time.Since(line.start).Seconds()))
 				}
 			}
 		}
@@ -175,7 +212,9 @@ func logToJournal(env Env, f report.Fix) {
 		return
 	}
 	var text strings.Builder
-	_ = errors.Join(report.WritePlan(&text, f, report.Options{}), report.WriteFixed(&text, f, report.Options{})) // writes to a Builder cannot fail
+	// Writes to a strings.Builder cannot fail.
+	_ = report.WritePlan(&text, f, report.Options{})
+	_ = report.WriteFixed(&text, f, report.Options{})
 	if f.Err != nil {
 		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
 	}
@@ -204,15 +243,15 @@ func commandWithSudo(cmd *cobra.Command, paths ...string) string {
 // rerunArgs returns the arguments that repeat this command for paths, quoted for a shell: all flags that were given
 // except --yes and --pods, then the paths. Each has a space before it, as in " --root /host FILE".
 func rerunArgs(cmd *cobra.Command, paths []string) string {
-	words := []string{""}
+	words := []string{""} // the empty word makes Join put a space in front
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			value = strings.Join(list.GetSlice(), ",")
 		}
 		switch {
-		case f.Name == "yes", f.Name == "pods":
-		case f.Value.Type() == "stringArray": // which does not split at commas
+		case f.Name == "yes", f.Name == "pods": // left out
+		case f.Value.Type() == "stringArray": // such a flag is not split at commas, so it is repeated for each value
 			for _, one := range f.Value.(pflag.SliceValue).GetSlice() {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))
 			}
@@ -232,7 +271,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 // normally standard input. If a flag such as --pods - already reads standard input, it is the controlling terminal. The
 // caller must call done to close it.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
-	if usesStdin(cmd, nil) && o.env.terminal != "" {
+	if usesStdin(cmd, nil /* paths */) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {
 			return &cancellableReader{ctx: cmd.Context(), r: terminal}, func() { terminal.Close() }
 		}

@@ -28,11 +28,11 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 	case found.Archive != nil:
 		return nil, fmt.Errorf("the node in %q is in an archive: run ckpt fix on the node itself", dir)
 	}
-	o.paths = nil
+	o.paths = nil // from here on, this is a fix of the whole node
 	if found.Root == o.root {
 		return nil, nil
 	}
-	return nil, cmd.Flags().Set("root", found.Root)
+	return nil, cmd.Flags().Set("root", found.Root) // sets o.root, and makes suggested commands repeat the flag
 }
 
 // stateFilesIn returns the state files in a directory that is not part of a node.

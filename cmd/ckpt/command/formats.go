@@ -51,7 +51,7 @@ func writeFormats(w io.Writer, form string, columns int, names []string) error {
 		e.SetIndent("", "  ")
 		return asUndecided(e.Encode(all))
 	}
-	p := page.New(columns, false)
+	p := page.New(columns, false /* color */)
 	if len(names) == 0 {
 		listFormats(p, all)
 	} else {
@@ -90,7 +90,7 @@ func describeFormats(p *page.Page, all []kubelet.FormatInfo) {
 			{Label: "read by", Text: joinReleases(f.Read)},
 		}
 		for _, s := range f.Sums {
-			name := "also"
+			name := "also" // a second checksum, which only older kubelets check
 			if s.Authoritative {
 				name = "checksum"
 			}

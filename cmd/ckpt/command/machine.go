@@ -54,7 +54,8 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 	if err := o.machineFlags.checkConflicts(); err != nil {
 		return err
 	}
-	read, err := host.ReadMachine(host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir})
+	where := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir}
+	read, err := host.ReadMachine(where)
 	if err != nil {
 		return asUndecided(err)
 	}
@@ -62,24 +63,31 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 	if read.Lost != nil { // the kubelet would fail to read the CPU topology
 		m.Lost = read.Lost.Error()
 	}
-	if err := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); err != nil && !read.NoNUMA {
+	// On a machine with NUMA nodes, a description without their cores or memory would be wrong.
+	if unreadErr := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); unreadErr != nil && !read.NoNUMA {
+		return asUndecided(unreadErr)
+	}
+	if err := o.printMachine(cmd, m); err != nil {
 		return asUndecided(err)
 	}
-	if o.output == "table" {
-		err = report.MachineTable(cmd.OutOrStdout(), m, o.reportOptions())
-	} else {
-		if m.Lost != "" {
-			printNote(cmd, "the kubelet cannot read the CPU topology: "+m.Lost)
-		}
-		for _, n := range m.Notes {
-			printNote(cmd, n)
-		}
-		err = report.MachineJSON(cmd.OutOrStdout(), m)
-	}
-	if err == nil && (m.Lost != "" || m.CPUs == 0) {
+	if kubeletFindsNoCPU := m.Lost != "" || m.CPUs == 0; kubeletFindsNoCPU {
 		return exitWith(exitBad)
 	}
-	return asUndecided(err)
+	return nil
+}
+
+// printMachine prints m as a table or as JSON. The JSON has no place for notes, so they go to standard error.
+func (o *machineOptions) printMachine(cmd *cobra.Command, m report.Machine) error {
+	if o.output == "table" {
+		return report.MachineTable(cmd.OutOrStdout(), m, o.reportOptions())
+	}
+	if m.Lost != "" {
+		printNote(cmd, "the kubelet cannot read the CPU topology: "+m.Lost)
+	}
+	for _, note := range m.Notes {
+		printNote(cmd, note)
+	}
+	return report.MachineJSON(cmd.OutOrStdout(), m)
 }
 
 // noPaths rejects any argument, with a clearer message than cobra.NoArgs.
@@ -121,7 +129,7 @@ func (o *machineFlags) checkConflicts() error {
 
 // printProse writes text to standard output, wrapped at the terminal's width.
 func (o *console) printProse(cmd *cobra.Command, text string) error {
-	p := page.New(o.env.Columns, false)
+	p := page.New(o.env.Columns, false /* color */)
 	p.Prose(text)
 	_, err := p.WriteTo(cmd.OutOrStdout())
 	return err

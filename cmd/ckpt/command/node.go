@@ -61,39 +61,45 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 // hostOptions validates the flags, and returns the options for reading the node, with the FIELD=VALUE settings of
 // --set. It also remembers whether --config or --kubelet-flags was given an empty value, so that suggested commands can
 // repeat that.
-func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (w host.Options, err error) {
-	w = host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Config: o.config, ConfigDir: o.configDir, Settings: settings,
-		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir, Containers: o.containers, Only: kubelet.Kind(o.only), Whole: o.readAllFiles}
-	w.AskService = repair.AskService
-	w.ShowSecrets = showsSecrets(cmd)
-	w.Pods = o.pods
-	w.Cache = new(host.Cache)
-	if o.pods == input.Stdin && isTerminal(w.Stdin) {
-		return w, errors.New("--pods - needs a pipe, as in: " + assess.WithPodList(commandWithSudo(cmd, cmd.Flags().Args()...), nil, false))
+func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
+	opts = host.Options{
+		Root: o.root, Stdin: cmd.InOrStdin(),
+		Config: o.config, ConfigDir: o.configDir, Settings: settings,
+		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir,
+		Containers: o.containers, Pods: o.pods,
+		Only: kubelet.Kind(o.only), Whole: o.readAllFiles,
+		Versions:    o.releases, // as they were typed, which may include a patch version
+		AskService:  repair.AskService,
+		ShowSecrets: showsSecrets(cmd),
+		Cache:       new(host.Cache),
 	}
-	w.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
+	if o.pods == input.Stdin && isTerminal(opts.Stdin) {
+		command := commandWithSudo(cmd, cmd.Flags().Args()...)
+		return opts, errors.New("--pods - needs a pipe, as in: " + assess.WithPodList(command, nil /* node */, false /* runsOnNode */))
+	}
+	opts.Releases, err = parseSimulatedReleases(o.releases, host.Current, host.Next)
 	if err != nil {
-		return w, err
+		return opts, err
 	}
-	w.Versions = o.releases
-	w.Gates, err = parseGates(o.gates, checkNodeGate)
+	opts.Gates, err = parseGates(o.gates, checkNodeGate)
 	if err != nil {
-		return w, err
+		return opts, err
 	}
-	if w.Only != "" && w.Only != kubelet.CPU && w.Only != kubelet.Memory {
-		return w, unknownValueError("--only", o.only, []string{"cpu", "memory"})
+	if opts.Only != "" && opts.Only != kubelet.CPU && opts.Only != kubelet.Memory {
+		return opts, unknownValueError("--only", o.only, []string{"cpu", "memory"})
 	}
+	// An empty --kubelet-flags or --config says that the kubelet has none, so ckpt must not look for them on the node.
 	if o.kubeletFlags != "" || cmd.Flags().Changed("kubelet-flags") {
 		line, err := config.ParseLine(o.kubeletFlags)
 		if err != nil {
-			return w, fmt.Errorf("--kubelet-flags: %w", err)
+			return opts, fmt.Errorf("--kubelet-flags: %w", err)
 		}
-		w.Flags = &line
+		opts.Flags = &line
 		o.noFlags = o.kubeletFlags == ""
 	}
 	o.noConfig = o.config == "" && cmd.Flags().Changed("config")
-	w.NoConfig = o.noConfig
-	return w, o.machineFlags.checkConflicts()
+	opts.NoConfig = o.noConfig
+	return opts, o.machineFlags.checkConflicts()
 }
 
 // stdinIsTaken reports whether standard input is read for one of paths, or for a flag other than --pods.
@@ -112,8 +118,8 @@ func usesStdin(cmd *cobra.Command, paths []string) bool {
 }
 
 // readNode reads the snapshot of a node, and fails if it has no kubelet. The error carries its exit code.
-func readNode(ctx context.Context, w host.Options) (*node.Snapshot, error) {
-	snap, err := host.ReadKubelet(ctx, w)
+func readNode(ctx context.Context, where host.Options) (*node.Snapshot, error) {
+	snap, err := host.ReadKubelet(ctx, where)
 	return snap, readError(err)
 }
 

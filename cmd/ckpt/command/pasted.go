@@ -12,17 +12,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 )
 
-// pastedIn returns copies of the state files within blob, if the verdict v on blob says that they were pasted with
-// other text. Otherwise it returns nil. Several are returned only if it is unclear which of them is meant.
+// pastedIn returns the state files within blob, if the verdict v says that blob is a state file that was pasted together
+// with other text. Otherwise it returns nil. There is normally one file; all candidates are returned if it is unclear
+// which is meant. The results share no memory with blob.
 func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
-	if !slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Pasted.Code }) {
+	wasPasted := slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Pasted.Code })
+	if !wasPasted {
 		return nil
 	}
-	t := paste.Find(bytes.Clone(blob)) // the caller reuses its buffer
-	if !t.Ambiguous() {
-		return t.Files[:1]
+	found := paste.Find(bytes.Clone(blob)) // the caller reuses its buffer
+	if found.Ambiguous() {
+		return found.Files
 	}
-	return t.Files
+	return found.Files[:1]
 }
 
 // readablePart returns the verdict on what is left of a state file that lacks its end; nil if blob has none.
@@ -50,7 +52,8 @@ func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 		f.Log = scanLog(blob)
 	}
 	for i, file := range files {
-		inner := report.File{Name: "the embedded state file", Verdict: judgeBytes(input.Stdin, file, how.opts)}
+		verdict := judgeBytes(input.Stdin, file, how.opts) // like standard input, the file has no name that shows its kind
+		inner := report.File{Name: "the embedded state file", Verdict: verdict}
 		if len(files) > 1 {
 			inner.Name = fmt.Sprintf("embedded state file %d of %d", i+1, len(files))
 		}
@@ -58,7 +61,8 @@ func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 			inner.Explanations = how.diagnose(inner.Name, file)
 		}
 		for j := range inner.Explanations {
-			inner.Explanations[j].Was = nil // offer no repaired file: an embedded file has no path for ckpt fix
+			// Was is the content before the damage. ckpt fix cannot restore it here, because an embedded file has no path.
+			inner.Explanations[j].Was = nil
 		}
 		f.Pasted = append(f.Pasted, inner)
 	}

@@ -16,67 +16,91 @@ const maxWorkers = 4
 
 func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 
-// inOrder calls judge for each item on n goroutines, and yields the results in the order of the items. With one
-// goroutine, it starts on an item only after the previous result has been yielded. If ctx ends first, it yields ctx's
+// inOrder calls judge for each item on several goroutines, and yields the results in the order of the items. With one
+// worker, it starts on an item only after the previous result has been yielded. If ctx ends first, it yields ctx's
 // error and stops, without waiting for a call that hangs.
-func inOrder[T, R any](ctx context.Context, items iter.Seq[T], n int, judge func(*worker, T) R) iter.Seq2[R, error] {
+func inOrder[T, R any](ctx context.Context, items iter.Seq[T], workers int, judge func(*worker, T) R) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
 		// workerCtx only stops the workers. Results are checked against ctx itself, because a derived context ends a
 		// moment later than its parent, and by then an interrupt may already have cut a read short.
-		workerCtx, stop := context.WithCancel(ctx)
-		defer stop()
-		type job struct {
-			item   T
-			result chan R
-		}
-		// One job is under way at a time, plus three for each goroutine after the first. Each channel has room for
-		// all jobs, so no send waits.
-		maxJobs := 1 + 3*(n-1)
-		idle := make(chan *job, maxJobs)
-		defer close(idle)
-		for range maxJobs {
-			idle <- &job{result: make(chan R, 1)}
-		}
-		jobs := make(chan *job, maxJobs)
-		order := make(chan *job, maxJobs) // the same jobs, in the order in which to yield them
-		go func() {
-			defer close(jobs)
-			for item := range items {
-				j, wanted := <-idle
-				if !wanted {
-					return
-				}
-				j.item = item
-				order <- j
-				jobs <- j
-			}
-			close(order)
-		}()
-		for range n {
-			go func() {
-				var w worker
-				for j := range jobs {
-					if workerCtx.Err() != nil {
-						return
-					}
-					j.result <- judge(&w, j.item)
-				}
-			}()
+		workerCtx, stopWorkers := context.WithCancel(ctx)
+		defer stopWorkers()
+		queues := newTaskQueues[T, R](workers)
+		defer close(queues.idle) // this ends feed
+		go queues.feed(items)
+		for range workers {
+			go queues.work(workerCtx, judge)
 		}
 		for {
-			j, more, err := receiveOrCancel(ctx, order)
+			next, more, err := receiveOrCancel(ctx, queues.toYield)
 			if !more {
 				return
 			}
 			var result R
 			if err == nil {
-				result, _, err = receiveOrCancel(ctx, j.result)
+				result, _, err = receiveOrCancel(ctx, next.result)
 			}
 			if !yield(result, err) || err != nil {
 				return
 			}
-			idle <- j
+			queues.idle <- next
 		}
+	}
+}
+
+// task is one item on its way through inOrder. A task is reused for a later item once its result has been yielded.
+type task[T, R any] struct {
+	item   T
+	result chan R
+}
+
+// taskQueues connect the goroutines of inOrder. There is a fixed number of tasks, which limits the items in memory.
+type taskQueues[T, R any] struct {
+	idle    chan *task[T, R] // tasks without an item
+	toJudge chan *task[T, R] // tasks that wait for a worker
+	toYield chan *task[T, R] // all tasks with an item, in the order of the items
+}
+
+// newTaskQueues returns the queues for the given number of workers, with all tasks idle. A single worker gets one task,
+// so that it never runs ahead of the output. Each queue has room for all tasks, so no send waits.
+func newTaskQueues[T, R any](workers int) taskQueues[T, R] {
+	const tasksPerExtraWorker = 3
+	tasks := 1 + tasksPerExtraWorker*(workers-1)
+	q := taskQueues[T, R]{
+		idle:    make(chan *task[T, R], tasks),
+		toJudge: make(chan *task[T, R], tasks),
+		toYield: make(chan *task[T, R], tasks),
+	}
+	for range tasks {
+		q.idle <- &task[T, R]{result: make(chan R, 1)}
+	}
+	return q
+}
+
+// feed puts each item into an idle task, and queues that task both for a worker and for the output. It stops early if
+// q.idle is closed, which means that no more results are wanted.
+func (q taskQueues[T, R]) feed(items iter.Seq[T]) {
+	defer close(q.toJudge)
+	for item := range items {
+		next, wanted := <-q.idle
+		if !wanted {
+			return
+		}
+		next.item = item
+		q.toYield <- next
+		q.toJudge <- next
+	}
+	close(q.toYield)
+}
+
+// work is the loop of one worker. It calls judge for queued tasks until there are no more, or ctx ends.
+func (q taskQueues[T, R]) work(ctx context.Context, judge func(*worker, T) R) {
+	var w worker
+	for next := range q.toJudge {
+		if ctx.Err() != nil {
+			return
+		}
+		next.result <- judge(&w, next.item)
 	}
 }
 

@@ -29,33 +29,34 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *host.Pla
 	return host.FindPlaces(where, stdin, paths)
 }
 
-// markMultiple yields each element of all, which is a node or an error from searching for nodes. It sets the field
-// several if there is more than one node. To know that, it holds the first node back until a second one comes or the
-// sequence ends.
+// markMultiple yields the elements of all in order, and sets their field several if the input has more than one node.
+// An element is a node, or an error from searching for nodes. The first node, and any errors after it, are held back
+// until a second node comes or the sequence ends, because only then is the value of several known.
 func markMultiple(all iter.Seq[host.Place]) iter.Seq[place] {
 	return func(yield func(place) bool) {
-		several := false
-		var waiting []place // the first node, and errors after it
-		flush := func() bool {
-			for _, p := range waiting {
-				p.several = several
-				if !yield(p) {
+		nodes := 0
+		var pending []host.Place
+		yieldPending := func() (wantsMore bool) {
+			for _, p := range pending {
+				if !yield(place{Place: p, several: nodes > 1}) {
 					return false
 				}
 			}
-			waiting = nil
+			pending = nil
 			return true
 		}
 		for p := range all {
-			if p.Err == nil && len(waiting) > 0 {
-				several = true
+			pending = append(pending, p)
+			if isNode := p.Err == nil; isNode {
+				nodes++
 			}
-			waiting = append(waiting, place{Place: p})
-			holdBack := !several && waiting[0].Err == nil
-			if !holdBack && !flush() {
+			if nodes == 1 { // wait to see whether there is a second
+				continue
+			}
+			if !yieldPending() {
 				return
 			}
 		}
-		flush()
+		yieldPending()
 	}
 }

@@ -12,15 +12,15 @@ import (
 
 // progress shows the progress of a long run on a terminal. A nil progress shows nothing.
 type progress struct {
-	w     io.Writer
-	now   func() time.Time
-	start time.Time
-	last  time.Time
-	done  int
-	shown bool
-	what  string // the plural of what is counted
-	// part returns the fraction of the work that is done, or 0 if that is not known yet.
-	part func(done int) float64
+	w         io.Writer
+	now       func() time.Time
+	start     time.Time
+	lastDrawn time.Time
+	done      int
+	shown     bool
+	unit      string // the plural of what is counted
+	// fraction returns the part of the work that is done, or 0 if that is not known yet.
+	fraction func(done int) float64
 }
 
 const (
@@ -36,7 +36,7 @@ func newProgress(env Env, unit string, fraction func(done int) float64) *progres
 	if !ok || env.Getenv("TERM") == "dumb" || terminalColumns(f, env.Getenv) == 0 {
 		return nil
 	}
-	return &progress{w: f, now: time.Now, start: time.Now(), what: unit, part: fraction}
+	return &progress{w: f, now: time.Now, start: time.Now(), unit: unit, fraction: fraction}
 }
 
 // advance counts one finished item. Once the run has lasted progressAfter, it redraws the line with the count, the
@@ -48,22 +48,33 @@ func (p *progress) advance() {
 	p.done++
 	now := p.now()
 	spent := now.Sub(p.start)
-	if spent < progressAfter || now.Sub(p.last) < progressEvery {
+	if spent < progressAfter || now.Sub(p.lastDrawn) < progressEvery {
 		return
 	}
-	p.last, p.shown = now, true
-	left := ""
-	if fraction := p.part(p.done); fraction > 0 {
-		left = fmt.Sprintf(", %v left", time.Duration(float64(spent)*(1/fraction-1)).Round(time.Second))
+	p.lastDrawn = now
+	count := page.Count(p.done, strings.TrimSuffix(p.unit, "s"), p.unit)
+	text := fmt.Sprintf("%s, %.0f/s", count, float64(p.done)/spent.Seconds())
+	if fraction := p.fraction(p.done); fraction > 0 {
+		workLeftPerWorkDone := 1/fraction - 1
+		timeLeft := time.Duration(float64(spent) * workLeftPerWorkDone)
+		text += fmt.Sprintf(", %v left", timeLeft.Round(time.Second))
 	}
-	count := page.Count(p.done, strings.TrimSuffix(p.what, "s"), p.what)
-	fmt.Fprintf(p.w, "\r%s, %.0f/s%s\x1b[K", count, float64(p.done)/spent.Seconds(), left)
+	p.redraw(text)
+}
+
+// eraseToEndOfLine is the ANSI sequence that erases a terminal's line from the cursor on.
+const eraseToEndOfLine = "\x1b[K"
+
+// redraw replaces the progress line on the terminal with text.
+func (p *progress) redraw(text string) {
+	p.shown = true
+	fmt.Fprint(p.w, "\r"+text+eraseToEndOfLine)
 }
 
 // clearLine erases the progress line from the terminal, if one is shown.
 func (p *progress) clearLine() {
 	if p != nil && p.shown {
 		p.shown = false
-		fmt.Fprint(p.w, "\r\x1b[K")
+		fmt.Fprint(p.w, "\r"+eraseToEndOfLine)
 	}
 }

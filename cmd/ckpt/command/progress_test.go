@@ -10,7 +10,7 @@ func TestProgress(t *testing.T) {
 	var out strings.Builder
 	now := time.Unix(0, 0)
 	total := 0
-	p := &progress{w: &out, now: func() time.Time { return now }, start: now, what: "files", part: func(done int) float64 {
+	p := &progress{w: &out, now: func() time.Time { return now }, start: now, unit: "files", fraction: func(done int) float64 {
 		if total == 0 {
 			return 0
 		}

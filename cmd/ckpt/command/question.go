@@ -82,7 +82,8 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 			return opts, fmt.Errorf("--gates: %w", err)
 		}
 	}
-	if q.policy != "" && !slices.ContainsFunc(policyNames(), func(p string) bool { return strings.EqualFold(p, q.policy) }) {
+	isKnownPolicy := slices.ContainsFunc(policyNames(), func(p string) bool { return strings.EqualFold(p, q.policy) })
+	if q.policy != "" && !isKnownPolicy {
 		return opts, unknownValueError("--policy", q.policy, policyNames())
 	}
 	opts.Policy = q.policy
@@ -97,7 +98,7 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	if err != nil {
 		return opts, asUndecided(err)
 	}
-	opts.Containers, err = host.ParseContainers(c.Bytes, nil)
+	opts.Containers, err = host.ParseContainers(c.Bytes, nil /* pods */)
 	if err != nil {
 		return opts, asUndecided(fmt.Errorf("%q: %w", q.containers, err))
 	}
@@ -112,8 +113,8 @@ func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict 
 	policy := opts.Policy
 	opts.Policy = ""
 	v := kubelet.Judge(blob, opts)
-	// The kinds spell their policies differently: static, Static. Which one is
-	// meant is known once the kind is.
+	// The CPU manager writes "static", and the memory manager "Static". So the first verdict only finds the file's kind,
+	// and the file is then judged again with the right spelling.
 	if p := policyAsSpelledBy(policy, v.Kind); p != "" {
 		opts.Policy = p
 		v = kubelet.Judge(blob, opts)
@@ -135,7 +136,8 @@ var policiesOf = map[kubelet.Kind][]string{
 	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic, config.MemoryPolicyBestEffort},
 }
 
-// policyAsSpelledBy returns policy as kind spells it, or "" if kind has no such policy.
+// policyAsSpelledBy returns policy in the spelling that files of this kind use, such as "static" for the CPU manager and
+// "Static" for the memory manager. It returns "" if that kind has no such policy.
 func policyAsSpelledBy(policy string, kind kubelet.Kind) string {
 	for _, p := range policiesOf[kind] {
 		if strings.EqualFold(p, policy) {

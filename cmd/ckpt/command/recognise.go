@@ -20,16 +20,16 @@ func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 	if v.Damage == nil {
 		return
 	}
-	kind := sniff.Guess(blob)
-	switch kind {
+	fileType := sniff.Guess(blob)
+	switch fileType {
 	case sniff.Empty, sniff.NULs, sniff.LeadingNULs, sniff.JSON, sniff.BOM:
-		return // damage that Judge has words for
+		return // a damaged state file can look like this, and the verdict already describes it well
 	}
 	for i, f := range v.Findings {
 		if f.Code != finding.NotJSON.Code && f.Code != finding.NUL.Code {
 			continue
 		}
-		f.Message = "the file " + kind.String()
+		f.Message = "the file " + fileType.String() // the string is the rest of a sentence
 		if v.Kind == kubelet.Unknown {
 			f.Code, f.Hint = finding.NotACheckpoint.Code, ""
 		}
@@ -46,7 +46,7 @@ var unpackers = map[sniff.Kind]string{sniff.Gzip: "gzip", sniff.XZ: "xz", sniff.
 // recogniseMistake adds a finding if the named file is one that users often give in place of a state file: a
 // compressed copy, or the kubelet's configuration.
 func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
-	if v.Damage == nil && v.Kind != kubelet.Unknown {
+	if isStateFile := v.Damage == nil && v.Kind != kubelet.Unknown; isStateFile {
 		return
 	}
 	if program := unpackers[sniff.Guess(blob)]; program != "" {
@@ -54,16 +54,18 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 		if name != input.Stdin {
 			hint = "to unpack it into a new directory, run: " + unpackCommand(program, name)
 		}
-		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("", program))
+		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("" /* path */, program))
 		return
 	}
-	if v.Kind == kubelet.Unknown && configKind().Match(blob[:min(len(blob), input.HeadSize)]) {
-		v.Findings = append(v.Findings, finding.KubeletConfig.At(""))
+	head := blob[:min(len(blob), input.HeadSize)]
+	if v.Kind == kubelet.Unknown && configKind().Match(head) { // it says "kind: KubeletConfiguration"
+		v.Findings = append(v.Findings, finding.KubeletConfig.At("" /* path */))
 	}
 }
 
-// unpackCommand returns a command that unpacks the named file. It overwrites nothing, because mkdir fails if the
-// directory exists. The result keeps the file's name, which shows the kind of a state file.
+// unpackCommand returns a shell command that unpacks the named file into a new directory, with a program such as gzip.
+// The command overwrites nothing, because mkdir fails if the directory exists. The unpacked file keeps its name without
+// the extension, because ckpt recognises the kind of a state file by its name.
 func unpackCommand(program, name string) string {
 	base := filepath.Base(name)
 	switch ext := filepath.Ext(base); ext {

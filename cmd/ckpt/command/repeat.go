@@ -36,38 +36,22 @@ func (r *repeatFlags) checkFlags(cmd *cobra.Command, paths []string) error {
 	return nil
 }
 
-// run calls answer once or, with --every, again and again until an interrupt, a usage error or a failed write. With
-// --write, what each call prints replaces that file. If a call fails without printing and isText is set, the file gets
-// the error instead, so that an old answer does not pass for a new one.
+// run calls answer once. With --every, it repeats the call at that interval until an interrupt, a usage error, or a
+// failure to write the file of --write. isText says that the output is for people.
 func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answer func() error) error {
 	if err := r.checkFlags(cmd, paths); err != nil {
 		return err
 	}
-	out := cmd.OutOrStdout()
 	for {
-		var text bytes.Buffer
-		if r.file != "" {
-			cmd.SetOut(&text)
+		answerErr, writeErr := r.answerOnce(cmd, isText, answer)
+		if writeErr != nil {
+			return asUndecided(writeErr)
 		}
-		err := answer()
-		cmd.SetOut(out)
-		var code *exitError
-		if err != nil && !errors.As(err, &code) {
-			return err // the command line is wrong
+		if r.every == 0 || isUsageError(answerErr) {
+			return answerErr
 		}
-		if text.Len() == 0 && err != nil && isText {
-			fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(err.Error()))
-		}
-		if r.file != "" && text.Len() > 0 {
-			if err := replaceFile(r.file, text.Bytes()); err != nil {
-				return asUndecided(err)
-			}
-		}
-		if r.every == 0 {
-			return err
-		}
-		if code != nil && code.err != nil {
-			printNote(cmd, code.Error())
+		if exit, ok := errors.AsType[*exitError](answerErr); ok && exit.err != nil { // it has a message, and not just a code
+			printNote(cmd, exit.Error())
 		}
 		select {
 		case <-cmd.Context().Done():
@@ -75,6 +59,30 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answe
 		case <-time.After(r.every):
 		}
 	}
+}
+
+// answerOnce calls answer, and returns its error as answerErr. With --write, what answer prints replaces the content of
+// that file, and writeErr says why that failed. A usage error leaves the file as it is.
+func (r *repeatFlags) answerOnce(cmd *cobra.Command, isText bool, answer func() error) (answerErr, writeErr error) {
+	if r.file == "" {
+		return answer(), nil
+	}
+	var text bytes.Buffer
+	stdout := cmd.OutOrStdout()
+	cmd.SetOut(&text)
+	answerErr = answer()
+	cmd.SetOut(stdout)
+	if isUsageError(answerErr) {
+		return answerErr, nil
+	}
+	failedSilently := answerErr != nil && text.Len() == 0
+	if failedSilently && isText { // otherwise the old answer in the file would pass for a new one
+		fmt.Fprintf(&text, "No answer: %s\n", termtext.Sanitize(answerErr.Error()))
+	}
+	if text.Len() == 0 {
+		return answerErr, nil
+	}
+	return answerErr, replaceFile(r.file, text.Bytes())
 }
 
 // replaceFile atomically replaces the content of the named file with text, because other programs may read it at any

@@ -90,9 +90,9 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	env.Stdin = &cancellableReader{ctx: ctx, r: env.Stdin}
 	root := New(env)
 	root.SetArgs(args)
-	end := explainMasks(root)
+	noteMasks := explainMasks(root)
 	cmd, err := root.ExecuteContextC(ctx)
-	defer end(cmd)
+	defer noteMasks(cmd) // after the error, which may have masked text too
 	var exit *exitError
 	switch {
 	case err == nil:
@@ -101,7 +101,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 		// A command finishes a write that it has begun, and may then succeed despite an interrupt.
 		// So its error decides, not ctx.
 		text := errors.New("interrupted; the output is incomplete")
-		if err != ctx.Err() {
+		if err != ctx.Err() { // the error says more than "context canceled"
 			text = fmt.Errorf("%w\n%w", err, text)
 		}
 		exit = &exitError{exitInterrupted, text}

@@ -80,7 +80,7 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 
 // printSorted prints state as indented JSON with sorted keys. It is masked, unless --show-secrets is given.
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
-	mask := ""
+	mask := "" // the text that replaces secrets in pod objects; "" keeps them
 	if !o.secrets {
 		state = secret.Content(state)
 		mask = secret.Hidden
@@ -90,14 +90,15 @@ func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 			state = map[string]any{"pods": pods}
 		}
 	}
-	b, err := json.Marshal(state)
+	// The encoder sorts the keys of maps, but not the fields of structs. So the state is first turned into maps.
+	unsorted, err := json.Marshal(state)
 	if err != nil {
 		return asUndecided(err)
 	}
-	d := json.NewDecoder(bytes.NewReader(b)) // into maps, whose keys the encoder sorts
-	d.UseNumber()
+	decoder := json.NewDecoder(bytes.NewReader(unsorted))
+	decoder.UseNumber() // a float64 would round large numbers
 	var tree any
-	if err := d.Decode(&tree); err != nil {
+	if err := decoder.Decode(&tree); err != nil {
 		return asUndecided(err)
 	}
 	return asUndecided(output.WriteJSON(cmd.OutOrStdout(), tree))

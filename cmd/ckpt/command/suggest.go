@@ -17,24 +17,29 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	paths := map[string]string{}
 	var names []string
-	var collect func(*cobra.Command)
-	collect = func(parent *cobra.Command) {
-		for _, c := range parent.Commands() {
-			if c.Hidden {
-				continue
-			}
-			names = append(names, c.Name())
-			paths[c.Name()] = c.CommandPath()
-			collect(c)
-		}
+	fullNames := map[string]string{} // such as "ckpt debug dump" for "dump"
+	for _, c := range visibleCommandsBelow(cmd.Root()) {
+		names = append(names, c.Name())
+		fullNames[c.Name()] = c.CommandPath()
 	}
-	collect(cmd.Root())
-	return fmt.Errorf("there is no command %q%s", cmd.CommandPath()+" "+args[0], didYouMean(paths[closestName(args[0], names)]))
+	suggestion := fullNames[closestName(args[0], names)]
+	return fmt.Errorf("there is no command %q%s", cmd.CommandPath()+" "+args[0], didYouMean(suggestion))
 }
 
-// noSuchFlag adds the closest flag as a suggestion to the error about an unknown flag.
+// visibleCommandsBelow returns the subcommands of parent at any depth, without the hidden ones.
+func visibleCommandsBelow(parent *cobra.Command) (all []*cobra.Command) {
+	for _, c := range parent.Commands() {
+		if !c.Hidden {
+			all = append(all, c)
+			all = append(all, visibleCommandsBelow(c)...)
+		}
+	}
+	return all
+}
+
+// noSuchFlag adds the closest flag as a suggestion if err is about an unknown long flag. Any other error is returned as
+// it is. That includes an unknown short flag, since one letter is too little for a guess.
 func noSuchFlag(cmd *cobra.Command, err error) error {
 	var e *pflag.NotExistError
 	if !errors.As(err, &e) || e.GetSpecifiedShortnames() != "" {

@@ -9,16 +9,18 @@ import (
 
 // System returns the Env of this process.
 func System() Env {
-	in, err := os.Stdin.Stat()
-	screen := terminalColumns(os.Stdout, os.Getenv)
+	stdinInfo, err := os.Stdin.Stat()
+	stdinIsDevice := err == nil && stdinInfo.Mode()&os.ModeCharDevice != 0 // and not a pipe or a file
+	columns := terminalColumns(os.Stdout, os.Getenv)
+	stdoutIsTerminal := columns > 0
 	env := Env{
-		Interactive: screen > 0 && err == nil && in.Mode()&os.ModeCharDevice != 0,
+		Interactive: stdoutIsTerminal && stdinIsDevice,
 		Stdin:       os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
 		Getenv:  os.Getenv,
-		Columns: screen,
+		Columns: columns,
 		Journal: journal,
 	}
-	if screen > 0 {
+	if stdoutIsTerminal {
 		env.terminal = "/dev/tty"
 	}
 	return env

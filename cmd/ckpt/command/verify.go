@@ -56,7 +56,9 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
   ckpt verify --root /host -o json
   ckpt verify nodes.tar.gz`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.repeatFlags.run(cmd, args, o.output == string(report.Text), func() error { return o.run(cmd, args) })
+			isText := o.output == string(report.Text)
+			verifyOnce := func() error { return o.run(cmd, args) }
+			return o.repeatFlags.run(cmd, args, isText, verifyOnce)
 		},
 	}
 	o.addFlags(cmd)
@@ -97,7 +99,7 @@ func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
 	}
 	where := host.Options{Root: o.root}
 	if len(paths) == 0 {
-		return o.verifyNodes(cmd, nil, format)
+		return o.verifyNodes(cmd, nil /* found */, format)
 	}
 	found := findNodes(cmd, where, paths)
 	if found == nil || o.hasSingleFileFlags() {
@@ -113,13 +115,13 @@ func (o *verifyOptions) hasSingleFileFlags() bool { return o.kind != "" || o.pol
 // node. The error carries the worst exit code.
 func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format report.Format) (err error) {
 	nodes := &fileNodes{o: o, cmd: cmd}
-	q, err := nodes.flagsForFiles(paths)
+	flags, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
 	defer nodes.noteWhatWasNotChecked()
 	// The answer for one file on its node reads like the node's own, without the file's name before it.
-	if len(paths) == 1 && format == report.Text && o.table == nil {
+	if isPlainText := format == report.Text && o.table == nil; isPlainText && len(paths) == 1 {
 		result, err := nodes.assessFile(paths[0])
 		if err != nil {
 			return err
@@ -129,38 +131,38 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 			return exitAfterWrite(result.Outcome, err)
 		}
 	}
-	r := o.newReader(cmd)
-	opts, err := q.kubeletOptions(r)
+	reader := o.newReader(cmd)
+	opts, err := flags.kubeletOptions(reader)
 	if err != nil {
 		return err
 	}
 	show := o.fileOptions(cmd, opts.Releases)
 	show.Strict = o.strict
 	out := cmd.OutOrStdout()
-	if o.env.Columns == 0 { // not a terminal
-		d := newDelayed(out)
+	if o.env.Columns == 0 { // a pipe or a file is faster with a few large writes than with one for each verdict
+		buffered := newDelayed(out)
 		defer func() {
-			if failed := d.close(); failed != nil {
-				err = asUndecided(failed)
+			if writeErr := buffered.close(); writeErr != nil {
+				err = asUndecided(writeErr)
 			}
 		}()
-		out = d
+		out = buffered
 	}
-	p, err := report.NewPrinter(out, format, show)
+	verdicts, err := report.NewPrinter(out, format, show)
 	if err != nil {
 		return err
 	}
 	how := judgeOptions{opts: opts, strict: o.strict, settings: nodes.settings, onNode: nodes.assessFile}
-	if o.table != nil {
-		return o.judgeAll(cmd, r, paths, o.table.withHeader(out), how)
+	if o.table != nil { // the deprecated -o table or -o wide
+		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
 	}
-	if format == report.Text && areFewFiles(r, paths) {
-		how.diagnose, err = new(diagnosisFlags).newDiagnoser(cmd, o.patience(), r, opts)
+	if format == report.Text && areFewFiles(reader, paths) {
+		how.diagnose, err = new(diagnosisFlags).newDiagnoser(cmd, o.patience(), reader, opts)
 		if err != nil {
 			return err
 		}
 	}
-	return o.judgeAll(cmd, r, paths, p, how)
+	return o.judgeAll(cmd, reader, paths, verdicts, how)
 }
 
 // fileOptions returns the options for printing single files, including the user's flags that suggested commands repeat.
@@ -168,12 +170,14 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) report.Options {
 	show := o.reportOptions()
 	show.Root = o.root
-	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil, false /* runsOnNode */)
+	// Sudo repeats this command as root, for a file that the user may not read.
+	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil /* node */, false /* runsOnNode */)
+	// Flags locate the node in a suggested ckpt fix. Package report adds --root itself.
 	withoutRoot := o.nodeFlags
 	withoutRoot.root = ""
 	show.Asked.Flags = withoutRoot.sameNodeArgs()
 	if o.pods != input.Stdin { // --pods - needs a pipe, which a list of flags cannot express
-		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil, false /* runsOnNode */)
+		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil /* node */, false /* runsOnNode */)
 	}
 	if known, _ := parseSimulatedReleases(releases); len(known) == 1 { // ckpt fix takes only one simulated release
 		show.Asked.Release = known[0]

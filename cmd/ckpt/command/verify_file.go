@@ -23,8 +23,8 @@ type fileNodes struct {
 	// where and snap are the node that was read last. One is enough, since the files of a node come one after another.
 	where host.Options
 	snap  *node.Snapshot
-	// detached is set once a flag has kept a file from being judged with its node.
-	detached bool
+	// skippedNode is set once a flag has kept a file from being judged with its node.
+	skippedNode bool
 	// settings are the flags about a node, for the files that have none. flagsForFiles sets them.
 	settings fileSettings
 }
@@ -43,17 +43,20 @@ func (o *verifyOptions) flagsRuleOutNode() bool {
 // whether the node's assessment covers this file.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
 	at, file, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, name)
-	if !inKubeletDir || n.o.flagsRuleOutNode() {
-		n.detached = n.detached || inKubeletDir // for the note that a flag kept a file from its node
+	if !inKubeletDir {
 		return nil, false, nil
 	}
-	if n.snap == nil {
+	if n.o.flagsRuleOutNode() {
+		n.skippedNode = true // the user gets a note about this at the end
+		return nil, false, nil
+	}
+	if n.snap == nil { // the flags are the same for all nodes
 		n.where, err = n.o.nodeOptions(n.cmd)
 		if err != nil {
 			return nil, false, err
 		}
 	}
-	if n.snap == nil || n.where.Root != at.Root {
+	if isAlreadyRead := n.snap != nil && n.where.Root == at.Root; !isAlreadyRead {
 		n.where.Root = at.Root
 		n.snap, err = host.Read(n.cmd.Context(), n.where)
 		if err != nil {
@@ -77,40 +80,56 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	return n.o.assessInTime(n.cmd, snap, how)
 }
 
-// flagsForFiles returns the flags for judging the content of each file at paths, and sets n.settings.
-//
-// If all files lie on one node, and the first is judged as part of it, the releases are taken from that node, so that
-// "next" becomes a number. Feature gates that affect no state file are then left out, because the assessment of the
-// node takes them into account. Otherwise the result has the user's flags, with the feature gates of --set added.
+// flagsForFiles returns the flags for judging the content of each file at paths, and sets n.settings. Normally these
+// are the user's flags, with the feature gates of --set added. If all files are judged as part of one node, the
+// releases are taken from that node.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
 	flags := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
 	snap, judgeOnNode, err := n.readNodeOf(paths[0])
-	elsewhere := func(name string) bool {
-		at, _, ok := host.NodeOfFile(host.Options{Root: o.root}, name)
-		return !ok || at.Root != n.where.Root
-	}
 	if err != nil {
 		return nil, err
 	}
 	n.settings, err = o.fileSettings(n.cmd)
-	if !judgeOnNode || slices.ContainsFunc(paths, elsewhere) {
-		flags.gates = slices.Concat(flags.gates, n.settings.gates)
-		return flags, err
+	if err != nil {
+		return nil, err
 	}
-	flags.releases = snap.Releases
-	flags.gates = slices.DeleteFunc(slices.Clone(o.gates), func(gate string) bool {
+	if judgeOnNode && n.allOnLastNode(paths) {
+		flags.releases = snap.Releases       // a keyword such as "next" has become a number there
+		flags.gates = onlyFileGates(o.gates) // the assessment of the node covers the other gates
+	} else {
+		flags.gates = slices.Concat(o.gates, n.settings.gates)
+	}
+	return flags, nil
+}
+
+// allOnLastNode reports whether each of paths lies in the kubelet's directory of the node that was read last.
+func (n *fileNodes) allOnLastNode(paths []string) bool {
+	for _, path := range paths {
+		location, _, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, path)
+		if !inKubeletDir || location.Root != n.where.Root {
+			return false
+		}
+	}
+	return true
+}
+
+// onlyFileGates returns those values of --gates, such as Name=true, whose feature gate affects a state file.
+func onlyFileGates(gates []string) (kept []string) {
+	for _, gate := range gates {
 		name, _, _ := strings.Cut(gate, "=")
-		return checkFileGate(name) != nil
-	})
-	return flags, err
+		if slices.Contains(gateNames(), name) {
+			kept = append(kept, gate)
+		}
+	}
+	return kept
 }
 
 // noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.
 func (n *fileNodes) noteWhatWasNotChecked() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.detached {
+	if n.skippedNode {
 		printNote(n.cmd, "the files were not checked against their node, because of --kind, --policy or a release that ckpt does not simulate")
 	}
 }

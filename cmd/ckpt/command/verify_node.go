@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,76 +44,110 @@ func (o *verifyOptions) assessPlace(cmd *cobra.Command, options host.Options, p 
 	return nodeResult{place: p, answer: a, code: result.Outcome}
 }
 
-// verifyNodes assesses the found nodes in parallel, or this node if found is nil, and prints the answer for one or a
-// summary of several. Unreadable parts of the input do not stop it, but make the result at best unknown. Its error
-// carries the worst exit code.
+// verifyNodes assesses the found nodes in parallel, or this node if found is nil. It prints the answer for one node, or
+// a summary of several. If a part of the input cannot be read, it carries on, but the result is at best unknown. The
+// returned error carries the worst exit code.
 func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, format report.Format) error {
 	flags, err := o.nodeOptions(cmd)
 	if err != nil {
 		return err
 	}
-	all := slices.Values([]host.Place{{Options: flags, Path: o.root}})
-	var status *progress
+	places := slices.Values([]host.Place{{Options: flags, Path: o.root}})
+	var status *progress // nil shows nothing
 	if found != nil {
-		all = found.All
+		places = found.All
 		status = newProgress(o.env, "nodes", func(int) float64 { return found.Progress() })
 	}
-	judge := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
-	needsOneNode := o.steps || format == report.NPD || format == report.Prom
-	show := o.reportOptions()
-	table := report.NewNodes(cmd.OutOrStdout(), format, show)
-	code := assess.Good
-	var anyNode, manyNodes bool
-	var unread unreadError
-	var only report.NodeAnswer
 	defer status.clearLine()
-	for r, err := range inOrder(cmd.Context(), markMultiple(all), workerCount(), judge) {
+
+	assessOne := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
+	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions())
+	code := assess.Good
+	var unread unreadError
+	for result, interrupted := range inOrder(cmd.Context(), markMultiple(places), workerCount(), assessOne) {
 		status.clearLine()
-		_, hasExitCode := errors.AsType[*exitError](r.assessErr) // wrong usage has none
-		switch {
-		case err != nil: // interrupted
-			return err
-		case r.Err != nil: // no node, but a part of the input that cannot be read
-			unread.add(cmd, r.Err)
+		if interrupted != nil {
+			return interrupted
+		}
+		if result.Err != nil { // this is no node, but a part of the input that cannot be read
+			unread.add(cmd, result.Err)
 			code = assess.Worse(code, exitUndecided)
 			continue
-		case r.assessErr != nil && (!r.several || !hasExitCode):
-			return o.reportUndecided(cmd, format, r.assessErr)
-		case r.assessErr != nil:
-			r.answer.Partial(r.assessErr)
-		case r.several && needsOneNode:
-			return errors.New("--steps, -o npd and -o prom work for only one node, but the input has several")
 		}
-		code = assess.Worse(code, r.code)
-		anyNode = true
-		manyNodes = r.several
-		if manyNodes {
-			err = table.Add(r.answer, r.Path)
-		} else {
-			only = r.answer
+		if err := o.checkCanContinue(cmd, result, format); err != nil {
+			return err
 		}
-		if err != nil {
+		code = assess.Worse(code, result.code)
+		if err := out.add(result); err != nil {
 			return asUndecided(err)
 		}
 		status.advance()
 	}
-	if !anyNode {
+
+	if !out.hasNode {
 		return o.reportUndecided(cmd, format, asUndecided(unread.last))
 	}
 	status.clearLine()
-	if manyNodes {
-		err = table.Close(unread.summary())
-	} else {
-		only.Partial(unread.summary())
-		err = report.WriteNode(cmd.OutOrStdout(), format, only, show)
-	}
-	if err != nil {
+	if err := out.close(unread.summary()); err != nil {
 		return asUndecided(err)
 	}
 	if unread.last != nil {
 		return &exitError{code, unread.last}
 	}
 	return exitWith(code)
+}
+
+// checkCanContinue returns the error that ends ckpt verify after the result for one node, or nil to carry on. A node
+// that cannot be assessed ends the command only if it is the only node, or if the command line is wrong. Several nodes
+// are an error if the output can show only one.
+func (o *verifyOptions) checkCanContinue(cmd *cobra.Command, result nodeResult, format report.Format) error {
+	if result.assessErr != nil {
+		if !result.several || isUsageError(result.assessErr) {
+			return o.reportUndecided(cmd, format, result.assessErr)
+		}
+		return nil
+	}
+	needsOneNode := o.steps || format == report.NPD || format == report.Prom
+	if result.several && needsOneNode {
+		return errors.New("--steps, -o npd and -o prom work for only one node, but the input has several")
+	}
+	return nil
+}
+
+// nodePrinter prints the whole answer if the input has one node, and a summary if it has several.
+type nodePrinter struct {
+	w      io.Writer
+	format report.Format
+	show   report.Options
+
+	hasNode, hasSeveral bool
+	only                report.NodeAnswer // the answer if there is one node
+	summary             *report.Nodes     // takes the answers if there are several
+}
+
+func newNodePrinter(w io.Writer, format report.Format, show report.Options) *nodePrinter {
+	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show)}
+}
+
+// add takes the result for one node. One of several nodes goes into the summary. The answer for the only node is kept
+// until close, when it is known whether all of the input could be read.
+func (p *nodePrinter) add(result nodeResult) error {
+	result.answer.Partial(result.assessErr) // marks the answer as incomplete if there is an error
+	p.hasNode, p.hasSeveral = true, result.several
+	if p.hasSeveral {
+		return p.summary.Add(result.answer, result.Path)
+	}
+	p.only = result.answer
+	return nil
+}
+
+// close prints the rest of the output. unread says why a part of the input could not be read, or is nil.
+func (p *nodePrinter) close(unread error) error {
+	if p.hasSeveral {
+		return p.summary.Close(unread)
+	}
+	p.only.Partial(unread)
+	return report.WriteNode(p.w, p.format, p.only, p.show)
 }
 
 // unreadError counts the parts of the input that could not be read, and keeps the error of the last one.
@@ -144,26 +179,27 @@ func (e unreadError) Error() string { return fmt.Sprintf("%v (and %d more)", e.l
 // Parts returns how many parts of the input could not be read. Package report prints that number.
 func (e unreadError) Parts() int { return e.parts }
 
-// nodeOptions validates the flags that are about a node, and returns the options for reading it.
-func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (w host.Options, err error) {
+// nodeOptions validates the flags that are about a node, and returns the options for reading it. It also stores the
+// current command in o.commandLine, so that an answer can suggest running it again.
+func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (where host.Options, err error) {
 	for _, s := range o.set {
 		if !strings.Contains(s, "=") {
-			return w, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
+			return where, fmt.Errorf("--set: %q is not FIELD=VALUE", s)
 		}
 	}
 	if o.hasSingleFileFlags() {
-		return w, errors.New("--kind and --policy are for single files, not for a node")
+		return where, errors.New("--kind and --policy are for single files, not for a node")
 	}
 	o.commandLine = "ckpt " + cmd.Name() + rerunArgs(cmd, cmd.Flags().Args())
 	return o.hostOptions(cmd, o.set)
 }
 
-// assessNode reads one node and assesses it. where has the options from the command line, and at gives the node's
-// location, which replaces the location in where. oneOfSeveral says that the command checks other nodes too, which
-// changes the commands that the answer suggests.
-func (o *verifyOptions) assessNode(cmd *cobra.Command, where, at host.Options, oneOfSeveral bool) (*assess.Result, error) {
-	where.Archive, where.Root, where.Bare = at.Archive, at.Root, at.Bare
-	snap, err := readNode(cmd.Context(), where)
+// assessNode reads one node and assesses it. options come from the command line, and location says which directory or
+// archive has the node. oneOfSeveral says that the command checks other nodes too, which changes the commands that the
+// answer suggests.
+func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Options, oneOfSeveral bool) (*assess.Result, error) {
+	options.Archive, options.Root, options.Bare = location.Archive, location.Root, location.Bare
+	snap, err := readNode(cmd.Context(), options)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +208,7 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, where, at host.Options, o
 			printNote(cmd, text)
 		}
 	}
-	how := o.assessOptions(where, snap, oneOfSeveral)
+	how := o.assessOptions(options, snap, oneOfSeveral)
 	// The answer may suggest running this command again with a list of pods piped in. That needs the flag --pods,
 	// which deprecated commands lack, and a standard input that nothing else reads.
 	if cmd.Flag("pods") != nil && !stdinIsTaken(cmd, cmd.Flags().Args()) {
@@ -196,12 +232,21 @@ func (o *verifyOptions) assessInTime(cmd *cobra.Command, snap *node.Snapshot, ho
 // assessOptions returns the options for assessing snap, the node that was read from where. Suggested commands repeat
 // the flags that locate the node, unless it is one of several or in an archive.
 func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, oneOfSeveral bool) assess.Options {
-	how := assess.Options{Settings: o.set, Strict: o.strict, Several: oneOfSeveral, Brief: oneOfSeveral && o.output == string(report.Text),
-		Copied: where.IsCopy(snap, o.root), LastResort: o.asPreflight, PortableFlags: o.portableArgs(), PodList: o.pods, Versions: o.releases}
+	how := assess.Options{
+		Settings:      o.set,
+		Strict:        o.strict,
+		Several:       oneOfSeveral,
+		Brief:         oneOfSeveral && o.output == string(report.Text), // the node gets only a line in a table
+		Copied:        where.IsCopy(snap, o.root),
+		LastResort:    o.asPreflight, // only the deprecated preflight command asks for that advice
+		PortableFlags: o.portableArgs(),
+		PodList:       o.pods,
+		Versions:      o.releases,
+	}
 	if !oneOfSeveral && where.Archive == nil {
-		found := o.nodeFlags
-		found.root = where.Root
-		how.Flags = found.sameNodeArgs()
+		flags := o.nodeFlags
+		flags.root = where.Root // differs from --root if the node was given as a PATH
+		how.Flags = flags.sameNodeArgs()
 	}
 	return how
 }
@@ -210,22 +255,23 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 // the command to repeat with sudo. For JSON, it adds each file's own verdict. For the deprecated preflight command, it
 // says why the answer is unknown if the machine could not be read.
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
-	a := report.AnswerOf(result)
-	if a.Denied != "" {
+	answer := report.AnswerOf(result)
+	if answer.Denied != "" { // Denied is the command that the user should run instead
 		runsOnNode := !result.Options.Copied && !result.Snapshot.IsBelowRoot()
-		a.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, runsOnNode)
+		answer.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, runsOnNode)
 	}
-	a.Steps = o.steps
-	if g := result.Snapshot.Gaps.Find(gap.Machine); g != nil && o.asPreflight && result.Outcome == assess.Unknown {
-		a.Undecided = g.Err.Error()
+	answer.Steps = o.steps
+	unreadMachine := result.Snapshot.Gaps.Find(gap.Machine)
+	if o.asPreflight && result.Outcome == assess.Unknown && unreadMachine != nil {
+		answer.Undecided = unreadMachine.Err.Error()
 	}
 	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
-		for _, name := range a.Files {
+		for _, name := range answer.Files {
 			verdict := judgeBytes(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})
-			a.FileVerdicts = append(a.FileVerdicts, report.File{Name: name, Verdict: verdict})
+			answer.FileVerdicts = append(answer.FileVerdicts, report.File{Name: name, Verdict: verdict})
 		}
 	}
-	return a
+	return answer
 }
 
 // reportUndecided ends a check that has no answer, and returns cause. If cause has exit code 3 and the output is for
@@ -236,9 +282,9 @@ func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, 
 	if form == report.Text || !isUndecided {
 		return cause
 	}
-	var a report.NodeAnswer
-	a.Partial(cause)
-	if err := report.WriteNode(cmd.OutOrStdout(), form, a, report.Options{}); err != nil {
+	var unknown report.NodeAnswer
+	unknown.Partial(cause) // an empty answer with only the reason why it is incomplete
+	if err := report.WriteNode(cmd.OutOrStdout(), form, unknown, report.Options{}); err != nil {
 		return asUndecided(err)
 	}
 	return cause

@@ -47,7 +47,8 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 		if !hasValue {
 			return s, fmt.Errorf("--set: %q is not FIELD=VALUE", setting)
 		}
-		if err := new(config.Source).Change(setting, nil); err != nil {
+		var scratch config.Source // applying the setting to an empty configuration validates it
+		if err := scratch.Change(setting, nil /* all releases */); err != nil {
 			return s, &host.SettingError{Setting: setting, Err: err}
 		}
 		s.add(name, value)
@@ -83,24 +84,26 @@ func (s *fileSettings) add(name, value string) {
 	}
 }
 
-// reportUnchecked adds a finding to a file that was judged without its node, if some flags could not be applied to it.
+// reportUnchecked adds a finding to f that names the flags that could not be applied to it, such as --machine or the
+// policy of another manager. It does nothing if f was judged on its node, where all flags apply, or was not recognised.
 func (s *fileSettings) reportUnchecked(f *report.File) {
 	kind := f.Verdict.Kind
-	wasChecked := kind != kubelet.Unknown || f.Driver != nil || f.StateFile != nil
-	if f.OnNode != nil || !wasChecked {
+	isRecognised := kind != kubelet.Unknown || f.Driver != nil || f.StateFile != nil
+	if f.OnNode != nil || !isRecognised {
 		return
 	}
 	unchecked := slices.Clone(s.needNode)
-	for other, flag := range sorted.All(s.policyFlags) {
-		if other != kind {
+	for kindOfFlag, flag := range sorted.All(s.policyFlags) {
+		if kindOfFlag != kind {
 			unchecked = append(unchecked, flag)
 		}
 	}
-	isPolicyOfOtherKind := s.policy != "" && policiesOf[kind] != nil && policyAsSpelledBy(s.policy, kind) == ""
+	kindHasPolicies := policiesOf[kind] != nil
+	isPolicyOfOtherKind := s.policy != "" && kindHasPolicies && policyAsSpelledBy(s.policy, kind) == ""
 	if isPolicyOfOtherKind {
 		unchecked = append(unchecked, "--policy "+s.policy)
 	}
 	if len(unchecked) > 0 {
-		f.Verdict.Findings = append(f.Verdict.Findings, finding.NeedsNode.At("", words.And(unchecked...)))
+		f.Verdict.Findings = append(f.Verdict.Findings, finding.NeedsNode.At("" /* path */, words.And(unchecked...)))
 	}
 }

@@ -27,12 +27,12 @@ func main() {
 
 // writeFiles writes the man page and the completions for bash, fish and zsh below the directory share.
 func writeFiles(share string) error {
-	cobra.EnableCommandSorting = false // what matters most comes first
+	cobra.EnableCommandSorting = false // the man page lists the commands in the order of their importance, not by name
 	ckpt := command.New(command.Env{})
 	for name, write := range map[string]func(io.Writer) error{
 		"man/man1/ckpt.1":                     func(w io.Writer) error { return writePage(w, ckpt) },
-		"bash-completion/completions/ckpt":    func(w io.Writer) error { return ckpt.GenBashCompletionV2(w, true) },
-		"fish/vendor_completions.d/ckpt.fish": func(w io.Writer) error { return ckpt.GenFishCompletion(w, true) },
+		"bash-completion/completions/ckpt":    func(w io.Writer) error { return ckpt.GenBashCompletionV2(w, true /* includeDesc */) },
+		"fish/vendor_completions.d/ckpt.fish": func(w io.Writer) error { return ckpt.GenFishCompletion(w, true /* includeDesc */) },
 		"zsh/site-functions/_ckpt":            ckpt.GenZshCompletion,
 	} {
 		path := filepath.Join(share, name)

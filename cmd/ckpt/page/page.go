@@ -14,6 +14,7 @@ package page
 
 import (
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -73,7 +74,7 @@ func (p *Page) Rows(rows ...Row) {
 	for _, r := range rows {
 		head := []Span{{Text: "  "}, Faint.Say(padRight(r.Label, labelWidth)), {Text: "  "}}
 		switch {
-		case r.Text == "":
+		case r.Text == "": // skipped
 		case r.isCopyable():
 			p.Line(append(head, Span{Text: r.Text})...)
 		default:
@@ -91,13 +92,14 @@ func (p *Page) Heading(text string) {
 	p.Line(Strong.Say(text))
 }
 
-// Line writes one line as it is, however long.
+// Line writes spans as one line, which is not wrapped. Characters that could harm a terminal are made safe, and trailing
+// spaces are dropped. Without spans it writes an empty line.
 func (p *Page) Line(spans ...Span) {
 	var line strings.Builder
 	for _, s := range spans {
 		t := termtext.Sanitize(s.Text)
 		if p.color && s.Style != Plain && t != "" {
-			t = "\x1b[" + sgr[s.Style] + "m" + t + "\x1b[0m"
+			t = "\x1b[" + sgr[s.Style] + "m" + t + "\x1b[0m" // the ANSI codes that set the style and reset it
 		}
 		line.WriteString(t)
 	}
@@ -115,6 +117,6 @@ func (p *Page) writeWrapped(head []Span, s Style, text string) {
 		if i > 0 {
 			head = []Span{{Text: strings.Repeat(" ", indent)}}
 		}
-		p.Line(append(head[:len(head):len(head)], s.Say(line))...)
+		p.Line(slices.Concat(head, []Span{s.Say(line)})...)
 	}
 }

@@ -67,7 +67,7 @@ func (p *Page) Table(t *Table) {
 
 // HasRoomFor reports whether the terminal is as wide as the table, or there is no terminal.
 func (p *Page) HasRoomFor(t *Table) bool {
-	total := t.Indent - gap
+	total := t.Indent - gap // the first column has no gap before it
 	for _, width := range t.widths() {
 		if width > 0 {
 			total += gap + width
@@ -76,7 +76,8 @@ func (p *Page) HasRoomFor(t *Table) bool {
 	return p.columns == 0 || total <= p.columns
 }
 
-// widths returns the width of each column; 0 if no row has anything in it.
+// widths returns the width of each column, which is that of its widest cell or its heading. A column whose rows are all
+// empty has the width 0 even if it has a heading, so that it is left out.
 func (t *Table) widths() []int {
 	widths := make([]int, len(t.Columns))
 	for _, row := range t.rows {
@@ -96,13 +97,13 @@ func (t *Table) widths() []int {
 // column of type 'r' is aligned right. A column of type 'p' is prose: its text is wrapped, and it ends the row.
 func (p *Page) writeTableRow(t *Table, widths []int, cells []Span) {
 	line := []Span{{Text: strings.Repeat(" ", t.Indent)}}
-	between := 0
+	gapBefore := 0 // the first visible column has none
 	for i, cell := range cells {
 		if widths[i] == 0 {
 			continue
 		}
-		line = append(line, Span{Text: strings.Repeat(" ", between)})
-		between = gap
+		line = append(line, Span{Text: strings.Repeat(" ", gapBefore)})
+		gapBefore = gap
 		if t.Columns[i] == 'p' {
 			p.writeWrapped(line, cell.Style, cell.Text)
 			return

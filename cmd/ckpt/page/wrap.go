@@ -22,7 +22,8 @@ func (p *Page) wrap(text string, indent int) []string {
 	list := splitWords(text)
 	for i, word := range list {
 		wordWidth := termtext.Width(word)
-		widthNeeded := lineWidth + 1 + wordWidth
+		widthNeeded := lineWidth + 1 + wordWidth // with a space before the word
+		// A pair such as "4 GiB" is not split, so its first word needs room for the second too.
 		if i+1 < len(list) && belongTogether(word, list[i+1]) {
 			widthNeeded += 1 + termtext.Width(list[i+1])
 		}
@@ -48,31 +49,35 @@ func belongTogether(a, b string) bool {
 	return a == "NUMA" || a == "CPU" || a == "CPUs"
 }
 
-// splitWords splits text at its spaces, except those between quotes.
+// splitWords splits text at its spaces. Text between double quotes or backquotes stays together. A quote that is never
+// closed counts as an ordinary character.
 func splitWords(text string) (list []string) {
-	var open byte
-	from := 0
+	var openQuote byte // 0 outside quotes
+	wordStart := 0
 	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case open != 0:
-			if c == open {
-				open = 0
+		c := text[i]
+		isQuote := c == '"' || c == '`'
+		switch {
+		case openQuote != 0:
+			if c == openQuote {
+				openQuote = 0
 			}
-		case (c == '"' || c == '`') && strings.IndexByte(text[i+1:], c) >= 0:
-			open = c
+		case isQuote && strings.IndexByte(text[i+1:], c) >= 0: // it is closed later
+			openQuote = c
 		case c == ' ':
-			if i > from {
-				list = append(list, text[from:i])
+			if i > wordStart {
+				list = append(list, text[wordStart:i])
 			}
-			from = i + 1
+			wordStart = i + 1
 		}
 	}
-	if from < len(text) {
-		list = append(list, text[from:])
+	if wordStart < len(text) {
+		list = append(list, text[wordStart:])
 	}
 	return list
 }
 
+// padRight appends spaces to s until it fills width columns when it is printed.
 func padRight(s string, width int) string {
 	return s + strings.Repeat(" ", max(width-termtext.Width(termtext.Sanitize(s)), 0))
 }
