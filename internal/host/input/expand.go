@@ -162,7 +162,7 @@ func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 		found = append(found, item)
 	}
 	if len(denied) > 0 && len(denied) == len(r.Known) {
-		// The directory itself may not be searched: report that once.
+		// Every name was denied, so the fault lies with the directory. Report it once, with the system's error.
 		return nil, systemError(dir, errors.Unwrap(denied[0]))
 	}
 	return found, nil

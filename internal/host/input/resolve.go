@@ -88,7 +88,8 @@ func (l stepWithPath) lookUpChild(name string) (step, error) {
 	next, err := l.step.lookUpChild(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		*l.missing = path
-		next, err = &archiveEntry{}, nil
+		emptyFile := &archiveEntry{} // a step that exists only in memory
+		next, err = emptyFile, nil
 	}
 	return stepWithPath{step: next, path: path, missing: l.missing}, err
 }

@@ -86,7 +86,8 @@ const statusTimeout = 5 * time.Second
 // AskService asks systemd whether a unit has failed, and since when; it serves as [host.Options.AskService]. It returns
 // nil if root is not this machine's, or if systemd does not answer.
 func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
-	if !isSameAsLocalFile("/", cmp.Or(root, "/")) {
+	isThisMachine := isSameAsLocalFile("/", cmp.Or(root, "/"))
+	if !isThisMachine {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)

@@ -109,7 +109,7 @@ func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOpt
 // outlookOf maps an assessment to what the kubelet will do: fail, run, harm pods, or unsure.
 func outlookOf(r *assess.Result) Outlook {
 	switch {
-	case r.Main.Stops:
+	case r.Main.Stops: // the kubelet exits during its start
 		return WillFail
 	case r.SparesRunningPods():
 		return WillRun
@@ -119,7 +119,8 @@ func outlookOf(r *assess.Result) Outlook {
 	return Unsure
 }
 
-// checkNoPodsRun returns an error unless it is known that no pod runs.
+// checkNoPodsRun returns nil only if the snapshot proves that no pod runs. It returns an error if pods run, or if the snapshot has
+// a gap (something that could not be read) where the pods or the cgroups should be.
 func checkNoPodsRun(snap *node.Snapshot) error {
 	if g := snap.Gaps.Find(gap.Pods); g != nil {
 		return g.Err

@@ -104,17 +104,18 @@ func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	return steps
 }
 
-// checkConstraints returns an error if the steps stop a service that must not be stopped, or
-// that would not come back.
-func checkConstraints(s Steps, c Constraints) error {
-	switch {
-	case !s.Stop:
+// checkConstraints returns an error if the steps would stop a service that must not be stopped, or restart one that could not be
+// started again.
+func checkConstraints(steps Steps, constraints Constraints) error {
+	if !steps.Stop {
 		return nil
-	case c.NoStop != nil:
-		return c.NoStop
-	case s.Start && c.NoStart != nil:
+	}
+	if constraints.NoStop != nil { // the reason why the service must not be stopped
+		return constraints.NoStop
+	}
+	if obstacle := constraints.NoStart; obstacle != nil && steps.Start {
 		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
-			c.NoStart.Reason, c.NoStart.Remedy)
+			obstacle.Reason, obstacle.Remedy)
 	}
 	return nil
 }

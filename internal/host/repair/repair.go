@@ -234,7 +234,8 @@ func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 	return nil
 }
 
-// checkServiceIsDown returns an error if the service's kubelet may use the state files at any moment.
+// checkServiceIsDown returns an error unless the kubelet's service is down and cannot start while the files are written. At boot,
+// a start that is already queued is accepted too, because it waits for this job to end.
 func (j *Job) checkServiceIsDown(ctx context.Context) error {
 	state, err := j.serviceState(ctx)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // trialSuffix ends the names of the files that Rehearse writes. If a crash leaves one behind, the next run removes it.
 const trialSuffix = ".ckpt-trial"
 
-// CheckAttributes returns an error if the kernel would let nobody replace one of the files or the log, not even root.
-// It only reads.
+// CheckAttributes returns an error if not even root could replace one of the files or the log, because it or its directory is
+// immutable or append-only, or because it is a mounted file. It writes nothing.
 func (d *Dir) CheckAttributes(files []File) error {
 	paths := []string{filepath.Join(d.Path, Log)}
 	for _, f := range files {

@@ -106,7 +106,8 @@ func (r *indexReader) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(p, offset)
 	if !r.done {
 		// Each member's entry in the index starts with this signature.
-		r.cost += n + indexCost*bytes.Count(p[:n], []byte("PK\x01\x02"))
+		members := bytes.Count(p[:n], []byte("PK\x01\x02"))
+		r.cost += n + members*indexCost
 		if r.cost > MaxZipIndex {
 			return 0, errZipIndex
 		}

@@ -46,17 +46,16 @@ func (r *reader) childCgroups(dir string) ([]string, error) {
 	return slices.DeleteFunc(names, isControlFile), err
 }
 
-// isControlFile reports whether an entry of a cgroup's directory is a control file rather than a child cgroup, judging
-// by its name. Control files have a dot, as in cpu.max, except for three of version 1. Children with a dot are
-// systemd's units, k8s.io, and cgroups named SLICE:PREFIX:ID.
+// isControlFile reports whether an entry of a cgroup's directory is a control file rather than a child cgroup, judging by its
+// name. As a rule, the name of a control file has a dot, as in cpu.max, and that of a cgroup has none.
 func isControlFile(name string) bool {
-	switch path.Ext(name) {
-	case "":
-		return name == "tasks" || name == "notify_on_release" || name == "release_agent"
-	case ".slice", ".scope", ".service":
-		return false
+	extension := path.Ext(name)
+	if extension == "" {
+		return name == "tasks" || name == "notify_on_release" || name == "release_agent" // the exceptions in cgroup v1
 	}
-	return name != "k8s.io" && !strings.Contains(name, ":")
+	isSystemdUnit := extension == ".slice" || extension == ".scope" || extension == ".service"
+	isRuntimeCgroup := name == "k8s.io" || strings.Contains(name, ":") // the latter is SLICE:PREFIX:ID
+	return !isSystemdUnit && !isRuntimeCgroup
 }
 
 // maxKubepodsDepth is how many levels are searched for kubepods, which --cgroup-root puts deeper.
@@ -196,8 +195,8 @@ func (r *reader) readQoSClass(dir string, guaranteed bool) (hasLivePod bool) {
 	return hasLivePod
 }
 
-// expectEmpty makes the observation incomplete if a cgroup has processes, or may have. Call it for a cgroup in which no
-// live pod was found.
+// expectEmpty checks a cgroup in which no live pod was found. If the cgroup has processes all the same, or may have, some pod may
+// have been missed, so it sets r.Incomplete. If it surely has processes, it also sets r.Busy.
 func (r *reader) expectEmpty(dir string) {
 	populated, err := r.isPopulated(dir)
 	if populated {

@@ -34,8 +34,8 @@ type task struct {
 	id    string
 }
 
-// listTasks returns the containers for which containerd or CRI-O has state in /run. It also notes which of these state
-// directories exist, for findRecord.
+// listTasks returns the containers for which containerd or CRI-O has state in /run. It adds the state directories that exist to
+// r.stores, where the records of running containers are looked up later. If one cannot be listed, r.NoRecords says why.
 func (r *reader) listTasks() (tasks []task) {
 	var stores []store
 	for _, dir := range r.Containerd {

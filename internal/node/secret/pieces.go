@@ -120,18 +120,19 @@ func listsDevices(key string) bool {
 	return strings.HasSuffix(key, "DeviceIDs") || isNUMANode || isResourceOrDriver
 }
 
-// isValueOf reports whether a kubelet can have written the string text under field.
+// isValueOf reports whether text has the form of the strings that a kubelet writes under this field of a state file.
 func isValueOf(field, text string) bool {
 	switch {
-	case objectFields.Has(field):
+	case objectFields.Has(field): // such as PodUID and ContainerName
 		return isObjectName(text)
-	case constantFields.Has(field):
+	case constantFields.Has(field): // such as version and kind
 		return IsName(text)
 	case strings.EqualFold(field, "ResourceName"):
 		return isResourceName(text) || isObjectName(text)
 	case strings.EqualFold(field, "policyName"):
 		return vocabulary().Covers(text)
 	}
+	// Any other string is a cpuset, a quantity, or the status of a pod's resize.
 	return IsNumbers(text) || resizeStatus.MatchString(text)
 }
 

@@ -94,9 +94,10 @@ func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdi
 	if v.State == kubelet.StateOK {
 		return nil
 	}
-	for _, e := range kubelet.Diagnose(ctx, blob, kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name}}) {
-		if e.Was != nil {
-			return e.Was
+	options := kubelet.DiagnoseOptions{Options: kubelet.Options{FileName: name}}
+	for _, explanation := range kubelet.Diagnose(ctx, blob, options) {
+		if original := explanation.Was; original != nil {
+			return original
 		}
 	}
 	return nil

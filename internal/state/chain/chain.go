@@ -132,7 +132,7 @@ func (v Version[T]) Links() []Link {
 }
 
 // Decode returns the value in a document, which must be of a version in the chain. A document of an older version is converted to
-// T. Nil maps become empty ones, unless v is Verified: its check may depend on which maps are nil.
+// T. Nil maps in the result become empty ones. They stay nil if v has a verify function, because a checksum can depend on them.
 func (v Version[T]) Decode(d Document) (value T, err error) {
 	if d.Version == v.Name() {
 		value, err = v.unmarshal(d.JSON)

@@ -124,8 +124,9 @@ func setToNewSlice(dst reflect.Value, length int) {
 	dst.SetLen(length)
 }
 
-// unshareElements turns each element of the slice or array dst from a shallow copy of that in src into a deep copy, and reports
-// whether it could. inUnmarshaler is set within a type that has its own method for decoding.
+// unshareElements makes each element of the slice or array dst a deep copy of the same element of src, and reports whether it
+// could. dst starts as a shallow copy. inUnmarshaler is set within a type that has its own method for decoding, where most
+// references cannot be copied safely.
 func unshareElements(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	for i := range src.Len() {
 		if !unshare(p.elem, dst.Index(i), src.Index(i), inUnmarshaler) {

@@ -77,7 +77,7 @@ func (p *plan) member(name string) *plan {
 			return f.plan
 		}
 	}
-	return p.elem
+	return p.elem // nil for a struct
 }
 
 // A differ lists what one JSON text has and another lacks. With changesAreLosses, every different value counts as lost too.

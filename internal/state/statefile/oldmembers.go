@@ -121,11 +121,12 @@ func takeExport(members object) *Export {
 	return &export
 }
 
-// takeGuards removes the guards from members, and returns their names in order. A guard is a member that exists only to make the
-// old program fail on the file.
+// takeGuards removes the guards from members, and returns their names, sorted. A guard is a JSON member with a fixed value that a
+// release from before the State cannot decode, so that such a release fails on the file instead of misreading it.
 func takeGuards(members object) (names []string) {
 	for name, value := range members {
-		if bytes.HasPrefix(value, []byte("[")) && string(compact(value)) == guardValue {
+		isList := bytes.HasPrefix(value, []byte("[")) // checked first, so that large objects need not be compacted
+		if isList && string(compact(value)) == guardValue {
 			names = append(names, name)
 			delete(members, name)
 		}

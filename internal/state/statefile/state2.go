@@ -229,8 +229,8 @@ func Newest(file []byte, docs []chain.Document) []byte {
 // buffers saves sumOf from allocating the size of the file.
 var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// sumOf returns the checksum that a program using the kubelet's package would store for a file with only this version. It covers the
-// JSON of that file, with 0 as the checksum.
+// sumOf returns the checksum of one version of a state. It is computed over {"checksum":0,"VERSION":JSON}. That is what a program
+// that uses the kubelet's checkpoint package computes for a file with only this version, so that such a program can verify it.
 func sumOf(d chain.Document) checksum.Checksum {
 	text := buffers.Get().(*bytes.Buffer)
 	defer buffers.Put(text)
