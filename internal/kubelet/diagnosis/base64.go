@@ -11,8 +11,8 @@ func (s *search) tryBase64Edits(p *place) {
 	var decoded [3]byte
 	var printed [12]byte
 	for i, current := range candidate {
-		for letter := range len(blob.letters) {
-			candidate[i] = blob.letters[letter]
+		for letter := range len(base64Kind.letters) {
+			candidate[i] = base64Kind.letters[letter]
 			s.tried++
 			n, err := base64.StdEncoding.Decode(decoded[:], candidate)
 			if err != nil || candidate[i] == current {

@@ -24,7 +24,7 @@ func (s *search) tryCharacters() {
 func (s *search) tryBetweenValues() {
 	// Such damage is plausible only if it has broken the JSON or the name of a field.
 	isPlausible := !json.Valid(s.doc.Text) || slices.ContainsFunc(s.doc.Nodes, func(n *node) bool { return n.Unknown })
-	record := func(from, to int, old string) { s.recordMatch(isPlausible, pieceChange(from, to, old)) }
+	record := func(from, to int, old string) { s.recordMatch(isPlausible, bytesChange(from, to, old)) }
 	tryGap := func(first, last int) {
 		for i := first; i <= last && !s.stopped(); i++ {
 			s.tryByteEdits(i, len(s.doc.Text), record)
@@ -33,8 +33,8 @@ func (s *search) tryBetweenValues() {
 	s.triedImplausible += byteValues * uint64(len(s.doc.Text))
 	gapStart := 0
 	for _, p := range s.places {
-		tryGap(gapStart, p.from-1)
-		gapStart = p.to + 1
+		tryGap(gapStart, p.contentFrom-1)
+		gapStart = p.contentTo + 1
 	}
 	tryGap(gapStart, len(s.doc.Text))
 }
@@ -70,7 +70,7 @@ func (s *search) tryByteEdits(i, end int, onMatch func(from, to int, replacement
 // tryCharacterEdits tests whether the name or value at p differs from its original in a single character. It records
 // each original with which the checksum matches.
 func (s *search) tryCharacterEdits(p *place) {
-	if p.kind == blob { // binary data in base64
+	if p.kind == base64Kind {
 		s.tryBase64Edits(p)
 		return
 	}
@@ -89,15 +89,15 @@ func (s *search) tryCharacterEdits(p *place) {
 		return
 	}
 	record := func(from, to int, replacement string) { s.recordEdit(p, from, to, replacement) }
-	for i := p.from; i <= p.to && !s.stopped(); i++ {
-		s.tryByteEdits(i, p.to, record)
+	for i := p.contentFrom; i <= p.contentTo && !s.stopped(); i++ {
+		s.tryByteEdits(i, p.contentTo, record)
 	}
 }
 
 // recordEdit records a match: the checksum is right if the bytes [from:to] of the checksummed text, which lie within
 // the name or value p, are replaced. It drops the match if the resulting text cannot have stood at p.
 func (s *search) recordEdit(p *place, from, to int, replacement string) {
-	old := string(s.doc.Text[p.from:from]) + replacement + string(s.doc.Text[to:p.to])
+	old := string(s.doc.Text[p.contentFrom:from]) + replacement + string(s.doc.Text[to:p.contentTo])
 	if isJSONString := !s.doc.isDump && p.Kind == '"'; isJSONString {
 		unescaped, ok := jsontree.Decode([]byte(old))
 		if !ok {

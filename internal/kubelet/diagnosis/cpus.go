@@ -31,7 +31,7 @@ func (s *search) cpuSets() *cpuSets {
 		all.places, all.sets = append(all.places, p), append(all.sets, set)
 		all.inSeveral = union(all.inSeveral, intersection(all.inAny, set))
 		all.inAny = union(all.inAny, set)
-	}, cpus)
+	}, cpusetKind)
 	return all
 }
 
@@ -114,14 +114,14 @@ func (s *search) tryAddedCPUEntry(c *cpuSets) {
 				held.Or(held, c.sets[j])
 			}
 			oldDefault := union(c.sets[c.defaultIndex], held)
-			s.try(change{what: added, at: entry}, c.changeFrom(c.defaultIndex, oldDefault))
+			s.try(change{what: addedEntry, at: entry}, c.changeFrom(c.defaultIndex, oldDefault))
 		}
 	}
 }
 
 // changeFrom returns the suspected change that the i-th cpuset originally had the CPUs in old.
 func (c *cpuSets) changeFrom(i int, old *big.Int) change {
-	return change{what: value, at: c.places[i].node, old: formatCPUs(old)}
+	return change{what: changedValue, at: c.places[i].node, old: formatCPUs(old)}
 }
 
 // tryMovedCPUs tests whether CPUs were moved from a container to the default cpuset, or the other way.
@@ -244,7 +244,7 @@ func (s *search) tryOtherCPUs() {
 			s.tryOldSet(p, toggled)
 		}
 	}
-	s.eachPlace(func(p *place) { s.tryOtherNumbers(p, cpuCount) }, cpus)
+	s.eachPlace(func(p *place) { s.tryOtherNumbers(p, cpuCount) }, cpusetKind)
 	rangesPerSet := cpuCount * cpuCount / 2
 	if s.deep || rangesPerSet*len(c.places) < maxRanges {
 		s.tryRanges(cpuCount)
@@ -264,15 +264,15 @@ func (s *search) tryOtherNumbers(p *place, cpuCount int) {
 	}
 }
 
-// tryRanges tries every range of CPUs below n as the original of each cpuset.
-func (s *search) tryRanges(n int) {
+// tryRanges tries every range of CPUs below cpuCount as the original of each cpuset.
+func (s *search) tryRanges(cpuCount int) {
 	s.eachPlace(func(p *place) {
-		for from := 0; from < n && !s.stopped(); from++ {
+		for from := 0; from < cpuCount && !s.stopped(); from++ {
 			first := strconv.Itoa(from)
 			s.tryOldValue(p, first)
-			for to := from + 1; to < n; to++ {
+			for to := from + 1; to < cpuCount; to++ {
 				s.tryOldValue(p, first+"-"+strconv.Itoa(to))
 			}
 		}
-	}, cpus)
+	}, cpusetKind)
 }

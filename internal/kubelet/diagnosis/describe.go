@@ -17,37 +17,44 @@ import (
 func (x *Explanation) describe(list []difference) (offsetInValue int) {
 	x.Kind = kindOfDifferences(list)
 	switch x.Kind {
-	case KindKey:
+	case KindKey: // a renamed member shows as one that was removed and one that was added
 		removed, added := list[0].was, list[1].now
 		x.Path, x.Old, x.New = added.Path(), removed.Written, added.Written
 		return 0
-	case KindPair:
+	case KindPair: // several changes without a pattern
 		// The file lists the shared resources before the containers, but the change to a container should be named first.
 		slices.Reverse(list)
 		if list[0].was == nil {
 			x.Kind = KindAdded
 		}
 	}
-	var changes []Change
-	for _, d := range list {
+	x.setChanges(list)
+	if len(list) == 1 && isSecret(list[0].either()) {
+		return x.narrowToChangedBytes()
+	}
+	return 0
+}
+
+// setChanges stores the first difference of the list as the path and values of x, and the others in x.Also. x.Kind must be
+// set. If a value differs only in its quotes, setChanges also sets x.Text, because the two values would look the same.
+func (x *Explanation) setChanges(list []difference) {
+	for i, d := range list {
 		c := d.change()
 		if x.Kind == KindAdded && d.was == nil {
 			c.New = "" // the path of an added entry is enough
 		}
-		changes = append(changes, c)
+		if i == 0 {
+			x.Path, x.Old, x.New = c.Path, c.Old, c.New
+		} else {
+			x.Also = append(x.Also, c)
+		}
 	}
-	x.Path, x.Old, x.New = changes[0].Path, changes[0].Old, changes[0].New
-	x.Also = append(x.Also, changes[1:]...)
 	if onlyQuotesDiffer := x.Kind == KindValue && x.Old == x.New; onlyQuotesDiffer {
 		x.Text = "the quotes around the value of " + x.Path + " were removed"
 		if list[0].now.Kind == '"' {
 			x.Text = "the value of " + x.Path + " was put in quotes"
 		}
 	}
-	if len(list) == 1 && isSecret(list[0].either()) {
-		return x.narrowToChangedBytes()
-	}
-	return 0
 }
 
 // kindOfDifferences returns the kind of explanation that sums up a list of differences, which must not be empty. It
@@ -176,7 +183,7 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 		if around.isName {
 			x.Kind = KindKey
 		}
-		growth := nowEnd - wasEnd
+		growth := nowEnd - wasEnd // how much longer the damaged name or value is
 		oldText, newText := was[around.from:around.to], now[around.from:around.to+growth]
 		x.Old, x.New = unescaped(oldText), unescaped(newText)
 		x.Offset, x.Length = int64(around.from), int64(len(newText))

@@ -245,24 +245,24 @@ func (e *explainer) confidence() Confidence {
 	return Possible
 }
 
-// propose tests whether was is the undamaged file. If the checksum that the newest kubelet checks matches, propose
+// propose tests whether original is the undamaged file. If the checksum that the newest kubelet checks matches, propose
 // records an explanation and returns true.
 //
 // description says what happened. If it is empty, the text is derived from the differences between the two files.
 // evidence is an optional sentence that tells the user why the explanation is credible.
-func (e *explainer) propose(was []byte, description, evidence string) bool {
-	if len(was) == 0 || bytes.Equal(was, e.blob) || e.stopped() {
+func (e *explainer) propose(original []byte, description, evidence string) bool {
+	if len(original) == 0 || bytes.Equal(original, e.blob) || e.stopped() {
 		return false
 	}
 	e.tried++
-	decidingSumMatches, allSumsMatch := e.core.Good(was)
+	decidingSumMatches, allSumsMatch := e.core.Good(original)
 	if !decidingSumMatches {
 		return false
 	}
-	x := e.explainDifferences(was, description)
-	x.Was = was
+	x := e.explainDifferences(original, description)
+	x.Was = original
 	if !allSumsMatch { // the file's second copy of the state, for older kubelets, may have the same damage
-		x.Was, x.BothHalves = e.repairLegacyHalf(was)
+		x.Was, x.BothHalves = e.repairLegacyHalf(original)
 	}
 	x.Tried = e.tried
 	x.Confidence = e.confidence()
@@ -273,12 +273,12 @@ func (e *explainer) propose(was []byte, description, evidence string) bool {
 	return true
 }
 
-// proposeOriginal tests whether was is the undamaged file. If its checksum matches, proposeOriginal records an
+// proposeOriginal tests whether original is the undamaged file. If its checksum matches, proposeOriginal records an
 // explanation that describes how the two files differ, and returns true. evidence tells the user why the explanation
 // is credible, and may be empty.
-func (e *explainer) proposeOriginal(was []byte, evidence string) bool {
+func (e *explainer) proposeOriginal(original []byte, evidence string) bool {
 	const derivedDescription = ""
-	return e.propose(was, derivedDescription, evidence)
+	return e.propose(original, derivedDescription, evidence)
 }
 
 // noEvidence is the evidence for an explanation that only the checksum supports.

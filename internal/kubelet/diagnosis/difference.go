@@ -13,14 +13,16 @@ type difference struct{ was, now *node }
 
 // comparison collects the differences between two files.
 type comparison struct {
-	version Version
-	broken  bool // one of the files, or the JSON embedded in it, cannot be parsed
-	list    []difference
+	version     Version
+	broken      bool // one of the files, or the JSON embedded in it, cannot be parsed
+	differences []difference
 }
 
-func (c *comparison) addDifference(was, now *node) { c.list = append(c.list, difference{was, now}) }
+func (c *comparison) addDifference(was, now *node) {
+	c.differences = append(c.differences, difference{was, now})
+}
 
-// compare records in c.list where the original value was and the current value now differ in meaning. It descends into
+// compare records in c.differences where the original value was and the current value now differ in meaning. It descends into
 // objects, lists and embedded JSON.
 func (c *comparison) compare(was, now *node) {
 	if was.Raw == now.Raw {
@@ -34,9 +36,9 @@ func (c *comparison) compare(was, now *node) {
 	case bothAre('"') && c.version.Data != "" && was.Path() == c.version.Data:
 		c.compareEmbedded(was.Value, now.Value)
 	case bothAre('{') && (sameShape || isSingleEntry):
-		c.members(was, now)
+		c.compareMembers(was, now)
 	case bothAre('[') && sameShape:
-		c.elements(was, now)
+		c.compareElements(was, now)
 	case !sameShape || was.Value != now.Value:
 		c.addDifference(was, now)
 	}
@@ -55,9 +57,9 @@ func (c *comparison) compareEmbedded(wasJSON, nowJSON string) {
 // hasOneEntry reports whether n is a map with exactly one entry.
 func hasOneEntry(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
 
-// members compares two objects. It pairs their members by the name as it is written, and records those without a
+// compareMembers compares two objects. It pairs their members by the name as it is written, and records those without a
 // partner as missing or added.
-func (c *comparison) members(was, now *node) {
+func (c *comparison) compareMembers(was, now *node) {
 	names := map[string]*node{}
 	for _, n := range now.Parts {
 		names[n.Written] = n // if a name occurs twice, the last one counts
@@ -84,7 +86,7 @@ func (c *comparison) members(was, now *node) {
 func (c *comparison) comparePairs(list []difference) {
 	different := slices.DeleteFunc(list, func(d difference) bool { return d.was.Raw == d.now.Raw })
 	if len(different) == 2 && different[0].isExchanged(different[1]) {
-		c.list = append(c.list, different...)
+		c.differences = append(c.differences, different...)
 		return
 	}
 	for _, d := range different {
@@ -103,9 +105,9 @@ func (d difference) isInBothFiles() bool { return d.was != nil && d.now != nil }
 // either returns the original value, or the current one if the value was added.
 func (d difference) either() *node { return cmp.Or(d.was, d.now) }
 
-// elements compares two lists. If their lengths differ only because elements were inserted or removed in one
+// compareElements compares two lists. If their lengths differ only because elements were inserted or removed in one
 // place, it records those elements. Otherwise it records the whole lists.
-func (c *comparison) elements(was, now *node) {
+func (c *comparison) compareElements(was, now *node) {
 	before, after := was.Parts, now.Parts
 	if len(before) == len(after) {
 		var list []difference
@@ -138,10 +140,10 @@ func (c *comparison) elements(was, now *node) {
 // entry instead, because the kubelet leaves an empty map out of the file. A pair of differences that is only a renamed
 // member is returned as it is.
 func (c *comparison) entries() (list []difference) {
-	if len(c.list) == 2 && c.list[0].isRenamed(c.list[1]) {
-		return c.list
+	if len(c.differences) == 2 && c.differences[0].isRenamed(c.differences[1]) {
+		return c.differences
 	}
-	for _, d := range c.list {
+	for _, d := range c.differences {
 		n := d.either()
 		isMapField := isField(n) && len(n.Parts) > 0 && n.Parts[0].Key
 		if d.isInBothFiles() || !isMapField {
@@ -150,9 +152,9 @@ func (c *comparison) entries() (list []difference) {
 		}
 		for _, entry := range n.Parts {
 			if d.now == nil {
-				list = append(list, difference{entry, nil})
+				list = append(list, difference{was: entry})
 			} else {
-				list = append(list, difference{nil, entry})
+				list = append(list, difference{now: entry})
 			}
 		}
 	}
@@ -201,7 +203,7 @@ func (e *explainer) explainDifferences(was []byte, description string) Explanati
 	switch {
 	case c.broken: // the JSON does not parse, so only bytes can be compared
 		x.pinpoint(was, e.blob, v)
-	case len(c.list) == 0:
+	case len(c.differences) == 0:
 		x.Kind, x.Path, x.Offset = KindEncoding, v.Data, int64(firstChange)
 		x.Text = "the JSON was rewritten with a different order or different white space"
 	default:

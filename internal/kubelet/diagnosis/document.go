@@ -122,7 +122,7 @@ func (d *document) addGroups(n *node, data []byte) {
 // file.
 func isBase64Group(n *node) bool { return n.Element && n.Up.Type == reflect.TypeFor[[]byte]() }
 
-// dumpBytes formats bytes as a dump does: decimal numbers with spaces between them.
+// dumpBytes formats bytes as the kubelet prints them for a checksum: decimal numbers with spaces between them.
 func dumpBytes(b []byte) string { return string(appendNumbers(nil, b)) }
 
 // appendNumbers appends the bytes b to out as decimal numbers with spaces between them.
@@ -160,7 +160,8 @@ func customJSONString(v reflect.Value) (string, bool) {
 	return "", false
 }
 
-// isVerbatim reports whether the value of n appears literally in the document's text.
+// isVerbatim reports whether the document's text has the value of n in the same spelling as the file. That is always so
+// for JSON. A dump of Go values spells byte strings, cpusets and quantities differently.
 func (d *document) isVerbatim(n *node) bool {
 	return !d.isDump || (!isBase64Group(n) && !d.printedDifferently[n.Type])
 }
@@ -243,22 +244,22 @@ type change struct {
 	swappedWith *node  // the node that at was swapped with; it comes after at
 }
 
-// pieceChange returns the suspected change that the bytes [from:to] of a text were originally old.
-func pieceChange(from, to int, old string) change {
-	return change{what: piece, at: &node{From: from, To: to}, old: old}
+// bytesChange returns the suspected change that the bytes [from:to] of a text were originally old.
+func bytesChange(from, to int, old string) change {
+	return change{what: changedBytes, at: &node{From: from, To: to}, old: old}
 }
 
 type what byte
 
 const (
-	value        what = iota // the value was old
-	asJSON                   // the value was the JSON text old
-	name                     // the name was old
-	added                    // the entry did not exist
-	missing                  // the map had an entry called name, with the JSON value old
-	swapped                  // the values of at and with were swapped
-	swappedNames             // the names of at and with were swapped
-	piece                    // the bytes from at.From to at.To were old
+	changedValue  what = iota // the value was old
+	changedJSON               // the value was the JSON text old
+	changedName               // the name was old
+	addedEntry                // the entry did not exist
+	missingEntry              // the map had an entry called name, with the JSON value old
+	swappedValues             // the values of at and swappedWith were swapped
+	swappedNames              // the names of at and swappedWith were swapped
+	changedBytes              // the bytes from at.From to at.To were old
 )
 
 // undoEdits appends the text edits that undo the changes, and sorts the list by position. It returns false if a
@@ -281,20 +282,20 @@ func (d *document) appendUndoEdits(list []sumsearch.Edit, c change) ([]sumsearch
 		return append(list, sumsearch.Edit{From: n.From, To: n.To, New: text})
 	}
 	switch c.what {
-	case value:
+	case changedValue:
 		text, ok := d.spell(n, c.old)
 		return replaceValue(text), ok
-	case asJSON:
+	case changedJSON:
 		text, ok := d.spellJSON(n.Type, c.old)
 		return replaceValue(text), ok
-	case name:
+	case changedName:
 		return d.rename(list, n, c.old)
-	case added:
+	case addedEntry:
 		from, to := removalRange(n, n)
 		return append(list, sumsearch.Edit{From: from, To: to}), true
-	case missing:
+	case missingEntry:
 		return d.insert(list, c)
-	case swapped:
+	case swappedValues:
 		return exchange(list, n.From, n.To, c.swappedWith.From, c.swappedWith.To), true
 	case swappedNames:
 		return exchange(list, n.Start, n.NameEnd, c.swappedWith.Start, c.swappedWith.NameEnd), true

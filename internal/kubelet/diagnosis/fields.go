@@ -11,39 +11,39 @@ type field struct {
 
 // NOTE: a new field of a kubelet's file gets a row here. A field without a row is treated as free text.
 var fields = map[string]field{
-	"policyName":           {value: policy},
-	"defaultCpuSet":        {value: cpus},
-	"cpuSet":               {value: cpus},
-	"baseline":             {value: cpus},
-	"entries":              {names: []*Kind{uid, named}, value: cpus},
-	"podEntries":           {names: []*Kind{uid}},
-	"baselines":            {names: []*Kind{uid, named}},
-	"machineState":         {names: []*Kind{numa}},
-	"numberOfAssignments":  {value: count},
-	"memoryMap":            {names: []*Kind{resource}},
-	"cells":                {value: numa},
-	"numaAffinity":         {value: numa},
-	"type":                 {value: resource},
-	"total":                {value: amount},
-	"systemReserved":       {value: amount},
-	"allocatable":          {value: amount},
-	"reserved":             {value: amount},
-	"free":                 {value: amount},
-	"size":                 {value: amount},
-	"PodUID":               {value: uid},
-	"PodUIDs":              {names: []*Kind{uid}, value: uid},
-	"ClaimUID":             {value: uid},
-	"ContainerName":        {value: named},
-	"ResourceName":         {value: resource},
-	"DeviceIDs":            {names: []*Kind{numa}},
-	"AllocResp":            {value: blob},
-	"RegisteredDevices":    {names: []*Kind{resource}},
-	"allocationEntries":    {names: []*Kind{uid, named, resource}, value: size},
-	"resizeStatusEntries":  {names: []*Kind{uid}},
-	"ContainerResources":   {names: []*Kind{named}},
-	"limits":               {names: []*Kind{resource}, value: size},
-	"requests":             {names: []*Kind{resource}, value: size},
-	"EmptyDirVolumeLimits": {names: []*Kind{named}, value: size},
+	"policyName":           {value: policyKind},
+	"defaultCpuSet":        {value: cpusetKind},
+	"cpuSet":               {value: cpusetKind},
+	"baseline":             {value: cpusetKind},
+	"entries":              {names: []*Kind{uidKind, nameKind}, value: cpusetKind},
+	"podEntries":           {names: []*Kind{uidKind}},
+	"baselines":            {names: []*Kind{uidKind, nameKind}},
+	"machineState":         {names: []*Kind{numaKind}},
+	"numberOfAssignments":  {value: countKind},
+	"memoryMap":            {names: []*Kind{resourceKind}},
+	"cells":                {value: numaKind},
+	"numaAffinity":         {value: numaKind},
+	"type":                 {value: resourceKind},
+	"total":                {value: bytesKind},
+	"systemReserved":       {value: bytesKind},
+	"allocatable":          {value: bytesKind},
+	"reserved":             {value: bytesKind},
+	"free":                 {value: bytesKind},
+	"size":                 {value: bytesKind},
+	"PodUID":               {value: uidKind},
+	"PodUIDs":              {names: []*Kind{uidKind}, value: uidKind},
+	"ClaimUID":             {value: uidKind},
+	"ContainerName":        {value: nameKind},
+	"ResourceName":         {value: resourceKind},
+	"DeviceIDs":            {names: []*Kind{numaKind}},
+	"AllocResp":            {value: base64Kind},
+	"RegisteredDevices":    {names: []*Kind{resourceKind}},
+	"allocationEntries":    {names: []*Kind{uidKind, nameKind, resourceKind}, value: quantityKind},
+	"resizeStatusEntries":  {names: []*Kind{uidKind}},
+	"ContainerResources":   {names: []*Kind{nameKind}},
+	"limits":               {names: []*Kind{resourceKind}, value: quantityKind},
+	"requests":             {names: []*Kind{resourceKind}, value: quantityKind},
+	"EmptyDirVolumeLimits": {names: []*Kind{nameKind}, value: quantityKind},
 }
 
 // isSecret reports whether a value can contain the environment variables of containers.
@@ -62,7 +62,7 @@ func kindsOf(n *node) (name, value *Kind) {
 	}
 	described := fields[owner.Name]
 	if n.Key {
-		name = text
+		name = freeTextKind
 		if mapDepth <= len(described.names) {
 			name = described.names[mapDepth-1]
 		}
@@ -75,9 +75,9 @@ func kindsOf(n *node) (name, value *Kind) {
 	case described.value != nil:
 		value = described.value
 	case n.Type == nil || n.Type.Kind() == reflect.String:
-		value = text
+		value = freeTextKind
 	case n.Type.Kind() == reflect.Int || n.Type.Kind() == reflect.Int64 || n.Type.Kind() == reflect.Uint64:
-		value = count
+		value = countKind
 	}
 	return name, value
 }

@@ -190,14 +190,14 @@ func joinMembers(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ",")
 }
 
-// proposeIfAllSumsMatch tests whether was is the undamaged file. If all of its checksums match, it records an
+// proposeIfAllSumsMatch tests whether original is the undamaged file. If all of its checksums match, it records an
 // explanation and returns true. evidence tells the user why the explanation is credible.
-func (e *explainer) proposeIfAllSumsMatch(was []byte, evidence string) bool {
-	if _, all := e.core.Good(was); !all {
+func (e *explainer) proposeIfAllSumsMatch(original []byte, evidence string) bool {
+	if _, all := e.core.Good(original); !all {
 		e.tried++
 		return false
 	}
-	return e.proposeOriginal(was, evidence)
+	return e.proposeOriginal(original, evidence)
 }
 
 // proposeResealed recomputes one of the two checksums in h, the one at sumIndex. If both checksums of the resulting file

@@ -13,11 +13,11 @@ import (
 
 // Kind is a type of value, such as a UID or a cpuset. It determines which originals the search tries.
 type Kind struct {
-	letters    string            // the characters that a value can contain
-	valid      func(string) bool // whether a kubelet can have written a value
-	words      []string          // usual values
-	usual      func(value string, yield func(string))
-	isFreeText bool // any text is valid, so a damaged value does not stand out
+	letters     string            // the characters that a value can contain
+	valid       func(string) bool // whether a kubelet can have written a value
+	knownValues []string          // suggest values
+	suggest     func(value string, yield func(string))
+	isFreeText  bool // any text is valid, so a damaged value does not stand out
 }
 
 const (
@@ -34,26 +34,27 @@ const (
 
 // NOTE: a new sort of value is a row here, and its fields are named in fields.go.
 var (
-	policy   = &Kind{words: []string{"none", "static", "None", "Static", "BestEffort"}}
-	uid      = &Kind{letters: digits + "abcdef-", valid: matches(uidPattern)}
-	named    = &Kind{letters: digits + lower + "-", valid: matches(dnsLabel)}
-	resource = &Kind{letters: digits + lower + "-./", valid: matches(`[A-Za-z0-9][-./_A-Za-z0-9]*`),
-		words: strings.Fields("cpu memory ephemeral-storage hugepages-2Mi hugepages-1Gi hugepages-64Ki hugepages-32Mi hugepages-512Mi nvidia.com/gpu amd.com/gpu")}
-	cpus   = &Kind{letters: digits + ",-", valid: isCPUSet}
-	amount = &Kind{letters: digits, valid: isNumber, usual: nearAmount}
-	count  = &Kind{letters: digits, valid: isNumber, usual: upTo(1000)}
-	numa   = &Kind{letters: digits + "-", valid: matches("0|[1-9][0-9]*|-1"), usual: upTo(8)}
-	size   = &Kind{letters: digits + "mkMGTPEinu.", valid: isQuantity}
-	blob   = &Kind{letters: digits + lower + upper + "+/", valid: isBase64}
-	text   = &Kind{letters: digits + lower + upper + "-._/:= ", valid: isPrintable, isFreeText: true,
-		words: strings.Fields("DRACheckpoint checkpoint.dra.kubelet.k8s.io/v1 v1 default Proposed InProgress Deferred Infeasible")}
+	policyKind   = &Kind{knownValues: []string{"none", "static", "None", "Static", "BestEffort"}}
+	uidKind      = &Kind{letters: digits + "abcdef-", valid: matches(uidPattern)}
+	nameKind     = &Kind{letters: digits + lower + "-", valid: matches(dnsLabel)}
+	resourceKind = &Kind{letters: digits + lower + "-./", valid: matches(`[A-Za-z0-9][-./_A-Za-z0-9]*`),
+		knownValues: strings.Fields("cpu memory ephemeral-storage hugepages-2Mi hugepages-1Gi " +
+			"hugepages-64Ki hugepages-32Mi hugepages-512Mi nvidia.com/gpu amd.com/gpu")}
+	cpusetKind   = &Kind{letters: digits + ",-", valid: isCPUSet}
+	bytesKind    = &Kind{letters: digits, valid: isNumber, suggest: nearAmount}
+	countKind    = &Kind{letters: digits, valid: isNumber, suggest: upTo(1000)}
+	numaKind     = &Kind{letters: digits + "-", valid: matches("0|[1-9][0-9]*|-1"), suggest: upTo(8)}
+	quantityKind = &Kind{letters: digits + "mkMGTPEinu.", valid: isQuantity}
+	base64Kind   = &Kind{letters: digits + lower + upper + "+/", valid: isBase64}
+	freeTextKind = &Kind{letters: digits + lower + upper + "-._/:= ", valid: isPrintable, isFreeText: true,
+		knownValues: strings.Fields("DRACheckpoint checkpoint.dra.kubelet.k8s.io/v1 v1 default Proposed InProgress Deferred Infeasible")}
 )
 
-// fits reports whether a kubelet can have written value as a value of kind k. A kind without a validity test has only
+// isPlausible reports whether a kubelet can have written value as a value of kind k. A kind without a validity test has only
 // the values in its list of words.
-func (k *Kind) fits(value string) bool {
+func (k *Kind) isPlausible(value string) bool {
 	if k.valid == nil {
-		return slices.Contains(k.words, value)
+		return slices.Contains(k.knownValues, value)
 	}
 	return k.valid(value)
 }

@@ -11,16 +11,16 @@ import (
 
 // table is the memory of one type on one NUMA node.
 type table struct {
-	node, resource                             string
+	numaNode, resource                         string
 	assignments                                *node
 	total, system, allocatable, reserved, free *node
 }
 
 // block is one block of memory that is assigned to a container or pod.
 type block struct {
-	size     *node
-	resource string
-	nodes    []*node
+	size      *node
+	resource  string
+	numaNodes []*node
 }
 
 // memoryIn returns the memory tables and the assigned blocks in a memory manager's state. It recognises them by their
@@ -32,7 +32,7 @@ func memoryIn(doc *jsontree.Tree) (tables []table, blocks []block) {
 		}
 		size, resource, affinity := n.Part("size"), n.Part("type"), n.Part("numaAffinity")
 		if size != nil && resource != nil && affinity != nil {
-			blocks = append(blocks, block{size: size, resource: resource.Value, nodes: affinity.Parts})
+			blocks = append(blocks, block{size: size, resource: resource.Value, numaNodes: affinity.Parts})
 		}
 	}
 	return tables, blocks
@@ -46,7 +46,7 @@ func asTable(n *node) (t table, ok bool) {
 	}
 	numaNode := n.Up.Up
 	t = table{
-		node: numaNode.Name, resource: n.Name, assignments: numaNode.Part("numberOfAssignments"),
+		numaNode: numaNode.Name, resource: n.Name, assignments: numaNode.Part("numberOfAssignments"),
 		total: n.Part("total"), system: n.Part("systemReserved"), allocatable: n.Part("allocatable"),
 		reserved: n.Part("reserved"), free: n.Part("free"),
 	}
@@ -61,12 +61,12 @@ func numberIn(n *node) uint64 {
 
 // belongsTo reports whether all of the block's memory comes from t. A block on several NUMA nodes belongs to no table.
 func (b *block) belongsTo(t *table) bool {
-	return b.resource == t.resource && len(b.nodes) == 1 && b.nodes[0].Value == t.node
+	return b.resource == t.resource && len(b.numaNodes) == 1 && b.numaNodes[0].Value == t.numaNode
 }
 
 // numberChange returns the suspected change that the number at n was originally old.
 func numberChange(n *node, old uint64) change {
-	return change{what: value, at: n, old: strconv.FormatUint(old, 10)}
+	return change{what: changedValue, at: n, old: strconv.FormatUint(old, 10)}
 }
 
 // tryMemoryBalance uses the sums that must hold within a memory table, and between a table and its blocks. For each
@@ -116,7 +116,7 @@ func (t *table) hugePagesWithin(tables []table) (bytes uint64) {
 		return 0
 	}
 	for _, other := range tables {
-		if other.node == t.node && strings.HasPrefix(other.resource, "hugepages-") {
+		if other.numaNode == t.numaNode && strings.HasPrefix(other.resource, "hugepages-") {
 			bytes += numberIn(other.total)
 		}
 	}
@@ -130,8 +130,8 @@ func (t *table) usageBy(blocks []block) (bytes, assignments uint64) {
 		if b.belongsTo(t) {
 			bytes += numberIn(b.size)
 		}
-		for _, numaNode := range b.nodes {
-			if numaNode.Value == t.node {
+		for _, numaNode := range b.numaNodes {
+			if numaNode.Value == t.numaNode {
 				assignments++
 			}
 		}
@@ -172,7 +172,7 @@ func (s *search) tryOldBlockSize(t *table, sizes []*node, oldSize string) {
 	}
 	tryWithOldTable := s.tryWith(numberChange(t.reserved, oldReserved), numberChange(t.free, oldFree))
 	for _, size := range sizes {
-		tryWithOldTable(change{what: value, at: size, old: oldSize})
+		tryWithOldTable(change{what: changedValue, at: size, old: oldSize})
 	}
 }
 
@@ -237,10 +237,10 @@ func (s *search) tryMultiples() {
 			for _, unit := range [...]uint64{mib, 1e6} {
 				var buf [20]byte
 				s.tried++
-				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.ReplaceBytes(p.from, p.to, text) {
+				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.ReplaceBytes(p.contentFrom, p.contentTo, text) {
 					s.recordOldValue(p, string(text))
 				}
 			}
 		}
-	}, amount)
+	}, bytesKind)
 }

@@ -21,9 +21,9 @@ type Hints struct {
 // of returns the known pod UIDs or container names, if k is one of these two kinds of value. Otherwise it returns nil.
 func (h *Hints) of(k *Kind) []string {
 	switch k {
-	case uid:
+	case uidKind:
 		return h.PodUIDs
-	case named:
+	case nameKind:
 		return h.Containers
 	}
 	return nil
@@ -49,7 +49,7 @@ func (s *search) tryMissingPods() {
 				if s.stopped() {
 					return
 				}
-				s.try(change{what: missing, at: entries, name: uid, old: pod})
+				s.try(change{what: missingEntry, at: entries, name: uid, old: pod})
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func podJSON(names, held []string) string {
 	return "{" + strings.Join(list, ",") + "}"
 }
 
-// unassignedMemory returns the CPUs below the highest known CPU that are in no set.
+// unassigned returns the CPUs below the highest known CPU that are in no set.
 func (c *cpuSets) unassigned() *big.Int { return subtract(cpuRange(0, c.inAny.BitLen()-1), c.inAny) }
 
 // maxContainers is the most containers that the search expects in a removed pod.
@@ -117,20 +117,20 @@ func (s *search) podsForLostCPUs() (pods []string) {
 	return pods
 }
 
-// pool is the memory of one type on one NUMA node.
-type pool struct{ node, resource string }
+// memoryKey is the memory of one type on one NUMA node.
+type memoryKey struct{ numaNode, resource string }
 
 // amounts are bytes of memory, by NUMA node and resource.
-type amounts map[pool]uint64
+type amounts map[memoryKey]uint64
 
 // subtract subtracts the blocks of one container from a. If they do not all fit, it leaves a unchanged and returns
 // false. It skips blocks that span several NUMA nodes, because the file does not record how they are divided.
 func (a amounts) subtract(blocks []block) bool {
 	for i, b := range blocks {
-		if len(b.nodes) != 1 {
+		if len(b.numaNodes) != 1 {
 			continue
 		}
-		key := pool{b.nodes[0].Value, b.resource}
+		key := memoryKey{b.numaNodes[0].Value, b.resource}
 		if a[key] < numberIn(b.size) {
 			a.add(blocks[:i])
 			return false
@@ -153,8 +153,8 @@ func (a amounts) areAllZero() bool {
 // how they are divided.
 func (a amounts) add(blocks []block) {
 	for _, b := range blocks {
-		if len(b.nodes) == 1 {
-			a[pool{b.nodes[0].Value, b.resource}] += numberIn(b.size)
+		if len(b.numaNodes) == 1 {
+			a[memoryKey{b.numaNodes[0].Value, b.resource}] += numberIn(b.size)
 		}
 	}
 }
@@ -164,17 +164,17 @@ func (a amounts) add(blocks []block) {
 func unassignedMemory(tables []table, blocks []block) amounts {
 	rest := amounts{}
 	for _, t := range tables {
-		rest[pool{t.node, t.resource}] = numberIn(t.reserved)
+		rest[memoryKey{t.numaNode, t.resource}] = numberIn(t.reserved)
 	}
 	for _, b := range blocks {
 		rest.subtract([]block{b})
-		if len(b.nodes) > 1 {
-			for _, numaNode := range b.nodes {
-				delete(rest, pool{numaNode.Value, b.resource})
+		if len(b.numaNodes) > 1 {
+			for _, numaNode := range b.numaNodes {
+				delete(rest, memoryKey{numaNode.Value, b.resource})
 			}
 		}
 	}
-	maps.DeleteFunc(rest, func(_ pool, n uint64) bool { return n == 0 })
+	maps.DeleteFunc(rest, func(_ memoryKey, n uint64) bool { return n == 0 })
 	return rest
 }
 
@@ -220,13 +220,13 @@ func (s *search) podsForLostMemory(rest amounts) []string {
 // blocks of each container, keyed by the JSON of that container's entry.
 func (s *search) existingMemoryEntries() (pods []string, blocksByJSON map[string][]block) {
 	inJSON := s.doc.Tree
-	if s.doc.isDump {
+	if s.doc.isDump { // the checksum covers a printed Go value, so take the JSON from the file itself
 		inJSON = s.file
 	}
 	_, blocks := memoryIn(inJSON)
 	blocksByJSON = map[string][]block{}
 	seen := map[string]bool{}
-	containerOf := func(b block) *node { return b.size.Up.Up }
+	containerOf := func(b block) *node { return b.size.Up.Up } // from the size to its block, and to the list of blocks
 	for len(blocks) > 0 {
 		// The blocks of one container are adjacent.
 		container, count := containerOf(blocks[0]), 1
@@ -251,15 +251,15 @@ func (a amounts) blocks() (doc string, list []block) {
 		Size  uint64 `json:"size"`
 	}
 	var all []jsonBlock
-	byResource := func(x, y pool) int { return strings.Compare(x.resource, y.resource) }
+	byResource := func(x, y memoryKey) int { return strings.Compare(x.resource, y.resource) }
 	for _, key := range slices.SortedFunc(maps.Keys(a), byResource) {
-		id, _ := strconv.Atoi(key.node)
+		id, _ := strconv.Atoi(key.numaNode)
 		all = append(all, jsonBlock{Nodes: []int{id}, Type: key.resource, Size: a[key]})
 		if firstID := all[0].Nodes[0]; id != firstID {
 			return "", nil
 		}
 		size := &node{Value: strconv.FormatUint(a[key], 10)}
-		list = append(list, block{size: size, resource: key.resource, nodes: []*node{{Value: key.node}}})
+		list = append(list, block{size: size, resource: key.resource, numaNodes: []*node{{Value: key.numaNode}}})
 	}
 	b, _ := json.Marshal(all)
 	return string(b), list

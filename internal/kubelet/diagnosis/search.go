@@ -34,9 +34,9 @@ type place struct {
 	*node
 	kind   *Kind
 	isName bool
-	// isVerbatim is set if the value appears literally in the text, at [from:to].
-	isVerbatim bool
-	from, to   int
+	// isVerbatim is set if the value appears literally in the text, at [contentFrom:contentTo]. That range excludes quotes.
+	isVerbatim             bool
+	contentFrom, contentTo int
 }
 
 // currentValue returns the name or value that the damaged file has at p.
@@ -75,17 +75,17 @@ func (s *search) prepare() {
 		quotes = 0
 	}
 	for _, n := range s.doc.Nodes {
-		nameKind, valueKind := kindsOf(n)
-		if nameKind != nil {
-			p := place{node: n, kind: nameKind, isName: true, isVerbatim: true, from: n.Start + quotes, to: n.NameEnd - quotes}
+		ofName, ofValue := kindsOf(n)
+		if ofName != nil {
+			p := place{node: n, kind: ofName, isName: true, isVerbatim: true, contentFrom: n.Start + quotes, contentTo: n.NameEnd - quotes}
 			s.places = append(s.places, p)
 		}
-		if valueKind != nil && n.Whole {
-			p := place{node: n, kind: valueKind, isVerbatim: s.doc.isVerbatim(n)}
+		if ofValue != nil && n.Whole {
+			p := place{node: n, kind: ofValue, isVerbatim: s.doc.isVerbatim(n)}
 			if p.isVerbatim {
-				p.from, p.to = n.From, n.To
+				p.contentFrom, p.contentTo = n.From, n.To
 				if n.Kind == '"' {
-					p.from, p.to = n.From+quotes, n.To-quotes
+					p.contentFrom, p.contentTo = n.From+quotes, n.To-quotes
 				}
 			}
 			s.places = append(s.places, p)
@@ -101,7 +101,7 @@ func distinctValues(places []place) map[*Kind][]string {
 	values := map[*Kind][]string{}
 	for _, p := range places {
 		known := values[p.kind]
-		if p.kind != blob && len(known) < maxPerKind && !slices.Contains(known, p.currentValue()) {
+		if p.kind != base64Kind && len(known) < maxPerKind && !slices.Contains(known, p.currentValue()) {
 			values[p.kind] = append(known, p.currentValue())
 		}
 	}
@@ -110,7 +110,8 @@ func distinctValues(places []place) map[*Kind][]string {
 
 func (s *search) stopped() bool { return s.ctx.Err() != nil }
 
-// eachNameAndValue calls f for each place of the given kinds, or for every place if no kind is given.
+// eachPlace calls f for each name and value of the given kinds, or for all of them if no kind is given. It ends early if
+// the search is stopped.
 func (s *search) eachPlace(f func(p *place), kinds ...*Kind) {
 	for i := range s.places {
 		if s.stopped() {
@@ -132,12 +133,13 @@ func (s *search) try(changes ...change) {
 	}
 }
 
-// tryWith returns a function that tries one change together with others. The others must come earlier in the text,
-// so that their part of the checksum is computed only once.
+// tryWith returns a function that tests whether undoing one more change, together with the fixed changes in others, gives
+// the stored checksum. The function records each match. Its change must come later in the text than the others, so that
+// their part of the checksum is computed only once.
 func (s *search) tryWith(others ...change) func(change) {
 	edits, ok := s.doc.undoEdits(nil, others...)
 	if !ok {
-		return func(change) {}
+		return func(change) {} // the others cannot be undone, so nothing can match
 	}
 	beginning := s.text.With(edits...)
 	return func(c change) {
@@ -191,7 +193,7 @@ func (s *search) matchesWith(p *place, old string) bool {
 	}
 	needsEscapes := !s.doc.isDump && p.Kind == '"' && !fastsum.IsPlain(old)
 	if p.isVerbatim && !needsEscapes { // old would be hashed as it is
-		return s.text.Replace(p.from, p.to, old)
+		return s.text.Replace(p.contentFrom, p.contentTo, old)
 	}
 	text, ok := s.doc.spell(p.node, old)
 	return ok && s.text.Replace(p.From, p.To, text)
@@ -199,11 +201,11 @@ func (s *search) matchesWith(p *place, old string) bool {
 
 // recordOldValue records that the checksum matches with old as the name or value at p.
 func (s *search) recordOldValue(p *place, old string) {
-	c := change{what: value, at: p.node, old: old}
+	c := change{what: changedValue, at: p.node, old: old}
 	if p.isName {
-		c.what = name
+		c.what = changedName
 	}
-	s.recordMatch(p.kind.fits(old), c)
+	s.recordMatch(p.kind.isPlausible(old), c)
 }
 
 // groupBySchema returns the nodes that include accepts, in one group for each field of the file. For example, the

@@ -91,9 +91,9 @@ func (d *document) locate(c change) (change, bool) {
 		const groupLength = 4
 		from := groupLength * c.at.Index
 		to := min(from+groupLength, len(inFile.Value))
-		c.what, c.old = asJSON, jsontree.Quote(inFile.Value[:from]+c.old+inFile.Value[to:])
-	case c.what == value:
-		c.what, c.old = asJSON, c.oldJSON()
+		c.what, c.old = changedJSON, jsontree.Quote(inFile.Value[:from]+c.old+inFile.Value[to:])
+	case c.what == changedValue:
+		c.what, c.old = changedJSON, c.oldJSON()
 	}
 	c.at = inFile
 	if c.swappedWith != nil {
@@ -111,9 +111,9 @@ func (d *document) locate(c change) (change, bool) {
 // oldJSON returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.
 func (c *change) oldJSON() string {
 	switch {
-	case c.what == missing:
+	case c.what == missingEntry:
 		return "{" + jsontree.Quote(c.name) + ":" + c.old + "}"
-	case c.what == value && c.at.Kind == '"':
+	case c.what == changedValue && c.at.Kind == '"':
 		return jsontree.Quote(c.old)
 	}
 	return c.old
@@ -122,7 +122,7 @@ func (c *change) oldJSON() string {
 // restoreField handles a change c to a field that the JSON file d omits. It returns the change that inserts the field
 // with its original value, at the position where a kubelet writes it. It returns false if that is not possible.
 func (d *document) restoreField(c change) (change, bool) {
-	hasOldValue := c.what != added && c.what != name
+	hasOldValue := c.what != addedEntry && c.what != changedName
 	if c.at.Up == nil || !isField(c.at) || !hasOldValue {
 		return c, false
 	}
@@ -137,11 +137,11 @@ func (d *document) restoreField(c change) (change, bool) {
 	member := jsontree.Quote(c.at.Name) + ":" + c.oldJSON()
 	for _, sibling := range parent.Parts {
 		if fieldIndex(sibling.Name) > fieldIndex(c.at.Name) {
-			return pieceChange(sibling.Start, sibling.Start, member+","), true
+			return bytesChange(sibling.Start, sibling.Start, member+","), true
 		}
 	}
 	closingBrace := parent.To - 1
-	return pieceChange(closingBrace, closingBrace, ","+member), true
+	return bytesChange(closingBrace, closingBrace, ","+member), true
 }
 
 // undo returns the text with the changes undone. It returns nil if a change cannot be undone, or if two overlap.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"regexp"
 	"slices"
@@ -30,7 +31,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 		}
 		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
 	case len(versions[0].Sums) > 0: // the file decodes
-		if versions[0].Sums[0].Stored == 0 {
+		if versions[0].Sums[decidingSumIndex].Stored == 0 {
 			e.explainNoChecksum(versions[0])
 			return
 		}
@@ -71,7 +72,7 @@ func (e *explainer) explainNoChecksum(v Version) {
 
 // explainMissingEntry reports CPUs or reserved memory that no entry accounts for, since they suggest a removed entry.
 func (e *explainer) explainMissingEntry(v Version) {
-	s := e.newSearch(v, v.Sums[0], e.tree(v.Type))
+	s := e.newSearch(v, v.Sums[decidingSumIndex], e.tree(v.Type))
 	if s == nil {
 		return
 	}
@@ -87,9 +88,9 @@ func (e *explainer) explainMissingEntry(v Version) {
 	}
 	tables, blocks := memoryIn(s.doc.Tree)
 	left := unassignedMemory(tables, blocks)
-	byName := func(a, b pool) int { return strings.Compare(a.node+a.resource, b.node+b.resource) }
+	byName := func(a, b memoryKey) int { return strings.Compare(a.numaNode+a.resource, b.numaNode+b.resource) }
 	for _, key := range slices.SortedFunc(maps.Keys(left), byName) {
-		add(fmt.Sprintf("NUMA node %s reserves %d bytes of %s that are assigned to no container", key.node, left[key], key.resource))
+		add(fmt.Sprintf("NUMA node %s reserves %d bytes of %s that are assigned to no container", key.numaNode, left[key], key.resource))
 	}
 }
 
@@ -168,24 +169,24 @@ func (e *explainer) validPrefix(tree *jsontree.Tree) []byte {
 	return nil
 }
 
-// closestVersion parses a broken file as each version, and returns the version that fits best. Each known field counts
-// for a version. An unknown field or a value that does not decode counts ten times against it.
+// closestVersion parses a broken file as each version, and returns the version that fits best, with its tree. Each known
+// field counts for a version. An unknown field or a value that does not decode counts much more against it.
 func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontree.Tree) {
-	bestScore := -1 << 30
+	const penalty = 10
+	bestScore := math.MinInt
 	for _, v := range versions {
-		t := jsontree.Parse(blob, v.Type)
+		parsed := jsontree.Parse(blob, v.Type)
 		score := 0
-		for _, n := range t.Nodes {
-			_, ok := isDecodable(n)
-			switch {
-			case n.Unknown, n.Whole && !ok:
-				score -= 10
-			case n.Up != nil && isField(n):
+		for _, n := range parsed.Nodes {
+			_, decodes := isDecodable(n)
+			if n.Unknown || (n.Whole && !decodes) {
+				score -= penalty
+			} else if n.Up != nil && isField(n) {
 				score++
 			}
 		}
 		if score > bestScore {
-			best, tree, bestScore = v, t, score
+			best, tree, bestScore = v, parsed, score
 		}
 	}
 	return best, tree

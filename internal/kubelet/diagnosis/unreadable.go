@@ -79,7 +79,7 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	if len(v.Sums) == 0 {
 		return
 	}
-	s := e.newSearch(v, v.Sums[0], jsontree.Parse(blob, v.Type))
+	s := e.newSearch(v, v.Sums[decidingSumIndex], jsontree.Parse(blob, v.Type))
 	if s == nil {
 		return
 	}

@@ -14,8 +14,8 @@ func (s *search) tryAllValues(p *place) {
 
 // tryUsualValues tries the originals that p's kind of value suggests, such as small numbers or round amounts of memory.
 func (s *search) tryUsualValues(p *place) {
-	if p.kind.usual != nil {
-		p.kind.usual(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
+	if p.kind.suggest != nil {
+		p.kind.suggest(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
 	}
 }
 
@@ -26,9 +26,9 @@ func (s *search) trySuspicious() {
 	searched := 0
 	s.eachPlace(func(p *place) {
 		switch {
-		case p.kind == policy:
+		case p.kind == policyKind:
 			s.tryCommonValuesAt(p)
-		case !p.kind.isFreeText && searched < maxPlaces && !p.kind.fits(p.currentValue()):
+		case !p.kind.isFreeText && searched < maxPlaces && !p.kind.isPlausible(p.currentValue()):
 			searched++
 			s.tryAllValues(p)
 		}
@@ -43,7 +43,7 @@ func (s *search) tryNullAndEmpty() {
 		for _, list := range s.groupBySchema(func(n *node) bool { return isNullOrEmpty(n) && n.Value != old }) {
 			var ofField []change
 			for _, n := range list {
-				c := change{what: asJSON, at: n, old: old}
+				c := change{what: changedJSON, at: n, old: old}
 				s.try(c)
 				if s.stopped() {
 					return
@@ -72,22 +72,27 @@ func (s *search) tryWithoutEntries() {
 			for _, last := range parent.Parts[i:min(i+maxRun, len(parent.Parts))] {
 				s.tried++
 				if s.text.Without(removalRange(first, last)) {
-					var list []change
-					for _, n := range parent.Parts[i : last.Index+1] {
-						list = append(list, change{what: added, at: n})
-					}
-					s.recordPlausible(list...)
+					s.recordAddedEntries(parent.Parts[i : last.Index+1])
 				}
 			}
 		}
 	}
 }
 
+// recordAddedEntries records that the checksum matches once all of the entries are removed.
+func (s *search) recordAddedEntries(entries []*node) {
+	var changes []change
+	for _, entry := range entries {
+		changes = append(changes, change{what: addedEntry, at: entry})
+	}
+	s.recordPlausible(changes...)
+}
+
 // tryCommonValues tries at each place the usual values of its kind, the values of other places, and upper and lower
 // case. It also tries other lists of NUMA nodes.
 func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
-	s.eachPlace(s.tryUsualValues, count, numa)
+	s.eachPlace(s.tryUsualValues, countKind, numaKind)
 	for _, n := range s.doc.Nodes {
 		if n.Name == "cells" || n.Name == "numaAffinity" {
 			s.tryNUMALists(n)
@@ -105,7 +110,7 @@ func (s *search) tryNUMALists(n *node) {
 				ids = append(ids, digits[id:id+1])
 			}
 		}
-		s.try(change{what: asJSON, at: n, old: "[" + strings.Join(ids, ",") + "]"})
+		s.try(change{what: changedJSON, at: n, old: "[" + strings.Join(ids, ",") + "]"})
 	}
 }
 
@@ -114,7 +119,7 @@ func (s *search) tryNUMALists(n *node) {
 func (s *search) tryCommonValuesAt(p *place) {
 	current := p.currentValue()
 	respelled := []string{strings.ToLower(current), strings.ToUpper(current), strings.TrimSpace(current)}
-	for _, candidates := range [][]string{p.kind.words, s.values[p.kind], s.hints.of(p.kind), respelled} {
+	for _, candidates := range [][]string{p.kind.knownValues, s.values[p.kind], s.hints.of(p.kind), respelled} {
 		for _, old := range candidates {
 			s.tryOldValue(p, old)
 		}
@@ -129,7 +134,7 @@ func (s *search) tryCommonAmounts() {
 	s.eachPlace(func(p *place) {
 		s.tryUsualValues(p)
 		amountCount++
-	}, amount)
+	}, bytesKind)
 	if len(s.plausible) == 0 && (s.deep || amountCount <= fewAmounts) {
 		s.tryMultiples()
 	}
@@ -159,7 +164,7 @@ func (s *search) trySwaps() {
 // first ends before second starts.
 func (s *search) trySwap(first, second *node) {
 	if first.To <= second.From && first.Raw != second.Raw {
-		s.try(change{what: swapped, at: first, swappedWith: second})
+		s.try(change{what: swappedValues, at: first, swappedWith: second})
 	}
 	// A dump prints a map sorted by key, so swapped keys look like swapped values there.
 	keysCanSwap := first.Key && !s.doc.isDump

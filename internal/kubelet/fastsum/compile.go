@@ -272,10 +272,11 @@ func (c *compiler) zeroDump(v reflect.Value) (string, bool) {
 		if custom.Dump == nil {
 			return "", false
 		}
-		text, ok := custom.Dump(nil, nil) // the zero value is what an empty text decodes to
+		text, ok := custom.Dump(nil, nil) // an empty text stands for the zero value
 		return "(" + c.doc.Names.TypeString(v.Type()) + ")" + string(text), ok
 	}
 	text, err := checksum.Dump(v.Interface(), c.doc.Names)
-	// omitempty leaves out no struct, and Dump does not see the type of an interface.
-	return text, err == nil && v.Kind() != reflect.Struct && v.Kind() != reflect.Interface
+	// omitempty never leaves out a struct, and Dump cannot see the declared type of an interface.
+	isSupported := v.Kind() != reflect.Struct && v.Kind() != reflect.Interface
+	return text, err == nil && isSupported
 }

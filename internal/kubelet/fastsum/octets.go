@@ -127,7 +127,8 @@ func (t *byteTables) sumGroups(src []byte, i int, sum uint32) (int, uint32) {
 }
 
 // step returns the FNV-1a state after hashing a space and the decimal digits of c, and the low byte of that state. sum
-// is the state before, and low must be its low byte.
+// is the state before, and low must be its low byte. Hashing a constant text multiplies the state by a power of the prime
+// and adds a term that depends only on the low byte, so both can be looked up.
 func (t *byteTables) step(sum uint32, low, c uint8) (uint32, uint8) {
 	return t.power[c]*sum + t.rest[c][low], t.low[c][low]
 }

@@ -175,7 +175,7 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 	for i := range g.Attempts {
 		attempt := &g.Attempts[i]
 		r := j.asVersion(attempt.Version)
-		skipsCheck := r.err == nil && r.stored == 0 && attempt.ZeroPasses
+		skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
 		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
 		if sumMatches || skipsCheck {
 			if err = r.versionTagError(); err != nil {
@@ -190,7 +190,7 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 			failure = errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
 		}
 		// Once the kubelet has seen that the file contains the state twice, it does not fall back to an older version.
-		if storesStateTwice := r.version.legacy != nil; storesStateTwice && r.isCertain() {
+		if storesStateTwice := r.version.legacyVersion != nil; storesStateTwice && r.isCertain() {
 			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failure)
 		}
 		if i == 0 || !g.FirstError { // some generations report the first failure, and the others the last

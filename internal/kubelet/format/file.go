@@ -33,11 +33,11 @@ func Open[S any](k Kind[S], blob []byte) *File[S] {
 	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, legacyFile: blob}
 }
 
-// OpenPlainly is like Open, but turns off the fast path for exact files. Tests check that both give the same
-// results.
+// OpenPlainly is like Open, but turns off the fast path for files that are byte for byte what a kubelet writes. Tests
+// check that both ways give the same results.
 func OpenPlainly[S any](k Kind[S], blob []byte) *File[S] {
 	f := Open(k, blob)
-	f.exactSearched = true
+	f.exactSearched = true // pretend that the fast path was tried, and did not apply
 	return f
 }
 
@@ -66,12 +66,12 @@ func (f *File[S]) findExact() {
 			f.exact = r
 		}
 	}
-	if f.exact == nil || f.exact.version.legacy == nil {
+	if f.exact == nil || f.exact.version.legacyVersion == nil {
 		return
 	}
 	// The file contains the state twice. The copy for older kubelets comes first and ends with its checksum. Cut it out,
 	// so that it can be scanned as a file of an older version.
-	legacySum := f.exact.legacy
+	legacySum := f.exact.legacyChecksum
 	f.legacyPrefix = string(f.blob[:legacySum.at-len(`,"checksum":`)])
 	f.legacyFile = append(bytes.Clone(f.blob[:legacySum.end]), '}')
 }
@@ -85,19 +85,19 @@ func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	}
 	deciding, legacy := &f.scanner.Sums[0], &f.scanner.Sums[1]
 	r := f.newReading(v)
-	r.stored, r.isExactSpelling = deciding.Stored, true
-	for i, typeName := range orTextName(v.Sums[0].Names) { // the checksum depends on the Go type name that is hashed
-		r.sums[typeName] = uint64(deciding.Computed[i])
+	r.storedSum, r.isExactSpelling = deciding.Stored, true
+	for i, typeName := range orTextName(v.Sums[decidingSum].Names) { // the checksum depends on the Go type name that is hashed
+		r.computedSums[typeName] = uint64(deciding.Computed[i])
 	}
-	if v.legacy != nil {
-		r.legacy = &legacySum{stored: legacy.Stored, computed: uint64(legacy.Computed[0]), at: legacy.At, end: legacy.End}
+	if v.legacyVersion != nil {
+		r.legacyChecksum = &legacySum{stored: legacy.Stored, computed: uint64(legacy.Computed[0]), at: legacy.At, end: legacy.End}
 	}
 	return r
 }
 
 // newReading returns an empty reading of the file as version v, and stores it in the cache f.readings.
 func (f *File[S]) newReading(v *Version[S]) *reading[S] {
-	r := &reading[S]{file: f, version: v, sums: map[string]uint64{}}
+	r := &reading[S]{file: f, version: v, computedSums: map[string]uint64{}}
 	f.readings[v] = r
 	return r
 }
@@ -112,7 +112,7 @@ func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	}
 	r := f.newReading(v)
 	r.decode()
-	r.stored = v.storedChecksum(r.document)
+	r.storedSum = v.storedChecksum(r.document)
 	return r
 }
 

@@ -52,14 +52,14 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 func (j *judging[S]) reportChecksums() {
 	file, names := j.identified, j.identified.typeNames()
 	if file.innerErr != nil {
-		j.report(finding.Inner.At(j.Version.Sums[0].Member, kubeletErrorText(file.innerErr, names)))
+		j.report(finding.Inner.At(j.Version.Sums[decidingSum].Member, kubeletErrorText(file.innerErr, names)))
 	}
 	if file.err != nil {
 		j.report(finding.InnerOfAll.At("", kubeletErrorText(file.err, names)))
 	}
-	j.reportDecidingChecksum(j.Checksums[0])
+	j.reportDecidingChecksum(j.Checksums[decidingSum])
 	if hasLegacyHalf := len(j.Checksums) > 1; hasLegacyHalf && file.err == nil {
-		j.reportLegacyHalf(j.Checksums[1])
+		j.reportLegacyHalf(j.Checksums[legacyHalfSum])
 	}
 }
 
@@ -94,7 +94,7 @@ func (j *judging[S]) reportMismatch(c Checksum) {
 // newFieldInChecksum returns the path of an unknown field that a newer kubelet may have included in the checksum, or "".
 // Such a checksum cannot be verified: it covers the field's Go name and type, which the file does not show.
 func (j *judging[S]) newFieldInChecksum() string {
-	sum := &j.Version.Sums[0]
+	sum := &j.Version.Sums[decidingSum]
 	coversText := len(sum.Names) == 0           // a checksum over a string can always be verified
 	spelledAsWritten := j.identified == j.exact // the file is spelled as a kubelet writes it, so it has no unknown field
 	if coversText || j.identified.err != nil || spelledAsWritten {
@@ -184,7 +184,7 @@ func (j *judging[S]) reportOddities() {
 // version, or ignore a part of it.
 func (j *judging[S]) reportOutcomes() {
 	isBroken := j.Damage != nil || j.State == Corrupt
-	onlyLegacyHalfIsCorrupt := j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[0].OK
+	onlyLegacyHalfIsCorrupt := j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[decidingSum].OK
 	hasWriter := j.Version != nil && j.hasWriter(j.Version)
 	var usableContent *S // stays nil unless the file is intact, and in a format that the selected kubelets read
 	switch {
@@ -311,7 +311,7 @@ func (j *judging[S]) reportRefusals() {
 	switch {
 	case anyCrashes:
 		row = finding.Crash
-	case !j.Checksums[0].OK:
+	case !j.Checksums[decidingSum].OK:
 		row = row.Hinting("the file's checksum does not match either; run ckpt explain for details")
 	}
 	j.report(row.At("", quoted.Release, quoted.Error))

@@ -60,14 +60,14 @@ func (f *File[S]) searchIdentity() identity[S] {
 	valid := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
 		if r := f.asVersion(v); r.isCertain() && f.claimOutweighs(r, valid) {
-			return identity[S]{identified: r, typeName: v.Sums[0].AllNames()[0]}
+			return identity[S]{identified: r, typeName: v.Sums[decidingSum].AllNames()[0]}
 		}
 	}
 	if valid != nil {
 		return identity[S]{identified: valid, typeName: valid.validTypeName(), sumMatches: true}
 	}
 	if closest := f.bestFit(decodable); closest != nil {
-		return identity[S]{identified: closest, typeName: closest.version.Sums[0].AllNames()[0]}
+		return identity[S]{identified: closest, typeName: closest.version.Sums[decidingSum].AllNames()[0]}
 	}
 	return identity[S]{}
 }
@@ -103,7 +103,7 @@ func (f *File[S]) checksums(r *reading[S], typeName string) (all []Checksum) {
 		sum := &r.version.Sums[i]
 		c := Checksum{Field: sum.Field, Algorithm: sum.Algorithm(), Authoritative: i == decidingSum}
 		if i == decidingSum {
-			c.TypeName, c.Stored, c.Computed = typeName, r.stored, r.sum(typeName)
+			c.TypeName, c.Stored, c.Computed = typeName, r.storedSum, r.sum(typeName)
 		} else { // the checksum of the file's copy for older kubelets
 			legacy := r.sumOfLegacy()
 			c.TypeName, c.Stored, c.Computed = sum.AllNames()[0], legacy.stored, legacy.computed
@@ -112,7 +112,7 @@ func (f *File[S]) checksums(r *reading[S], typeName string) (all []Checksum) {
 			c.TypeName = "" // a CRC covers no type name
 		}
 		if r.lacksChecksum {
-			c.Stored = 0 // r.stored is only the default of an empty document
+			c.Stored = 0 // r.storedSum is only the default of an empty document
 		}
 		c.OK = c.Computed == c.Stored && !r.lacksChecksum
 		all = append(all, c)

@@ -143,7 +143,7 @@ func (j *judging[S]) state() State {
 	for _, a := range j.Kubelets {
 		for _, try := range generationOf(generations, a.Kubelet).Attempts {
 			triesVersion = triesVersion || try.Version.Name == j.Version.Name
-			triesLegacy = triesLegacy || try.Version == j.Version.legacy
+			triesLegacy = triesLegacy || try.Version == j.Version.legacyVersion
 		}
 		isRead = isRead || a.Read != nil
 		unsigned = unsigned || (a.Read != nil && a.unsigned)

@@ -159,7 +159,7 @@ func (f *File[S]) oddities(r *reading[S]) (all []*walker) {
 	walk(f.blob, r.version.typ, "")
 	if in, ok := r.document.(InString[S]); ok {
 		if text, into := in.Inner(); json.Valid([]byte(*text)) {
-			walk([]byte(*text), reflect.TypeOf(into).Elem(), r.version.Sums[0].Member)
+			walk([]byte(*text), reflect.TypeOf(into).Elem(), r.version.Sums[decidingSum].Member)
 		}
 	}
 	return all

@@ -14,9 +14,9 @@ import (
 type reading[S any] struct {
 	file            *File[S]
 	version         *Version[S]
-	stored          uint64            // the checksum that decides
-	sums            map[string]uint64 // the computed checksum, by Go type name
-	legacy          *legacySum        // the checksum of the legacy half; nil until it is needed
+	storedSum       uint64            // the checksum that decides
+	computedSums    map[string]uint64 // the computed checksum, by Go type name
+	legacyChecksum  *legacySum        // the checksum of the legacy half; nil until it is needed
 	isExactSpelling bool              // the file, or its legacy half, is exact for this version
 
 	document Document[S] // nil until somebody needs it; half-filled if err is set
@@ -121,7 +121,7 @@ func (r *reading[S]) decodedContent() (*S, error) {
 	}
 	r.decode()
 	// For a file that contains the state twice, decode has already handled the embedded JSON.
-	if in, ok := r.document.(InString[S]); ok && r.version.legacy == nil {
+	if in, ok := r.document.(InString[S]); ok && r.version.legacyVersion == nil {
 		r.innerErr = withPrefix(r.version.innerErrorPrefix, r.decodeEmbedded(in))
 		if r.innerErr != nil {
 			return nil, r.innerErr
@@ -157,7 +157,7 @@ func (r *reading[S]) reusableInner() any {
 	if !hasEmbeddedJSON || exact == nil {
 		return nil
 	}
-	if storesStateTwice := r.version.legacy != nil || exact.version.legacy != nil; storesStateTwice {
+	if storesStateTwice := r.version.legacyVersion != nil || exact.version.legacyVersion != nil; storesStateTwice {
 		return nil
 	}
 	exact.decodedContent() // fills exact.document
@@ -190,8 +190,7 @@ func (r *reading[S]) versionTagError() error {
 	return r.document.(Tagged).Foreign()
 }
 
-// typeNames returns the names of Go types in the errors of the newest kubelet that
-// reads the version.
+// typeNames returns the names that our Go types have in the error messages of the newest kubelet that reads r's version.
 func (r *reading[S]) typeNames() checksum.Names {
 	names := r.version.types.Names
 	for _, g := range r.file.kind.Generations() {
@@ -211,7 +210,7 @@ func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 		return "", false
 	}
 	for _, name := range names {
-		if r.sum(name) == r.stored {
+		if r.sum(name) == r.storedSum {
 			return name, true
 		}
 	}
@@ -221,47 +220,48 @@ func (r *reading[S]) matchingTypeName(names []string) (string, bool) {
 // sum returns the computed value of the checksum that the newest kubelet checks. name is the Go type name with which
 // the hashed text starts. The results are cached.
 func (r *reading[S]) sum(name string) uint64 {
-	if cached, ok := r.sums[name]; ok {
+	if cached, ok := r.computedSums[name]; ok {
 		return cached
 	}
 	r.decode()
 	// If the version in which a kubelet wrote the file hashes the same embedded JSON in the same way, take its result.
-	if exact := r.file.exact; r.reusableInner() != nil && r.version.Sums[0].CRC == exact.version.Sums[0].CRC {
+	if exact := r.file.exact; r.reusableInner() != nil && r.version.Sums[decidingSum].CRC == exact.version.Sums[decidingSum].CRC {
 		return exact.sum(name)
 	}
 	computed, err := r.version.computeSum(decidingSum, r.document, name)
 	if err != nil {
 		panic(err) // decoded JSON has no part that could not be hashed
 	}
-	r.sums[name] = computed.Sum
+	r.computedSums[name] = computed.Sum
 	return computed.Sum
 }
 
 // sumOfLegacy returns the stored and the computed checksum of the file's copy of the state for older kubelets. r's
 // version must have such a copy. The result is cached.
 func (r *reading[S]) sumOfLegacy() *legacySum {
-	if r.legacy == nil {
+	if r.legacyChecksum == nil {
 		r.decode()
 		typeName := r.version.Sums[legacyHalfSum].Names[0]
 		result, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
-		r.legacy = &legacySum{stored: result.Stored, computed: result.Sum}
+		r.legacyChecksum = &legacySum{stored: result.Stored, computed: result.Sum}
 	}
-	return r.legacy
+	return r.legacyChecksum
 }
 
 // validTypeName returns the Go type name with which the computed checksum equals the stored one, or "" if there is none.
+// The name is part of the hashed text, and differs between releases.
 func (r *reading[S]) validTypeName() string {
-	name, _ := r.matchingTypeName(r.version.Sums[0].AllNames())
+	name, _ := r.matchingTypeName(r.version.Sums[decidingSum].AllNames())
 	return name
 }
 
 // hasValidChecksum reports whether the checksum that the newest kubelet checks matches. It returns false if the file
 // has no checksum (r.lacksChecksum) or stores 0, which some kubelets treat as no checksum.
 func (r *reading[S]) hasValidChecksum() bool {
-	if r.stored == 0 || r.lacksChecksum {
+	if r.storedSum == 0 || r.lacksChecksum {
 		return false
 	}
-	_, ok := r.matchingTypeName(r.version.Sums[0].AllNames())
+	_, ok := r.matchingTypeName(r.version.Sums[decidingSum].AllNames())
 	return ok
 }
 
@@ -270,12 +270,12 @@ func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
 		// Decoding was skipped, so the file is spelled exactly as this version is written. That is unmistakable only
 		// for a version that contains the state twice.
-		return r.version.legacy != nil
+		return r.version.legacyVersion != nil
 	}
 	switch doc := r.document.(type) {
 	case Halves[S]: // only such a version has the embedded copy of the state, or a checksum for it
 		text, _ := doc.Inner()
-		return *text != "" || r.stored != 0
+		return *text != "" || r.storedSum != 0
 	case Sure:
 		return doc.Sure()
 	}

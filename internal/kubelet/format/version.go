@@ -103,7 +103,7 @@ type Version[S any] struct {
 	typ             reflect.Type  // the struct that New makes
 	selfIdentifying bool          // the document can be sure that a file is of this version
 	tagged          bool          // the file names its version
-	legacy          *Version[S]   // the version of the legacy half, or nil
+	legacyVersion   *Version[S]   // the version of the legacy half, or nil
 	olderVariants   []*Version[S] // what earlier releases know of the document in the string
 	plan            func() *fastsum.Plan
 
@@ -140,7 +140,7 @@ func InHalves[S any](about About, legacy *Version[S], manager string, newDocumen
 		New:              func() Document[S] { return newDocument() },
 		Sums:             []Sum{{Field: "dataChecksum", Member: "data"}, olderSum},
 		types:            legacy.types,
-		legacy:           legacy,
+		legacyVersion:    legacy,
 		fileErrorPrefix:  failure + ": ",
 		innerErrorPrefix: failure + " data: ",
 	}
@@ -154,7 +154,7 @@ func (v *Version[S]) initialized() *Version[S] {
 	v.Prefilled = v.storedChecksum(empty) != 0
 	_, v.tagged = empty.(Tagged)
 	_, recognisesItself := empty.(Sure)
-	storesStateTwice := v.legacy != nil
+	storesStateTwice := v.legacyVersion != nil
 	v.selfIdentifying = recognisesItself || storesStateTwice
 	v.plan = sync.OnceValue(v.compile)
 	return v
@@ -186,7 +186,7 @@ func (v *Version[S]) describeSum(i int) fastsum.Sum {
 	case s.CRC:
 		sum.Algorithm = fastsum.CRC
 	case i == legacyHalfSum:
-		sum.Of = v.legacy.typ
+		sum.Of = v.legacyVersion.typ
 	case s.Member == "": // the checksum covers the whole document
 	case member.Type.Kind() == reflect.String:
 		sum.Algorithm = fastsum.Text
@@ -210,22 +210,22 @@ func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 
 // storedChecksum returns the checksum that doc stores. If it has two, that is the one that the newest kubelet checks.
 func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
-	return v.field(doc, v.Sums[0].Field).Uint()
+	return v.field(doc, v.Sums[decidingSum].Field).Uint()
 }
 
 // Covers returns the value that the i-th checksum of doc is computed over: one member, or a copy of the document with
 // its checksum set to 0. The second checksum is that of the legacy half.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	if i > 0 {
-		return v.legacy.Covers(0, doc.(Halves[S]).Legacy())
+		return v.legacyVersion.Covers(0, doc.(Halves[S]).Legacy())
 	}
-	if s := v.Sums[0]; s.Member != "" {
+	if s := v.Sums[decidingSum]; s.Member != "" {
 		return v.field(doc, s.Member).Interface()
 	}
 	covered := reflect.New(v.typ)
 	covered.Elem().Set(reflect.ValueOf(doc).Elem())
 	without := covered.Interface().(Document[S])
-	v.field(without, v.Sums[0].Field).SetZero()
+	v.field(without, v.Sums[decidingSum].Field).SetZero()
 	return without
 }
 

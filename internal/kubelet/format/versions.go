@@ -59,7 +59,7 @@ func (v *Version[S]) layout(sums []Covered) Layout {
 		l.Fields = append(l.Fields, s.Field)
 	}
 	if len(l.Within) > 0 {
-		l.Data = v.Sums[0].Member
+		l.Data = v.Sums[decidingSum].Member
 	}
 	return l
 }
