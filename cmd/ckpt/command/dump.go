@@ -94,10 +94,10 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 // maskTexts masks the secrets in texts, which are what the checksums of the file blob cover. It masks the file and
 // derives the texts again; if that fails, it hides each text entirely. The checksums stay those of the unmasked file.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
-	masked, _ := kubelet.Texts(secret.Unsigned(opts.FileName, blob), o.as, opts) // none, if it no longer decodes
+	masked, _ := kubelet.Texts(secret.Unsigned(opts.FileName, blob), o.as, opts) // empty if the masked file does not decode
 	for i := range texts {
 		texts[i].Text = secret.Hidden
-		if len(masked) == len(texts) {
+		if len(masked) == len(texts) { // masked[i] then belongs to texts[i]
 			texts[i].Text = secret.HidePods(masked[i].Text)
 		}
 	}

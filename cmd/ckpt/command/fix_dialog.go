@@ -182,8 +182,8 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 // showWaiting sets job.Progress to show on a terminal what the job waits for, until done is called. It writes from a
 // separate goroutine, so that a stalled terminal does not keep the kubelet stopped.
 func showWaiting(env Env, job *repair.Job) (done func()) {
-	line := newProgress(env, "" /* unit */, nil /* fraction */) // nothing is counted
-	if line == nil {                                            // no terminal
+	line := newProgress(env, "" /* unit */, nil /* fraction */)
+	if line == nil { // no terminal
 		return func() {}
 	}
 	var waitingFor atomic.Pointer[string]
@@ -203,7 +203,10 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 			}
 		}
 	})
-	return func() { close(end); writer.Wait() }
+	return func() {
+		close(end)
+		writer.Wait()
+	}
 }
 
 // logToJournal writes the plan and the result of a fix to the system's journal, if env has one.

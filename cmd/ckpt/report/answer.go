@@ -35,46 +35,62 @@ type Told struct {
 	Rows     []page.Row
 
 	// These fields are zero in a Told that a caller has built.
-	oneLine   string // Sentence with all its reasons
-	reason    string // the one reason in Sentence, if the outcome is bad
-	next      string // the step that gets missing evidence
-	causes    []string
-	notes     int    // how many of the last Rows are notes
-	group     int    // equal for releases whose answers are printed as one
-	withSpecs string // the command that asks again with a list of pods
-	undecided bool   // it is not known whether the kubelet starts
+	fullSentence   string // Sentence with all its reasons
+	reason         string // the one reason in Sentence, if the outcome is bad
+	next           string // the step that gets missing evidence
+	causes         []string
+	noteRows       int    // how many of the last Rows are notes
+	group          int    // equal for releases whose answers are printed as one
+	podListCommand string // the command that asks again with a list of pods
+	startIsUnknown bool   // it is not known whether the kubelet starts
 }
 
-// isLike reports whether the answers for two releases can be printed as one. They need the same group, outcome and
-// sentence. A group above 0 was assigned by AnswerOf, which has already compared the answers; their rows may then
-// differ in the release that they name. Without a group, the rows must be equal too.
+// isLike reports whether the answers for two releases can be printed as one.
 func (t Told) isLike(other Told) bool {
-	sameRows := t.group > 0 || slices.Equal(t.Rows, other.Rows)
-	return t.group == other.group && t.Outcome == other.Outcome && t.Sentence == other.Sentence && sameRows
+	if t.group != other.group || t.Outcome != other.Outcome || t.Sentence != other.Sentence {
+		return false
+	}
+	// AnswerOf gives the same group number to answers that differ only in the release that their rows name. A Told that
+	// a caller has built has no group number, so its rows must be compared.
+	hasGroup := t.group > 0
+	return hasGroup || slices.Equal(t.Rows, other.Rows)
 }
 
 // toldOf puts the answer for one release into words: its sentence, and rows labelled cause, impact, fix, then, next
 // and note.
 func toldOf(a *assess.Answer) Told {
-	t := Told{Outcome: Outcome(a.Outcome), Stops: a.Stops, Unseen: a.Gap != nil && a.Gap.Part == gap.Machine,
-		Release: a.Release, Problems: a.Clauses, Fix: a.Fix, Sentence: a.Sentence,
-		reason: a.Reason, next: a.Next,
-		oneLine: a.SentenceWithReasons, causes: a.Causes, withSpecs: a.WithSpecs, undecided: a.Start.Undecided != ""}
-	var rows output.Rows
+	var rows, notes output.Rows
 	rows.Add("cause", a.Causes...)
 	rows.Add("impact", a.Costs...)
-	first := min(len(a.Fix), 1)
-	rows.Add("fix", a.Fix[:first]...)
-	rows.Add("then", a.Fix[first:]...)
+	if len(a.Fix) > 0 {
+		rows.Add("fix", a.Fix[0])
+		rows.Add("then", a.Fix[1:]...)
+	}
 	rows.Add("next", a.Next, a.WithSpecs)
-	beforeNotes := len(rows)
-	rows.Add("note", a.Notes...)
-	t.Rows = rows
-	t.notes = len(rows) - beforeNotes
-	return t
+	notes.Add("note", a.Notes...)
+	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine
+	return Told{
+		Release:        a.Release,
+		Outcome:        Outcome(a.Outcome),
+		Stops:          a.Stops,
+		Unseen:         machineIsUnknown,
+		Sentence:       a.Sentence,
+		Problems:       a.Clauses,
+		Fix:            a.Fix,
+		Rows:           append(rows, notes...),
+		noteRows:       len(notes),
+		reason:         a.Reason,
+		causes:         a.Causes,
+		next:           a.Next,
+		fullSentence:   a.SentenceWithReasons,
+		podListCommand: a.WithSpecs,
+		startIsUnknown: a.Start.Undecided != "",
+	}
 }
 
-// AnswerOf converts the result of assessing a node to a NodeAnswer, from which every form of output is written.
+// AnswerOf converts the result of assessing a node to a NodeAnswer, from which every form of output is written. It has
+// one answer for each kubelet release. If access to the files was denied, it only has that reason and the command to
+// run instead.
 func AnswerOf(r *assess.Result) NodeAnswer {
 	a := NodeAnswer{Node: r.Snapshot, Name: r.Snapshot.Name, result: r}
 	if r.Denied != "" {
@@ -87,13 +103,15 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
 		t := toldOf(&r.Answers[i])
-		t.group = firstLikeAnswer(r.Answers, i) + 1 // 0 would mean no group
+		// Releases with like answers get the same group number, and are printed together. 0 would mean no group.
+		t.group = firstLikeAnswer(r.Answers, i) + 1
 		a.Told = append(a.Told, t)
 	}
 	return a
 }
 
-// firstLikeAnswer returns the index of the first answer that can be printed as one with answers[i].
+// firstLikeAnswer returns the index of the first answer that says the same as answers[i], so that the two can be printed
+// as one. It returns i if no earlier answer does.
 func firstLikeAnswer(answers []assess.Answer, i int) int {
 	for earlier := range i {
 		if answers[earlier].IsLike(&answers[i]) {
@@ -148,18 +166,21 @@ func (a *NodeAnswer) warningHints() (hints []string) {
 	return hints
 }
 
-// mainAnswer returns the answer, among those for each release, that decides the node's outcome. Package assess normally
-// chooses it. If there is no assessment, or access was denied, it is the last of the worst answers, or an unknown one
-// if there are none.
+// mainAnswer returns the answer that decides the node's outcome, among the answers for each release. The assessment
+// normally chooses it. Without one, it is the answer with the worst outcome, and the later answer wins a tie. If there
+// are no answers, as when access was denied, the result has only the outcome Unknown.
 func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
 		return toldOf(a.result.Main)
 	}
-	worst := Told{Outcome: Unknown}
-	for i, t := range a.Told {
-		atLeastAsBad := Outcome(assess.Worse(assess.Outcome(worst.Outcome), assess.Outcome(t.Outcome))) == t.Outcome
-		if i == 0 || atLeastAsBad {
-			worst = t
+	if len(a.Told) == 0 {
+		return Told{Outcome: Unknown}
+	}
+	worst := a.Told[0]
+	for _, told := range a.Told[1:] {
+		outcome := assess.Outcome(told.Outcome)
+		if assess.Worse(assess.Outcome(worst.Outcome), outcome) == outcome {
+			worst = told
 		}
 	}
 	return worst
@@ -167,14 +188,14 @@ func (a *NodeAnswer) mainAnswer() Told {
 
 // overallOutcome returns the node's outcome, which is at best unknown if part of the input was not read.
 func (a *NodeAnswer) overallOutcome() assess.Outcome {
-	o := assess.Outcome(a.mainAnswer().Outcome)
-	if a.result != nil {
-		o = a.result.Outcome
+	outcome := assess.Outcome(a.mainAnswer().Outcome)
+	if a.result != nil { // the assessment also covers what is not part of one release's answer, such as warnings with --strict
+		outcome = a.result.Outcome
 	}
 	if a.Undecided != "" {
-		return assess.Worse(o, assess.Unknown)
+		return assess.Worse(outcome, assess.Unknown)
 	}
-	return o
+	return outcome
 }
 
 // onlyWarns reports whether the outcome is bad only because warnings count, as with --strict: the overall outcome is

@@ -52,13 +52,13 @@ func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 // found a backup that it cannot restore, or is a dry run with work to do. Otherwise it is the node's outcome after the
 // plan, or Good for a fix of single files. ckpt fix does not use this method for its exit code.
 func (f *Fix) Outcome() Outcome {
-	blocked := f.Obstacle != "" && !f.Undo
+	blocked := f.Obstacle != "" && !f.Undo // something keeps the kubelet's service from starting
 	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
-	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" })
+	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" }) // Left says what is still wrong
 	switch {
 	case f.Err != nil, blocked, f.Refused, leftBroken, len(f.Unlogged) > 0:
 		return Bad
-	case f.DryRun && (f.Start || wouldWrite):
+	case f.DryRun && (f.Start || wouldWrite): // the fix is still to be done
 		return Bad
 	case f.nodeAssessment() != nil:
 		return Outcome(f.Assessment.After.Outcome)
@@ -76,11 +76,14 @@ func (f *Fix) RestartHarms() bool {
 // nodeAssessment returns the assessment of the node before and after the fix. If the caller gave only f.Node, the
 // assessment is computed on first use. It is nil for a fix of single files, or if the node cannot be assessed.
 func (f *Fix) nodeAssessment() *assess.Fix {
-	if f.Assessment == nil && f.Node != nil {
-		if before, err := assess.Node(context.Background(), f.Node.Node, f.Node.assessOptions()); err == nil {
-			f.Assessment, _ = assess.Review(before, f.Node.Plan) // it fails only where Node does
-		}
+	if f.Assessment != nil || f.Node == nil {
+		return f.Assessment
 	}
+	before, err := assess.Node(context.Background(), f.Node.Node, f.Node.assessOptions())
+	if err != nil {
+		return nil
+	}
+	f.Assessment, _ = assess.Review(before, f.Node.Plan) // Review fails only for a node on which assess.Node fails too
 	return f.Assessment
 }
 

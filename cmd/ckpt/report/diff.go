@@ -36,8 +36,9 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
 	// The pod objects in a corrupt file are not decoded, so only the computed checksums can show that they differ.
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
-	hiddenPodsDiffer := d.Kind == kubelet.Allocated && old.State != now.State && old.Format == now.Format &&
-		!slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
+	mayHidePods := d.Kind == kubelet.Allocated && old.State != now.State // for example, only one of the files is corrupt
+	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
+	hiddenPodsDiffer := mayHidePods && sumsDiffer
 	if len(d.Differences) == 0 && hiddenPodsDiffer {
 		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
 	}
@@ -62,7 +63,7 @@ func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := o.newPage()
 	anyDiffers := slices.ContainsFunc(all, func(d Diff) bool { return !d.Same })
-	if !anyDiffers { // the notation may differ, as 2,3 does from 2-3
+	if !anyDiffers { // the content is the same, although the bytes may differ, as "2,3" does from "2-3"
 		p.Answer(page.Good, sameFilesSentence(all))
 		return writePage(w, p)
 	}
@@ -94,9 +95,10 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	if d.missing != "" {
 		return []string{d.missing + " does not exist"}
 	}
-	old, now := HoldingsOf([]any{d.old}, podName, nil, ""), HoldingsOf([]any{d.now}, podName, nil, "")
+	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
+	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)
 	lines := append(diffFacts(old.comparableFacts(), now.comparableFacts()), describeChangedUIDs(old, now)...)
-	var fields []kubelet.Change
+	var fields []kubelet.Change // the differences to list by their paths; the lines above do not cover the policy
 	for _, c := range d.Differences {
 		if c.Path == "policyName" {
 			fields = append(fields, c)

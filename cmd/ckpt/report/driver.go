@@ -27,18 +27,19 @@ type Driver struct {
 func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Driver {
 	d := Driver{File: file, Checkpoint: c, OnlyHere: []string{}, Missing: []string{}}
 	for _, claim := range c.Claims {
-		if !slices.ContainsFunc(claims, func(k kubelet.Claim) bool { return k.ClaimUID == claim.UID }) {
+		if !slices.ContainsFunc(claims, func(kubeletClaim kubelet.Claim) bool { return kubeletClaim.ClaimUID == claim.UID }) {
 			d.OnlyHere = append(d.OnlyHere, claim.UID)
 		}
 	}
-	for _, k := range claims {
-		at := slices.IndexFunc(c.Claims, func(claim dradriver.Claim) bool { return claim.UID == k.ClaimUID })
+	for _, kubeletClaim := range claims {
+		name := kubeletClaim.Namespace + "/" + kubeletClaim.ClaimName
+		i := slices.IndexFunc(c.Claims, func(claim dradriver.Claim) bool { return claim.UID == kubeletClaim.ClaimUID })
 		switch {
-		case at >= 0:
-			c.Claims[at].Name = k.Namespace + "/" + k.ClaimName
-		case len(k.DriverState[c.Driver].Devices) > 0:
-			d.Missing = append(d.Missing, k.ClaimUID)
-			d.Claims = append(d.Claims, dradriver.Claim{UID: k.ClaimUID, Name: k.Namespace + "/" + k.ClaimName, Devices: []string{}})
+		case i >= 0: // both have the claim
+			c.Claims[i].Name = name
+		case len(kubeletClaim.DriverState[c.Driver].Devices) > 0: // only the kubelet has it, with devices of this driver
+			d.Missing = append(d.Missing, kubeletClaim.ClaimUID)
+			d.Claims = append(d.Claims, dradriver.Claim{UID: kubeletClaim.ClaimUID, Name: name, Devices: []string{}})
 		}
 	}
 	return d
@@ -50,7 +51,7 @@ func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
 	for _, claim := range c.Claims {
 		state := claim.State
 		if state == dradriver.Prepared {
-			state = string(dradriver.RecordPrepared)
+			state = string(dradriver.RecordPrepared) // the word that ckpt uses in its other tables
 		}
 		t.Row(cmp.Or(claim.Name, claim.UID), c.Driver, state, strings.Join(claim.Devices, " "))
 	}
@@ -61,14 +62,16 @@ func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
 // driver's socket and in the CDI files. It writes nothing if only the kubelet's side is known, which other tables
 // already show.
 func writeClaims(p *page.Page, claims []dradriver.Status) {
-	addsSomething := false
+	knowsDriversSide := false
 	t := newTable("llllll", "CLAIM", "DRIVER", "KUBELET", "CHECKPOINT", "SOCKET", "CDI")
 	for _, c := range claims {
 		cdi := worstDefinition(c.CDI)
-		addsSomething = addsSomething || c.Checkpoint != dradriver.RecordUnknown || c.Socket != dradriver.SocketUnknown || cdi != dradriver.DefinitionUnknown
+		if c.Checkpoint != dradriver.RecordUnknown || c.Socket != dradriver.SocketUnknown || cdi != dradriver.DefinitionUnknown {
+			knowsDriversSide = true
+		}
 		t.Row(cmp.Or(c.Name, c.UID), c.Driver, string(c.Kubelet), string(c.Checkpoint), string(c.Socket), string(cdi))
 	}
-	if addsSomething {
+	if knowsDriversSide {
 		p.Section(t)
 	}
 }

@@ -51,7 +51,7 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		writeDriverClaims(p, f.Driver)
 	}
 	if !f.isUnreadable() && f.Verdict.Content != nil {
-		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil, "").writeHoldings(p)
+		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil /* machine */, "" /* reserved */).writeHoldings(p)
 	}
 	if f.Readable != nil {
 		f.writeReadablePart(p, o)
@@ -83,9 +83,10 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 	readers := fileanswer.ReadersOf(f.Verdict.Kubelets)
 	rows.Add("log", readers.LoggedError())
 	if f.Verdict.State != kubelet.StateCorrupt {
-		rows.Add("note", readers.Losses()...)
+		rows.Add("note", readers.Losses()...) // such as the fields that older kubelets ignore
 	}
-	if f.Verdict.Damage == nil && !f.causeIsKnown() { // otherwise the findings only follow from the cause
+	// If the file is damaged or the cause is known, the findings are only consequences, and would distract from the cause.
+	if f.Verdict.Damage == nil && !f.causeIsKnown() {
 		f.addFindings(&rows)
 	}
 	return rows
@@ -104,7 +105,7 @@ func (f File) intactEntries(o Options) string {
 		return ""
 	}
 	var pods []string
-	for _, path := range f.Explanations[0].Whole {
+	for _, path := range f.Explanations[0].Whole { // the paths of the entries that end before the cut
 		if uid := fileanswer.PodOf(path); uid != "" {
 			pods = collections.AppendUnique(pods, o.podName(uid))
 		}
@@ -115,7 +116,8 @@ func (f File) intactEntries(o Options) string {
 	return words.Plural(len(pods), "the entry of pod ", "the entries of pods ") + words.And(pods...)
 }
 
-// causeIsKnown reports whether an explanation of the file's damage is rated better than possible.
+// causeIsKnown reports whether the diagnosis has found a likely or certain cause for the file's damage. A cause that is
+// merely possible does not count.
 func (f File) causeIsKnown() bool {
 	return slices.ContainsFunc(f.Explanations, func(e kubelet.Explanation) bool {
 		return e.Kind != kubelet.KindUnknown && e.Confidence != kubelet.Possible
@@ -125,29 +127,32 @@ func (f File) causeIsKnown() bool {
 // maxAlike is the number of findings with one code that a page shows.
 const maxAlike = 5
 
-// addFindings adds a row for each finding, the worst first, except for those that the answer has already put into
-// words. Consecutive warnings with the same hint share one row for it. Errors get no hint, because the answer has the
-// fix. Of many findings with the same code, all but the first few are only counted.
+// addFindings adds a row for each of the file's findings, the worst first, followed by its hint. Consecutive findings
+// share a hint that is the same. Findings that the answer has already put into words are left out. Of many findings
+// with one code, only the first few are listed, and the rest are counted.
 func (f File) addFindings(rows *output.Rows) {
 	inAnswer := []string{finding.Mismatch.Code, finding.LegacyMismatch.Code, finding.NoChecksum.Code, finding.Unverifiable.Code,
 		finding.Refused.Code, finding.NeedsContainers.Code, finding.NeedsNode.Code, finding.StartsEmpty.Code}
 	isInAnswer := func(item kubelet.Finding) bool { return slices.Contains(inAnswer, item.Code) }
 	shown, rest := firstOfEachCode(slices.DeleteFunc(f.worstFirst(), isInAnswer))
-	hint := "" // of the previous finding; it is added once the next finding has a different one
-	for _, item := range shown {
-		if item.Severity == kubelet.SeverityError {
-			item.Hint = ""
-		}
-		if item.Hint != hint {
-			rows.Add("", hint)
-		}
-		hint = item.Hint
+	for i, item := range shown {
 		text := item.Message + " (" + item.Code + ")"
 		if item.Path != "" {
 			text = item.Path + ": " + text
 		}
 		rows.Add(string(item.Severity), text)
+		nextHasSameHint := i+1 < len(shown) && hintToShow(shown[i+1]) == hintToShow(item)
+		if !nextHasSameHint {
+			rows.Add("" /* label */, hintToShow(item))
+		}
 	}
-	rows.Add("", hint)
-	rows.Add("", rest...)
+	rows.Add("" /* label */, rest...)
+}
+
+// hintToShow returns the advice to print below a finding. An error gets none, because the file's answer has the fix.
+func hintToShow(item kubelet.Finding) string {
+	if item.Severity == kubelet.SeverityError {
+		return ""
+	}
+	return item.Hint
 }

@@ -36,11 +36,13 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 // write writes the node's answer and, unless access was denied, the assignments and the status of claims. If only one
 // release was asked about and it does not start, the answer gets a "log" row with that kubelet's error.
 func (e Explained) write(p *page.Page) {
-	// Each release words its errors differently, so the log is quoted only for one that is modelled.
-	modelled := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
-	if len(e.Answers) == 1 && e.Answers[0].Error != "" && modelled {
-		t := &e.Told[0]
-		t.Rows = slices.Insert(t.Rows, len(t.Rows)-t.notes, page.Row{Label: "log", Text: e.Answers[0].Prefix + e.Answers[0].Error})
+	// Each release words its errors differently, so the error is quoted only if ckpt simulates this very release.
+	releaseIsSimulated := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
+	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
+	if onlyReleaseFails && releaseIsSimulated {
+		start, told := &e.Answers[0], &e.Told[0]
+		beforeNotes := len(told.Rows) - told.noteRows
+		told.Rows = slices.Insert(told.Rows, beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {

@@ -155,8 +155,12 @@ func countBySeverity(findings []kubelet.Finding, s kubelet.Severity) (n int) {
 
 // baseName returns the last element of a path with slashes or backslashes. A trailing separator stays part of it.
 func baseName(path string) string {
-	beforeLast := path[:max(len(path)-1, 0)]
-	return path[strings.LastIndexAny(beforeLast, `/\`)+1:]
+	if path == "" {
+		return ""
+	}
+	withoutLastByte := path[:len(path)-1]                    // so that a trailing separator is not found
+	separator := strings.LastIndexAny(withoutLastByte, `/\`) // -1 if there is none
+	return path[separator+1:]
 }
 
 // severities lists the severities, the worst first.

@@ -80,7 +80,7 @@ func answerRows(a *fileanswer.Answer) (rows output.Rows) {
 	rows.Add("checksum", a.Checksums...)
 	rows.Add("warning", a.Warnings...)
 	for _, row := range toldOf(&a.Answer).Rows {
-		if row.Label == "fix" && len(a.Choices) > 0 {
+		if row.Label == "fix" && len(a.Choices) > 0 { // each alternative gets a row of its own
 			rows.Add("fix", a.Choices[0])
 			rows.Add("or", a.Choices[1:]...)
 		} else {
@@ -90,8 +90,9 @@ func answerRows(a *fileanswer.Answer) (rows output.Rows) {
 	return rows
 }
 
-// askedFileRows returns a row that confirms the checksums of the file that the user asked about, if it was checked as
-// part of this node. A wrong checksum gets no row, because the node's answer describes it.
+// askedFileRows is for the answer of a node that was assessed because the user named one of its state files. It returns
+// a row that says that this file's checksums match. There is no row if a checksum is wrong, because the node's answer
+// describes that, or if the user asked about the whole node.
 func (a *NodeAnswer) askedFileRows() (rows output.Rows) {
 	if a.result == nil || a.result.Options.File == "" {
 		return nil
@@ -120,7 +121,7 @@ func (t *textPrinter) addFile(f File) error {
 	}
 	a := f.answer(t.o, brief)
 	switch {
-	case t.generalSteps[a.Next]:
+	case t.generalSteps[a.Next]: // it was printed for an earlier file
 		a.Next = ""
 	case a.NextIsGeneral:
 		t.generalSteps[a.Next] = true

@@ -42,17 +42,18 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 		kubelet += " with " + words.And(f.Settings...)
 	}
 	name = cmp.Or(name, "the pod")
-	switch r := f.Rejection; f.Verdict {
+	switch f.Verdict {
 	case admission.Admitted:
 		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)
 	case admission.Rejected:
-		cause := page.Row{Label: "cause", Text: r.Detail}
-		if r.Container != "" {
-			cause.Text = "container " + r.Container + ": " + r.Detail
+		rejection := f.Rejection
+		cause := page.Row{Label: "cause", Text: rejection.Detail}
+		if rejection.Container != "" {
+			cause.Text = "container " + rejection.Container + ": " + rejection.Detail
 		}
 		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
 		rows.Add("next", "to see what is free on the node, run ckpt explain without --fits")
-		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+r.Reason+".", slices.Insert(rows, 0, cause)...)
+		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+rejection.Reason+".", slices.Insert(rows, 0, cause)...)
 	default:
 		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)
 	}
@@ -78,7 +79,7 @@ func describePlacement(c admission.Placement, withName bool) string {
 
 // onNUMA returns a suffix such as " on NUMA nodes 0-1"; "" for no nodes.
 func onNUMA(nodes []int) string {
-	nodes = cpulist.New(nodes)
+	nodes = cpulist.New(nodes) // sorted, and without duplicates
 	if len(nodes) == 0 {
 		return ""
 	}

@@ -71,7 +71,7 @@ func writeGroup(p *page.Page, group releaseGroup, rows []page.Row) {
 // WritePlan writes the node's answer and the steps of the fix: what is stopped, changed, lost and started. For a node
 // whose fix is refused or has nothing to do, it writes what verify would.
 func WritePlan(w io.Writer, f Fix, o Options) error {
-	node := f.nodeAssessment()
+	node := f.nodeAssessment() // nil for a fix of single files
 	nothingToDo := len(f.Files) == 0 && !f.Start
 	if node != nil && (f.Refused || nothingToDo) {
 		return f.writeWithoutPlan(w, node, o)
@@ -83,13 +83,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		answer = decidingGroupOf(node.Before)
 		rows.Add("cause", node.Before.Main.Causes...) // the plan replaces the answer's other rows
 	}
+	rows.Add("note", f.earlierFailure(node))
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
-	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""
-	if f.Resume {
-		rows.Add("note", "an earlier ckpt fix did not get the kubelet running")
-	} else if f.Start && len(f.Files) == 0 && !answerNamesOutage {
-		rows.Add("note", "the kubelet's last start failed")
-	}
 	if f.Stop {
 		rows.Add("stop", services)
 	}
@@ -101,7 +96,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	switch {
 	case f.Start:
 		rows.Add("start", services)
-	case f.Stop:
+	case f.Stop: // the files are for another release, so the installed kubelet stays stopped
 		rows.Add("next", "install kubelet "+answer.Release+" and start it")
 	}
 	if node != nil {
@@ -110,6 +105,20 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		p.Rows(rows...)
 	}
 	return writePage(w, p)
+}
+
+// earlierFailure returns a note about a failure that the plan follows up on: an earlier fix that did not finish, or a
+// failed start that needs no change to a file. It returns "" if there is none, or if the node's answer names it already.
+func (f *Fix) earlierFailure(node *assess.Fix) string {
+	onlyStartsKubelet := f.Start && len(f.Files) == 0
+	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""
+	switch {
+	case f.Resume:
+		return "an earlier ckpt fix did not get the kubelet running"
+	case onlyStartsKubelet && !answerNamesOutage:
+		return "the kubelet's last start failed"
+	}
+	return ""
 }
 
 // writeWithoutPlan writes the output for a node on which ckpt fix will do nothing: the answer of ckpt verify or, if
@@ -133,10 +142,11 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 // plan. Any other file gets a sentence of its own on p. node is nil for a fix of single files.
 func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o Options) {
 	for _, c := range f.Files {
+		cannotBeFixed := c.Left != "" // Left says what is wrong with the file
 		switch {
-		case c.Left != "" && c.Foreign:
+		case cannotBeFixed && c.Foreign: // it is not a state file, so a fix on the node would not help either
 			p.Answer(page.Bad, c.File+" is "+c.Left+".")
-		case c.Left != "":
+		case cannotBeFixed:
 			next := "to repair or replace the file" + fileanswer.AsksFirst + ", run on the node: sudo ckpt fix" + o.kubeletFlag()
 			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: next})
 		case f.Undo && c.New == nil:
@@ -146,7 +156,8 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Steps == nil:
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil:
-			p.Answer(page.Good, c.File+" can be fixed.", page.Row{Label: "change", Text: c.What()}, page.Row{Label: c.basisLabel(), Text: c.Basis()})
+			p.Answer(page.Good, c.File+" can be fixed.",
+				page.Row{Label: "change", Text: c.What()}, page.Row{Label: c.basisLabel(), Text: c.Basis()})
 		default:
 			c.addChangeRows(rows, node)
 		}
@@ -156,8 +167,8 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	}
 }
 
-// addChangeRows adds rows for the change to a node's file and its evidence. Dropped assignments follow as its impact if the
-// change is lossy, and otherwise as notes.
+// addChangeRows adds the rows for the change to one of a node's files: what changes, and what that is based on. If the
+// change can harm running pods, rows with that impact follow. Otherwise notes list the assignments that it drops.
 func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
 	rows.Add("change", c.File+": "+node.Before.WithPodNames(c.What()))
 	rows.Add(c.basisLabel(), node.Before.WithPodNames(c.Basis()))
@@ -181,13 +192,13 @@ func (c *Fixed) basisLabel() string {
 	return "safe"
 }
 
-// addImpact adds an "impact" row for each loss that the plan does not prevent, or that the next start
-// causes. An earlier row with the same text is removed. Notes follow that say how to prevent the losses, or that they
-// are unknown.
+// addImpact adds an "impact" row for each loss to running pods that the plan does not prevent, or that the next start
+// of the kubelet causes. Notes follow that say how to avoid the losses, or that ckpt cannot tell whether there are any.
 func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 	losses, prevention := node.Readmission()
 	for _, text := range append(node.UnsolvedLosses(), losses...) {
-		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text }) // it was listed as a cause, but this plan does not solve it
+		// The loss may be listed as a cause of the fix. Since the plan does not prevent it, it moves to the impact.
+		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text })
 		rows.Add("impact", text)
 	}
 	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {
@@ -218,8 +229,8 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 // describeAssignments lists the exclusive CPUs and the memory of a pod.
 func describeAssignments(h startup.Holder) string {
 	var all []string
-	if own, _ := kubelet.ParseCPUs(h.CPUs); len(own) > 0 {
-		all = append(all, words.CPUs(cpuList(own)))
+	if cpus, _ := kubelet.ParseCPUs(h.CPUs); len(cpus) > 0 {
+		all = append(all, words.CPUs(cpuList(cpus)))
 	}
 	for kind, size := range sorted.All(h.Memory) {
 		all = append(all, page.Size(size)+" of "+kind)
@@ -230,19 +241,20 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint returns the command that starts the kubelet, if the fix leaves it stopped. That is the
-// case if somebody else has stopped it and it is now safe to start, or if files were written but an obstacle remains.
-// Otherwise it returns "".
+// startHint returns the advice to start the kubelet if the fix leaves it stopped, and otherwise "".
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
 	if node == nil {
 		return ""
 	}
-	willStart := node.After.SparesRunningPods()
+	isSafeToStart := node.After.SparesRunningPods()
+	isBlocked := f.Obstacle != "" // something keeps the kubelet's service from starting
+	stoppedByOthers := f.Down
+	isForInstalledKubelet := !node.Planned // and not for another release than the node has
 	switch {
-	case f.Down && f.Obstacle == "" && !node.Planned && willStart:
+	case stoppedByOthers && isSafeToStart && !isBlocked && isForInstalledKubelet:
 		return f.startCommand()
-	case f.Written && f.Obstacle != "" && !willStart: // the answer names the obstacle
+	case f.Written && isBlocked && !isSafeToStart: // the node's answer names the obstacle
 		return "when ckpt verify finds no more problems, run: " + f.startCommand()
 	}
 	return ""
@@ -265,7 +277,7 @@ func (f *Fix) writeForecast(w io.Writer, o Options) error {
 	p := o.newPage()
 	after := decidingGroupOf(node.After)
 	after.subject = "After that, " + after.subject
-	var rows []page.Row // the plan has the impact
+	var rows []page.Row // if problems remain, only the sentence is printed, since the plan has listed their impact
 	if after.Outcome == Good {
 		rows = after.Rows
 	}
@@ -285,35 +297,36 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	}
 	p := o.newPage()
 	node := f.nodeAssessment()
-	var rows output.Rows
+	var kubeletRows output.Rows
 	switch {
 	case f.Running:
-		rows.Add("now", "the kubelet is running")
+		kubeletRows.Add("now", "the kubelet is running")
 	case f.Active:
-		rows.Add("now", "the kubelet's service is active, but its sockets were not found")
+		kubeletRows.Add("now", "the kubelet's service is active, but its sockets were not found")
 	default:
-		rows.Add("next", f.startHint())
+		kubeletRows.Add("next", f.startHint())
 	}
 	var backups output.Rows
 	for _, c := range f.Files {
 		backups.Add("backup", c.Backup)
 	}
 	done := "Done: " + f.whatWasDone() + "."
+	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good
 	switch {
 	case f.Err != nil:
-		p.Answer(page.Bad, "The change was written, but the kubelet is not running.", append(rows, backups...)...)
-	case f.Obstacle != "" && (node == nil || node.After.Outcome == assess.Good):
+		p.Answer(page.Bad, "The change was written, but the kubelet is not running.", append(kubeletRows, backups...)...)
+	case f.Obstacle != "" && nodeHasNoFault: // only the obstacle keeps the kubelet from starting
 		p.Answer(page.Plain, done, backups...)
-		f.writeBlocked(p, rows)
-	case node == nil, !f.Written:
-		p.Answer(page.Good, done, append(backups, rows...)...)
-	default:
+		f.writeBlocked(p, kubeletRows)
+	case node == nil, !f.Written: // there is no new answer for a node
+		p.Answer(page.Good, done, append(backups, kubeletRows...)...)
+	default: // the answer for the repaired node follows
 		p.Answer(page.Plain, done, backups...)
 		after := decidingGroupOf(node.After)
-		if f.Running {
+		if f.Running { // the kubelet has started, so the sentence must not say that it will
 			after.Sentence = node.After.Main.SentenceAfterStart
 		}
-		writeGroup(p, after, append(after.Rows, rows...))
+		writeGroup(p, after, append(after.Rows, kubeletRows...))
 	}
 	return writePage(w, p)
 }
@@ -323,10 +336,10 @@ func (f *Fix) whatWasDone() string {
 	var written, deleted, done []string
 	for _, c := range f.Files {
 		switch {
-		case !f.Written:
-		case f.Undo && c.New == nil:
+		case !f.Written: // the files are only planned
+		case f.Undo && c.New == nil: // the last fix had created the file
 			deleted = append(deleted, c.File)
-		case f.Undo || c.Steps != nil:
+		case f.Undo || c.Steps != nil: // a file without steps needed no fix
 			written = append(written, c.File)
 		}
 	}
@@ -340,7 +353,7 @@ func (f *Fix) whatWasDone() string {
 		done = append(done, "deleted "+page.And(deleted...))
 	}
 	switch {
-	case f.Active && f.Stop:
+	case f.Active && f.Stop: // Active says that the service was started
 		done = append(done, "restarted the kubelet")
 	case f.Active:
 		done = append(done, "started the kubelet")
@@ -369,11 +382,12 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Files         []file            `json:"files"`
 		Before        *startup.Result   `json:"before,omitempty"`
 		After         *startup.Result   `json:"after,omitempty"`
-	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running,
-		Error: f.Obstacle, Unlogged: f.Unlogged, Files: []file{}}
+	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Unlogged: f.Unlogged, Files: []file{}}
+	out.Error = f.Obstacle // what keeps the kubelet's service from starting, unless the fix itself has failed
 	if f.Err != nil {
 		out.Error = f.Err.Error()
 	}
+	// The simulated starts before and after the fix are given only if the node's release is known.
 	if node := f.nodeAssessment(); node != nil && !node.Before.AnyRelease {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}

@@ -28,11 +28,11 @@ type Holdings struct {
 	machine     *machine.Machine // nil if the machine is unknown
 	memoryState *kubelet.MemoryState
 	deviceState *kubelet.DeviceState
-	// devices are indexed by resource and ID. located has their NUMA nodes according to the running kubelet.
+	// devices are indexed by resource and ID. reportedNodes has their NUMA nodes according to the running kubelet.
 	// Observed sets both.
-	devices  map[string]map[string]*pluginDevice
-	located  holdings.DeviceNodes
-	observed *assess.Result // nil if only the files are known
+	devices       map[string]map[string]*pluginDevice
+	reportedNodes holdings.DeviceNodes
+	observed      *assess.Result // nil if only the files are known
 }
 
 // Holder is a container, or a pod as a whole, and its assignments.
@@ -96,14 +96,14 @@ func withNamesFromFiles(contents []any, fallback func(uid string) string) func(u
 	return func(uid string) string { return cmp.Or(stored[uid], fallback(uid)) }
 }
 
-// HoldingsOf returns the assignments in contents, the decoded state files (see kubelet.Verdict). name gives
-// the name of a pod by its UID, or "". machine may be nil; reserved is the cpuset that the kubelet keeps for the
-// system.
+// HoldingsOf collects the assignments in some state files by container and by NUMA node. contents are the decoded files,
+// as in the field Content of kubelet.Verdict. name gives the name of a pod by its UID, or "". machine is nil if it is
+// not known. reserved is the cpuset that the kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = withNamesFromFiles(contents, name)
 	byContainer := map[[2]string]*Holder{} // by pod UID and container name
-	holder := func(uid, container string) *Holder {
+	findOrAddHolder := func(uid, container string) *Holder {
 		key := [2]string{uid, container}
 		if byContainer[key] == nil {
 			byContainer[key] = &Holder{Pod: cmp.Or(name(uid), uid), UID: uid, Container: container}
@@ -112,7 +112,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 		return byContainer[key]
 	}
 	nodes := map[int]*NUMANode{}
-	node := func(id int) *NUMANode {
+	findOrAddNode := func(id int) *NUMANode {
 		if nodes[id] == nil {
 			nodes[id] = &NUMANode{ID: id}
 		}
@@ -120,7 +120,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 	}
 	for _, content := range contents {
 		for e := range holdings.Entries(content) {
-			addEntry(holder(e.Pod, e.Container), e)
+			addEntry(findOrAddHolder(e.Pod, e.Container), e)
 		}
 		switch c := content.(type) {
 		case *kubelet.CPUState:
@@ -129,7 +129,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 			h.memoryState = c
 			for id, n := range c.MachineState {
 				if n != nil {
-					node(id).Memory = n.MemoryMap
+					findOrAddNode(id).Memory = n.MemoryMap
 				}
 			}
 		case *kubelet.DeviceState:
@@ -141,7 +141,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 		return cmp.Or(cmp.Compare(a.Pod, b.Pod), cmp.Compare(a.UID, b.UID), cmp.Compare(a.Container, b.Container))
 	})
 	if machine != nil {
-		h.classifyCPUs(machine, node)
+		h.classifyCPUs(machine, findOrAddNode)
 	}
 	for _, n := range sorted.All(nodes) {
 		h.NUMA = append(h.NUMA, *n)
@@ -157,7 +157,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 	}
 	for numa, ids := range sorted.All(e.DeviceIDs) {
 		d := Devices{Resource: e.Resource, IDs: ids}
-		if numa >= 0 {
+		if numa >= 0 { // the file has -1 for devices without a NUMA node
 			d.NUMA = &numa
 		}
 		h.Devices = append(h.Devices, d)
@@ -167,7 +167,7 @@ func addEntry(h *Holder, e holdings.Entry) {
 			h.Devices = append(h.Devices, devicesOfClaim(*e.Claim, driver))
 		}
 	}
-	if e.Admitted != nil {
+	if e.Admitted != nil { // the resources with which the kubelet admitted the pod
 		h.Requests, h.Limits = formatQuantities(e.Admitted.Requests), formatQuantities(e.Admitted.Limits)
 	}
 }

@@ -57,21 +57,23 @@ const schemaVersion = 1
 // fileObjectOf converts a file and its answer to their JSON form.
 func fileObjectOf(f File, o Options) fileObject {
 	obj := verdictObjectOf(f, o)
-	if f.isOnlyALog() && o.Content { // ckpt explain answers for the messages in the log
+	// Only ckpt explain asks for the content. For a log, that has an answer for each message, and the file needs none.
+	if f.isOnlyALog() && o.Content {
 		return obj
 	}
-	var a *assess.Answer
+	var answer *assess.Answer // stays nil for a node that has no main answer
 	if f.OnNode != nil {
-		a = f.OnNode.Main
-		obj.Answer = new(AnswerOf(f.OnNode)).Line()
+		answer = f.OnNode.Main
+		nodeAnswer := AnswerOf(f.OnNode)
+		obj.Answer = nodeAnswer.Line()
 	} else {
 		alone := f.answer(o, brief)
-		a = &alone.Answer
+		answer = &alone.Answer
 		obj.Answer = f.firstLine(&alone)
 	}
 	obj.Outcome = f.Outcome(o.Strict).String()
-	if a != nil {
-		obj.Causes, obj.Fix, obj.Actions, obj.Next = notNil(a.Causes), notNil(a.Fix), notNil(a.Actions), a.Next
+	if answer != nil {
+		obj.Causes, obj.Fix, obj.Actions, obj.Next = notNil(answer.Causes), notNil(answer.Fix), notNil(answer.Actions), answer.Next
 	}
 	return obj
 }
@@ -86,7 +88,7 @@ func verdictObjectOf(f File, o Options) fileObject {
 		Findings: notNil(f.allFindings()), Written: notNil(v.Written), Damage: v.Damage, Failure: f.Failure,
 	}
 	for _, a := range v.Kubelets {
-		a.Gates, a.Lost = collections.EmptyIfNil(a.Gates), notNil(a.Lost)
+		a.Gates, a.Lost = collections.EmptyIfNil(a.Gates), notNil(a.Lost) // JSON should have no null
 		obj.Kubelets = append(obj.Kubelets, a)
 	}
 	if f.StateFile != nil {
@@ -95,25 +97,33 @@ func verdictObjectOf(f File, o Options) fileObject {
 	if f.Driver != nil {
 		obj.Owner = cmp.Or(f.Driver.Driver, "unknown DRA driver")
 	}
-	if o.Content && f.Driver != nil {
-		obj.Content = f.Driver
-	} else if o.Content {
-		obj.Content = jsonContent(f.decodedContent(), o)
-		obj.Explanations = output.MaskExplanations(f.Explanations, o.ShowSecrets)
-		for _, inner := range f.Pasted {
-			obj.Pasted = append(obj.Pasted, fileObjectOf(inner, o))
-		}
-		if f.Readable != nil {
-			obj.Readable = jsonContent(f.Readable.Content, o)
-		}
-		if f.Log != nil {
-			obj.Log = logObjectOf(f.Log, o)
-		}
-		if f.LogNode != nil {
-			obj.LogNode = f.nodeOfLog().object(o)
-		}
+	if o.Content {
+		obj.addContent(f, o)
 	}
 	return obj
+}
+
+// addContent adds what ckpt explain has found in f: its decoded content, the explanations of its damage, and any pasted
+// state files or log messages. The checkpoint of a DRA driver has only its content.
+func (obj *fileObject) addContent(f File, o Options) {
+	if f.Driver != nil {
+		obj.Content = f.Driver
+		return
+	}
+	obj.Content = jsonContent(f.decodedContent(), o)
+	obj.Explanations = output.MaskExplanations(f.Explanations, o.ShowSecrets)
+	for _, inner := range f.Pasted {
+		obj.Pasted = append(obj.Pasted, fileObjectOf(inner, o))
+	}
+	if f.Readable != nil {
+		obj.Readable = jsonContent(f.Readable.Content, o)
+	}
+	if f.Log != nil {
+		obj.Log = logObjectOf(f.Log, o)
+	}
+	if f.LogNode != nil {
+		obj.LogNode = f.nodeOfLog().object(o)
+	}
 }
 
 // notNil returns list, or an empty slice for nil, so that JSON has [] instead of null.

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/logscan"
 	"github.com/kubeckpt/ckpt/internal/node/message"
@@ -88,6 +86,8 @@ type errorObject struct {
 	Cut    bool   `json:"cut,omitempty"`
 }
 
+// logObjectOf converts what was found in a log to the form that is printed as text or JSON: the known messages, and any
+// fatal error that ckpt does not know.
 func logObjectOf(log *logscan.Report, o Options) *logObject {
 	obj := &logObject{Lines: log.Lines, Messages: []messageObject{}, Dropped: log.Dropped}
 	for _, f := range log.Findings {
@@ -100,6 +100,8 @@ func logObjectOf(log *logscan.Report, o Options) *logObject {
 	return obj
 }
 
+// messageObjectOf converts a known message in a log to the form that is printed as text or JSON. Possible secrets are
+// masked unless o shows them. A message that a later line shows to be resolved gets no next step.
 func messageObjectOf(f *logscan.Finding, o Options) messageObject {
 	values := o.maskValues(f)
 	m := messageObject{ID: f.Entry.ID, Effect: f.Effect, Cause: f.Entry.CauseFor(values), Text: o.maskQuote(f, values), Values: values,
@@ -225,16 +227,18 @@ func removeCommand(f *logscan.Finding) string {
 	if f.Effect != message.Rejects {
 		return ""
 	}
-	command, name := "kubectl delete pods", ""
+	pod := ""
 	if len(f.Pods) > 0 {
-		name = f.Pods[len(f.Pods)-1]
+		pod = f.Pods[len(f.Pods)-1]
 	}
-	if namespace, rest, found := strings.Cut(name, "/"); found {
-		command, name = command+" -n "+namespace, rest
+	command := "kubectl delete pods"
+	if namespace, name, hasNamespace := strings.Cut(pod, "/"); hasNamespace {
+		command += " -n " + namespace
+		pod = name
 	}
 	command += " --field-selector status.phase=Failed"
 	if len(f.Pods) == 1 {
-		return command + ",metadata.name=" + name + "    # removes the rejected pod"
+		return command + ",metadata.name=" + pod + "    # removes the rejected pod"
 	}
 	return command + "    # removes the namespace's failed pods, rejected or not"
 }
@@ -242,7 +246,8 @@ func removeCommand(f *logscan.Finding) string {
 // maxMessages bounds the messages on a page.
 const maxMessages = 8
 
-// writeLog writes what a log says and, if it is known, what its node says.
+// writeLog explains the log f: first any fatal error that ckpt does not know, and then the newest known messages, each
+// with its cause and next step. If the log's node was checked too, the answer for that node follows.
 func (f File) writeLog(p *page.Page, o Options) {
 	log := logObjectOf(f.Log, o)
 	if log.UnknownError != nil {
@@ -265,7 +270,7 @@ func (f File) writeLog(p *page.Page, o Options) {
 			page.Row{Label: "next", Text: f.commandForLogNode(m.Next, o)},
 			page.Row{Label: "then", Text: removeCommand(found)},
 			page.Row{Label: "log", Text: m.Text},
-			f.seenRow(found), noteIf(m.Cut, cutNote), maskNote(m.Text))
+			f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text))
 	}
 	if more := len(log.Messages) - maxMessages; more > 0 {
 		p.Line()
@@ -291,13 +296,13 @@ func (f File) commandForLogNode(command string, o Options) string {
 		return command
 	case f.LogNode == nil:
 		return command + "    # on the node"
-	case ckptPrefix == command:
+	case ckptPrefix == command: // it has no arguments
 		return ""
 	}
 	return command + o.rootFlag() + o.Asked.Flags
 }
 
-// failureSentence words a failure that is not in the catalogue of messages.
+// failureSentence returns the first line of the answer for a fatal error in a log that ckpt has no explanation for.
 func failureSentence(e *logscan.Finding) string {
 	switch {
 	case e.Entry.Rank == message.Reasonless:
@@ -310,7 +315,7 @@ func failureSentence(e *logscan.Finding) string {
 	return "the kubelet failed with an error that ckpt does not know."
 }
 
-const cutNote = "the text is truncated; journalctl --no-pager and systemctl status --full print whole lines"
+const truncatedNote = "the text is truncated; journalctl --no-pager and systemctl status --full print whole lines"
 
 // noteIf returns a "note" row with text if applies is true. Otherwise it returns an empty row, which is not printed.
 func noteIf(applies bool, text string) page.Row {
@@ -326,33 +331,42 @@ func maskNote(quote string) page.Row {
 	return noteIf(strings.Contains(quote, secret.Hidden), "words that may be secret are masked; --show-secrets shows them")
 }
 
-// kubeletLogs says where a kubelet logs, for a text that lacks its lines.
-const kubeletLogs = "journalctl -u kubelet shows the kubelet's log. With k3s, use -u k3s or -u k3s-agent. " +
+// whereKubeletLogsNote says where a kubelet logs, for a text that lacks its lines.
+const whereKubeletLogsNote = "journalctl -u kubelet shows the kubelet's log. With k3s, use -u k3s or -u k3s-agent. " +
 	"With RKE2, read /var/lib/rancher/rke2/agent/logs/kubelet.log"
 
 // writeUnknownError writes e, a fatal error in the log f that is not among the messages that ckpt knows. It suggests
 // ckpt verify, unless the error may come from a program other than the kubelet.
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
-	found, next := f.Log.Unknown, ""
+	found := f.Log.Unknown
+	next := ""
 	if !found.Unattributed {
 		next = f.commandForLogNode("sudo ckpt verify", Options{})
 	}
-	p.Answer(page.Caution, e.Answer, page.Row{Label: "next", Text: next}, page.Row{Label: "log", Text: e.Text}, f.seenRow(found),
-		noteIf(found.Entry.Rank == message.Reasonless, kubeletLogs), noteIf(e.Cut || f.Log.Cut, cutNote), maskNote(e.Text))
+	lacksReason := found.Entry.Rank == message.Reasonless // the log only says that the kubelet exited
+	p.Answer(page.Caution, e.Answer,
+		page.Row{Label: "next", Text: next},
+		page.Row{Label: "log", Text: e.Text},
+		f.seenRow(found),
+		noteIf(lacksReason, whereKubeletLogsNote),
+		noteIf(e.Cut || f.Log.Cut, truncatedNote),
+		maskNote(e.Text))
 }
 
 // writeNoMessage writes that the log has no known error. For a short paste it also explains the harmless messages in
 // it.
 func (f File) writeNoMessage(p *page.Page) {
-	sentence := fmt.Sprintf("no known error about state files, CPUs, memory, devices or claims in %s.", words.Count(f.Log.Lines, "line", "lines"))
+	lines := words.Count(f.Log.Lines, "line", "lines")
+	sentence := "no known error about state files, CPUs, memory, devices or claims in " + lines + "."
 	switch {
 	case f.Log.Lines == 0:
 		sentence = "empty; the command before the pipe printed nothing."
 	case f.Log.NoEntries:
 		sentence = "the journal has no entries for that unit or time."
 	}
-	p.Answer(page.Caution, DisplayName(f.Name)+": "+sentence, page.Row{Label: "next", Text: f.commandForLogNode("sudo ckpt verify", Options{})},
-		noteIf(f.Log.NoEntries, kubeletLogs), noteIf(f.Log.Cut, cutNote))
+	p.Answer(page.Caution, DisplayName(f.Name)+": "+sentence,
+		page.Row{Label: "next", Text: f.commandForLogNode("sudo ckpt verify", Options{})},
+		noteIf(f.Log.NoEntries, whereKubeletLogsNote), noteIf(f.Log.Cut, truncatedNote))
 	const maxPastedLines = 50 // in a longer log, harmless messages are just noise
 	if f.Log.Lines <= maxPastedLines {
 		for _, m := range f.Log.Harmless {
@@ -379,58 +393,4 @@ func (f File) seenRow(m *logscan.Finding) page.Row {
 		text = words.Count(m.Count, "time", "times") + ", last " + text
 	}
 	return page.Row{Label: "seen", Text: text}
-}
-
-// writeNodeOfLog writes the current answer for the node that the log f is from. If the log is about pods, the node's
-// assignments follow. A note is added if ckpt does not find the logged fault on the node, or cannot check whether an
-// unknown error will recur.
-func (f File) writeNodeOfLog(p *page.Page) {
-	node := f.nodeOfLog()
-	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
-	if slices.ContainsFunc(f.Log.Findings, isAboutPods) {
-		node.write(p)
-	} else {
-		node.NodeAnswer.writeText(p)
-	}
-	switch {
-	case f.nodeLacksLoggedFailure():
-		const note = "ckpt does not find the logged fault on this node. " +
-			"Possibly it has been fixed, the log is from another node, or ckpt does not check that setting"
-		p.Rows(page.Row{Label: "note", Text: note})
-	case f.Log.Unknown != nil && node.result.Main.Basis != "": // Basis is set if ckpt expects the kubelet to start
-		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})
-	}
-}
-
-// nodeOfLog returns the node's answer. If the log shows a failed start, a running kubelet is no proof that the next
-// start succeeds, so the answer rests on the simulation alone.
-func (f File) nodeOfLog() *Explained {
-	showsFailure := f.Log != nil && (f.Log.Unknown != nil || slices.ContainsFunc(f.Log.Findings, isUnresolvedStop))
-	if !showsFailure || f.LogNode.result == nil {
-		return f.LogNode
-	}
-	node := *f.LogNode
-	doubted := AnswerOf(node.result.BySimulationAlone())
-	node.result, node.Told = doubted.result, doubted.Told
-	return &node
-}
-
-func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved }
-
-// nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node: the
-// kubelet there starts, or fails for another cause. Only the newest unresolved failure counts. It is false if the
-// node's outcome is unknown.
-func (f File) nodeLacksLoggedFailure() bool {
-	result := f.LogNode.result
-	i := slices.IndexFunc(f.Log.Findings, isUnresolvedStop)
-	if i < 0 || result.Outcome == assess.Unknown {
-		return false
-	}
-	if codes := f.Log.Findings[i].Entry.Codes; codes != nil && result.Main.Stops {
-		sameFault := slices.ContainsFunc(result.Main.Problems, func(p assess.Problem) bool {
-			return slices.ContainsFunc(codes, func(row finding.Row) bool { return row.Code == p.Code })
-		})
-		return !sameFault
-	}
-	return !result.Main.Stops
 }

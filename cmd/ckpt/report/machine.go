@@ -56,7 +56,7 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	var rows output.Rows
 	rows.Add("offline", cpuList(m.Offline))
 	rows.Add("note", m.Notes...)
-	if m.Lost != "" {
+	if m.Lost != "" { // the reason why the kubelet discards the topology
 		rows.Add("problem", "the kubelet cannot read the CPU topology: "+m.Lost)
 		rows.Add("impact", "the kubelet finds no NUMA nodes and no CPUs")
 	}

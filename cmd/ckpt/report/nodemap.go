@@ -45,29 +45,40 @@ type nodeMap struct {
 	used  map[page.Span]bool   // for the legend
 }
 
-// newNodeMap returns a map of h in which each pod with exclusive CPUs, memory or devices has a coloured letter, or "*" once
-// the letters run out.
+// newNodeMap returns a map of h. It gives a coloured letter to each pod that the map shows, which is one with exclusive
+// CPUs, memory, or devices on a known NUMA node. Once the letters run out, further pods get "*".
 func newNodeMap(h Holdings) *nodeMap {
 	m := &nodeMap{Holdings: h, marks: map[string]page.Span{}, used: map[page.Span]bool{}}
-	pinned := slices.DeleteFunc(slices.Clone(h.Holders), func(c *Holder) bool { return c.CPUs == "" })
-	for _, c := range slices.Concat(pinned, h.Holders) { // pods with CPUs get letters first
-		notOnMap := c.CPUs == "" && c.Memory == nil && !slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.NUMA != nil })
-		if _, done := m.marks[c.UID]; done || notOnMap {
-			continue
+	for _, c := range h.Holders { // pods with CPUs get their letters first
+		if c.CPUs != "" {
+			m.assignMark(c.UID)
 		}
-		mark := markMorePods
-		if i := len(m.marks); i < len(letters) {
-			mark = page.Series(i).Say(letters[i : i+1])
+	}
+	for _, c := range h.Holders {
+		hasPlacedDevice := slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.NUMA != nil })
+		if c.Memory != nil || hasPlacedDevice {
+			m.assignMark(c.UID)
 		}
-		m.marks[c.UID] = mark
 	}
 	return m
+}
+
+// assignMark gives the next free letter to the pod with this UID, unless the pod has a mark already.
+func (m *nodeMap) assignMark(uid string) {
+	if _, hasMark := m.marks[uid]; hasMark {
+		return
+	}
+	mark := markMorePods
+	if next := len(m.marks); next < len(letters) {
+		mark = page.Series(next).Say(string(letters[next]))
+	}
+	m.marks[uid] = mark
 }
 
 // draw draws the map, with its legend above it.
 func (m *nodeMap) draw(p *page.Page) {
 	// The legend lists only the marks that appear, so a first drawing, which is thrown away, finds them.
-	m.drawNodes(page.New(0, false))
+	m.drawNodes(page.New(0 /* columns */, false /* color */))
 	p.Line()
 	p.Line(page.Faint.Say("Each column is a core. After a CPU's number, a mark shows who uses the CPU:"))
 	p.Line(m.legend()...)
@@ -78,7 +89,23 @@ func (m *nodeMap) draw(p *page.Page) {
 	}
 }
 
-// drawNodes draws the cores, memory and devices of each NUMA node.
+// sortedCores returns copies of the cores of a NUMA node, with the cores and their threads ordered by CPU number. It
+// returns nil for a node that only a state file has, and not the machine.
+func (m *nodeMap) sortedCores(numaNode int) (cores []machine.Core) {
+	i := slices.IndexFunc(m.machine.Nodes, func(n machine.Node) bool { return n.ID == numaNode })
+	if i < 0 {
+		return nil
+	}
+	for _, core := range m.machine.Nodes[i].Cores {
+		core.Threads = slices.Sorted(slices.Values(core.Threads)) // /sys lists cpu18 before cpu2
+		cores = append(cores, core)
+	}
+	slices.SortFunc(cores, func(a, b machine.Core) int { return slices.Compare(a.Threads, b.Threads) })
+	return cores
+}
+
+// drawNodes draws the cores, memory and devices of each NUMA node. The nodes that have neither CPUs nor assigned memory
+// are drawn together at the end.
 func (m *nodeMap) drawNodes(p *page.Page) {
 	var withoutCPUs []int
 	for _, n := range m.NUMA {
@@ -86,14 +113,7 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 			withoutCPUs = append(withoutCPUs, n.ID)
 			continue
 		}
-		var cores []machine.Core
-		if i := slices.IndexFunc(m.machine.Nodes, func(at machine.Node) bool { return at.ID == n.ID }); i >= 0 {
-			for _, core := range m.machine.Nodes[i].Cores {
-				core.Threads = slices.Sorted(slices.Values(core.Threads)) // /sys lists cpu18 before cpu2
-				cores = append(cores, core)
-			}
-			slices.SortFunc(cores, func(a, b machine.Core) int { return slices.Compare(a.Threads, b.Threads) })
-		}
+		cores := m.sortedCores(n.ID)
 		p.Heading(fmt.Sprintf("NUMA node %d: %s", n.ID, words.Count(len(cores), "core", "cores")))
 		m.drawCores(p, cores)
 		m.drawMemory(p, n)
@@ -152,35 +172,46 @@ func (m *nodeMap) drawNodesWithoutCPUs(p *page.Page, ids []int) {
 	m.drawDevices(p, m.devicesWhere(onlyOnTheseNodes))
 }
 
-// drawCores draws a column for each core, and a line for each of its threads.
+// drawCores draws the CPUs of a NUMA node. Each core is a column, and each of its hardware threads is in a line of its
+// own. Many cores are spread over several blocks of such lines.
 func (m *nodeMap) drawCores(p *page.Page, cores []machine.Core) {
 	// With few cores, each has its CPU number in front. With many, only every eighth has.
 	coresPerNumber, coresPerLine := 1, 8
 	if len(cores) > fewCores {
 		coresPerNumber, coresPerLine = 8, 32
 	}
-	for some := range slices.Chunk(cores, coresPerLine) {
-		threads := len(slices.MaxFunc(some, func(a, b machine.Core) int { return cmp.Compare(len(a.Threads), len(b.Threads)) }).Threads)
-		for thread := range threads {
-			label := "CPUs"
-			if thread > 0 {
-				label = " siblings"
-			}
-			line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", label))}
-			for i, core := range some {
-				number, mark := "", page.Span{Text: " "}
-				if thread < len(core.Threads) {
-					number, mark = fmt.Sprint(core.Threads[thread]), m.cpuMark(core.Threads[thread])
-				}
-				if i%coresPerNumber == 0 {
-					line = append(line, page.Faint.Say(fmt.Sprintf("%5s ", number)))
-				}
-				line = append(line, mark)
-				m.used[mark] = true
-			}
-			p.Line(line...)
+	for block := range slices.Chunk(cores, coresPerLine) {
+		maxThreads := 0
+		for _, core := range block {
+			maxThreads = max(maxThreads, len(core.Threads))
+		}
+		for thread := range maxThreads {
+			m.drawThread(p, block, thread, coresPerNumber)
 		}
 	}
+}
+
+// drawThread draws one line of the map, with a mark for one hardware thread of each core. thread counts from 0. The
+// CPU's number is printed before the first mark, and then again after every coresPerNumber cores.
+func (m *nodeMap) drawThread(p *page.Page, cores []machine.Core, thread, coresPerNumber int) {
+	label := "CPUs"
+	if thread > 0 {
+		label = " siblings"
+	}
+	line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-11s", label))}
+	for i, core := range cores {
+		number, mark := "", page.Span{Text: " "} // a blank for a core with fewer threads
+		if thread < len(core.Threads) {
+			cpu := core.Threads[thread]
+			number, mark = fmt.Sprint(cpu), m.cpuMark(cpu)
+		}
+		if i%coresPerNumber == 0 {
+			line = append(line, page.Faint.Say(fmt.Sprintf("%5s ", number)))
+		}
+		line = append(line, mark)
+		m.used[mark] = true // for the legend
+	}
+	p.Line(line...)
 }
 
 // cpuMark returns a CPU's mark on the map: its pod's letter, or the sign for two pods, reserved, shared or
@@ -206,39 +237,60 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	return markUnassigned
 }
 
-// drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. From left to right, a bar
-// shows what the system reserves, what each pod has on n alone, other assigned memory, and what is free.
+// drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. Each bar shows who uses that
+// memory, and is followed by the free and the allocatable amount.
 func (m *nodeMap) drawMemory(p *page.Page, n NUMANode) {
 	for name, t := range n.memoryTables {
+		totalBytes := float64(t.SystemReserved) + float64(t.Reserved) + float64(t.Free)
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", name))}
-		total := float64(t.SystemReserved) + float64(t.Reserved) + float64(t.Free)
-		bytesSoFar, cellsDrawn := 0.0, 0
-		// draw extends the bar by bytes. It rounds the running total, so that rounding errors do not add up.
-		draw := func(mark page.Span, bytes uint64) {
-			bytesSoFar += float64(bytes)
-			if to := int(math.Ceil(min(bytesSoFar/max(total, 1), 1) * barWidth)); to > cellsDrawn {
-				line = append(line, mark.Style.Say(strings.Repeat(mark.Text, to-cellsDrawn)))
-				cellsDrawn = to
-				m.used[mark] = true
-			}
-		}
-		draw(markReserved, t.SystemReserved)
-		assignedLeft := t.Reserved // the memory manager's word for what is assigned to pods
-		for _, c := range m.Holders {
-			for _, b := range c.Memory {
-				// The file does not say how a block on several NUMA nodes is split.
-				onlyHere := slices.Equal(b.NUMAAffinity, []int{n.ID})
-				if b.Type == name && onlyHere && !m.memoryIsPodLevel(c) {
-					size := min(b.Size, assignedLeft)
-					draw(m.marks[c.UID], size)
-					assignedLeft -= size
-				}
-			}
-		}
-		draw(markHeld, assignedLeft)
-		draw(markFree, t.Free)
-		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: fmt.Sprintf("  %s free of %s allocatable", words.Size(t.Free), words.Size(t.Allocatable))})...)
+		line = append(line, m.memoryBar(m.memorySegments(n.ID, name, t), totalBytes)...)
+		amounts := fmt.Sprintf("  %s free of %s allocatable", words.Size(t.Free), words.Size(t.Allocatable))
+		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: amounts})...)
 	}
+}
+
+// memorySegment is a part of a memory bar, with the mark of whoever has that memory.
+type memorySegment struct {
+	mark  page.Span
+	bytes uint64
+}
+
+// memorySegments divides one resource of a NUMA node, such as "memory" or "hugepages-1Gi", among its users. table has the
+// node's amounts of that resource. The order is: what the system reserves, what each pod has on this node alone, other
+// assigned memory, and what is free.
+func (m *nodeMap) memorySegments(numaNode int, resource kubelet.ResourceName, table *kubelet.MemoryTable) []memorySegment {
+	segments := []memorySegment{{markReserved, table.SystemReserved}}
+	assignedLeft := table.Reserved // the memory manager's word for what is assigned to pods
+	for _, c := range m.Holders {
+		for _, block := range c.Memory {
+			// The file does not say how a block on several NUMA nodes is split, so such a block gets no letter.
+			isOnlyHere := slices.Equal(block.NUMAAffinity, []int{numaNode})
+			if block.Type == resource && isOnlyHere && !m.memoryIsPodLevel(c) {
+				size := min(block.Size, assignedLeft) // the blocks of a faulty file can add up to more
+				segments = append(segments, memorySegment{m.marks[c.UID], size})
+				assignedLeft -= size
+			}
+		}
+	}
+	return append(segments, memorySegment{markHeld, assignedLeft}, memorySegment{markFree, table.Free})
+}
+
+// memoryBar returns a bar of barWidth characters for totalBytes, in which each segment's mark is repeated in proportion
+// to its size. The running total is rounded, and not each segment, so that rounding errors do not add up.
+func (m *nodeMap) memoryBar(segments []memorySegment, totalBytes float64) (bar []page.Span) {
+	totalBytes = max(totalBytes, 1) // avoids a division by zero
+	bytesSoFar, widthSoFar := 0.0, 0
+	for _, segment := range segments {
+		bytesSoFar += float64(segment.bytes)
+		fraction := min(bytesSoFar/totalBytes, 1)
+		width := int(math.Ceil(fraction*barWidth)) - widthSoFar
+		if width > 0 {
+			bar = append(bar, segment.mark.Style.Say(strings.Repeat(segment.mark.Text, width)))
+			widthSoFar += width
+			m.used[segment.mark] = true // for the legend
+		}
+	}
+	return bar
 }
 
 // memoryIsPodLevel reports whether c is a container whose memory is part of its pod's pod-level assignment, and so
@@ -247,27 +299,43 @@ func (h Holdings) memoryIsPodLevel(c *Holder) bool {
 	return c.Container != "" && len(h.memoryState.PodEntries[c.UID].MemoryBlocks) > 0
 }
 
-// writeMemoryPools says which NUMA nodes the memory manager has joined into groups, and the most memory that one
-// container can still get. With an onlyNode other than -1, it only describes the group of that NUMA node.
+// allNUMANodes is the value of onlyNode with which writeMemoryPools describes the whole machine.
+const allNUMANodes = -1
+
+// writeMemoryPools says which NUMA nodes the memory manager has joined into groups. It does that for a container whose
+// memory does not fit on one node. Only the group of the NUMA node onlyNode is described. For allNUMANodes, all groups
+// are described, after the most memory that one container can still get.
 func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
-	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 {
+	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 { // one NUMA node forms no group
 		return
 	}
-	pools := holdings.MemoryPools(h.memoryState)
-	if onlyNode < 0 && slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
-		p.Line()
-	}
-	if onlyNode < 0 && len(pools) > 1 {
-		largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
-		where := words.Plural(len(largest.Nodes), "NUMA node ", "NUMA nodes ") + joinNumbers(largest.Nodes)
-		p.Prose(fmt.Sprintf("The largest new container can have %s (%s).", words.Size(largest.Free), where))
+	pools := holdings.MemoryPools(h.memoryState) // each is a group, or a single NUMA node
+	wholeMachine := onlyNode == allNUMANodes
+	if wholeMachine {
+		writeLargestPool(p, pools)
 	}
 	for _, pool := range pools {
-		if pool.InUse && len(pool.Nodes) > 1 && (onlyNode < 0 || slices.Contains(pool.Nodes, onlyNode)) {
+		isGroup := pool.InUse && len(pool.Nodes) > 1
+		isWanted := wholeMachine || slices.Contains(pool.Nodes, onlyNode)
+		if isGroup && isWanted {
 			p.Prose(fmt.Sprintf("NUMA nodes %s are a memory group with %s free.", joinNumbers(pool.Nodes), words.Size(pool.Free)))
 			p.Prose("Until the group's pods have ended, no container can use just one of these nodes.")
 		}
 	}
+}
+
+// writeLargestPool says how much memory one new container can get, if there are several pools to choose from. If any
+// pool is in use, an empty line first separates the text from the tables above it.
+func writeLargestPool(p *page.Page, pools []holdings.MemoryPool) {
+	if slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
+		p.Line()
+	}
+	if len(pools) < 2 {
+		return
+	}
+	largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
+	where := words.Plural(len(largest.Nodes), "NUMA node ", "NUMA nodes ") + joinNumbers(largest.Nodes)
+	p.Prose(fmt.Sprintf("The largest new container can have %s (%s).", words.Size(largest.Free), where))
 }
 
 // joinNumbers joins numbers as a sentence does: "0, 1 and 3".
@@ -277,10 +345,15 @@ func joinNumbers(ids []int) string { return words.And(collections.MapSlice(ids, 
 func (n NUMANode) memoryTables(yield func(kubelet.ResourceName, *kubelet.MemoryTable) bool) {
 	names := sorted.Keys(n.Memory)
 	if i := slices.Index(names, "memory"); i > 0 {
-		names = slices.Insert(slices.Delete(names, i, i+1), 0, "memory")
+		hugepages := slices.Delete(names, i, i+1)
+		names = append([]kubelet.ResourceName{"memory"}, hugepages...)
 	}
 	for _, name := range names {
-		if t := n.Memory[name]; t != nil && t.TotalMemSize > 0 && !yield(name, t) {
+		table := n.Memory[name]
+		if table == nil || table.TotalMemSize == 0 {
+			continue
+		}
+		if !yield(name, table) {
 			return
 		}
 	}

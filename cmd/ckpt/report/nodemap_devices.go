@@ -30,45 +30,56 @@ type pluginDevice struct {
 // placeDevices works out the NUMA nodes and the pods of each device of a device plugin. It stores them in h.devices,
 // and lists the devices under their nodes in h.NUMA.
 //
-// The device checkpoint has NUMA nodes only for assigned devices. located has them for all devices, as a running
+// The device checkpoint has NUMA nodes only for assigned devices. reported has them for all devices, as a running
 // kubelet reports them, or is nil. If it is given, it also replaces the counts in h.Plugins, since those from the file
 // may be out of date.
-func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
+func (h *Holdings) placeDevices(reported holdings.DeviceNodes) {
 	h.devices = map[string]map[string]*pluginDevice{}
-	h.located = located
-	device := func(resource, id string) *pluginDevice {
-		if h.devices[resource] == nil {
-			h.devices[resource] = map[string]*pluginDevice{}
-		}
-		if h.devices[resource][id] == nil {
-			h.devices[resource][id] = &pluginDevice{nodes: slices.Clone(located[resource][id])}
-		}
-		return h.devices[resource][id]
-	}
-	for e := range holdings.Entries(h.deviceState) {
-		for numa, ids := range e.DeviceIDs {
+	h.reportedNodes = reported
+	for entry := range holdings.Entries(h.deviceState) {
+		for numaNode, ids := range entry.DeviceIDs {
 			for _, id := range ids {
-				d := device(e.Resource, id)
-				d.pods = collections.AppendUnique(d.pods, e.Pod)
-				if numa >= 0 {
-					d.nodes = collections.AppendUnique(d.nodes, int(numa))
+				device := h.findOrAddDevice(entry.Resource, id)
+				device.pods = collections.AppendUnique(device.pods, entry.Pod)
+				if numaNode >= 0 { // the file has -1 for a device without a NUMA node
+					device.nodes = collections.AppendUnique(device.nodes, int(numaNode))
 				}
 			}
 		}
 	}
-	if located != nil {
-		for i, plugin := range h.Plugins {
-			h.Plugins[i].Registered, h.Plugins[i].Free = len(located[plugin.Resource]), 0
-			for id := range located[plugin.Resource] {
-				if device(plugin.Resource, id).pods == nil {
-					h.Plugins[i].Free++
-				}
-			}
-		}
+	if reported != nil {
+		h.addReportedDevices()
 	}
 	for i, n := range h.NUMA {
-		h.NUMA[i].Devices = h.devicesWhere(func(on []int) bool { return slices.Contains(on, n.ID) })
+		h.NUMA[i].Devices = h.devicesWhere(func(nodes []int) bool { return slices.Contains(nodes, n.ID) })
 	}
+}
+
+// addReportedDevices adds each plugin's devices that the running kubelet reports to h.devices, and counts the registered
+// and the free ones in h.Plugins anew. The assigned devices must already be in h.devices.
+func (h *Holdings) addReportedDevices() {
+	for i := range h.Plugins {
+		plugin := &h.Plugins[i]
+		reported := h.reportedNodes[plugin.Resource]
+		plugin.Registered, plugin.Free = len(reported), 0
+		for id := range reported {
+			if device := h.findOrAddDevice(plugin.Resource, id); device.pods == nil {
+				plugin.Free++
+			}
+		}
+	}
+}
+
+// findOrAddDevice returns the entry of h.devices for a device. A new entry has no pods, and has the NUMA nodes that the
+// running kubelet reports, if any.
+func (h *Holdings) findOrAddDevice(resource, id string) *pluginDevice {
+	if h.devices[resource] == nil {
+		h.devices[resource] = map[string]*pluginDevice{}
+	}
+	if h.devices[resource][id] == nil {
+		h.devices[resource][id] = &pluginDevice{nodes: slices.Clone(h.reportedNodes[resource][id])}
+	}
+	return h.devices[resource][id]
 }
 
 // devicesWhere returns the assigned and free devices that matches selects, grouped by resource. matches is called with
@@ -76,21 +87,22 @@ func (h *Holdings) placeDevices(located holdings.DeviceNodes) {
 // running kubelet has said where those are.
 func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
 	for resource, devices := range sorted.All(h.devices) {
-		here := NUMADevices{Resource: resource, Held: []string{}}
-		if h.located != nil {
-			here.Free = []string{}
+		selected := NUMADevices{Resource: resource, Held: []string{}}
+		if h.reportedNodes != nil {
+			selected.Free = []string{}
 		}
 		for id, d := range sorted.All(devices) {
-			switch {
-			case len(d.nodes) == 0 || !matches(d.nodes):
-			case d.pods == nil:
-				here.Free = append(here.Free, id)
-			default:
-				here.Held = append(here.Held, id)
+			if len(d.nodes) == 0 || !matches(d.nodes) {
+				continue
+			}
+			if d.pods == nil {
+				selected.Free = append(selected.Free, id)
+			} else {
+				selected.Held = append(selected.Held, id)
 			}
 		}
-		if len(here.Held)+len(here.Free) > 0 {
-			all = append(all, here)
+		if len(selected.Held)+len(selected.Free) > 0 {
+			all = append(all, selected)
 		}
 	}
 	return all
@@ -98,7 +110,7 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 
 // hasUnplacedFreeDevices reports whether the map shows assigned devices of a resource, but cannot show its free ones.
 func (h Holdings) hasUnplacedFreeDevices() bool {
-	if h.located != nil { // a running kubelet has told the NUMA nodes of all devices
+	if h.reportedNodes != nil { // a running kubelet has told the NUMA nodes of all devices
 		return false
 	}
 	drawn := h.devicesWhere(func([]int) bool { return true })
@@ -115,7 +127,21 @@ func (d NUMADevices) summary() string {
 	return fmt.Sprintf("%d free of %d", len(d.Free), len(d.Held)+len(d.Free))
 }
 
-// drawDevices draws a bar for each resource, with a pod's letter for each assigned device.
+// shrinkToBar returns marks if they fit into a bar of devices. Otherwise it returns an evenly spaced selection of them,
+// which includes the first and the last.
+func shrinkToBar(marks []page.Span) []page.Span {
+	if len(marks) <= deviceBarWidth {
+		return marks
+	}
+	lastMark, lastCell := len(marks)-1, deviceBarWidth-1
+	selected := make([]page.Span, deviceBarWidth)
+	for cell := range selected {
+		selected[cell] = marks[cell*lastMark/lastCell]
+	}
+	return selected
+}
+
+// drawDevices draws a bar for each resource, with a pod's letter for each assigned device and a dot for each free one.
 func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 	for _, d := range all {
 		var marks []page.Span
@@ -124,11 +150,9 @@ func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 		}
 		marks = append(marks, slices.Repeat([]page.Span{markFree}, len(d.Free))...)
 		line := []page.Span{page.Faint.Say(fmt.Sprintf("  %-13s  [", "devices"))}
-		width := min(len(marks), deviceBarWidth)
-		for i := range width {
-			mark := marks[i*(len(marks)-1)/max(width-1, 1)] // the first and the last device always show
+		for _, mark := range shrinkToBar(marks) {
 			line = append(line, mark)
-			m.used[mark] = true
+			m.used[mark] = true // for the legend
 		}
 		p.Line(append(line, page.Faint.Say("]"), page.Span{Text: "  " + d.Resource + ": " + d.summary()})...)
 	}

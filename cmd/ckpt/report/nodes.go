@@ -24,19 +24,20 @@ type Nodes struct {
 	o    Options
 	json jsonArray
 
-	all           int    // the number of nodes
-	unseen        int    // the number of nodes for which only /sys is missing
-	unseenNext    string // the next step for those nodes
-	stateless     int    // the number of good nodes without state files
-	unlisted      int    // the number of nodes that do not match the list of pods
-	onlySimulated bool   // for some good node, only the simulation shows that its kubelet starts
-	sos           bool   // some nodes are sos reports, which lack some state files
-	namesOnly     bool   // the list of pods was too large to read their specs
-	withSpecs     string // the command that could settle some answers with a list of pods
+	total             int    // the number of nodes
+	withoutSys        int    // the number of nodes for which only /sys is missing
+	nextWithoutSys    string // the next step for those nodes
+	withoutStateFiles int    // the number of good nodes without state files
+	unlikePodList     int    // the number of nodes that do not match the list of pods
+	onlySimulated     bool   // for some good node, only the simulation shows that its kubelet starts
+	hasSOSReport      bool   // some nodes are sos reports, which lack some state files
+	namesOnly         bool   // the list of pods was too large to read their specs
+	podListCommand    string // the command that could settle some answers with a list of pods
 
-	// stop, lose and warn are the nodes whose kubelet does not start, whose pods are at risk, and that have warnings.
-	stop, lose, warn []nodeRow
-	unknown          map[string][]nodeRow // by reason
+	notStarting []nodeRow            // the nodes whose kubelet does not start
+	podsAtRisk  []nodeRow            // the nodes whose kubelet starts, but whose pods may lose something
+	warned      []nodeRow            // the nodes that only have warnings
+	unknown     map[string][]nodeRow // by reason
 	// names and paths count how many nodes have each name and path, including the nodes that are not listed.
 	names, paths map[string]int
 }
@@ -77,59 +78,88 @@ func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 }
 
 // Add takes the answer for one node, and the path of its directory or archive. JSON, JSONL and TSV are written
-// immediately. For text, the node is only counted and sorted by its outcome; Close prints the summary, and lists the
-// nodes that need attention.
+// immediately. For text, the node is only recorded, and Close prints the summary.
 func (n *Nodes) Add(a NodeAnswer, path string) error {
 	switch n.form {
-	case Text: // handled below
+	case Text:
+		n.record(&a, path)
+		return nil
 	case JSON:
 		return n.json.writeElement(a.jsonObject(Options{}))
-	default:
-		return WriteNode(n.w, n.form, a, n.o)
 	}
-	n.all++
-	if a.result != nil && a.result.IsPartialSOSReport() {
-		n.sos = true
-	}
-	t := a.mainAnswer()
-	n.withSpecs = cmp.Or(t.withSpecs, n.withSpecs)
-	if a.Node != nil && a.Node.Specs.ListFault != "" && !a.Node.Specs.NamesOnly {
-		n.unlisted++
-	}
-	n.namesOnly = n.namesOnly || (a.Node != nil && a.Node.Specs.NamesOnly)
-	if a.OwnUnknown {
-		t.Release = "?"
-	}
-	name, place := a.Name, baseName(path)
-	if !strings.Contains(strings.ToLower(place), strings.ToLower(name)) { // host names need not be unique
-		name += " (" + place + ")"
-	}
-	n.names[name]++
-	n.paths[path]++
-	row := nodeRow{name: name, host: a.Name, path: path, nth: n.paths[path],
-		release: t.Release, problem: cmp.Or(t.reason, strings.Join(t.Problems, ", and "), a.Undecided),
-		problems: t.Problems, steps: a.stepsForTable(t)}
+	return WriteNode(n.w, n.form, a, n.o)
+}
+
+// record adds the node at path to the summary. A node that needs attention gets a row for the table, in the list for its
+// kind of problem. Other nodes are only counted.
+func (n *Nodes) record(a *NodeAnswer, path string) {
+	n.total++
+	told := a.mainAnswer()
+	n.recordInputNotes(a, told)
+	row := n.newRow(a, told, path)
+	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
 	switch {
-	case a.onlyWarns(), t.Outcome == Good && a.result != nil && len(a.result.Mismatches) > 0:
-		n.warn = append(n.warn, a.withWarnings(row))
-	case t.Outcome == Good:
+	case a.onlyWarns(), told.Outcome == Good && hasMismatches:
+		n.warned = append(n.warned, a.withWarnings(row))
+	case told.Outcome == Good:
 		if len(a.Files) == 0 {
-			n.stateless++
+			n.withoutStateFiles++
 		}
 		if a.result == nil || a.result.Main.Basis != assess.ByRunningKubelet {
 			n.onlySimulated = true
 		}
-	case t.Outcome == Unknown && t.Unseen: // the machine is not known, as in a copy without /sys
-		n.unseen++
-		n.unseenNext = t.next
-	case t.Outcome == Unknown:
+	case told.Outcome == Unknown && told.Unseen: // the machine is not known, as in a copy without /sys
+		n.withoutSys++
+		n.nextWithoutSys = told.next
+	case told.Outcome == Unknown:
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
-	case t.Stops:
-		n.stop = append(n.stop, row)
+	case told.Stops:
+		n.notStarting = append(n.notStarting, row)
 	default:
-		n.lose = append(n.lose, row)
+		n.podsAtRisk = append(n.podsAtRisk, row)
 	}
-	return nil
+}
+
+// recordInputNotes remembers what the input lacked for one node, such as the specs of its pods. The summary mentions
+// each such thing once for all nodes. told is the node's main answer.
+func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
+	if a.result != nil && a.result.IsPartialSOSReport() {
+		n.hasSOSReport = true
+	}
+	if told.podListCommand != "" {
+		n.podListCommand = told.podListCommand
+	}
+	if a.Node == nil {
+		return
+	}
+	if a.Node.Specs.NamesOnly { // the list of pods was too large to read their specs
+		n.namesOnly = true
+	} else if a.Node.Specs.ListFault != "" { // the list does not fully match the node
+		n.unlikePodList++
+	}
+}
+
+// newRow returns the table row for the node at path, whose main answer is told. It also counts the node's name and
+// path, so that nodes that share one can be told apart later.
+func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
+	name, source := a.Name, baseName(path)
+	if !strings.Contains(strings.ToLower(source), strings.ToLower(name)) { // host names need not be unique
+		name += " (" + source + ")"
+	}
+	n.names[name]++
+	n.paths[path]++
+	release := told.Release
+	if a.OwnUnknown { // it is not known which release the node runs
+		release = "?"
+	}
+	return nodeRow{
+		name: name, host: a.Name, path: path, nth: n.paths[path],
+		release: release,
+		// The table has room for one text. The first of these that is not empty is used.
+		problem:  cmp.Or(told.reason, strings.Join(told.Problems, ", and "), a.Undecided),
+		problems: told.Problems,
+		steps:    a.stepsForTable(told),
+	}
 }
 
 // stepsForTable returns what the table of nodes tells the user to do about a node with the answer t. That is the fix,
@@ -145,7 +175,7 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 		steps.Add("next", "run ckpt with sudo")
 	case t.next != "":
 		steps.Add("next", t.next)
-	case t.withSpecs != "":
+	case t.podListCommand != "": // the summary ends with that command
 		steps.Add("next", "add the specs of pods with the command at the end")
 	default:
 		steps.Add("next", "check this node alone for details")
@@ -213,28 +243,33 @@ func (a *NodeAnswer) Partial(why error) {
 		kubelet.Finding{Code: finding.Undecided.Code, Severity: kubelet.SeverityWarning, Message: a.Undecided})
 }
 
-// Close ends the output: for text, it writes the summary and the table of nodes. Unread is why some nodes may be
-// missing, or nil.
+// Close ends the output. For text, it writes the summary and the table of nodes. unread says why a part of the input
+// could not be read, or is nil. In the formats for programs, that part becomes one more node with an unknown answer.
 func (n *Nodes) Close(unread error) error {
-	if unread != nil && n.form != Text {
+	if n.form == Text {
+		return n.writeSummary(unread)
+	}
+	if unread != nil {
 		var rest NodeAnswer
 		rest.Partial(unread)
-		if err := n.Add(rest, ""); err != nil {
+		if err := n.Add(rest, "" /* path */); err != nil {
 			return err
 		}
 	}
-	switch n.form {
-	case Text:
-	case JSON:
+	if n.form == JSON {
 		return n.json.close()
-	default:
-		return nil
 	}
+	return nil
+}
+
+// writeSummary writes the text for several nodes: the counts, a table of the nodes that need attention with the worst
+// first, and next steps. unread says why a part of the input could not be read, or is nil.
+func (n *Nodes) writeSummary(unread error) error {
 	p := n.o.newPage()
 	p.Prose(n.summary(unread))
 	var listed []nodeRow
 	unknown, _, _ := n.unknownNodes()
-	for _, rows := range [][]nodeRow{n.stop, n.lose, n.warn, unknown} {
+	for _, rows := range [][]nodeRow{n.notStarting, n.podsAtRisk, n.warned, unknown} {
 		slices.SortStableFunc(rows, func(a, b nodeRow) int { return strings.Compare(a.name, b.name) })
 		listed = append(listed, rows...)
 	}
@@ -243,9 +278,9 @@ func (n *Nodes) Close(unread error) error {
 		p.Line()
 		p.Answer(page.Plain, "Some nodes could not be checked.", steps...)
 	}
-	if n.withSpecs != "" {
+	if n.podListCommand != "" {
 		p.Line()
-		p.Answer(page.Plain, "Some answers depend on the specs of pods.", page.Row{Label: "next", Text: n.withSpecs})
+		p.Answer(page.Plain, "Some answers depend on the specs of pods.", page.Row{Label: "next", Text: n.podListCommand})
 	}
 	return writePage(n.w, p)
 }
@@ -254,12 +289,12 @@ func (n *Nodes) Close(unread error) error {
 // Those are the copies without /sys, and any group of more than maxEqualRows nodes with the same reason.
 func (n *Nodes) stepsForCountedNodes() []page.Row {
 	var steps output.Rows
-	steps.Add("next", n.unseenNext)
+	steps.Add("next", n.nextWithoutSys)
 	for _, nodes := range sorted.All(n.unknown) {
-		if len(nodes) <= maxEqualRows {
+		if len(nodes) <= maxEqualRows { // these have rows of their own
 			continue
 		}
-		for _, step := range nodes[0].steps {
+		for _, step := range nodes[0].steps { // the first node stands for its group
 			steps = collections.AppendUnique(steps, step)
 		}
 	}
@@ -269,9 +304,9 @@ func (n *Nodes) stepsForCountedNodes() []page.Row {
 // summary returns the text above the table of nodes. It has one sentence with the number of nodes for each kind of
 // answer, followed by notes about the input. unread says why part of the input could not be read, or is nil.
 func (n *Nodes) summary(unread error) string {
-	listed, counted, unknown := n.unknownNodes()
+	unknownRows, unknownGroups, unknown := n.unknownNodes()
 	var sentences []string
-	if text := n.mainSentence(unknown, unread == nil); text != "" {
+	if text := n.mainSentence(unknown, unread == nil /* wholeInputRead */); text != "" {
 		sentences = append(sentences, text)
 	}
 	count := func(nodes int, one, many string) {
@@ -279,17 +314,18 @@ func (n *Nodes) summary(unread error) string {
 			sentences = append(sentences, page.Count(nodes, one, many))
 		}
 	}
-	count(n.stateless, "node has no state files", "nodes have no state files")
-	count(len(n.lose), "node has pods at risk", "nodes have pods at risk")
-	count(len(n.warn), "node has warnings", "nodes have warnings")
-	count(n.unseen, "node could not be checked fully, because its copy has no /sys", "nodes could not be checked fully, because their copies have no /sys")
-	count(len(listed), "node could not be checked fully", "nodes could not be checked fully")
-	sentences = append(sentences, counted...)
-	if len(n.stop) > 0 { // otherwise the first sentence has counted the good nodes
+	count(n.withoutStateFiles, "node has no state files", "nodes have no state files")
+	count(len(n.podsAtRisk), "node has pods at risk", "nodes have pods at risk")
+	count(len(n.warned), "node has warnings", "nodes have warnings")
+	count(n.withoutSys, "node could not be checked fully, because its copy has no /sys",
+		"nodes could not be checked fully, because their copies have no /sys")
+	count(len(unknownRows), "node could not be checked fully", "nodes could not be checked fully")
+	sentences = append(sentences, unknownGroups...)
+	if len(n.notStarting) > 0 { // otherwise the first sentence has counted the good nodes
 		count(n.goodNodes(unknown), "node passed the check", "nodes passed the check")
 	}
-	count(n.unlisted, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
-	if n.sos {
+	count(n.unlikePodList, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
+	if n.hasSOSReport {
 		sentences = append(sentences, assess.PartialSOSReportNote)
 	}
 	if n.namesOnly {
@@ -298,7 +334,7 @@ func (n *Nodes) summary(unread error) string {
 	if unread != nil {
 		sentences = append(sentences, unreadInputClause(unread))
 	}
-	for i, text := range sentences {
+	for i, text := range sentences { // add the capital letter and the full stop
 		sentences[i] = strings.ToUpper(text[:1]) + text[1:] + "."
 	}
 	return strings.Join(sentences, " ")
@@ -307,32 +343,35 @@ func (n *Nodes) summary(unread error) string {
 // goodNodes returns the number of nodes on which no problem was found. unknown is the number of nodes that could not
 // be checked, without the copies that only lack /sys.
 func (n *Nodes) goodNodes(unknown int) int {
-	return n.all - len(n.stop) - len(n.lose) - len(n.warn) - unknown - n.unseen
+	return n.total - len(n.notStarting) - len(n.podsAtRisk) - len(n.warned) - unknown - n.withoutSys
 }
 
-// mainSentence says how many kubelets will not start or, if there are none, how many will. Failing that, it speaks of
-// the copies without /sys, or returns "". unknown is the number of other nodes that could not be checked. The sentence
-// says "all" or "both" only if wholeInputRead is true.
+// mainSentence returns the first sentence of the summary, which says how many kubelets will or will not start. Bad news
+// comes first. It returns "" if there is nothing to say about that. unknown is the number of nodes that could not be
+// checked, without the copies that only lack /sys.
 func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
-	kubelets := func(some int) string {
-		switch {
-		case some < n.all || !wholeInputRead:
-			return fmt.Sprintf("%d of %d kubelets", some, n.all)
-		case some == 2:
-			return "both kubelets"
-		}
-		return fmt.Sprintf("all %d kubelets", some)
-	}
 	good := n.goodNodes(unknown)
 	switch {
-	case len(n.stop) > 0:
-		return fmt.Sprintf("%d of %d kubelets will not start", len(n.stop), n.all)
+	case len(n.notStarting) > 0:
+		return fmt.Sprintf("%d of %d kubelets will not start", len(n.notStarting), n.total)
 	case good > 0 && n.onlySimulated:
-		return kubelets(good) + " will start, judging by their state files and resource settings"
+		return n.someKubelets(good, wholeInputRead) + " will start, judging by their state files and resource settings"
 	case good > 0:
-		return kubelets(good) + " will start"
-	case n.unseen > 0 && len(n.lose) == 0:
-		return kubelets(n.unseen) + " will accept their files, if the files fit the machine"
+		return n.someKubelets(good, wholeInputRead) + " will start"
+	case n.withoutSys > 0 && len(n.podsAtRisk) == 0:
+		return n.someKubelets(n.withoutSys, wholeInputRead) + " will accept their files, if the files fit the machine"
 	}
 	return ""
+}
+
+// someKubelets returns a subject such as "3 of 5 kubelets". It says "all" or "both" only if the whole input was read,
+// because the unread part may have more nodes.
+func (n *Nodes) someKubelets(count int, wholeInputRead bool) string {
+	switch {
+	case count < n.total || !wholeInputRead:
+		return fmt.Sprintf("%d of %d kubelets", count, n.total)
+	case count == 2:
+		return "both kubelets"
+	}
+	return fmt.Sprintf("all %d kubelets", count)
 }

@@ -23,7 +23,8 @@ type nodeCells struct {
 	details                     []page.Row
 }
 
-// writeTable writes a line for each node. If that table would be too wide, long text goes below it.
+// writeTable writes a table with a line for each node: its name, release, problem and fix. If a node's line cannot show
+// everything, because it has several problems or steps or is too wide, the full text follows below the table.
 func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	width := cmp.Or(n.o.Width, widthWithoutTerminal)
 	var lines []nodeCells
@@ -37,12 +38,14 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 		}
 		lines = append(lines, line)
 	}
-	if !page.New(width, false).HasRoomFor(nodeTable(lines)) {
+	if !page.New(width, false /* color */).HasRoomFor(nodeTable(lines)) {
 		n.moveLongTextBelow(lines, nodes, width)
 	}
 	for i, node := range nodes {
 		line := &lines[i]
-		if len(node.problems) > 1 || line.problem != node.problem || line.fix == seeBelow {
+		problemWasCut := line.problem != node.problem
+		lineIsIncomplete := len(node.problems) > 1 || problemWasCut || line.fix == seeBelow
+		if lineIsIncomplete {
 			line.details = append(line.details, node.problemsAndSteps()...)
 		}
 	}
@@ -75,7 +78,7 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 		}
 		nameWidth, fixWidth = max(nameWidth, printedWidth(line.name)), max(fixWidth, printedWidth(line.fix))
 	}
-	const gaps = 3 * len("  ")
+	const gaps = 3 * len("  ") // between the four columns
 	problemWidth := width - nameWidth - len("KUBELET") - fixWidth - gaps
 	for i, node := range nodes {
 		lines[i].problem = firstWords(node.problem, problemWidth)
@@ -116,17 +119,25 @@ func printedWidth(text string) int { return termtext.Width(termtext.Sanitize(tex
 
 // writeNodeDetails writes the text that did not fit into the table. Nodes with the same text share one paragraph.
 func writeNodeDetails(p *page.Page, lines []nodeCells) {
-	names := map[string][]string{} // by their details
-	for _, line := range lines {
-		key := fmt.Sprintf("%q", line.details)
-		names[key] = append(names[key], line.name)
+	type paragraph struct {
+		nodes   []string
+		details []page.Row
 	}
+	var paragraphs []*paragraph
+	byText := map[string]*paragraph{}
 	for _, line := range lines {
-		key := fmt.Sprintf("%q", line.details)
-		if line.details != nil && names[key] != nil {
-			p.Line()
-			p.Answer(page.Strong, strings.Join(names[key], ", ")+":", line.details...)
-			delete(names, key)
+		if line.details == nil {
+			continue
 		}
+		text := fmt.Sprintf("%q", line.details) // a slice cannot be the key of a map
+		if byText[text] == nil {
+			byText[text] = &paragraph{details: line.details}
+			paragraphs = append(paragraphs, byText[text])
+		}
+		byText[text].nodes = append(byText[text].nodes, line.name)
+	}
+	for _, para := range paragraphs {
+		p.Line()
+		p.Answer(page.Strong, strings.Join(para.nodes, ", ")+":", para.details...)
 	}
 }

@@ -14,11 +14,11 @@ import (
 // npdPrinter writes one line of ASCII for all files: the worst one, and how many more
 // are bad.
 type npdPrinter struct {
-	w      io.Writer
-	worst  File
-	files  int
-	bad    int  // files that need attention
-	states bool // some files were written by a checkpoint.State
+	w               io.Writer
+	worst           File
+	files           int
+	bad             int  // files that need attention
+	hasProgramState bool // some files were written by a checkpoint.State
 }
 
 // addFile counts the file, and keeps it if it is the most urgent so far. It writes nothing.
@@ -27,7 +27,7 @@ func (n *npdPrinter) addFile(f File) error {
 		n.worst = f
 	}
 	n.files++
-	n.states = n.states || f.StateFile != nil
+	n.hasProgramState = n.hasProgramState || f.StateFile != nil
 	if urgencyRank(f) < noUrgency {
 		n.bad++
 	}
@@ -43,15 +43,16 @@ func (n *npdPrinter) summaryLine() string {
 	switch {
 	case n.files == 0:
 		return "no kubelet checkpoint file was given"
-	case n.bad == 0 && n.states:
+	case n.bad == 0 && n.hasProgramState: // not all files are the kubelet's
 		return page.Count(n.files, "checkpoint file is good", "checkpoint files are good")
 	case n.bad == 0:
 		return page.Count(n.files, "kubelet checkpoint file is good", "kubelet checkpoint files are good")
 	}
-	n.worst.Name = baseName(n.worst.Name)
+	n.worst.Name = baseName(n.worst.Name) // the line should be short
 	_, sentence := n.worst.Sentence()
 	if n.worst.OnNode != nil {
-		sentence = new(AnswerOf(n.worst.OnNode)).Line()
+		nodeAnswer := AnswerOf(n.worst.OnNode)
+		sentence = nodeAnswer.Line()
 	}
 	sentence = strings.TrimSuffix(sentence, ".")
 	if n.bad > 1 {
@@ -60,26 +61,32 @@ func (n *npdPrinter) summaryLine() string {
 	return sentence
 }
 
-// noUrgency is the urgency of a file that needs no attention.
-const noUrgency = 5
+// The ranks of urgency, with the most urgent first.
+const (
+	rankDamaged = iota // damaged or corrupt
+	rankBad            // bad in another way
+	rankUnchecked
+	rankOtherKind // of another version or kind
+	rankNoChecksum
+	noUrgency // the file needs no attention
+)
 
-// urgencyRank says how urgently a file needs attention, from 0, the most urgent, to noUrgency. The order is: damaged or
-// corrupt, bad in another way, not checked, of another version or kind, without a checksum. A file whose node is good
-// has noUrgency.
+// urgencyRank says how urgently a file needs attention. A lower rank is more urgent. A file whose node is good needs no
+// attention, whatever its own verdict.
 func urgencyRank(f File) int {
 	switch {
 	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:
 		return noUrgency
 	case format.IsCorruptOrDamaged(f.Verdict.State):
-		return 0
+		return rankDamaged
 	case f.isBad():
-		return 1
-	case f.isUnreadable(), f.OnNode != nil:
-		return 2
+		return rankBad
+	case f.isUnreadable(), f.OnNode != nil: // the node's outcome is neither good nor bad
+		return rankUnchecked
 	case f.Verdict.State == kubelet.StateOther && f.StateFile == nil:
-		return 3
+		return rankOtherKind
 	case f.Verdict.State == kubelet.StateUnsigned:
-		return 4
+		return rankNoChecksum
 	}
 	return noUrgency
 }

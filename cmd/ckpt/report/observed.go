@@ -30,24 +30,24 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 // containerLabel returns the name of the container, or "(whole pod)" for a pod-level holder. The status is added in
 // parentheses, unless it is running or unknown.
 func (c *Holder) containerLabel() string {
-	mark := c.Status
+	status := c.Status
 	switch {
 	case c.NotStarted:
-		mark = "not started"
+		status = "not started"
 	case c.Status == statusRunning:
-		mark = ""
+		status = ""
 	case c.Status == statusGone:
-		mark = "pod is gone"
+		status = "pod is gone"
 	}
 	switch {
-	case c.Container == "" && mark == "":
+	case c.Container == "" && status == "":
 		return "(whole pod)"
 	case c.Container == "":
-		return "(whole pod; " + mark + ")"
-	case mark == "":
+		return "(whole pod; " + status + ")"
+	case status == "":
 		return c.Container
 	}
-	return c.Container + " (" + mark + ")"
+	return c.Container + " (" + status + ")"
 }
 
 // writeObserved adds what the running containers show to the answer for the CPU, NUMA node or pod that q asks about. It
@@ -61,30 +61,38 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	}
 	isAskedPod := func(uid string) bool { return q.Pod != "" && q.namesPod(uid, h.observed.Snapshot.PodName(uid)) }
 	for _, m := range h.observed.Mismatches {
-		id := q.NUMA // a mismatch lists CPUs if it is about the CPU manager, and NUMA nodes otherwise
-		if m.File == startup.CPUManagerState {
-			id = q.CPU
-		}
-		misplaced := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
+		// The victims are the pods on whose exclusive CPUs the container runs.
 		aboutPod := isAskedPod(m.Pod) || slices.ContainsFunc(m.Victims, isAskedPod)
-		aboutID := m.Recorded.Contains(id) || (misplaced && m.Observed.Contains(id))
-		if aboutPod || aboutID {
+		if aboutPod || q.namesPlaceOf(m) {
 			p.Prose("warning: " + m.Finding.Message)
 		}
 	}
+}
+
+// namesPlaceOf reports whether q asks about a CPU or NUMA node that a mismatch involves. That is one that the state file
+// assigns to the container, or one that the container uses instead.
+func (q Who) namesPlaceOf(m assess.Mismatch) bool {
+	asked := q.NUMA // a mismatch lists CPUs if it is about the CPU manager, and NUMA nodes otherwise
+	if m.File == startup.CPUManagerState {
+		asked = q.CPU
+	}
+	runsElsewhere := m.Kind == holdings.OtherCPUs || m.Kind == holdings.OtherNUMANodes
+	return m.Recorded.Contains(asked) || (runsElsewhere && m.Observed.Contains(asked))
 }
 
 // explainUnusedCPU returns a sentence that says when the kubelet frees an exclusive CPU whose containers have all ended
 // or left the node. For any other CPU it returns "".
 func (h Holdings) explainUnusedCPU(cpu int) (text string) {
 	for _, c := range h.Holders {
-		switch {
-		case !cpulist.Contains(c.CPUs, cpu):
-		case c.Status == statusGone:
+		if !cpulist.Contains(c.CPUs, cpu) {
+			continue
+		}
+		switch c.Status {
+		case statusGone:
 			text = "The kubelet frees this CPU at the latest when it admits the next pod."
-		case c.Status == statusEnded:
+		case statusEnded:
 			text = "The container has ended, but the CPU stays assigned for as long as the pod exists."
-		default:
+		default: // this container may still use the CPU
 			return ""
 		}
 	}
@@ -104,32 +112,34 @@ func countRepeats(ids []string) (parts []string) {
 		case n > 1:
 			parts = append(parts, fmt.Sprintf("%s (listed %d times)", id, n))
 		}
-		delete(count, id)
+		delete(count, id) // a later occurrence then has the count 0, and is skipped
 	}
 	return parts
 }
 
-// mismatchMetrics returns a gauge of the containers that differ from their assignments, by
-// finding code. A count of zero is only reported if the containers were observed. Without any sample the result is nil.
+// mismatchMetrics returns a gauge of the containers that differ from their assignments, with a sample for each finding
+// code. A count of zero is reported only if the running containers were compared with the state files, because it would
+// otherwise claim too much. The result is nil if there are no samples.
 func (a *NodeAnswer) mismatchMetrics() *metricFamily {
-	m := newGaugeFamily("ckpt_assignment_mismatches",
+	gauge := newGaugeFamily("ckpt_assignment_mismatches",
 		"Differences between the kubelet's assignments and what containers really have, by finding code.")
-	observed := a.result != nil && a.Denied == "" && a.Node.Running != nil && a.Node.Only == ""
+	wasAssessed := a.result != nil && a.Denied == ""
+	containersWereCompared := wasAssessed && a.Node.Running != nil && a.Node.Only == "" // with --only, containers are not compared
 	samples := 0
-	for _, row := range finding.Mismatches {
-		n := 0
+	for _, mismatch := range finding.Mismatches {
+		count := 0
 		for _, f := range a.Report.Findings {
-			if f.Code == row.Code {
-				n++
+			if f.Code == mismatch.Code {
+				count++
 			}
 		}
-		if n > 0 || observed {
-			m.addInt(n, "code", row.Code)
+		if count > 0 || containersWereCompared {
+			gauge.addInt(count, "code", mismatch.Code)
 			samples++
 		}
 	}
 	if samples == 0 {
 		return nil
 	}
-	return m
+	return gauge
 }

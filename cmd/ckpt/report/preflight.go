@@ -2,14 +2,13 @@ package report
 
 import (
 	"io"
-	"maps"
-	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // Preflight is the simulated start of each kubelet release on a node, with the findings and the advice.
@@ -56,12 +55,17 @@ func preflightProm(w io.Writer, p Preflight) error {
 		random.addBool(a.Random, "release", a.Release)
 	}
 	findings := newGaugeFamily("ckpt_preflight_findings", "Findings by code and severity.")
-	count := map[[2]string]int{}
+	counts := map[string]map[kubelet.Severity]int{} // by code and severity
 	for _, f := range p.Report.Findings {
-		count[[2]string{f.Code, string(f.Severity)}]++
+		if counts[f.Code] == nil {
+			counts[f.Code] = map[kubelet.Severity]int{}
+		}
+		counts[f.Code][f.Severity]++
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(count), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		findings.addInt(count[key], "code", key[0], "severity", key[1])
+	for code, bySeverity := range sorted.All(counts) {
+		for severity, count := range sorted.All(bySeverity) {
+			findings.addInt(count, "code", code, "severity", string(severity))
+		}
 	}
 	unknown := newGaugeFamily("ckpt_preflight_undecided", "1 if the node could not be read, so that there is no answer; otherwise 0.")
 	unknown.addBool(p.Undecided != "")

@@ -40,8 +40,8 @@ func (m *promPrinter) addFile(f File) error {
 	}
 	m.seen[name] = true
 	v := f.Verdict
-	undecided := f.OnNode != nil && f.OnNode.Outcome == assess.Unknown
-	if v.State != kubelet.StateMissing && !undecided {
+	nodeIsUnknown := f.OnNode != nil && f.OnNode.Outcome == assess.Unknown
+	if v.State != kubelet.StateMissing && !nodeIsUnknown { // otherwise the file is neither valid nor invalid
 		m.valid.addBool(!f.isBad() && !f.isUnreadable(), "file", f.Name)
 	}
 	m.info.addInt(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)),
@@ -52,15 +52,22 @@ func (m *promPrinter) addFile(f File) error {
 	if f.StateFile != nil {
 		m.addVersions(f)
 	}
-	seen := map[[2]string]bool{}
-	for _, a := range v.Kubelets {
-		key := [2]string{a.Release, config.GateList(a.Gates)}
-		if !seen[key] {
-			seen[key] = true
-			m.accepted.addBool(a.Verdict != kubelet.Refused, "file", f.Name, "release", key[0], "gates", key[1])
+	m.addAccepted(f)
+	return nil
+}
+
+// addAccepted adds a sample for each release and set of feature gates, which says whether that kubelet accepts f. Only
+// the first answer for each counts, because Prometheus rejects two samples with the same labels.
+func (m *promPrinter) addAccepted(f File) {
+	type reader struct{ release, gates string }
+	seen := map[reader]bool{}
+	for _, answer := range f.Verdict.Kubelets {
+		r := reader{release: answer.Release, gates: config.GateList(answer.Gates)}
+		if !seen[r] {
+			seen[r] = true
+			m.accepted.addBool(answer.Verdict != kubelet.Refused, "file", f.Name, "release", r.release, "gates", r.gates)
 		}
 	}
-	return nil
 }
 
 // addVersions adds metrics for f, a file of the library type checkpoint.State, which stores its value in several

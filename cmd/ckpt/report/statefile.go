@@ -29,8 +29,8 @@ type StateVersion struct {
 	Stale bool   `json:"stale"` // left from an earlier write
 }
 
-// CheckState checks whether blob, the content of f, was written by a checkpoint.State. If so, it describes it in
-// f.StateFile, and replaces f's findings by those of that check.
+// CheckState checks whether a program has written blob, the content of f, with the library type checkpoint.State. If so,
+// it describes the file in f.StateFile, and replaces f's findings by those of that check. Otherwise f stays unchanged.
 func (f *File) CheckState(blob []byte) {
 	file := statefile.Parse(blob)
 	if file.Format == statefile.Foreign {
@@ -38,7 +38,8 @@ func (f *File) CheckState(blob []byte) {
 	}
 	s := &StateFile{Format: fmt.Sprint("State ", file.Format), Versions: []StateVersion{}, problem: file.Check()}
 	for i, v := range slices.Concat(file.Versions, file.Stale) {
-		s.Versions = append(s.Versions, StateVersion{Name: v.Name, Bytes: len(v.JSON), OK: v.Intact, Stale: i >= len(file.Versions)})
+		isStale := i >= len(file.Versions) // left from an earlier write
+		s.Versions = append(s.Versions, StateVersion{Name: v.Name, Bytes: len(v.JSON), OK: v.Intact, Stale: isStale})
 	}
 	f.StateFile = s
 	f.Verdict.Findings = nil

@@ -16,41 +16,53 @@ const (
 	statusGone = "gone"
 )
 
-// setStatus sets c.Status to say whether the container, or the whole pod, is running, has ended, is not running or is
-// gone. It also sets c.NotStarted. pods has what is known about each pod, and observed is what was seen running on the
-// node. The status stays empty if it is unknown. A pod counts as gone only if observed lists all pods, and the kubelet
-// cannot be admitting the pod just now.
+// setStatus sets c.Status and c.NotStarted from what is known about the node. pods has the facts about each pod, and
+// observed is what was seen running there, or nil. The status stays empty if it is unknown.
 func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observed) {
 	if c.UID == "" || observed == nil { // files of old kubelets name only container IDs
 		return
 	}
 	pod := pods.Pod(c.UID)
 	if pod == nil || pod.Observed == nil {
-		hasLeft := pod == nil || pod.Presence == inventory.Gone
-		c.Status = statusNotRunning
-		if hasLeft && observed.ListsAllPods() && !observed.MayBeAdmitting() {
-			c.Status = statusGone
-		}
+		c.Status = statusOfUnseenPod(pod, observed)
 		return
 	}
-	state := inventory.StateUnknown
-	if container := pod.Container(c.Container); container != nil {
-		state = container.State
-	} else if pod.Spec == nil { // with a spec, the missing container could be a debug container
-		state = inventory.NotRunning
-	}
+	state := containerState(pod, c.Container)
 	c.NotStarted = state == inventory.NotStarted
 	switch {
 	case pod.Observed.Stopped:
 		c.Status = statusNotRunning
 	case state == inventory.Running:
 		c.Status = statusRunning
-	case pod.Observed.Unknown != "": // the status is unknown too
-	case c.Container == holdings.WholePod:
+	case pod.Observed.Unknown != "": // the pod could not be observed reliably, so the status stays unknown
+	case c.Container == holdings.WholePod: // a pod-level assignment is in use for as long as the pod is not stopped
 		c.Status = statusRunning
 	case state == inventory.Completed:
 		c.Status = statusEnded
 	case state.IsStopped():
 		c.Status = statusNotRunning
 	}
+}
+
+// statusOfUnseenPod returns the status of a pod that was not seen on the node. pod is nil if only a state file names it.
+// The pod counts as gone only if observed lists all pods, and the kubelet cannot be admitting the pod just now.
+func statusOfUnseenPod(pod *inventory.Pod, observed *holdings.Observed) string {
+	hasLeft := pod == nil || pod.Presence == inventory.Gone
+	if hasLeft && observed.ListsAllPods() && !observed.MayBeAdmitting() {
+		return statusGone
+	}
+	return statusNotRunning
+}
+
+// containerState returns the state of the named container in a pod that was seen on the node. A container that the pod
+// does not list counts as not running. If the pod's spec is known, its state is unknown instead, because a container
+// that is missing there could be a debug container.
+func containerState(pod *inventory.Pod, name string) inventory.State {
+	if container := pod.Container(name); container != nil {
+		return container.State
+	}
+	if pod.Spec == nil {
+		return inventory.NotRunning
+	}
+	return inventory.StateUnknown
 }

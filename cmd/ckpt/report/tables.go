@@ -17,14 +17,15 @@ import (
 // tables of what each container has, the counts of each plugin's devices, and the memory manager's groups of NUMA
 // nodes.
 func (h Holdings) writeHoldings(p *page.Page) {
-	// Without the cores, a map would show each CPU as a separate core.
-	if h.machine != nil && (h.observed == nil || !h.observed.Snapshot.Gaps.Has(gap.Cores)) {
+	// If it is unknown which CPUs share a core, a map would show each CPU as a separate core.
+	coresAreUnknown := h.observed != nil && h.observed.Snapshot.Gaps.Has(gap.Cores)
+	if h.machine != nil && !coresAreUnknown {
 		m := newNodeMap(h)
 		m.draw(p)
 		h.writeHolderTables(p, m.marks)
 	} else {
-		h.writeHolderTables(p, nil)
-		h.writeMemoryTable(p)
+		h.writeHolderTables(p, nil /* marks */)
+		h.writeMemoryTable(p) // in place of the map's bars
 	}
 	plugins := newTable("lrrl", "DEVICES", "ASSIGNED", "FREE")
 	for _, d := range h.Plugins {
@@ -35,10 +36,11 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		}
 	}
 	p.Section(plugins)
-	const allNUMANodes = -1
 	h.writeMemoryPools(p, allNUMANodes)
 }
 
+// writeMemoryTable writes a table of each NUMA node's memory and hugepages: the total, what the system reserves, what is
+// assigned to pods, and what is free. The memory manager calls the assigned part "reserved".
 func (h Holdings) writeMemoryTable(p *page.Page) {
 	table := newTable("llrrrr", "NUMA", "MEMORY", "TOTAL", "SYSTEM", "ASSIGNED", "FREE")
 	for _, n := range h.NUMA {
@@ -58,17 +60,19 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	claims := newTable("llll", "POD", "CLAIM", "DRIVER", "DEVICE")
 	requests := newTable("llp", "POD", "CONTAINER", "REQUESTS AND LIMITS")
 	var devices []deviceRow
-	onMap := marks != nil
+	foldCPUs := marks != nil // below a map, the table should be no wider than the map
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
-		addPinnedRows(pinned, marks[c.UID], Holder{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}, onMap)
+		labelled := Holder{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}
+		addPinnedRows(pinned, marks[c.UID], labelled, foldCPUs)
 		devices = append(devices, c.deviceRows(marks[c.UID], pod)...)
 		c.addClaimRows(claims, pod)
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
-	addPinnedRows(pinned, page.Span{}, Holder{Pod: "(shared pool)", CPUs: h.Shared}, onMap)
+	addPinnedRows(pinned, page.Span{}, Holder{Pod: "(shared pool)", CPUs: h.Shared}, foldCPUs)
 	if pinned.Empty() && len(devices) == 0 && claims.Empty() { // none of the files assigns anything
-		pinned = requests
+		p.Section(requests)
+		return
 	}
 	p.Section(pinned)
 	writeDevices(p, devices)
@@ -80,23 +84,22 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 // nothing.
 func addPinnedRows(table *page.Table, mark page.Span, c Holder, foldCPUs bool) {
 	const markColumn, podColumn, containerColumn, cpuColumn, memoryColumn = 0, 1, 2, 3, 4
-	lists := []string{c.CPUs}
+	cpuLines := []string{c.CPUs}
 	if foldCPUs {
-		lists = foldList(c.CPUs)
+		cpuLines = foldList(c.CPUs)
 	}
-	memoryBeforeHugepages := func(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) }
 	blocks := slices.SortedStableFunc(slices.Values(c.Memory), memoryBeforeHugepages)
-	height := len(blocks)
+	rowCount := len(blocks)
 	if c.CPUs != "" {
-		height = max(height, len(lists))
+		rowCount = max(rowCount, len(cpuLines))
 	}
-	for i := range height {
+	for i := range rowCount {
 		row := make([]page.Span, memoryColumn+1)
-		if i == 0 {
+		if i == 0 { // further rows only continue the CPUs and the memory
 			row[markColumn], row[podColumn].Text, row[containerColumn].Text = mark, c.Pod, c.Container
 		}
-		if i < len(lists) {
-			row[cpuColumn].Text = lists[i]
+		if i < len(cpuLines) {
+			row[cpuColumn].Text = cpuLines[i]
 		}
 		if i < len(blocks) {
 			row[memoryColumn].Text = describeMemory(blocks[i : i+1])
@@ -135,15 +138,22 @@ type deviceUser struct {
 func writeDevices(p *page.Page, rows []deviceRow) {
 	table := newTable("llllll", "", "POD", "CONTAINER", "RESOURCE", "NUMA", "DEVICE")
 	for _, r := range rows {
-		table.Add(r.mark, page.Span{Text: r.pod}, page.Span{Text: r.container}, page.Span{Text: r.resource}, page.Span{Text: r.numa}, page.Span{Text: r.id})
+		plain := page.Plain.Say
+		table.Add(r.mark, plain(r.pod), plain(r.container), plain(r.resource), plain(r.numa), plain(r.id))
 	}
 	if p.HasRoomFor(table) {
 		p.Section(table)
-		return
+	} else {
+		writeDeviceList(p, rows)
 	}
+}
+
+// writeDeviceList writes the narrow form of the table of devices: a line for each container and resource, with its
+// devices indented below it. The rows of one container and resource must be adjacent.
+func writeDeviceList(p *page.Page, rows []deviceRow) {
 	p.Line()
 	for i, r := range rows {
-		if i == 0 || r.deviceUser != rows[i-1].deviceUser {
+		if startsGroup := i == 0 || r.deviceUser != rows[i-1].deviceUser; startsGroup {
 			user := []page.Span{{Text: r.pod + ", container " + r.container + ": " + r.resource}}
 			if r.mark.Text != "" {
 				user = slices.Insert(user, 0, r.mark, page.Span{Text: "  "})
@@ -163,25 +173,25 @@ func writeDevices(p *page.Page, rows []deviceRow) {
 func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	type device struct{ resource, id string }
 	var order []device
-	nodes := map[device][]int{}
+	numaNodes := map[device][]int{}
 	for _, d := range c.Devices {
-		if d.Claim != "" {
+		if d.Claim != "" { // the devices of claims have a table of their own
 			continue
 		}
 		for _, id := range d.labels() {
 			key := device{d.Resource, id}
-			if nodes[key] == nil {
+			if _, seen := numaNodes[key]; !seen {
 				order = append(order, key)
-				nodes[key] = []int{}
+				numaNodes[key] = nil
 			}
 			if d.NUMA != nil {
-				nodes[key] = append(nodes[key], int(*d.NUMA))
+				numaNodes[key] = append(numaNodes[key], int(*d.NUMA))
 			}
 		}
 	}
 	for _, d := range order {
 		user := deviceUser{mark: mark, pod: pod, container: c.containerLabel(), resource: d.resource}
-		rows = append(rows, deviceRow{deviceUser: user, numa: cpuList(nodes[d]), id: d.id})
+		rows = append(rows, deviceRow{deviceUser: user, numa: cpuList(numaNodes[d]), id: d.id}) // NUMA nodes are listed like CPUs
 	}
 	return rows
 }
@@ -224,12 +234,15 @@ func (c *Holder) describeRequests() string {
 	return strings.Join(parts, ", ")
 }
 
+// memoryBeforeHugepages compares blocks in reverse order of their types, which puts "memory" before "hugepages-1Gi".
+func memoryBeforeHugepages(a, b kubelet.Block) int { return cmp.Compare(b.Type, a.Type) }
+
 // describeMemory lists memory blocks, grouped by their NUMA nodes: "4 GiB, 1 GiB hugepages-1Gi on NUMA 0, 2 GiB on
 // NUMA 0 and 1".
 func describeMemory(blocks []kubelet.Block) string {
 	blocks = slices.Clone(blocks)
 	slices.SortStableFunc(blocks, func(a, b kubelet.Block) int {
-		return cmp.Or(slices.Compare(a.NUMAAffinity, b.NUMAAffinity), cmp.Compare(b.Type, a.Type))
+		return cmp.Or(slices.Compare(a.NUMAAffinity, b.NUMAAffinity), memoryBeforeHugepages(a, b))
 	})
 	var parts []string
 	for i, b := range blocks {
@@ -237,7 +250,8 @@ func describeMemory(blocks []kubelet.Block) string {
 		if b.Type != "memory" {
 			text += " " + string(b.Type)
 		}
-		if i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity) {
+		isLastOfGroup := i == len(blocks)-1 || !slices.Equal(b.NUMAAffinity, blocks[i+1].NUMAAffinity)
+		if isLastOfGroup {
 			text += " on NUMA " + joinNumbers(b.NUMAAffinity)
 		}
 		parts = append(parts, text)
@@ -254,10 +268,12 @@ func describeDevices(all []Devices) string {
 		if d.NUMA != nil {
 			text += fmt.Sprint(" on NUMA ", *d.NUMA)
 		}
-		if i == 0 || all[i-1].Resource != d.Resource || all[i-1].Claim != d.Claim {
+		claimChanges := i == 0 || all[i-1].Claim != d.Claim
+		resourceChanges := i == 0 || all[i-1].Resource != d.Resource
+		if claimChanges || resourceChanges {
 			text = d.Resource + " " + text
 		}
-		if d.Claim != "" && (i == 0 || all[i-1].Claim != d.Claim) {
+		if claimChanges && d.Claim != "" {
 			text = "claim " + d.Claim + ": " + text
 		}
 		parts = append(parts, text)

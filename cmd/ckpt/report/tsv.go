@@ -46,19 +46,8 @@ func tsvField(text string, limit int) string {
 // decides the outcome. The others are added only if the total stays within maxTSV bytes. If the node's release is
 // unknown, there is only the first line, with "?" as its release.
 func (a *NodeAnswer) tsvLines() string {
-	row := func(t Told) tsvRow {
-		r := tsvRow{name: a.Name, outcome: assess.Outcome(t.Outcome), release: t.Release,
-			problem: strings.Join(t.Problems, ", and "), fix: strings.Join(t.Fix, "; then ")}
-		if t.Outcome == Bad {
-			r.effect = "loses"
-			if t.Stops {
-				r.effect = "stops"
-			}
-		}
-		return r
-	}
 	main := a.mainAnswer()
-	first := row(main)
+	first := tsvRowOf(a.Name, main) // it also stands for the whole node
 	first.outcome = a.overallOutcome()
 	first.problem = cmp.Or(first.problem, a.Undecided)
 	if a.onlyWarns() {
@@ -70,11 +59,26 @@ func (a *NodeAnswer) tsvLines() string {
 	}
 	lines := first.String()
 	for _, t := range a.Told {
-		if line := row(t).String(); t.Release != main.Release && len(lines)+len(line) <= maxTSV {
+		line := tsvRowOf(a.Name, t).String()
+		if t.Release != main.Release && len(lines)+len(line) <= maxTSV {
 			lines += line
 		}
 	}
 	return lines
+}
+
+// tsvRowOf returns the row for the answer of one release on the named node. A bad answer has the effect "stops" if the
+// kubelet does not start, and "loses" if it starts but pods lose something.
+func tsvRowOf(name string, t Told) tsvRow {
+	row := tsvRow{name: name, outcome: assess.Outcome(t.Outcome), release: t.Release,
+		problem: strings.Join(t.Problems, ", and "), fix: strings.Join(t.Fix, "; then ")}
+	switch {
+	case t.Outcome == Bad && t.Stops:
+		row.effect = "stops"
+	case t.Outcome == Bad:
+		row.effect = "loses"
+	}
+	return row
 }
 
 // writeTSV writes the file's line, or its node's answer under the file's name if it was checked on a node.

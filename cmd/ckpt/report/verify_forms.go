@@ -38,7 +38,7 @@ type NodeAnswer struct {
 	prefix string         // printed before the first line
 }
 
-// WriteNode writes the answer for a node.
+// WriteNode writes the answer for a node in the given format. o affects only text, which is also the default.
 func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	switch form {
 	case JSON:
@@ -51,23 +51,30 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 		_, err := io.WriteString(w, a.tsvLines())
 		return err
 	case Prom:
-		good := newGaugeFamily("ckpt_kubelet_good",
-			"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
-		for _, t := range a.Told {
-			if t.Outcome != Unknown {
-				good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(t.Release == a.Node.Kubelet.Release))
-			}
-		}
-		outcome := newGaugeFamily("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
-		outcome.addInt(1, "outcome", a.overallOutcome().String())
-		if err := writeFamilies(w, good, outcome, a.mismatchMetrics()); err != nil {
-			return err
-		}
-		return preflightProm(w, a.Preflight)
+		return a.writeMetrics(w)
 	}
 	p := o.newPage()
 	a.writeText(p)
 	return writePage(w, p)
+}
+
+// writeMetrics writes the answer for the node as gauges in Prometheus' text format. A release whose outcome is unknown
+// gets no sample of ckpt_kubelet_good.
+func (a *NodeAnswer) writeMetrics(w io.Writer) error {
+	good := newGaugeFamily("ckpt_kubelet_good",
+		"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
+	for _, t := range a.Told {
+		if t.Outcome != Unknown {
+			isInstalled := t.Release == a.Node.Kubelet.Release
+			good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(isInstalled))
+		}
+	}
+	outcome := newGaugeFamily("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
+	outcome.addInt(1, "outcome", a.overallOutcome().String())
+	if err := writeFamilies(w, good, outcome, a.mismatchMetrics()); err != nil {
+		return err
+	}
+	return preflightProm(w, a.Preflight)
 }
 
 // writeText writes the node's answer for people. Releases with the same answer share a sentence, and the node's
@@ -87,13 +94,13 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 		nodeRows.Add("note", a.result.Notes...)
 	}
 	for i, group := range a.groupReleases() {
-		if i == 0 {
-			group.Rows = append(a.askedFileRows(), group.Rows...)
+		rows := group.Rows
+		if i == 0 { // what holds for all releases is printed only once
+			rows = slices.Concat(a.askedFileRows(), rows, nodeRows)
 		} else {
 			p.Line()
-			nodeRows = nil
 		}
-		p.Answer(group.outcomeStyle(), a.prefix+group.subject+group.Sentence, append(group.Rows, nodeRows...)...)
+		p.Answer(group.outcomeStyle(), a.prefix+group.subject+group.Sentence, rows...)
 	}
 	if a.Steps {
 		a.writeSteps(p)
@@ -121,7 +128,7 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 			all = append(all, releaseGroup{Told: t})
 		}
 		group := &all[i]
-		group.releases = slices.Insert(group.releases, 0, t.Release)
+		group.releases = slices.Insert(group.releases, 0, t.Release) // oldest first, although the loop runs backwards
 		group.subject = fileanswer.Kubelets(group.releases)
 	}
 	if !a.OwnUnknown {
@@ -145,9 +152,7 @@ func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 }
 
 // Line returns the answer that decides the node's outcome, in one line. The problems normally come first, as in
-// "cpu_manager_state is corrupt: kubelet 1.36 will not start". If the outcome is bad only because of warnings, the
-// first warning is the problem. The line starts with the kubelet instead if there is no problem, or if the kubelet
-// starts but pods lose something.
+// "cpu_manager_state is corrupt: kubelet 1.36 will not start".
 func (a *NodeAnswer) Line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
@@ -156,25 +161,34 @@ func (a *NodeAnswer) Line() string {
 		return "it is unknown whether the kubelet will start: " + a.Undecided
 	}
 	group := a.decidingGroup(a.groupReleases())
-	if a.onlyWarns() {
-		group.Problems = a.warningMessages()[:1]
+	problems := group.Problems
+	if a.onlyWarns() { // the first warning stands in for a problem
+		problems = a.warningMessages()[:1]
 	}
-	predicate := " will start"
-	switch {
-	case len(group.Problems) == 0:
+	if len(problems) == 0 {
 		return group.subject + strings.TrimSuffix(group.Sentence, ".")
-	case group.Outcome == Unknown:
-		predicate = " cannot be judged"
-	case group.Stops:
-		predicate = " will not start"
-	case !a.onlyWarns(): // pods lose something; with the loss first, it would read as the reason why the kubelet starts
-		return group.subject + strings.TrimSuffix(cmp.Or(group.oneLine, group.Sentence), ".")
-	case group.undecided:
-		predicate = " may start"
-	case a.result.Main.Basis == assess.BySimulation:
-		predicate = " should start"
 	}
-	return strings.Join(group.Problems, ", and ") + ": " + group.subject + predicate
+	startsButPodsLose := group.Outcome != Unknown && !group.Stops && !a.onlyWarns()
+	if startsButPodsLose { // with the loss first, it would read as the reason why the kubelet starts
+		return group.subject + strings.TrimSuffix(cmp.Or(group.fullSentence, group.Sentence), ".")
+	}
+	return strings.Join(problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)
+}
+
+// startPredicate returns the words after "kubelet 1.36" that say whether it starts, and how certain that is. told is the
+// answer that decides the node's outcome.
+func (a *NodeAnswer) startPredicate(told Told) string {
+	switch {
+	case told.Outcome == Unknown:
+		return " cannot be judged"
+	case told.Stops:
+		return " will not start"
+	case told.startIsUnknown:
+		return " may start"
+	case a.result.Main.Basis == assess.BySimulation: // no running kubelet confirms it
+		return " should start"
+	}
+	return " will start"
 }
 
 // nodeObject is the JSON of a node: names and order are a contract; new fields go to
@@ -230,14 +244,14 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
-		s := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
+		entry := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
 			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
-			answer := &a.result.Answers[i]
-			s.Actions, s.Costs, s.Simulated = notNil(answer.Actions), answer.Costs, answer.Simulated
-			s.UncheckedSettings, s.Basis = answer.UncheckedSettings, answer.Basis
+			answer := &a.result.Answers[i] // the assessment from which t was made
+			entry.Actions, entry.Costs, entry.Simulated = notNil(answer.Actions), answer.Costs, answer.Simulated
+			entry.UncheckedSettings, entry.Basis = answer.UncheckedSettings, answer.Basis
 		}
-		obj.Answers = append(obj.Answers, s)
+		obj.Answers = append(obj.Answers, entry)
 	}
 	return obj
 }

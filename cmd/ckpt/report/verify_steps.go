@@ -40,26 +40,37 @@ func (a *NodeAnswer) writeSteps(p *page.Page) {
 		countByStage := map[string]int{}
 		for _, step := range answer.Steps {
 			countByStage[step.Stage]++
-			result, text := page.Good.Say("ok    "), stageDescriptions[step.Stage]
-			switch {
-			case countByStage[step.Stage] == maxSteps+1:
-				result, text = page.Plain.Say("      "), "and more"
-			case countByStage[step.Stage] > maxSteps:
-				continue
-			case !step.Reached:
-				result, text = page.Faint.Say("-     "), "not reached, because an earlier step failed"
-			case step.Error != "":
-				result, text = page.Bad.Say("FAILS "), step.Prefix+step.Error
-			case !step.OK:
-				result, text = page.Caution.Say("?     "), step.Warning
-			case step.Warning != "":
-				text += "; " + step.Warning
-			}
-			p.Line(page.Span{Text: fmt.Sprintf("  %-17s ", step.Stage)}, result, page.Span{Text: " " + text})
-			errorShown := step.Error != "" && countByStage[step.Stage] <= maxSteps
-			if because := step.Because(); because != "" && errorShown {
-				p.Line(page.Span{Text: fmt.Sprintf("  %-17s         because %s", "", because)})
+			switch count := countByStage[step.Stage]; {
+			case count <= maxSteps:
+				writeStep(p, step)
+			case count == maxSteps+1:
+				writeStepLine(p, step.Stage, page.Plain.Say("      "), "and more")
 			}
 		}
 	}
+}
+
+// writeStep writes the result of one check that the kubelet makes when it starts. A failed check has the kubelet's error,
+// and the reason for that error if it is known.
+func writeStep(p *page.Page, step startup.Step) {
+	result, text := page.Good.Say("ok    "), stageDescriptions[step.Stage]
+	switch {
+	case !step.Reached:
+		result, text = page.Faint.Say("-     "), "not reached, because an earlier step failed"
+	case step.Error != "":
+		result, text = page.Bad.Say("FAILS "), step.Prefix+step.Error
+	case !step.OK: // the result is unknown, and the warning says why
+		result, text = page.Caution.Say("?     "), step.Warning
+	case step.Warning != "":
+		text += "; " + step.Warning
+	}
+	writeStepLine(p, step.Stage, result, text)
+	if because := step.Because(); because != "" && step.Error != "" {
+		p.Line(page.Span{Text: fmt.Sprintf("  %-17s         because %s", "", because)})
+	}
+}
+
+// writeStepLine writes one line of --steps in three columns: the stage of the start, the result and the text.
+func writeStepLine(p *page.Page, stage string, result page.Span, text string) {
+	p.Line(page.Span{Text: fmt.Sprintf("  %-17s ", stage)}, result, page.Span{Text: " " + text})
 }

@@ -21,9 +21,11 @@ type Who struct {
 // Asked reports whether q asks about a CPU, a NUMA node or a pod.
 func (q Who) Asked() bool { return q.CPU >= 0 || q.NUMA >= 0 || q.Pod != "" }
 
-// namesPod reports whether q.Pod, a UID or [NAMESPACE/]NAME, is the pod with this UID and name.
+// namesPod reports whether q asks about the pod with this UID and name. name has the form NAMESPACE/NAME, and q.Pod is
+// a UID, a NAME or a NAMESPACE/NAME.
 func (q Who) namesPod(uid, name string) bool {
-	return uid == q.Pod || strings.HasSuffix("/"+name, "/"+q.Pod)
+	matchesName := name == q.Pod || strings.HasSuffix(name, "/"+q.Pod) // with or without the namespace
+	return uid == q.Pod || matchesName
 }
 
 // WriteWho answers the question q from h: which pod has a CPU, or what a NUMA node or a pod has. It adds warnings about
@@ -48,44 +50,49 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 // describeCPU returns a line that says which containers have CPU n, or that it is reserved, shared, offline or
 // unknown.
 func (h Holdings) describeCPU(n int) string {
-	where := fmt.Sprint("CPU ", n)
+	subject := fmt.Sprint("CPU ", n)
 	online := true
 	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
-		where += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
+		subject += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
 	} else {
 		machineKnown := slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
 		online = !machineKnown // without the machine, any CPU may exist
 	}
-	containers := map[string][]string{}
-	for _, c := range h.Holders {
-		if cpulist.Contains(c.CPUs, n) {
-			containers[c.Pod] = append(containers[c.Pod], c.containerLabel())
-		}
-	}
-	var who []string
-	for pod, names := range sorted.All(containers) {
-		who = append(who, pod+words.Plural(len(names), ", container ", ", containers ")+page.And(names...))
-	}
+	owners := h.ownersOfCPU(n)
 	reserved, shared := cpulist.Contains(h.Reserved, n), cpulist.Contains(h.Shared, n)
 	switch {
-	case !online && len(who) > 0:
-		return where + " is offline or does not exist; it is assigned to " + strings.Join(who, "; ")
+	case !online && len(owners) > 0:
+		return subject + " is offline or does not exist; it is assigned to " + strings.Join(owners, "; ")
 	case !online:
-		return where + " is offline or does not exist"
-	case len(who) > 0:
-		return where + ": " + strings.Join(who, "; ")
+		return subject + " is offline or does not exist"
+	case len(owners) > 0:
+		return subject + ": " + strings.Join(owners, "; ")
 	case reserved && shared:
-		return where + ": reserved for the system, and shared by all pods without exclusive CPUs"
+		return subject + ": reserved for the system, and shared by all pods without exclusive CPUs"
 	case reserved:
-		return where + ": reserved for the system"
+		return subject + ": reserved for the system"
 	case shared:
-		return where + ": shared by all pods without exclusive CPUs"
+		return subject + ": shared by all pods without exclusive CPUs"
 	case !h.cpusKnown:
-		return where + ": unknown, because no CPU state file was read"
-	case h.Shared == "":
-		return where + ": not assigned exclusively to any pod"
+		return subject + ": unknown, because no CPU state file was read"
+	case h.Shared == "": // the policy none lists no CPUs
+		return subject + ": not assigned exclusively to any pod"
 	}
-	return where + ": not listed in cpu_manager_state"
+	return subject + ": not listed in cpu_manager_state"
+}
+
+// ownersOfCPU returns a phrase for each pod that has the CPU exclusively, such as "prod/db, containers a and b".
+func (h Holdings) ownersOfCPU(cpu int) (owners []string) {
+	containersByPod := map[string][]string{}
+	for _, c := range h.Holders {
+		if cpulist.Contains(c.CPUs, cpu) {
+			containersByPod[c.Pod] = append(containersByPod[c.Pod], c.containerLabel())
+		}
+	}
+	for pod, names := range sorted.All(containersByPod) {
+		owners = append(owners, pod+words.Plural(len(names), ", container ", ", containers ")+page.And(names...))
+	}
+	return owners
 }
 
 // freeCPUsSentence names the free CPUs of a NUMA node. cpus is a list such as "4-7", or empty.
@@ -96,19 +103,29 @@ func freeCPUsSentence(cpus string) string {
 	return words.CPUsAre(cpus) + " free."
 }
 
-// writeNUMANode writes a NUMA node's total and free CPUs and memory, and the containers that have any of its
-// resources.
+// writeNUMANode writes the answer to --numa: the NUMA node's total and free CPUs, memory and devices, and the
+// containers that have any of them.
 func (h Holdings) writeNUMANode(p *page.Page, id int) {
-	here := fmt.Sprint(id)
 	i := slices.IndexFunc(h.NUMA, func(n NUMANode) bool { return n.ID == id })
 	if i < 0 {
-		p.Prose("NUMA node " + here + " was not found.")
+		p.Prose(fmt.Sprintf("NUMA node %d was not found.", id))
 		return
 	}
-	n := h.NUMA[i]
-	var has, details []string
+	node := h.NUMA[i]
+	p.Prose(h.describeNUMANode(node))
+	for _, d := range node.Devices {
+		p.Prose(d.Resource + ": " + d.summary() + ".")
+	}
+	h.writeMemoryPools(p, id)
+	local := Holdings{Holders: node.localParts(h.Holders)}
+	local.writeHolderTables(p, nil /* marks */)
+}
+
+// describeNUMANode returns sentences that say which CPUs and how much memory a NUMA node has, and what is free.
+func (h Holdings) describeNUMANode(n NUMANode) string {
+	var totals, details []string
 	if n.CPUs != "" {
-		has = append(has, "CPUs "+n.CPUs)
+		totals = append(totals, "CPUs "+n.CPUs)
 	}
 	if n.Reserved != "" {
 		details = append(details, words.CPUsAre(n.Reserved)+" reserved for the system.")
@@ -116,34 +133,34 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	if n.CPUs != "" && h.cpusKnown {
 		details = append(details, freeCPUsSentence(n.Shared))
 	}
-	if t := n.Memory["memory"]; t != nil {
-		has = append(has, page.Size(t.TotalMemSize)+" of memory in total")
-		details = append(details, page.Size(t.Free)+" of memory is free.")
+	if memory := n.Memory["memory"]; memory != nil { // the other keys are sizes of hugepages
+		totals = append(totals, page.Size(memory.TotalMemSize)+" of memory in total")
+		details = append(details, page.Size(memory.Free)+" of memory is free.")
 	}
-	sentence := "NUMA node " + here + " has " + page.And(has...) + "."
-	p.Prose(strings.Join(append([]string{sentence}, details...), " "))
-	for _, d := range n.Devices {
-		p.Prose(d.Resource + ": " + d.summary() + ".")
-	}
-	h.writeMemoryPools(p, id)
-	only := Holdings{}
-	for _, c := range h.Holders {
+	first := fmt.Sprintf("NUMA node %d has %s.", n.ID, page.And(totals...))
+	return strings.Join(append([]string{first}, details...), " ")
+}
+
+// localParts returns a copy of each holder with only those of its CPUs, memory and devices that are on this NUMA node.
+// Holders that have nothing here are left out.
+func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
+	for _, c := range holders {
 		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: n.localCPUs(c.CPUs)}
-		for _, b := range c.Memory {
-			if slices.Contains(b.NUMAAffinity, id) {
-				part.Memory = append(part.Memory, b)
+		for _, block := range c.Memory {
+			if slices.Contains(block.NUMAAffinity, n.ID) {
+				part.Memory = append(part.Memory, block)
 			}
 		}
 		for _, d := range c.Devices {
-			if d.NUMA != nil && *d.NUMA == int64(id) {
+			if d.NUMA != nil && *d.NUMA == int64(n.ID) {
 				part.Devices = append(part.Devices, d)
 			}
 		}
 		if part.CPUs != "" || part.Memory != nil || part.Devices != nil {
-			only.Holders = append(only.Holders, &part)
+			parts = append(parts, &part)
 		}
 	}
-	only.writeHolderTables(p, nil)
+	return parts
 }
 
 // writePod writes the assignments of the pods that q asks about. If the node is known, it first says why any of their
@@ -158,7 +175,7 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 		}
 	}
 	var lines []string
-	if h.observed != nil {
+	if h.observed != nil { // the node also knows the pods that have no entry in the state files
 		for uid, pod := range h.observed.Snapshot.Pods {
 			if q.namesPod(uid, pod.String()) {
 				uids[uid] = true

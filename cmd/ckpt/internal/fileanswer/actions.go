@@ -17,11 +17,12 @@ func (b *builder) advise(action assess.Action) {
 
 func (b *builder) adviseManual(text string) { b.advise(assess.Action{Kind: assess.Manual, Text: text}) }
 
-// adviseChoice adds a step that the user can take in two ways: by hand as first says, or with the command of second.
-func (b *builder) adviseChoice(first string, second assess.Action) {
-	b.answer.Choices = []string{first, second.Text}
-	second.Text = first + "; or, " + second.Text
-	b.advise(second)
+// adviseChoice adds a step that the user can take in either of two ways: by hand, or with a command. The step's text
+// names both, and answer.Choices has them separately for output that gives each its own row.
+func (b *builder) adviseChoice(byHand string, withCommand assess.Action) {
+	b.answer.Choices = []string{byHand, withCommand.Text}
+	withCommand.Text = byHand + "; or, " + withCommand.Text
+	b.advise(withCommand)
 }
 
 // These say what ckpt fix will do. Without the node, it is often unknown whether a file can be repaired.
@@ -36,16 +37,19 @@ const AsksFirst = " (ckpt shows its plan and asks first)"
 
 func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNode(purpose, release)) }
 
-// adviseRepair adds the step that repairs a damaged file for a release, which may be empty. ckpt fix FILE can only
-// undo damage that the checksum proves. Anything else needs the node, whose containers show what the file has lost.
+// adviseRepair adds the step that repairs a damaged file. release is the kubelet to repair it for, or "" for the default.
+// ckpt fix FILE can only undo damage that the checksum proves. Anything else needs the node, whose containers show what
+// the file has lost.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
+	isCopy := !b.isInKubeletDir() // a file that the kubelet uses is always repaired together with its node
+	isStdin := b.Name == "-"
 	switch {
-	case b.canBeRestored() && b.Name != "-" && !b.isInKubeletDir():
+	case b.canBeRestored() && isCopy && !isStdin:
 		command := "ckpt fix" + b.NodeFlags + kubeletFlag(release) + " " + termtext.ShellPath(b.Name)
 		text := toRestore + forKubelet(release) + ", run: " + command
 		b.advise(assess.Action{Kind: assess.RunFix, Text: text, Run: command, Command: command, File: b.Name})
-	case pasted != nil && !b.isInKubeletDir():
+	case pasted != nil && isCopy: // the damage came from copying the file as text
 		b.adviseManual(pasted.Hint)
 	case b.canBeRestored():
 		b.adviseFixOnNode(toRestore, release)
@@ -78,7 +82,7 @@ func forKubelet(release string) string {
 func (b *builder) canBeRestored() bool {
 	candidates := 0
 	for _, e := range b.Explanations {
-		if e.Was != nil {
+		if e.Was != nil { // the content before the damage
 			candidates++
 		}
 	}

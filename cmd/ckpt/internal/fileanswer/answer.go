@@ -74,23 +74,23 @@ type Answer struct {
 	NextIsGeneral bool
 }
 
-// Outcome returns the outcome for the file, which is also its exit code.
+// Outcome returns the outcome for the file, which is also its exit code. With strict, a warning makes the file bad.
 func (f *File) Outcome(strict bool) assess.Outcome {
 	driverIsCorrupt := f.Driver != nil && f.Driver.Corrupt
 	switch {
-	case f.Verdict.Kind == kubelet.Unknown && f.State == nil && f.Driver == nil:
+	case f.Verdict.Kind == kubelet.Unknown && f.State == nil && f.Driver == nil: // no kind of file that ckpt can check
 		return assess.Unknown
-	case driverIsCorrupt, f.has(kubelet.SeverityError):
+	case driverIsCorrupt, f.hasSeverity(kubelet.SeverityError):
 		return assess.Bad
-	case strict && f.has(kubelet.SeverityWarning):
+	case strict && f.hasSeverity(kubelet.SeverityWarning):
 		return assess.Bad
-	case f.finding(finding.NeedsNode) != nil:
+	case f.finding(finding.NeedsNode) != nil: // some of the user's flags can be checked only on a node
 		return assess.Unknown
 	}
 	return assess.Good
 }
 
-// Answer returns the answer for the file.
+// Answer says in words whether the file is good, what is wrong with it, and what to do. q has the user's options.
 func (f *File) Answer(q Question) Answer {
 	b := builder{File: f, Question: q, readers: ReadersOf(f.Verdict.Kubelets)}
 	b.answer.Outcome = f.Outcome(q.Strict)
@@ -103,7 +103,7 @@ func (f *File) Answer(q Question) Answer {
 		b.describeDriver()
 	case f.State != nil:
 		b.describeProgramState()
-	case assess.KindName(f.Verdict.Kind) == "":
+	case assess.KindName(f.Verdict.Kind) == "": // not a known kind of state file
 		b.describeForeign()
 	default:
 		b.describeStateFile()
@@ -138,6 +138,7 @@ func (b *builder) addUncheckedFlags() {
 		b.addNote(unchecked.Message)
 		return
 	}
+	// The sentence so far becomes the first note.
 	b.answer.Notes = slices.Insert(b.answer.Notes, 0, "the file"+trimFullStop(b.answer.Sentence))
 	if b.answer.Valid {
 		b.say("is intact, but " + unchecked.Message)
@@ -150,22 +151,23 @@ func (b *builder) addUncheckedFlags() {
 
 func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }
 
-// finding returns the file's first finding with the code of one of the rows, or nil.
-func (f *File) finding(rows ...finding.Row) *kubelet.Finding {
+// finding returns the file's first finding that is of one of the given kinds, or nil.
+func (f *File) finding(kinds ...finding.Row) *kubelet.Finding {
 	for i, x := range f.Verdict.Findings {
-		if hasCode(x, rows...) {
+		if hasCode(x, kinds...) {
 			return &f.Verdict.Findings[i]
 		}
 	}
 	return nil
 }
 
-func hasCode(x kubelet.Finding, rows ...finding.Row) bool {
-	return slices.ContainsFunc(rows, func(row finding.Row) bool { return row.Code == x.Code })
+// hasCode reports whether the finding x is of one of the given kinds. Each kind of finding has its own code.
+func hasCode(x kubelet.Finding, kinds ...finding.Row) bool {
+	return slices.ContainsFunc(kinds, func(kind finding.Row) bool { return kind.Code == x.Code })
 }
 
-// first returns the file's first finding of this severity, or nil.
-func (f *File) first(severity kubelet.Severity) *kubelet.Finding {
+// firstFinding returns the file's first finding of this severity, or nil.
+func (f *File) firstFinding(severity kubelet.Severity) *kubelet.Finding {
 	for i, x := range f.Verdict.Findings {
 		if x.Severity == severity {
 			return &f.Verdict.Findings[i]
@@ -174,4 +176,5 @@ func (f *File) first(severity kubelet.Severity) *kubelet.Finding {
 	return nil
 }
 
-func (f *File) has(severity kubelet.Severity) bool { return f.first(severity) != nil }
+// hasSeverity reports whether the file has a finding of this severity.
+func (f *File) hasSeverity(severity kubelet.Severity) bool { return f.firstFinding(severity) != nil }

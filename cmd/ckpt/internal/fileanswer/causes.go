@@ -16,11 +16,15 @@ import (
 const maxCauses = 3
 
 // addDiagnosis adds the best explanation of the file's damage as a cause. For a detailed question, it adds the next
-// best too, and the evidence for each. It reports whether there was any explanation.
+// best too, and the evidence for each. It reports whether it has added any; if not, the caller adds a general cause.
 func (b *builder) addDiagnosis() (found bool) {
 	for i, e := range b.Explanations {
-		repeatsDamage := e.Kind == kubelet.KindTruncated && e.Was == nil // the damage itself has plainer words
-		if e.Kind == kubelet.KindUnknown || repeatsDamage || (i > 0 && !b.Detailed) {
+		if i > 0 && !b.Detailed {
+			break
+		}
+		// A truncation without the earlier content tells nothing new: the answer already says that the file is truncated.
+		onlySaysTruncated := e.Kind == kubelet.KindTruncated && e.Was == nil
+		if e.Kind == kubelet.KindUnknown || onlySaysTruncated {
 			break
 		}
 		if i == maxCauses {
@@ -42,7 +46,8 @@ func (b *builder) addDiagnosis() (found bool) {
 
 // addCauseOfMismatch says why a checksum does not match, as far as that is known.
 func (b *builder) addCauseOfMismatch() {
-	if b.Verdict.Checksums[0].Stored == 0 && !b.causeIsCertain() {
+	checksumIsMissing := b.Verdict.Checksums[0].Stored == 0
+	if checksumIsMissing && !b.causeIsCertain() {
 		b.addCause("probably the checksum was removed, or another program wrote the file")
 		return
 	}
@@ -56,22 +61,29 @@ func (b *builder) addCauseOfMismatch() {
 		return
 	}
 	best := b.Explanations[0]
+	// The diagnosis may find signs that something is missing, without finding the earlier content. That does not explain
+	// the checksum, so it is printed only after the sentence that says so.
 	if isOnlyAClue := best.Kind == kubelet.KindMissing && best.Was == nil; isOnlyAClue {
 		b.addCause(noSingleEdit)
 	}
-	if !b.addDiagnosis() {
+	if added := b.addDiagnosis(); !added {
 		b.addCause(noSingleEdit)
 	}
 }
 
+// causeIsCertain reports whether the diagnosis has found what damaged the file, and is certain of it.
 func (b *builder) causeIsCertain() bool {
-	return len(b.Explanations) > 0 && b.Explanations[0].Kind != kubelet.KindUnknown && b.Explanations[0].Confidence == kubelet.Certain
+	if len(b.Explanations) == 0 {
+		return false
+	}
+	best := b.Explanations[0]
+	return best.Kind != kubelet.KindUnknown && best.Confidence == kubelet.Certain
 }
 
 // placeOf returns the start of a cause, which says where the change is. Without it, a reader could take a changed
 // value for a change of the machine or of a pod.
 func (b *builder) placeOf(e kubelet.Explanation) string {
-	if place := b.brokenCopy(); place != "" {
+	if place := b.brokenCopyPrefix(); place != "" {
 		return place
 	}
 	changesValue := e.Kind == kubelet.KindValue && e.Old != e.New && !isAboutChecksum(e)
@@ -85,16 +97,21 @@ func isAboutChecksum(e kubelet.Explanation) bool {
 	return strings.HasSuffix(strings.ToLower(e.Path), "checksum")
 }
 
-// brokenCopy returns the start of a cause for a file that has two copies of the state, of which one is intact.
-func (b *builder) brokenCopy() string {
+// brokenCopyPrefix is for a file that stores its state twice, for newer and for older kubelets. If only one copy has a
+// wrong checksum, it returns words that name that copy, to put before a cause. Otherwise it returns "".
+func (b *builder) brokenCopyPrefix() string {
 	sums := b.Verdict.Checksums
-	switch {
-	case len(sums) < 2 || sums[0].OK == sums[1].OK:
+	if len(sums) < 2 {
 		return ""
-	case sums[0].OK:
-		return "in the copy for older kubelets, "
 	}
-	return "in the copy for newer kubelets, "
+	newerCopyIsOK, olderCopyIsOK := sums[0].OK, sums[1].OK
+	switch {
+	case newerCopyIsOK && !olderCopyIsOK:
+		return "in the copy for older kubelets, "
+	case olderCopyIsOK && !newerCopyIsOK:
+		return "in the copy for newer kubelets, "
+	}
+	return ""
 }
 
 // Cause puts one explanation of a broken file into words, such as "the CPUs of container worker in pod prod/dpdk-7x
@@ -107,36 +124,43 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	if e.Kind == kubelet.KindValue && e.Old == e.New {
 		return withNUMANames(e)
 	}
-	at := splitPodPath(e.Path)
-	if at == nil {
-		switch {
-		case e.Kind != kubelet.KindValue, isAboutChecksum(e):
-			return withNUMANames(e)
-		case strings.Contains(e.Path, ".memoryMap"):
-			return fieldName(e.Path) + changedAmount(e.Old, e.New)
-		}
-		return fieldName(e.Path) + changed(e.Old, e.New)
+	inPod := splitPodPath(e.Path)
+	switch {
+	case inPod != nil:
+		return causeInPodEntry(e, inPod, kind, podName)
+	case e.Kind != kubelet.KindValue, isAboutChecksum(e): // the explanation's own text is clear enough
+		return withNUMANames(e)
+	case strings.Contains(e.Path, ".memoryMap"): // the value is a number of bytes
+		return fieldName(e.Path) + changedAmount(e.Old, e.New)
 	}
+	return fieldName(e.Path) + changed(e.Old, e.New)
+}
+
+// causeInPodEntry puts an explanation into words whose change lies in the entry of a pod. at is the parsed path of the
+// change, and kind is the kind of state file. podName returns the name of a pod by its UID, or "".
+func causeInPodEntry(e kubelet.Explanation, at *podPath, kind kubelet.Kind, podName func(uid string) string) string {
 	pod := "pod " + cmp.Or(podName(at.uid), at.uid)
 	owner := pod
 	if at.container != "" {
 		owner = "container " + at.container + " in " + pod
 	}
 	field := strings.TrimPrefix(at.field, ".")
+	isWholeEntry := field == ""
 	switch {
-	case e.Kind == kubelet.KindAdded && field == "":
+	case e.Kind == kubelet.KindAdded && isWholeEntry:
 		return "an entry for " + owner + " was added"
-	case e.Kind == kubelet.KindKey && field == "" && at.container == "":
+	case e.Kind == kubelet.KindKey && isWholeEntry && at.container == "":
 		return "the UID of a pod" + changed(e.Old, e.New)
-	case e.Kind == kubelet.KindKey && field == "":
+	case e.Kind == kubelet.KindKey && isWholeEntry:
 		return "the name of a container in " + pod + changed(e.Old, e.New)
 	case e.Kind != kubelet.KindValue:
 		return e.Text
-	case kind == kubelet.CPU:
+	case kind == kubelet.CPU: // such an entry has nothing but CPUs
 		return "the CPUs of " + owner + changed(e.Old, e.New)
 	case strings.HasSuffix(field, ".size"):
 		return "the memory of " + owner + changedAmount(e.Old, e.New)
 	}
+	// A field such as requests["cpu"] becomes "cpu request".
 	if m := regexp.MustCompile(`^(request|limit)s\["(.+)"\]$`).FindStringSubmatch(field); m != nil {
 		requestOrLimit, resource := m[1], m[2]
 		field = resource + " " + requestOrLimit
@@ -144,7 +168,9 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	return "the " + field + " of " + owner + changed(e.Old, e.New)
 }
 
-// fieldName names a field that belongs to no pod, such as "the free memory of NUMA node 1".
+// fieldName names a field of a state file that belongs to no pod. A path into the memory manager's table of NUMA nodes,
+// such as machineState["1"].memoryMap["memory"].free, becomes "the free memory of NUMA node 1". Any other path only
+// loses its prefix "data.".
 func fieldName(path string) string {
 	path = strings.TrimPrefix(path, "data.")
 	if m := regexp.MustCompile(`^machineState\["(\d+)"\]\.memoryMap\["([^"]+)"\]\.(\w+)$`).FindStringSubmatch(path); m != nil {
@@ -158,12 +184,17 @@ func fieldName(path string) string {
 	return path
 }
 
-// withNUMANames returns the explanation's own text, with the fields of NUMA nodes named as [fieldName] names them.
+// withNUMANames returns the explanation's own text, with each path into the memory manager's table of NUMA nodes replaced
+// by words, such as "the free memory of NUMA node 1".
 func withNUMANames(e kubelet.Explanation) string {
 	text := e.Text
-	for _, change := range append([]kubelet.Change{{Path: e.Path}}, e.Also...) {
-		if strings.Contains(change.Path, "machineState[") {
-			text = strings.Replace(text, change.Path, fieldName(change.Path), 1)
+	paths := []string{e.Path}
+	for _, change := range e.Also { // the other fields that the same damage has changed
+		paths = append(paths, change.Path)
+	}
+	for _, path := range paths {
+		if strings.Contains(path, "machineState[") {
+			text = strings.Replace(text, path, fieldName(path), 1)
 		}
 	}
 	return text
@@ -177,7 +208,8 @@ func changed(old, now string) string {
 	return " changed from " + cmp.Or(old, `""`) + " to " + cmp.Or(now, `""`)
 }
 
-// changedAmount is like changed for two numbers of bytes. It keeps exact numbers if rounding would hide the difference.
+// changedAmount returns " changed from OLD to NEW" for two numbers of bytes, with units such as GiB. It keeps the exact
+// numbers if rounding would hide the difference, and leaves values that are no numbers as they are.
 func changedAmount(old, now string) string {
 	oldBytes, oldErr := strconv.ParseUint(old, 10, 64)
 	newBytes, newErr := strconv.ParseUint(now, 10, 64)
@@ -195,6 +227,7 @@ type podPath struct{ uid, container, field string }
 
 // splitPodPath parses a path such as entries["UID"]["worker"]. It returns nil if the path is not about a pod.
 func splitPodPath(path string) *podPath {
+	// The map of pods is called allocationEntries, podEntries or entries.
 	const pod = `^(?:data\.)?(?:allocationE|podE|e)ntries\["([^"]+)"\]`
 	const container = `(?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?`
 	m := regexp.MustCompile(pod + container + `(.*)$`).FindStringSubmatch(path)

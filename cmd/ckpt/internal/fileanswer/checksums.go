@@ -33,7 +33,7 @@ const notChecked = "not checked, because the file cannot be decoded"
 // addChecksums describes the checksums that do not match. For a detailed question, it describes all of them.
 func (b *builder) addChecksums() {
 	v := &b.Verdict
-	if v.Damage != nil && v.Damage.Reason != kubelet.DamageEmpty {
+	if v.Damage != nil && v.Damage.Reason != kubelet.DamageEmpty { // the file may have a checksum, but it does not decode
 		b.answer.Checksums = []string{notChecked}
 	}
 	for _, c := range v.Checksums {
@@ -45,7 +45,8 @@ func (b *builder) addChecksums() {
 			continue
 		}
 		text := checksumValue(c)
-		if users := b.usersOf(c); users != "" && (b.Detailed || len(v.Checksums) > 1) {
+		namesUsers := b.Detailed || len(v.Checksums) > 1 // of two checksums, the reader must know which one is meant
+		if users := b.usersOf(c); namesUsers && users != "" {
 			text += "; used by " + users
 		}
 		if b.Detailed && b.hasOldTypeName(c) {
@@ -68,11 +69,13 @@ func checksumValue(c kubelet.Checksum) string {
 // usersOf names the kubelets that check c. It is empty if that is not known, as for a file that all of them refuse.
 func (b *builder) usersOf(c kubelet.Checksum) string {
 	if len(b.Verdict.Checksums) == 1 {
-		if !c.OK || len(b.readers.decode) == 0 {
+		if !c.OK || len(b.readers.canDecode) == 0 {
 			return ""
 		}
-		return Kubelets(b.readers.decode)
+		return Kubelets(b.readers.canDecode)
 	}
+	// A file with two checksums has the authoritative one for the releases from the first that writes its format. The
+	// other one is for the releases before that.
 	first, before := firstWriter(&b.Verdict)
 	switch {
 	case first == "":
@@ -91,7 +94,7 @@ func firstWriter(v *kubelet.Verdict) (first, before string) {
 	}
 	releases := kubelet.Releases()
 	for i := 1; i < len(releases); i++ {
-		if strings.HasPrefix(v.Written[0], releases[i].Name) {
+		if strings.HasPrefix(v.Written[0], releases[i].Name) { // Written has ranges such as "1.37+", the oldest first
 			return releases[i].Name, releases[i-1].Name
 		}
 	}
@@ -101,10 +104,10 @@ func firstWriter(v *kubelet.Verdict) (first, before string) {
 // hasOldTypeName reports whether c covers a Go type that newer kubelets have renamed. Those kubelets put the old name
 // back before they compute the checksum, so that the file stays readable in both directions.
 func (b *builder) hasOldTypeName(c kubelet.Checksum) bool {
-	if !c.Authoritative {
+	if isForOlderKubelets := !c.Authoritative; isForOlderKubelets {
 		return true
 	}
-	coversStruct := c.TypeName != "" && c.TypeName != "string"
-	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory
+	coversStruct := c.TypeName != "" && c.TypeName != "string"                        // the hashed text starts with the name of the struct
+	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory // only these managers do
 	return coversStruct && renamesTypes
 }

@@ -18,16 +18,19 @@ func (b *builder) adviseFindingStateFiles() {
 	b.answer.NextIsGeneral = true
 }
 
+// describeLog answers for a log that was given in place of a state file, and suggests ckpt explain for it.
 func (b *builder) describeLog() {
 	b.say("is a log or a list of events, not a state file")
 	b.answer.Next = "ckpt explain" + b.RootFlag + " " + termtext.ShellPath(b.Name)
 }
 
+// describeUnreadable answers for a file that is missing or cannot be read. It gives the reason, and the next step that
+// fits that reason.
 func (b *builder) describeUnreadable() {
 	switch {
-	case b.Verdict.State == kubelet.StateMissing && b.ReadReason != "dangling-link":
+	case b.Verdict.State == kubelet.StateMissing && b.ReadReason != "dangling-link": // for such a link, ReadError says more
 		b.say("does not exist")
-	case b.ReadReason == "io": // the text comes from elsewhere, and may not continue a sentence
+	case b.ReadReason == "io": // the text is the system's own, so it does not fit after the file's name as a predicate
 		b.answer.Sentence = ": " + b.ReadError + "."
 	default:
 		b.say(b.ReadError)
@@ -38,7 +41,7 @@ func (b *builder) describeUnreadable() {
 		b.addCause("a container runtime creates such a directory when a pod mounts the file before it exists")
 		b.adviseManual("on the node, stop the kubelet and move the directory away")
 		b.adviseFixOnNode("to replace the missing file", b.Release)
-	case b.ReadReason == "permission":
+	case b.ReadReason == "permission": // suggest the same command with sudo
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
 	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
 		b.answer.Next = "check the spelling; the kubelet's file is called " + intendedName(b.Name)
@@ -64,6 +67,7 @@ func intendedName(typed string) string {
 	return intended
 }
 
+// describeDriver answers for the checkpoint of a DRA driver, which is valid or corrupt. ckpt does not repair such a file.
 func (b *builder) describeDriver() {
 	owner := "a DRA driver"
 	if b.Driver.Driver != "" {
@@ -80,6 +84,7 @@ func (b *builder) describeDriver() {
 	b.answer.Next = "to see which pods are affected, run on the node: sudo ckpt verify"
 }
 
+// describeProgramState answers for a file that another program has written with the library type checkpoint.State.
 func (b *builder) describeProgramState() {
 	what := "state file of a program (" + b.State.Format
 	if len(b.State.Versions) > 0 {
@@ -100,7 +105,7 @@ func (b *builder) describeProgramState() {
 
 // describeForeign answers for a file whose name and content do not show which state file it is.
 func (b *builder) describeForeign() {
-	fault := b.first(kubelet.SeverityError)
+	fault := b.firstFinding(kubelet.SeverityError)
 	switch {
 	case b.PartOf != "":
 		b.say("has only the start of a state file (" + assess.KindName(b.PartOf) + "), so its checksum cannot be checked")

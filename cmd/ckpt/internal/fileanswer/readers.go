@@ -15,63 +15,72 @@ import (
 // feature gates that the user gave, or else with the default gates.
 type Readers struct {
 	accept, refuse []string
-	// fail has the releases in refuse that stop with an error. The others start, but lose assignments.
-	fail []string
-	// gated has the releases that accept the file only with other gates, by [gateNames].
-	gated map[string][]string
+	// notStarting has the releases in refuse that stop with an error. The others start, but lose assignments.
+	notStarting []string
+	// acceptWithGates has the releases that accept the file only with other gates, by [gateNames].
+	acceptWithGates map[string][]string
 	// ignore has the releases that ignore a part of the file, by the name of that part.
 	ignore map[string][]string
-	// decode has the releases that decode the file and accept its checksum, with any gates.
-	decode []string
-	// unread has the releases in refuse that stop at the file's format or checksum, before they look at its content.
-	unread []string
-	// everyRelease is set if the user has not narrowed the question to some releases.
-	everyRelease bool
+	// canDecode has the releases that decode the file and accept its checksum, with any gates.
+	canDecode []string
+	// cannotDecode has the releases in refuse that stop at the file's format or checksum, before they look at its content.
+	cannotDecode []string
+	// askedAllReleases is set if the user has not narrowed the question to some releases.
+	askedAllReleases bool
 	// newest is the answer of the newest release.
 	newest kubelet.Answer
 }
 
-// ReadersOf sorts the kubelets' answers for a file by release. The first answer of a release is for its default gates,
-// and those after it set more and more gates.
+// ReadersOf sorts kubelet releases by what they do with a file: they accept it, refuse it, or accept it only with other
+// feature gates. answers are ordered by release. The first answer of a release is for its default gates, and those
+// after it set more and more gates.
 func ReadersOf(answers []kubelet.Answer) Readers {
-	r := Readers{gated: map[string][]string{}, ignore: map[string][]string{}}
-	current := startup.Releases()
-	r.everyRelease = coversAll(answers, current)
-	fewestGates := map[string]int{} // with which a release accepts the file
+	r := Readers{acceptWithGates: map[string][]string{}, ignore: map[string][]string{}}
+	r.askedAllReleases = coversAll(answers, startup.Releases())
+	fewestGates := map[string]int{} // by release, the smallest number of gates that make it accept the file
 	for _, a := range answers {
-		if a.Read != "" {
-			r.decode = collections.AppendUnique(r.decode, a.Release)
+		if wasDecoded := a.Read != ""; wasDecoded {
+			r.canDecode = collections.AppendUnique(r.canDecode, a.Release)
 		}
-		isDefault := a.Release != r.newest.Release
-		if isDefault {
-			r.newest = a
-			r.addIgnored(a)
+		if isFirstOfRelease := a.Release != r.newest.Release; isFirstOfRelease {
+			r.addDefaultAnswer(a)
+			continue
 		}
-		fewest, acceptedBefore := fewestGates[a.Release]
-		needsNoMoreGates := !acceptedBefore || fewest == len(a.Gates)
-		isTooOldToMention := r.everyRelease && !slices.Contains(current, a.Release)
-		switch usable := r.canUse(a); {
-		case isDefault && usable:
-			fewestGates[a.Release] = len(a.Gates)
-			r.accept = append(r.accept, a.Release)
-		case isDefault && !isTooOldToMention:
-			r.refuse = append(r.refuse, a.Release)
-			if a.Verdict == kubelet.Refused || a.Stops != "" {
-				r.fail = append(r.fail, a.Release)
-			}
-			if a.Read == "" {
-				r.unread = append(r.unread, a.Release)
-			}
-		case usable && needsNoMoreGates && !slices.Contains(r.accept, a.Release):
+		// Other gates are worth naming only if the defaults do not work, and only the smallest sets of them.
+		if !r.canUse(a) || slices.Contains(r.accept, a.Release) {
+			continue
+		}
+		if fewest, found := fewestGates[a.Release]; !found || fewest == len(a.Gates) {
 			fewestGates[a.Release] = len(a.Gates)
 			gates := gateNames(a.Gates)
-			r.gated[gates] = append(r.gated[gates], a.Release)
+			r.acceptWithGates[gates] = append(r.acceptWithGates[gates], a.Release)
 		}
 	}
-	if r.everyRelease {
-		r.accept, r.decode = preferCurrent(r.accept), preferCurrent(r.decode)
+	if r.askedAllReleases {
+		r.accept, r.canDecode = preferCurrent(r.accept), preferCurrent(r.canDecode)
 	}
 	return r
+}
+
+// addDefaultAnswer records what a release does with the file under its default feature gates. It must be called for the
+// oldest release first. A very old release that refuses the file is left out, unless the user asked about it.
+func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
+	r.newest = a
+	r.addIgnored(a)
+	if r.canUse(a) {
+		r.accept = append(r.accept, a.Release)
+		return
+	}
+	if isVeryOld := !slices.Contains(startup.Releases(), a.Release); isVeryOld && r.askedAllReleases {
+		return
+	}
+	r.refuse = append(r.refuse, a.Release)
+	if a.Verdict == kubelet.Refused || a.Stops != "" {
+		r.notStarting = append(r.notStarting, a.Release)
+	}
+	if wasDecoded := a.Read != ""; !wasDecoded {
+		r.cannotDecode = append(r.cannotDecode, a.Release)
+	}
 }
 
 // preferCurrent leaves out very old releases if there is a current one to name. "1.13 and 1.29–1.38" looks like a typo.
@@ -98,16 +107,23 @@ func coversAll(answers []kubelet.Answer, releases []string) bool {
 	return true
 }
 
-// canUse reports whether a kubelet starts with the file and keeps its assignments.
+// canUse reports whether the kubelet of answer a starts with the file and keeps its assignments.
 func (r *Readers) canUse(a kubelet.Answer) bool {
-	if a.Verdict == kubelet.Refused || a.Stops != "" || a.Frees != "" {
+	failsToStart := a.Verdict == kubelet.Refused || a.Stops != ""
+	freesAssignments := a.Frees != ""
+	if failsToStart || freesAssignments {
 		return false
 	}
-	// A release that the user asked about gets a warning for this. In a list of all releases, it would go unnoticed.
+	// A kubelet may start, but ignore all entries. If the user asked about that release, the answer has a warning for
+	// this. In a list of all releases it would go unnoticed, so there the release counts as unable to use the file.
 	dropsAllEntries := slices.ContainsFunc(a.Lost, isAllEntries)
-	return !r.everyRelease || !dropsAllEntries
+	if dropsAllEntries && r.askedAllReleases {
+		return false
+	}
+	return true
 }
 
+// addIgnored records the parts of the file that the kubelet of answer a ignores when it reads the file.
 func (r *Readers) addIgnored(a kubelet.Answer) {
 	for _, path := range a.Lost {
 		name := ignoredPartName(path)
@@ -115,7 +131,8 @@ func (r *Readers) addIgnored(a kubelet.Answer) {
 	}
 }
 
-func (r *Readers) anyAccepts() bool { return len(r.accept) > 0 || len(r.gated) > 0 }
+// anyAccepts reports whether some release accepts the file, with its default feature gates or with others.
+func (r *Readers) anyAccepts() bool { return len(r.accept) > 0 || len(r.acceptWithGates) > 0 }
 
 // newestFixable returns the newest of releases if ckpt fix can write a file for it, and otherwise "".
 func newestFixable(releases []string) string {
@@ -132,29 +149,29 @@ func (r *Readers) whoCanRead() string {
 		return Kubelets(r.accept) + " can read it, but " + ranges(r.refuse) + " cannot"
 	case len(r.accept) > 0:
 		return Kubelets(r.accept) + " can read it"
-	case len(r.gated) == 0:
+	case len(r.acceptWithGates) == 0:
 		return "no kubelet can read it"
 	}
 	var groups []string
-	for gates, releases := range sorted.All(r.gated) {
+	for gates, releases := range sorted.All(r.acceptWithGates) {
 		groups = append(groups, Kubelets(releases)+" with "+gates)
 	}
 	return "only " + words.And(groups...) + " can read it"
 }
 
-// whoCanReadWithContainers is like whoCanRead, for a file whose entries are keyed by container ID. The kubelets that
-// decode such a file accept it only if they find all its containers.
+// whoCanReadWithContainers returns a clause that says which kubelets can read a very old file, whose entries are keyed
+// by container ID. The kubelets that decode such a file accept it only if they find all its containers.
 func (r *Readers) whoCanReadWithContainers() string {
-	return Kubelets(r.decode) + " can read it only while its containers run, and " + ranges(r.unread) + " cannot read it"
+	return Kubelets(r.canDecode) + " can read it only while its containers run, and " + ranges(r.cannotDecode) + " cannot read it"
 }
 
 // gatedExceptions returns a note for each group of releases that whoCanRead lists as unable to read the file, although
 // they can with other feature gates.
 func (r *Readers) gatedExceptions() (notes []string) {
-	if len(r.accept) == 0 {
+	if len(r.accept) == 0 { // whoCanRead then names the gates itself
 		return nil
 	}
-	for gates, releases := range sorted.All(r.gated) {
+	for gates, releases := range sorted.All(r.acceptWithGates) {
 		notes = append(notes, Kubelets(releases)+" can read it with "+gates)
 	}
 	return notes
@@ -163,7 +180,7 @@ func (r *Readers) gatedExceptions() (notes []string) {
 // gatesThatHelpAll names the feature gates with which all refusing releases accept the file. It is empty if there are
 // no such gates.
 func (r *Readers) gatesThatHelpAll() string {
-	for gates, releases := range sorted.All(r.gated) {
+	for gates, releases := range sorted.All(r.acceptWithGates) {
 		if slices.Equal(releases, r.refuse) {
 			return gates
 		}
@@ -179,12 +196,13 @@ func (r *Readers) LoggedError() string {
 	return r.newest.Error
 }
 
-// Losses returns notes on what some kubelets lose when they read the file.
+// Losses returns notes on what some kubelets lose when they read the file. If the file is usable only with a feature
+// gate, a last note says what stops the newest kubelet without that gate.
 func (r *Readers) Losses() (notes []string) {
 	for part, releases := range sorted.All(r.ignore) {
 		notes = append(notes, Kubelets(releases)+words.Plural(len(releases), " ignores ", " ignore ")+part)
 	}
-	if len(r.accept) == 0 && len(r.gated) > 0 && r.newest.Stops != "" {
+	if len(r.accept) == 0 && len(r.acceptWithGates) > 0 && r.newest.Stops != "" {
 		notes = append(notes, "without the feature gate, "+r.newest.Stops)
 	}
 	return notes
@@ -195,9 +213,11 @@ func Kubelets(releases []string) string {
 	return words.Plural(len(releases), "kubelet ", "kubelets ") + ranges(releases)
 }
 
+// ranges lists releases for a sentence, with consecutive ones joined, as in "1.30–1.33 and 1.37".
 func ranges(releases []string) string { return words.And(startup.ReleaseRanges(releases)...) }
 
-// gateNames names feature gates for a sentence. "the feature gates A and B off" means that A is on and B is off.
+// gateNames names feature gates for a sentence, as in "the feature gate A". A gate that must be turned off has "off" after
+// its name.
 func gateNames(gates map[string]bool) string {
 	var names []string
 	for name, on := range sorted.All(gates) {
@@ -209,6 +229,7 @@ func gateNames(gates map[string]bool) string {
 	return words.Plural(len(names), "the feature gate ", "the feature gates ") + words.And(names...)
 }
 
+// isAllEntries reports whether path, the path of a field in a state file, names the map that has the entries of all pods.
 func isAllEntries(path string) bool { return path == "entries" || path == "allocationEntries" }
 
 // ignoredPartName names, for a sentence, the part of a file that a kubelet ignores, given the path of the field. If the

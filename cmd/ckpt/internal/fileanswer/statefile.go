@@ -14,14 +14,9 @@ import (
 // must decode before its checksum means anything, and the checksum must match before the content does.
 func (b *builder) describeStateFile() {
 	v := &b.Verdict
-	mismatches := 0
-	for _, c := range v.Checksums {
-		if !c.OK {
-			mismatches++
-		}
-	}
-	isUnsigned := v.State == kubelet.StateUnsigned
-	newestChecksumFails := mismatches > 0 && !v.Checksums[0].OK && !isUnsigned
+	hasNoChecksum := v.State == kubelet.StateUnsigned
+	anyChecksumFails := !hasNoChecksum && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
+	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK // the first is the one that the newest kubelet checks
 	switch {
 	case b.finding(finding.WrongKind) != nil:
 		b.describeWrongKind()
@@ -30,7 +25,7 @@ func (b *builder) describeStateFile() {
 		b.describeDamaged()
 	case b.isPartlyDecoded():
 		b.describePartlyDecoded()
-	case b.finding(finding.KubeletsFault("")) != nil:
+	case b.kubeletBug() != nil:
 		b.describeKubeletBug()
 	case newestChecksumFails && !b.readers.anyAccepts():
 		b.describeCorrupt()
@@ -38,9 +33,9 @@ func (b *builder) describeStateFile() {
 		b.describeInconsistent()
 	case !newestChecksumFails && b.isForAnotherPolicy():
 		b.describeOtherPolicy()
-	case mismatches > 0 && !isUnsigned:
+	case anyChecksumFails:
 		b.describePartlyCorrupt()
-	case b.has(kubelet.SeverityError):
+	case b.hasSeverity(kubelet.SeverityError):
 		b.describeOtherKubelet()
 	default:
 		b.describeAccepted()
@@ -49,6 +44,7 @@ func (b *builder) describeStateFile() {
 	b.explainStrict()
 }
 
+// describeWrongKind answers for a file whose content is of another kind of state file than its name or --kind says.
 func (b *builder) describeWrongKind() {
 	b.say("is a state file of another kind than expected")
 	b.addCause(b.finding(finding.WrongKind).Message)
@@ -56,7 +52,8 @@ func (b *builder) describeWrongKind() {
 	b.adviseFixOnNode("to replace the missing file", b.Release)
 }
 
-// describeDamaged answers for a file that does not decode.
+// describeDamaged answers for a state file that cannot be decoded. The sentence names the kind of damage. The cause comes
+// from the diagnosis if that has found one, and otherwise from the decoder.
 func (b *builder) describeDamaged() {
 	if compressed := b.finding(finding.Compressed); compressed != nil {
 		b.say("is compressed" + b.consequence())
@@ -66,7 +63,7 @@ func (b *builder) describeDamaged() {
 		return
 	}
 	condition, cause := "is damaged: it is not valid JSON", "the file cannot be decoded"
-	if fault := b.first(kubelet.SeverityError); fault != nil {
+	if fault := b.firstFinding(kubelet.SeverityError); fault != nil {
 		cause = fault.Message
 	}
 	if d := b.Verdict.Damage; d != nil {
@@ -96,21 +93,23 @@ func (b *builder) describeDamaged() {
 	b.adviseRepair(b.Release)
 }
 
-// isPartlyDecoded reports whether the file's fault is a part that does not decode. A stored checksum that does not
-// match is the more basic fault.
+// isPartlyDecoded reports whether the file's main fault is a part within it that cannot be decoded. That is not so if the
+// checksum for the newest kubelet is wrong too, because a wrong checksum is the more basic fault.
 func (b *builder) isPartlyDecoded() bool {
 	if b.finding(finding.Inner, finding.InnerOfAll) == nil {
 		return false
 	}
 	newest := b.Verdict.Checksums[0]
-	return newest.OK || newest.Stored == 0
+	isMissing := newest.Stored == 0
+	return newest.OK || isMissing
 }
 
+// describePartlyDecoded answers for a file that is valid JSON, but has a part within it that cannot be decoded.
 func (b *builder) describePartlyDecoded() {
 	fault := b.finding(finding.Inner, finding.InnerOfAll)
 	condition, cause := "is damaged: a part of it cannot be decoded", fault.Message
 	if field := parseTypeError(fault.Message); field != nil {
-		condition, cause = "is damaged: "+field.summary(), b.brokenCopy()+field.cause()
+		condition, cause = "is damaged: "+field.summary(), b.brokenCopyPrefix()+field.cause()
 	}
 	b.say(condition + b.consequence())
 	b.addNotesOnOtherReleases()
@@ -120,9 +119,15 @@ func (b *builder) describePartlyDecoded() {
 	b.adviseRepair(b.Release)
 }
 
+// kubeletBug returns the finding that a bug in the kubelet makes the file's checksum fail, or nil.
+func (b *builder) kubeletBug() *kubelet.Finding {
+	return b.finding(finding.KubeletsFault("" /* releases */)) // only the code is compared, which is the same for all releases
+}
+
+// describeKubeletBug answers for a file that is exactly as a kubelet wrote it, but whose checksum no kubelet accepts.
 func (b *builder) describeKubeletBug() {
 	b.say("is unchanged, but a bug in the kubelet makes its checksum fail" + b.consequence())
-	b.addCause(b.finding(finding.KubeletsFault("")).Message)
+	b.addCause(b.kubeletBug().Message)
 	b.adviseFixOnNode(toRepair, b.Release)
 }
 
@@ -147,23 +152,23 @@ func (b *builder) describeCorrupt() {
 // which only one has the right checksum.
 func (b *builder) describePartlyCorrupt() {
 	r, sums := b.readers, b.Verdict.Checksums
-	onlyOlderCopyIsBroken := sums[0].OK
+	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
 	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
-	refusedForAnotherReason := len(r.unread) == 0 && len(r.fail) > 0 && b.has(kubelet.SeverityError)
+	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
 	switch {
-	case lacksOlderChecksum && len(r.fail) == 0:
-		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scope())
+	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair
+		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
 		return
-	case onlyOlderCopyIsBroken && refusedForAnotherReason:
+	case onlyOlderCopyIsBroken && refusedForAnotherReason: // the broken copy is not what stops these kubelets
 		b.describeOtherKubelet()
 		return
-	case lacksOlderChecksum && len(r.unread) > 0:
-		b.say("lacks one of its two checksums, so " + Kubelets(r.unread) + " will not start with it")
+	case lacksOlderChecksum && len(r.cannotDecode) > 0:
+		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
 		b.addNotesOnOtherReleases()
 	case len(r.accept) > 0 && len(r.refuse) > 0:
 		b.say("is partly corrupt: " + r.whoCanRead())
-	case len(r.unread) > 0:
-		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.unread) + " will not start with it")
+	case len(r.cannotDecode) > 0:
+		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.cannotDecode) + " will not start with it")
 		b.addNotesOnOtherReleases()
 	default:
 		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
@@ -177,17 +182,24 @@ func (b *builder) describePartlyCorrupt() {
 	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
 		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
 	}
-	switch {
-	case !onlyOlderCopyIsBroken:
+	if onlyOlderCopyIsBroken {
+		b.adviseRepairOfOlderCopy()
+	} else {
 		b.adviseRepair(b.Release)
-	case newestFixable(r.unread) != "": // ckpt fix only repairs the older copy for a kubelet that reads it
-		b.adviseRepair(newestFixable(r.unread))
-	default:
+	}
+}
+
+// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix repairs
+// that copy only for a release that reads it. If no such release can be named, the advice is about a later rollback.
+func (b *builder) adviseRepairOfOlderCopy() {
+	if release := newestFixable(b.readers.cannotDecode); release != "" {
+		b.adviseRepair(release)
+	} else {
 		b.answer.Next = beforeRollback
 	}
 }
 
-// addNotesOnOtherReleases says whether the kubelets that accept the file's checksum can use the file.
+// addNotesOnOtherReleases adds a note that says which kubelets can still read a faulty file. It adds none if no kubelet can.
 func (b *builder) addNotesOnOtherReleases() {
 	if b.readers.anyAccepts() {
 		b.addNote(b.readers.whoCanRead())
@@ -222,7 +234,8 @@ func (b *builder) describeInconsistent() {
 	}
 	b.say(condition)
 	b.addCause(fault.Message)
-	switch { // ckpt fix cannot tell which of two entries is right, or what a device plugin has answered
+	// ckpt fix cannot tell which of two entries is right, or what a device plugin has answered. Those faults need a new pod.
+	switch {
 	case hasCode(*fault, finding.DeviceHeldTwice):
 		b.adviseManual("recreate one of the two pods")
 	case hasCode(*fault, finding.AllocResp):
@@ -234,24 +247,29 @@ func (b *builder) describeInconsistent() {
 	}
 }
 
+// isForAnotherPolicy reports whether no kubelet accepts the file, and some refuse it because of the policy in it.
 func (b *builder) isForAnotherPolicy() bool {
 	return !b.readers.anyAccepts() && slices.ContainsFunc(b.Verdict.Kubelets, kubelet.Answer.OtherPolicy)
 }
 
-// intact returns the start of a sentence about a file in which the kubelets that were asked about find no damage.
-func (b *builder) intact() string {
+// intactPrefix returns the start of a sentence about a file that a kubelet refuses although it is not damaged, such as
+// "is intact, but ". The caller appends the reason. A file is called intact only if its checksums confirm that.
+func (b *builder) intactPrefix() string {
 	if b.Verdict.State == kubelet.StateUnsigned {
 		return "has no checksum, and "
 	}
-	if MatchingChecksums(&b.Verdict) == "" && len(b.Verdict.Checksums) > 1 {
-		return "cannot be used as it is: " // the copy for older kubelets is faulty, but that is not the reason
+	allChecksumsMatch := MatchingChecksums(&b.Verdict) != ""
+	if len(b.Verdict.Checksums) > 1 && !allChecksumsMatch {
+		return "cannot be used as it is: " // the copy for older kubelets is faulty, but that is not why the file is refused
 	}
 	return "is intact, but "
 }
 
+// describeOtherPolicy answers for a file that was written under another manager policy than the user asked about. The
+// user can keep the old policy, or change it and replace the file.
 func (b *builder) describeOtherPolicy() {
 	policy := b.Verdict.Policy
-	b.say(b.intact() + "a kubelet can only start with it under the policy " + policy)
+	b.say(b.intactPrefix() + "a kubelet can only start with it under the policy " + policy)
 	b.addCause("the file was written under the policy " + policy + ", and you asked about " + b.askedPolicy())
 	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
 		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
@@ -270,19 +288,20 @@ func (b *builder) askedPolicy() string {
 
 // describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
 func (b *builder) describeOtherKubelet() {
-	r, fault := b.readers, b.first(kubelet.SeverityError)
+	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
 	gates := r.gatesThatHelpAll()
 	switch {
 	case gates != "":
-		b.say(b.intact() + Kubelets(r.refuse) + " can read it only with " + gates)
-	case r.everyRelease && !r.anyAccepts():
-		b.say(b.intact() + "no kubelet can read it")
+		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read it only with " + gates)
+	case r.askedAllReleases && !r.anyAccepts():
+		b.say(b.intactPrefix() + "no kubelet can read it")
 	case len(r.refuse) > 0:
-		b.say(b.intact() + Kubelets(r.refuse) + " cannot read it")
+		b.say(b.intactPrefix() + Kubelets(r.refuse) + " cannot read it")
 	default:
-		b.say(b.intact() + "some kubelets cannot read it")
+		b.say(b.intactPrefix() + "some kubelets cannot read it")
 	}
-	if len(r.unread) > 0 && len(b.Verdict.Written) > 0 {
+	formatIsTheReason := len(r.cannotDecode) > 0 && len(b.Verdict.Written) > 0 // Written has the releases that write the format
+	if formatIsTheReason {
 		b.addCause("the file has the format " + Format(&b.Verdict))
 	} else {
 		b.addCause(fault.Message)
@@ -290,36 +309,46 @@ func (b *builder) describeOtherKubelet() {
 	if len(r.accept) > 0 {
 		b.addNote(Kubelets(r.accept) + " can read it")
 	}
+	b.addNoteOnContainers()
+	b.adviseConversion(gates)
+}
+
+// adviseConversion adds the step that makes an intact file usable for the kubelets that refuse it. gates names the
+// feature gates with which they would all accept the file as it is, or is "".
+func (b *builder) adviseConversion(gates string) {
+	refusing := b.readers.refuse
+	release := newestFixable(refusing)
+	switch {
+	case b.readers.askedAllReleases: // the user named no release, so ckpt fix uses the node's own
+		b.adviseFixOnNode(toConvert, "" /* release */)
+	case release == "" && len(refusing) > 0: // ckpt fix does not write files for such an old kubelet
+		b.adviseManual("use a kubelet that can read the file; without --kubelet, ckpt verify lists them")
+	case gates == "":
+		b.adviseFixOnNode(toConvert, release)
+	default:
+		b.adviseChoice("start the kubelet with "+gates, b.fixOnNode(toConvert, release))
+	}
+}
+
+// addNoteOnContainers adds a note if the file is so old that kubelets need the list of containers to read it.
+func (b *builder) addNoteOnContainers() {
 	if containers := b.finding(finding.NeedsContainers); containers != nil {
 		b.addNote(containers.Message + "; " + containers.Hint)
 	}
-	if r.everyRelease {
-		b.adviseFixOnNode(toConvert, "")
-		return
-	}
-	release := newestFixable(r.refuse)
-	if release == "" && len(r.refuse) > 0 { // ckpt fix does not write files for such an old kubelet
-		b.adviseManual("use a kubelet that can read the file; without --kubelet, ckpt verify lists them")
-		return
-	}
-	if gates == "" {
-		b.adviseFixOnNode(toConvert, release)
-		return
-	}
-	b.adviseChoice("start the kubelet with "+gates, b.fixOnNode(toConvert, release))
 }
 
 const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
 
-// describeAccepted answers for a file without an error.
+// describeAccepted answers for a file without an error. It calls the file valid only if a checksum confirms it, its two
+// copies of the state agree, and --strict finds no warning. Notes on releases that cannot read the file follow.
 func (b *builder) describeAccepted() {
 	r := b.readers
 	switch {
-	case b.Verdict.State == kubelet.StateUnsigned && b.Strict && b.has(kubelet.SeverityWarning):
+	case b.Verdict.State == kubelet.StateUnsigned && b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("has no checksum, which --strict counts as a fault")
 		b.answer.Next = compareWithPods
 	case b.Verdict.State == kubelet.StateUnsigned:
-		b.say("is usable: " + r.whoCanRead() + b.scope())
+		b.say("is usable: " + r.whoCanRead() + b.scopeSuffix())
 		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
 		b.answer.Next = compareWithPods
 	case b.finding(finding.HalvesDiffer) != nil:
@@ -328,20 +357,19 @@ func (b *builder) describeAccepted() {
 			b.addCause("the file's two copies of " + b.finding(finding.HalvesDiffer).Path + " differ")
 		}
 		b.answer.Next = beforeRollback
-	case b.Strict && b.has(kubelet.SeverityWarning):
+	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
-	case b.finding(finding.NeedsContainers) != nil && r.everyRelease:
+	case b.finding(finding.NeedsContainers) != nil && r.askedAllReleases: // its entries are keyed by container ID
 		b.answer.Valid = true
-		b.say("is valid, but old: " + MatchingChecksums(&b.Verdict) + ", " + r.whoCanReadWithContainers() + b.scope())
+		b.say("is valid, but old: " + MatchingChecksums(&b.Verdict) + ", " + r.whoCanReadWithContainers() + b.scopeSuffix())
 	default:
 		b.answer.Valid = true
-		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scope())
+		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scopeSuffix())
 	}
-	if containers := b.finding(finding.NeedsContainers); containers != nil {
-		b.addNote(containers.Message + "; " + containers.Hint)
-	}
+	b.addNoteOnContainers()
 	b.answer.Notes = append(b.answer.Notes, r.gatedExceptions()...)
-	if isOutdated := len(r.gated) == 0 && slices.Contains(r.refuse, r.newest.Release); isOutdated && r.everyRelease {
+	newestKubeletRefuses := len(r.acceptWithGates) == 0 && slices.Contains(r.refuse, r.newest.Release)
+	if newestKubeletRefuses && r.askedAllReleases {
 		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
 	}
 	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
@@ -349,8 +377,8 @@ func (b *builder) describeAccepted() {
 	}
 }
 
-// scope returns the end of a good sentence, which says whether the file was checked against a node.
-func (b *builder) scope() string {
+// scopeSuffix returns the end of the sentence for a usable file, which says whether it was checked against a node.
+func (b *builder) scopeSuffix() string {
 	if b.FitsNode {
 		return " (it also fits its node)"
 	}
@@ -360,14 +388,16 @@ func (b *builder) scope() string {
 // addImportantWarnings adds the warnings that are likely to affect running pods.
 func (b *builder) addImportantWarnings() {
 	for _, x := range b.Verdict.Findings {
+		if x.Severity != kubelet.SeverityWarning {
+			continue
+		}
 		switch {
-		case x.Severity != kubelet.SeverityWarning:
 		case hasCode(x, finding.CPUHeldTwice, finding.DeviceHeldTwice):
 			b.answer.Warnings = append(b.answer.Warnings, x.Message)
 			b.answer.Next = "to see whether running pods are affected, run on the node: sudo ckpt verify"
 		case hasCode(x, finding.Ignores):
 			b.answer.Warnings = append(b.answer.Warnings, x.Message)
-		case hasCode(x, finding.CPUsUnassigned): // a file that has lost an entry looks like this
+		case hasCode(x, finding.CPUsUnassigned): // only a note, since it merely suggests that the file has lost an entry
 			b.addNote(x.Message)
 		}
 	}
@@ -375,7 +405,7 @@ func (b *builder) addImportantWarnings() {
 
 // explainStrict gives causes and a next step to a file that is bad only because warnings count.
 func (b *builder) explainStrict() {
-	if !b.Strict || b.has(kubelet.SeverityError) || len(b.answer.Causes) > 0 {
+	if !b.Strict || b.hasSeverity(kubelet.SeverityError) || len(b.answer.Causes) > 0 {
 		return
 	}
 	for _, x := range b.Verdict.Findings {
@@ -394,12 +424,12 @@ func (b *builder) explainStrict() {
 func (b *builder) consequence() string {
 	r := b.readers
 	switch {
-	case len(r.fail) == 0:
+	case len(r.notStarting) == 0:
 		return ""
 	case b.Verdict.Kind == kubelet.Device: // the device manager logs the error and starts empty
 		return ", so the kubelet ignores it and forgets its device assignments"
-	case r.everyRelease && !r.anyAccepts() && len(r.fail) == len(r.refuse):
+	case r.askedAllReleases && !r.anyAccepts() && len(r.notStarting) == len(r.refuse):
 		return ", so no kubelet starts with it"
 	}
-	return ", so " + Kubelets(r.fail) + " will not start with it"
+	return ", so " + Kubelets(r.notStarting) + " will not start with it"
 }

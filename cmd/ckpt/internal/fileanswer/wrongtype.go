@@ -25,7 +25,7 @@ func parseTypeError(decodeError string) *wrongField {
 	return &wrongField{jsonType: m[1], number: m[2], name: m[3], goType: m[4]}
 }
 
-// summary describes the fault for a first line.
+// summary says in a few words what is wrong with the field's value, for the first line of an answer.
 func (f *wrongField) summary() string {
 	if f.number != "" {
 		return "a number is invalid"
@@ -62,6 +62,7 @@ func (f *wrongField) expected() string {
 	return ""
 }
 
+// describeJSONType turns the name that encoding/json has for a type, such as "bool", into words such as "a boolean".
 func describeJSONType(name string) string {
 	switch name {
 	case "array", "object":

@@ -1,0 +1,74 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/logscan"
+	"github.com/kubeckpt/ckpt/internal/node/message"
+)
+
+// writeNodeOfLog writes the current answer for the node that the log f is from. If the log is about pods, the node's
+// assignments follow. A note is added if ckpt does not find the logged fault on the node, or cannot check whether an
+// unknown error will recur.
+func (f File) writeNodeOfLog(p *page.Page) {
+	node := f.nodeOfLog()
+	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
+	if slices.ContainsFunc(f.Log.Findings, isAboutPods) {
+		node.write(p) // the answer and the assignments
+	} else {
+		node.NodeAnswer.writeText(p)
+	}
+	switch {
+	case f.nodeLacksLoggedFailure():
+		const note = "ckpt does not find the logged fault on this node. " +
+			"Possibly it has been fixed, the log is from another node, or ckpt does not check that setting"
+		p.Rows(page.Row{Label: "note", Text: note})
+	case f.Log.Unknown != nil && node.result.Main.Basis != "": // Basis is set if ckpt expects the kubelet to start
+		p.Rows(page.Row{Label: "note", Text: "ckpt cannot check whether the error in the log will stop the kubelet again"})
+	}
+}
+
+// nodeOfLog returns the answer for the node that the log f is from. Normally a running kubelet counts as evidence that
+// its next start will succeed. If the log shows a failed start, that evidence is not trusted, and the result is a copy
+// of the answer that rests on the simulated start alone.
+func (f File) nodeOfLog() *Explained {
+	showsFailure := f.Log != nil && (f.Log.Unknown != nil || slices.ContainsFunc(f.Log.Findings, isUnresolvedStop))
+	if !showsFailure || f.LogNode.result == nil {
+		return f.LogNode
+	}
+	node := *f.LogNode
+	simulated := AnswerOf(node.result.BySimulationAlone())
+	node.result, node.Told = simulated.result, simulated.Told
+	return &node
+}
+
+// isUnresolvedStop reports whether a message says that the kubelet failed to start, and no later line shows a start.
+func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved }
+
+// nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node: the
+// kubelet there starts, or fails for another cause. Only the newest unresolved failure counts. It is false if the
+// node's outcome is unknown.
+func (f File) nodeLacksLoggedFailure() bool {
+	result := f.LogNode.result
+	i := slices.IndexFunc(f.Log.Findings, isUnresolvedStop)
+	if i < 0 || result.Outcome == assess.Unknown {
+		return false
+	}
+	if !result.Main.Stops {
+		return true
+	}
+	loggedFaults := f.Log.Findings[i].Entry.Codes // the findings that can cause the logged message
+	if loggedFaults == nil {                      // nothing to compare, so it may be the same failure
+		return false
+	}
+	for _, problem := range result.Main.Problems {
+		if slices.ContainsFunc(loggedFaults, func(fault finding.Row) bool { return fault.Code == problem.Code }) {
+			return false
+		}
+	}
+	return true
+}
