@@ -94,10 +94,30 @@ func removedOperands(c command) (operands []word, removesDirectories bool) {
 		isRecursive := slices.ContainsFunc(operands, func(w word) bool { return recursiveFlag.MatchString(w.Text) })
 		return operands, isRecursive
 	}
-	if endsWithDestination := len(operands) > 1 && !c.hasArg("-t"); endsWithDestination {
-		operands = operands[:len(operands)-1]
+	return withoutDestination(operands), true
+}
+
+// These match the option of mv that names the destination: alone, and with the directory in the same argument.
+var (
+	targetFlag          = regexp.MustCompile(`^(-[bfinuvZ]*t|--target-directory)$`)
+	targetFlagWithValue = regexp.MustCompile(`^(-[bfinuvZ]*t|--target-directory=).`)
+)
+
+// withoutDestination returns the arguments of mv without the destination. That is the last argument, unless the option
+// -t names it.
+func withoutDestination(args []word) []word {
+	for i, arg := range args {
+		switch {
+		case targetFlagWithValue.MatchString(arg.Text):
+			return slices.Concat(args[:i], args[i+1:])
+		case targetFlag.MatchString(arg.Text) && i+1 < len(args):
+			return slices.Concat(args[:i], args[i+2:])
+		}
 	}
-	return operands, true
+	if len(args) < 2 {
+		return args
+	}
+	return args[:len(args)-1]
 }
 
 // withParents returns file and the directories above it, apart from the root.
