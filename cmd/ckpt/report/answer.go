@@ -35,14 +35,14 @@ type Told struct {
 	Rows     []page.Row
 
 	// These fields are zero in a Told that a caller has built.
-	fullSentence   string // Sentence with all its reasons
-	reason         string // the one reason in Sentence, if the outcome is bad
-	next           string // the step that gets missing evidence
-	causes         []string
-	noteRows       int    // how many of the last Rows are notes
-	group          int    // equal for releases whose answers are printed as one
-	podListCommand string // the command that asks again with a list of pods
-	startIsUnknown bool   // it is not known whether the kubelet starts
+	fullSentence   string   // Sentence with all its reasons
+	reason         string   // the one reason in Sentence, if the outcome is bad
+	next           string   // the step that gets missing evidence
+	causes         []string // those that fullSentence does not have
+	noteRows       int      // how many of the last Rows are notes
+	group          int      // equal for releases whose answers are printed as one
+	podListCommand string   // the command that asks again with a list of pods
+	startIsUnknown bool     // it is not known whether the kubelet starts
 }
 
 // isLike reports whether the answers for two releases can be printed as one.
@@ -80,7 +80,7 @@ func toldOf(a *assess.Answer) Told {
 		Rows:           append(rows, notes...),
 		noteRows:       len(notes),
 		reason:         a.Reason,
-		causes:         a.Causes,
+		causes:         a.CausesBeyondReasons(),
 		next:           a.Next,
 		fullSentence:   a.SentenceWithReasons,
 		podListCommand: a.WithSpecs,

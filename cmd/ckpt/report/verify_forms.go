@@ -244,7 +244,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
-		entry := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + t.Sentence,
+		entry := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + cmp.Or(t.fullSentence, t.Sentence),
 			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {
 			answer := &a.result.Answers[i] // the assessment from which t was made

@@ -23,6 +23,14 @@ type Wording struct {
 	// WithSpecs is the line that asks again with a list of pods.
 	WithSpecs string
 	Notes     []string
+
+	// reasons are those of the Causes that SentenceWithReasons has too.
+	reasons []string
+}
+
+// CausesBeyondReasons returns the causes to show with SentenceWithReasons, without those that the sentence has itself.
+func (w *Wording) CausesBeyondReasons() []string {
+	return slices.DeleteFunc(slices.Clone(w.Causes), func(cause string) bool { return slices.Contains(w.reasons, cause) })
 }
 
 // An answerer puts an answer into words, and adds warnings about what the simulation does not cover.
@@ -84,6 +92,7 @@ func wordBad(a *Answer) Wording {
 		isMainReason := p.Stops == a.Stops
 		if firstLineIsSummary && isMainReason && !p.sumsUpDetails {
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
+			w.reasons = append(w.reasons, headlineAsRow(p))
 		}
 		// A general explanation is printed only if there is no other problem.
 		if !p.causeIsGeneral || len(problems) == 1 {
@@ -133,7 +142,7 @@ func uncheckedNote(g *gap.Gap) string {
 // wordUnknown returns the rows of an outcome that is unknown because of the gap g: what is missing, and how to get it.
 func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
-	w := Wording{Clauses: []string{why}, Causes: []string{why}}
+	w := Wording{Clauses: []string{why}, Causes: []string{why}, reasons: []string{why}}
 	lacksUsualConfigFile := g.Part == gap.Config && g.Path == node.ConfigFile
 	nodeShowsMore := (an.Copied && an.lacksLiveEvidence()) || !an.Node.Live
 	switch {
