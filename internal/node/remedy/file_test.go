@@ -53,6 +53,9 @@ func TestFindAlone(t *testing.T) {
 		{"comment", "cpu/1.29/static-1pod-1ctr.json", replacing(`"entries"`, "/* mine */\"entries\"")},
 		{"line break", "cpu/1.29/static-1pod-1ctr.json", replacing(uid, uid[:10]+"\n"+uid[10:])},
 		{"quotation mark", "memory/1.29/static-1numa-1pod.json", replacing(`policyName"`, "policyName")},
+		{"the copy for older kubelets", "cpu/1.37/static-3pods.json", func(b []byte) []byte {
+			return bytes.Replace(b, []byte(`"8,10,12"`), []byte(`"8,10,13"`), 1) // the newer copy has escaped quotes
+		}},
 		{"last bracket", "cpu/1.29/static-3pods.json", func(b []byte) []byte { return b[:len(b)-1] }},
 	} {
 		old := written(t, tt.golden)

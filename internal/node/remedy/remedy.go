@@ -182,8 +182,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 }
 
 // DropOptionalChanges removes the changes that cost pods something although the kubelet starts without them, and
-// simulates the start again. With alsoHarmless it removes every change that the start does not need. Copies of the plan
-// are not affected.
+// simulates the start again. With alsoHarmless it removes every change that the start does not need. A rebuilt file
+// does not count as costly, and a change that frees unused entries always stays. Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Input.Files = maps.Clone(p.Input.Files)
 	kept := make([]Change, 0, len(p.Changes))
@@ -232,17 +232,6 @@ func problemSteps(start startup.Result) (problems []startup.Step) {
 		}
 	}
 	return problems
-}
-
-// FindForFile plans the change of one state file, with this name and the content blob, whose node is not known. It only
-// undoes damage and, if releases names a release, converts the file for it. It returns nil if there is nothing to do,
-// or nothing that is safe.
-func FindForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
-	p := planner{ctx: ctx, fileOnly: true, input: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
-	if c := p.planChange(name); c.Steps != nil {
-		return c
-	}
-	return nil
 }
 
 // mattersWhenIdle are the files that record more than running containers: resizes that are
