@@ -78,7 +78,7 @@ func (e *explainer) explainMissingEntry(v Version) {
 	}
 	s.ctx = context.WithoutCancel(s.ctx) // these checks are cheap, so they run even if the search was stopped
 	add := func(reason string) {
-		text := "an entry seems to be missing: " + reason
+		text := "an entry was removed, because " + reason
 		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: text})
 	}
 	if c := s.cpuSets(); c.defaultIndex >= 0 && !isEmpty(c.inAny) {

@@ -155,7 +155,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 	hasOwnNextStep := a.Gap.Next != ""
 	if !hasOwnNextStep && an.evidence().specsMaySettle() {
-		w.Causes = append(w.Causes, "ckpt cannot be sure without the specs of the pods")
+		w.Causes = slices.Insert(w.Causes, 0, "ckpt does not have the specs of the pods, so it cannot be certain")
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}
 }
