@@ -144,7 +144,7 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 	observed := running.Read(running.Source{Files: files, StateDir: r.snap.Dir, Containerd: r.containerdDirs(),
 		QueryRuntime: func(pods []string) ([]running.Record, error) { return r.askContainerd(ctx, pods) }})
 	observed.At = startedAt
-	if !observed.Busy { // no pod runs
+	if !observed.Busy { // no pod was seen
 		return observed
 	}
 	// The times are read last, to notice a write that came after the state files were read.

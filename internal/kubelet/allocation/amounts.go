@@ -43,7 +43,7 @@ func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	return append(dst[:start], withoutType...), err == nil
 }
 
-// isBase64 reports whether text is valid, padded base64 without line breaks.
+// isBase64 reports whether text is valid, padded base64 without a line feed.
 func isBase64(text []byte) bool {
 	_, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	return err == nil && bytes.IndexByte(text, '\n') < 0

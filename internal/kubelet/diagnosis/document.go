@@ -190,7 +190,7 @@ func (d *document) spellJSON(t reflect.Type, value string) (string, bool) {
 	return d.dump(dumpKey{typ: t, value: value})
 }
 
-// dumpKey identifies a value of type t, given as JSON or as the content of a string.
+// dumpKey identifies a value of type typ, given as JSON or as the content of a string.
 type dumpKey struct {
 	typ      reflect.Type
 	value    string

@@ -146,7 +146,7 @@ func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
 }
 
 // quoted sets the constant texts that are hashed before and after the string n, and returns n. pre is the text that
-// comes before the value. The quotation marks are hashed only if the checksum covers JSON (c.coveredBySum), because a printed
+// comes before the value. The quotation marks are hashed only if the checksum covers JSON (c.hashesJSON), because a printed
 // Go value has none.
 func (c *compiler) quoted(n *node, pre string) *node {
 	if c.hashesJSON {

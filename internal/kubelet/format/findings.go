@@ -288,7 +288,7 @@ func (j *judging[S]) anyRefused() bool {
 const ancientRelease = 13
 
 // reportRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does. It quotes the
-// error of the oldest kubelet that refuses it.
+// error of the oldest kubelet that refuses it, but that of 1.13 only if there is no other.
 func (j *judging[S]) reportRefusals() {
 	refusals, anyCrashes := 0, false
 	var quoted *Answer[S]

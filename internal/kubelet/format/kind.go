@@ -187,7 +187,7 @@ const (
 	ExampleContainer = "a172cedcae47474b615c54d510a5d84a8dea3032e958587430b413538be3f333"
 )
 
-// expectedPath returns where kubelet k keeps a file of this kind. If k has several such files, path chooses the one whose name
+// expectedPath returns where kubelet k keeps a file of this kind. If k has several such files, it chooses the one whose name
 // occurs in node.File, or else the first.
 func expectedPath[S any](kind Kind[S], k release.Kubelet, node *Node) string {
 	var found FileName

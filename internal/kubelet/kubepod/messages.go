@@ -31,7 +31,7 @@ type field struct {
 	name   string // in Go
 	json   string // "-": its members are those of the message around it
 	shape  shape
-	typ    string   // nested the value, or of the elements: string, amount, bool, int32, int64 or a message
+	typ    string   // of the value, or of the elements: string, amount, bool, int32, int64 or a message
 	nested *message // the message that typ names, or nil
 }
 

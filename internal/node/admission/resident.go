@@ -120,7 +120,7 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	if r.PodLevel != nil {
 		return &Pod{podLevel: amountsOf(r.PodLevel.Requests), guaranteed: isGuaranteed(*r.PodLevel)}
 	}
-	// Only a Guaranteed pod gets assignments. A Guaranteed pod that the managers have skipped is treated like any other.
+	// Only a Guaranteed pod gets assignments. A Guaranteed pod that the managers seem to have skipped counts as not Guaranteed.
 	hasAssignments := len(r.held.cpus)+len(r.held.memory) > 0
 	pod := &Pod{guaranteed: hasAssignments || (r.IsGuaranteed() && !k.seemsSkipped(r))}
 

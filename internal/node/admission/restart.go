@@ -239,7 +239,7 @@ func (k *Kubelet) readmitPod(p *podResult, free pool, restartNumber int) pool {
 		if specIndex == 0 {
 			keptWithFirstSpec = kept
 		} else if kept != keptWithFirstSpec {
-			p.dependsOnContainerOrder = true // the candidate specs differ only in the order of containers
+			p.dependsOnContainerOrder = true // the candidate specs differ in the order of containers, and in which is a sidecar
 		}
 		if i == restartNumber%cases {
 			stillFree = a.free

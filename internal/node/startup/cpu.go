@@ -253,8 +253,9 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 		Error: message.CPUsDiffer.With(expected, total)})
 }
 
-// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. The kubelet accepts that only in a state that
-// is empty otherwise too. If it refuses the state, the start fails, and the fault names expected as the right cpuset.
+// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. The kubelet refuses that if the state has
+// assignments of containers or, in releases that check them, baselines of resizes. The start then fails, and the fault
+// names expected as the right cpuset.
 func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
 	// From 1.38 on, the kubelet also looks at the baselines of resized containers, and its error says what it has found.
 	knowsBaselines := checksBaselines.Has(s.release)
