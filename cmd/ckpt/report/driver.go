@@ -36,7 +36,7 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 		i := slices.IndexFunc(c.Claims, func(claim dradriver.Claim) bool { return claim.UID == kubeletClaim.ClaimUID })
 		switch {
 		case i >= 0: // both have the claim
-			c.Claims[i].Name = name
+			d.Claims[i].Name = name
 		case len(kubeletClaim.DriverState[c.Driver].Devices) > 0: // only the kubelet has it, with devices of this driver
 			d.Missing = append(d.Missing, kubeletClaim.ClaimUID)
 			d.Claims = append(d.Claims, dradriver.Claim{UID: kubeletClaim.ClaimUID, Name: name, Devices: []string{}})

@@ -223,7 +223,8 @@ func (d Devices) labels() []string {
 // request, both are shown, as in "cpu 2 to 4". A resource without a request is shown with its limit.
 func (c *Holder) describeRequests() string {
 	var parts []string
-	all := maps.Clone(c.Limits)
+	all := map[string]string{}
+	maps.Copy(all, c.Limits)
 	maps.Copy(all, c.Requests)
 	for name, amount := range sorted.All(all) {
 		if limit, ok := c.Limits[name]; ok && limit != amount {
