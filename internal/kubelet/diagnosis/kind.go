@@ -15,7 +15,7 @@ import (
 type Kind struct {
 	letters     string            // the characters that a value can contain
 	valid       func(string) bool // whether a kubelet can have written a value
-	knownValues []string          // suggest values
+	knownValues []string          // usual values
 	suggest     func(value string, yield func(string))
 	isFreeText  bool // any text is valid, so a damaged value does not stand out
 }
@@ -51,7 +51,7 @@ var (
 )
 
 // isPlausible reports whether a kubelet can have written value as a value of kind k. A kind without a validity test has only
-// the values in its list of words.
+// the values in knownValues.
 func (k *Kind) isPlausible(value string) bool {
 	if k.valid == nil {
 		return slices.Contains(k.knownValues, value)
