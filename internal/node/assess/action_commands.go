@@ -188,7 +188,9 @@ func (a Action) allowingLoss() Action {
 	return a
 }
 
-// statePath returns the path of a file in the kubelet's directory, quoted for a shell command.
+// statePath returns the path of a file in the kubelet's directory, quoted for a shell command. It is normally the path
+// by which this process reaches the file. If ckpt reads a copy, the command will run on the node, so it is the node's
+// own path.
 func (cmd commands) statePath(name string) string {
 	dir := cmd.Node.HostDir
 	if cmd.isCopy() {

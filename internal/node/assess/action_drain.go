@@ -92,9 +92,9 @@ func costOfDeleting(n *node.Snapshot, pods []startup.Holder) string {
 	return "kubectl deletes " + namedPods(n, pods) + " for good, because " + theyHave + " no controller"
 }
 
-// stop returns the actions that stop the given pods by hand, as far as a drain may leave them running. There is one
-// action each for static pods, for pods of DaemonSets, and for pods that may belong to a DaemonSet. Each action's undo
-// lets its pods run again.
+// stop returns the actions that stop pods by hand. It covers those of the given pods that a drain may leave running,
+// and skips the others. There is one action each for static pods, for pods of DaemonSets, and for pods that may belong
+// to a DaemonSet. Each action's undo lets its pods run again.
 func (ev evictor) stop(pods []startup.Holder) (actions []Action) {
 	for _, effect := range []inventory.DrainEffect{inventory.LeavesStatic, inventory.LeavesDaemonSet, inventory.MayLeave} {
 		group := filter(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) == effect })
@@ -109,7 +109,8 @@ func (ev evictor) stop(pods []startup.Holder) (actions []Action) {
 	return actions
 }
 
-// pauseInstructions says how to stop pods on which a drain has the same effect, and how to let them run again.
+// pauseInstructions returns the instructions that stop some pods by hand, and that let them run again. effect says why
+// a drain may leave all these pods running: they are static, they belong to a DaemonSet, or they may belong to one.
 func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup.Holder) (stop, resume string) {
 	names, count := namedPods(ev.Node, pods), len(pods)
 	switch effect {

@@ -182,6 +182,7 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 // without its dashes, such as max-pods.
 func anySetsField(actions []Action, name string) bool {
 	for _, a := range actions {
+		// An edit of one key, such as kubeReserved.cpu, does not count as an edit of the flag for the whole map.
 		editsWholeFlag := !strings.Contains(a.Field, ".") && config.FlagFor(a.Field) == "--"+name
 		if a.Field == name || editsWholeFlag {
 			return true

@@ -26,7 +26,7 @@ func (ed editor) reservationsOf(resource string) map[string]string {
 }
 
 // largestReservation returns the field that reserves most of a resource, and its value. If no field reserves a positive
-// amount, it returns that of kubeReserved.
+// amount, it returns the resource's field in kubeReserved, such as kubeReserved.cpu.
 func (ed editor) largestReservation(resource string) (field, amount string) {
 	amounts := ed.reservationsOf(resource)
 	field = "kubeReserved." + resource
@@ -45,6 +45,7 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := unassignedCPUs(ed.Node)
 	wantedAndFree := wanted.Intersection(free)
+	// With strict-cpu-reservation, the best choice is the CPUs that were reserved when cpu_manager_state was written.
 	choices := []cpuset.CPUSet{ed.strictlyReservedCPUs()}
 	if !wanted.IsEmpty() && wanted.IsSubsetOf(free) {
 		choices = append(choices, wanted)
@@ -105,8 +106,10 @@ func (ed editor) strictlyReservedCPUs() cpuset.CPUSet {
 	return unassignedCPUs(ed.Node).Difference(cpulist.Set(st.DefaultCPUSet))
 }
 
-// smallerReservations returns candidates that lower the largest CPU reservation, for a kubelet that picks the reserved
-// CPUs itself. The first lowers it by excessCPUs. The others go further, in case that is not enough.
+// smallerReservations returns candidates that lower the largest CPU reservation. They are for a kubelet that picks the
+// reserved CPUs itself, and picks excessCPUs that are not in the shared pool. The first candidate lowers the
+// reservation by that number. In case the kubelet still picks such CPUs, the second halves the lowered amount, and the
+// third reserves at most one CPU.
 func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	const oneCPU = 1000 // all amounts are in thousandths of a CPU
 	const milliScale, inThousandths = -3, true

@@ -70,7 +70,8 @@ func (ed editor) reservedMemoryEdits(values ...reservations) (all []candidate) {
 	return all
 }
 
-// mayHaveNUMANode reports whether the machine has a NUMA node, or its nodes are unknown.
+// mayHaveNUMANode reports whether the machine may have the NUMA node with this ID. It is true for any ID if the
+// machine's NUMA nodes are unknown.
 func mayHaveNUMANode(snap *node.Snapshot, id int) bool {
 	nodes := snap.Machine.Nodes
 	return len(nodes) == 0 || slices.ContainsFunc(nodes, func(n machine.Node) bool { return n.ID == id })

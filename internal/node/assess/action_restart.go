@@ -10,8 +10,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// restart returns the actions that repair an unavoidable loss afterwards: start the kubelet, and then recreate the
-// pods.
+// restart returns the actions for pods that lose their assignments when the kubelet starts. The operator starts the
+// kubelet all the same, and then recreates the pods, so that they get new assignments.
 func (ev evictor) restart(pods []startup.Holder) []Action {
 	return append([]Action{startKubeletAction()}, ev.recreate(pods)...)
 }
@@ -33,7 +33,9 @@ func (ev evictor) recreate(pods []startup.Holder) []Action {
 	return []Action{restart, uncordon}
 }
 
-// recreateEach returns the actions that have exactly these pods created and admitted anew.
+// recreateEach returns the actions that recreate the given pods without a drain, so that the kubelet admits them as new
+// pods. Ordinary pods are deleted with one kubectl command for each namespace. Static pods, and pods whose names are
+// unknown, get instructions in words.
 func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
 	var static, unnamed []startup.Holder
 	byNamespace := map[string][]startup.Holder{}

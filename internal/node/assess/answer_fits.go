@@ -67,11 +67,11 @@ func hasGoodFilesWithoutSettings(s *Scenario) bool {
 }
 
 // prepareForSettings returns the scenario after the state files have been made to fit the --set changes, and a clause
-// that says how. That is by ckpt fix if no pod loses anything, and otherwise by a drain. The scenario is nil if the
-// kubelet would still not start.
+// that says how this was done. It assumes a run of ckpt fix if no pod loses anything by that, no policy changes, and no
+// evidence is missing. Otherwise it assumes a drain. The scenario is nil if the kubelet would still not start.
 func (a *Answer) prepareForSettings() (prepared *Scenario, assumption string) {
 	s := a.scenario
-	// Under another policy, the files do not show what the running pods would get.
+	// After a change of policy, the fixed files do not show which CPUs and memory the running pods would get.
 	changesPolicy := a.hasFound(finding.PolicyChanged)
 	plan := s.fixPlan()
 	fixesWithoutLoss := plan != nil && len(plan.Changes) > 0 && plan.After.Starts && !plan.Lossy()

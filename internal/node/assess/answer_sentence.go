@@ -56,7 +56,8 @@ func (an answerer) sentence(a *Answer, basis Basis) string {
 	return an.badSentence(a, basis, mainReason(a))
 }
 
-// mainReason returns the reason for the first line of a bad answer. If there are several, it sums them up.
+// mainReason returns the reason for the first line of a bad answer. With one reason, that is the problem's headline.
+// With several, it is a clause that sums them up. The result is "" if no problem has a headline for the first line.
 func mainReason(a *Answer) string {
 	reasons := mainReasons(a)
 	if len(reasons) > 1 {

@@ -28,7 +28,8 @@ type Wording struct {
 	reasons []string
 }
 
-// CausesBeyondReasons returns the causes to show with SentenceWithReasons, without those that the sentence has itself.
+// CausesBeyondReasons returns the causes to print below SentenceWithReasons, the form of the first line that names all
+// reasons. It leaves out the causes which that line already names.
 func (w *Wording) CausesBeyondReasons() []string {
 	return slices.DeleteFunc(slices.Clone(w.Causes), func(cause string) bool { return slices.Contains(w.reasons, cause) })
 }

@@ -48,8 +48,8 @@ func mayHideFlags(n *node.Snapshot) bool {
 	})
 }
 
-// describe says that the command line has an invalid argument (p.Arg) or a flag with a refused value (p.Was), or else
-// an unknown flag (p.Field).
+// describe words a fault of the kubelet's command line. If an argument (p.Arg) or a flag's value (p.Was) is refused,
+// the cause is the kubelet's own reason. In any other case, the fault is that the flag p.Field is unknown.
 func (ch refusedArgumentCheck) describe(p problem.Problem) Problem {
 	if p.Arg != "" || p.Was != "" {
 		return Problem{headline: "its command line is not valid", cause: p.Text}

@@ -54,7 +54,8 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 		return problem.Problem{File: file, Warning: true, Finding: warning}, canHurtLater
 	}
 	pods, startNeedsFile := ch.podsLosingEntries(file)
-	// A broken file may have entries that cannot be read, and no running pods are seen that would show them.
+	// A broken file may have entries that cannot be read. Unless running pods were observed, nothing else shows which
+	// pods have such entries, so the deletion is assumed to hurt some.
 	mayHidePods := ch.filesBeforeDeletion().IsBroken(file) && !ch.Node.Running.HasRunningPods() && ch.mayAssignIn(file)
 	hurtsNow := (len(pods) > 0 || mayHidePods) && !ch.Node.Running.Idle()
 	p = problem.Problem{File: file, Cause: problem.FileDeleted, Pods: pods, Warning: !hurtsNow,

@@ -119,8 +119,8 @@ func (e evidence) evictionGap() *gap.Gap {
 }
 
 // doubtAboutNodeMemory returns an error if the kubelet may evict pods because the node's available memory is below the
-// rule's threshold, and otherwise nil. This is only a doubt, because /proc/meminfo gives a lower bound for what the
-// kubelet takes to be available.
+// rule's threshold, and otherwise nil. The eviction is not certain: ckpt takes the free memory from /proc/meminfo, and
+// the kubelet may count more memory than that as available.
 func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	free, threshold := e.Node.UnusedMemory, readableBytes(rule.threshold)
 	if isFreeUnknown := free == 0; isFreeUnknown {
@@ -142,7 +142,8 @@ func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 }
 
 // doubtAboutPodMemory returns an error if the kubelet may evict pods because together they use too much memory, and
-// ckpt does not know how much they use. Otherwise it returns nil.
+// otherwise nil. It is for a node on which the pods' use is unknown, so that memoryUseCheck cannot decide. It estimates
+// the most that the pods can be using from the node's free memory, and returns nil if the free memory is unknown too.
 func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	n := e.Node
 	if !rule.limitsPods || n.Running.Idle() {

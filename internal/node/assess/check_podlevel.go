@@ -83,7 +83,8 @@ func (ch unsupportedPodLevelCheck) hasUncheckedPodLevel(uid string, resources ku
 	if recordsPodLevel(resources) {
 		return !ch.Start.Reads(startup.AllocatedPods) && ch.pods().MayRun(uid)
 	}
-	// Up to 1.35, pod-level resources are not recorded. They show only if nothing else explains why a pod is Guaranteed.
+	// Up to 1.35, pod-level resources are not recorded. A pod must have them if it runs as Guaranteed, although the
+	// recorded resources of its containers do not qualify it for that class.
 	return !holdings.IsGuaranteed(resources) && ch.runsAsGuaranteed(uid) && ch.pods().MayRun(uid)
 }
 
@@ -91,7 +92,7 @@ func (ch unsupportedPodLevelCheck) hasUncheckedPodLevel(uid string, resources ku
 // reports whether that manager rejects the pod: the pod is Guaranteed, has no entry in the manager's state yet, and has
 // a container that requests no memory.
 func lacksNeededMemoryRequest(uid string, resources kubelet.PodResources, memory *kubelet.MemoryState) bool {
-	// Pod-level resources that are not recorded are only ever detected in a Guaranteed pod.
+	// If the pod-level resources are not recorded, the caller has inferred them from the pod's running as Guaranteed.
 	isGuaranteed := !recordsPodLevel(resources) || holdings.IsGuaranteed(resources)
 	return isGuaranteed && memory.Entries[uid] == nil && lacksMemoryRequest(resources)
 }

@@ -69,9 +69,10 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 	return nil
 }
 
-// adjustOtherReservation returns a candidate that changes kubeReserved or systemReserved, so that the reservations of a
-// resource add up to total, the bytes in reservedMemory. They now add up to required. It returns nil if reservedMemory
-// has none of the resource, or if one field cannot make up for the difference.
+// adjustOtherReservation returns a candidate that changes kubeReserved or systemReserved to match reservedMemory. total
+// is how many bytes of the resource reservedMemory has. required is what kubeReserved, systemReserved and evictionHard
+// add up to now, and the kubelet needs the two to be equal. The result is nil if total is 0, or if the changed field
+// would have to become negative.
 func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
 	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
 	if amount == "" && !ch.asksAbout(field) {

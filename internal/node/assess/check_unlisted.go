@@ -79,7 +79,8 @@ func (ch unlistedPodsCheck) canRebuild(p problem.Problem) bool {
 }
 
 // candidates returns the possible solutions for pods whose entries, or whose whole state file, are missing. They are
-// normally the standard candidates. For a missing file, they include restoring a backup if there is one.
+// normally the standard candidates. For a missing file, they include restoring a backup if there is one. If the file
+// has no backup and cannot be rebuilt, the operator is asked to put a copy back.
 func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted {
 		return []candidate{ch.restartAfterAcceptedLoss(p)}
@@ -90,7 +91,8 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if backup := newestCompleteBackup(ch.Node, p); backup != "" {
 		return ch.standardCandidates(p, changing(ch.restoreAction(backup, p.File)))
 	}
-	// For a planned change, or once pods are evicted, evicting the remaining pods is a solution too.
+	// No copy is asked for before a planned change, or once some pods are evicted, because the affected pods can then
+	// be evicted instead.
 	if ch.canRebuild(p) || ch.Planned || ch.evicted {
 		return ch.standardCandidates(p)
 	}
@@ -143,8 +145,8 @@ func adviceWithoutBackup(n *node.Snapshot) string {
 	return "start the kubelet, and then restart these pods"
 }
 
-// newestCompleteBackup returns the name of the newest backup of a missing file that lists all of the problem's pods; ""
-// if there is none. Backup names sort by time.
+// newestCompleteBackup looks for backups of the missing file p.File that list all of the problem's pods. It returns the
+// name of the newest, or "" if there is none. The names of backups sort by time.
 func newestCompleteBackup(n *node.Snapshot, p problem.Problem) (newest string) {
 	for name, blob := range n.Backups {
 		old := startup.Input{Files: startup.Files{p.File: blob}}

@@ -29,8 +29,9 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
 	all := append([]candidate{fix}, edits...)
-	// Missing evidence or an error in the configuration can keep ckpt fix from being simulated. It is then advised on
-	// trust, because its cost shows only later. Before a planned change, evicting the affected pods is safer.
+	// Missing evidence or an error in the configuration can keep ckpt fix from being simulated. The fix is then listed
+	// a second time, marked as untested, so that the search can advise it without knowing its cost. That is not done
+	// before a planned change, where evicting the affected pods is safer.
 	mustEvictFirst := ch.Planned && len(p.Pods) > 0 && !ch.evicted
 	if p.Stops && !mustEvictFirst && (ch.needsEvidence(p) || ch.hasConfigError()) {
 		untestedFix := fix
@@ -45,7 +46,8 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 }
 
 // losesWhateverIsEdited reports whether ckpt fix harms pods in solving a problem, however the configuration is edited.
-// That is never certain for the CPU and memory files, whose repair depends on the configuration.
+// That is so if the problem's state file is broken, and its planned repair takes something from pods. The result is
+// always false for the CPU and memory files, because another configuration may allow a repair without a loss.
 func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 	_, dependsOnConfig := pinningPolicies[p.File]
 	if dependsOnConfig || !ch.Node.IsBroken(p.File) {
@@ -55,7 +57,10 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 	return c != nil && c.Lossy()
 }
 
-// lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first.
+// lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first. If
+// the problem stops the kubelet, the solution is ckpt fix --allow-loss. Deleting the state file is added if ckpt fix
+// has no repair for it. If the kubelet starts in spite of the problem, the last solution is to restart the affected
+// pods.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	change := ch.plannedChange(p) // nil if ckpt fix has no solution
 	// If the kubelet starts anyway, ckpt fix --allow-loss helps only by rebuilding the file or dropping unused entries.
@@ -192,8 +197,8 @@ func (ch checker) respectingQuestion(p problem.Problem, all []candidate) []candi
 	return append(respecting, overriding...)
 }
 
-// fixAction returns the ckpt fix command that solves a problem. If ckpt reads only a copy of the node's files, and that
-// lacks evidence which the fix needs, the command is to be run on the node.
+// fixAction returns the ckpt fix command that solves a problem. If the fix needs evidence that only the live node has,
+// and ckpt does not read the live node now, the command is to be run on the node.
 func (ch checker) fixAction(p problem.Problem) Action {
 	flag := ch.releaseFlagForFix(p)
 	needsNode := ch.blockingGap() != nil && !ch.Node.Live && !ch.onlyRestores(p)

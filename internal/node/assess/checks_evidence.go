@@ -176,8 +176,9 @@ func (e evidence) specsMaySettle() bool {
 	return e.Node.Running.ListsAllPods()
 }
 
-// mayGetSpecs reports whether it makes sense to ask the user for a list of pods (--pods), which has the pods' specs.
-// That is so if no list was given yet, and the cgroups show all pods, so that a list can be matched with them.
+// mayGetSpecs reports whether it makes sense to ask the user for a list of pods (--pods), which has the pods' specs. It
+// makes no sense if a list was given already, even one that was too large for its specs to be kept (NamesOnly). The
+// cgroups must also show all pods of the node, so that a list can be matched with them.
 func (e evidence) mayGetSpecs() bool {
 	return !hasPodList(e.Node) && !e.Node.Specs.NamesOnly && e.Node.Running.ListsAllPods()
 }

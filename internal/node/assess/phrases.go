@@ -78,7 +78,8 @@ func podsHave(n *node.Snapshot, held []startup.Holder, what string) string {
 	return podsPhrase(n, held) + words.Plural(len(held), " has ", " have ") + what
 }
 
-// withPodNames replaces the UIDs of known pods in a text with their names, except for a UID in quotes.
+// withPodNames replaces the UIDs of known pods in a text with their names. A UID that follows a double quote stays,
+// because the text then quotes a state file.
 func withPodNames(snap *node.Snapshot, text string) string {
 	var pairs []string
 	for uid, pod := range snap.Pods {

@@ -134,7 +134,8 @@ func (r *Result) newestAnswerOnBrokenFile() *Answer {
 }
 
 // outranksMain reports whether the answer a should replace r.Main as the one that decides the outcome. A worse outcome
-// always wins. With the same outcome, a wins unless r.Main is the answer for the node's own release.
+// always wins. The caller offers the answers from the oldest release to the newest. So with the same outcome, a wins as
+// the newer one, unless r.Main is the answer for the node's own release.
 func (r *Result) outranksMain(a *Answer) bool {
 	if a.Outcome == r.Main.Outcome {
 		return r.Main.Release != r.Snapshot.Kubelet.Release

@@ -90,8 +90,8 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 }
 
 // acceptedLosses returns, for each state file, the pods whose loss the user has accepted once the plan is written.
-// earlier is the same before the plan, as the log of fixes records it. A change of a file replaces that file's earlier
-// entry.
+// earlier has the losses that were accepted in previous runs of ckpt fix, as its log records them. If the plan changes
+// a file, the earlier losses of that file no longer count.
 func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	maps.Copy(accepted, earlier)

@@ -49,8 +49,8 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	return all
 }
 
-// wordMismatch describes how a container differs from its assignment. It returns m with a finding, and the name of the
-// state file that it contradicts.
+// wordMismatch describes how a container differs from its assignment. The result is m together with a finding, and with
+// the name of the state file that the container contradicts.
 func wordMismatch(n *node.Snapshot, m holdings.Mismatch) Mismatch {
 	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
 	container := fmt.Sprintf("container %s of %s", m.Container, podName(n, m.Pod))

@@ -62,6 +62,7 @@ func whyPodIsShared(snap *node.Snapshot, policy, uid string, admitted kubelet.Po
 	switch {
 	case policy != config.CPUPolicyStatic:
 		return "cpuManagerPolicy is " + policy + ", not static"
+	// Unknown resources pass as Guaranteed here. The pod's cgroup then shows its class, in the next case.
 	case !holdings.IsGuaranteed(admitted):
 		return "it is not Guaranteed, because " + whyNotGuaranteed(admitted)
 	case hasNonGuaranteedCgroup:

@@ -94,7 +94,7 @@ func (s *Scenario) derived(snap *node.Snapshot) *Scenario {
 	return &changed
 }
 
-// withFiles returns a copy of a node that has other state files.
+// withFiles returns a shallow copy of the node n in which files replace the state files.
 func withFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	snap := *n
 	snap.Files = files
@@ -171,8 +171,9 @@ func (s *Scenario) simulateStart() *Scenario {
 	return s
 }
 
-// blockingGap returns the missing evidence that keeps ckpt fix from adapting files to this node, or nil. With such a
-// gap, it can only undo damage.
+// blockingGap returns the missing evidence that keeps ckpt fix from adapting the state files to this node, or nil. The
+// gap either limits the simulated start, or is about a state file. With such a gap, ckpt fix can only undo damage to
+// the files.
 func (s *Scenario) blockingGap() *gap.Gap {
 	if s.Start.Gap != nil {
 		return s.Start.Gap

@@ -72,8 +72,8 @@ func uncertainDeletionGap(snap *node.Snapshot, d node.Deletion) *gap.Gap {
 	return &gap.Gap{Part: gap.StateFile, Path: d.Name, Err: why, Next: reviewDeletion(d)}
 }
 
-// deletionsByFile returns the node's deletions, each with the name of one state file. A command that may delete any
-// file is listed once for each.
+// deletionsByFile returns the commands and programs that delete state files before the kubelet starts, with one entry
+// for each file that they delete. A command that may delete any state file gets an entry for every state file.
 func deletionsByFile(snap *node.Snapshot) (all []node.Deletion) {
 	for _, d := range snap.Deleted {
 		for _, f := range startup.StateFiles {

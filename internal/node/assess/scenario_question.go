@@ -56,6 +56,7 @@ func (o *Options) asksAboutFile(file string) bool { return o.File == "" || o.Fil
 // settingsOf returns the --set changes that give a field a value, or remove it.
 func (o *Options) settingsOf(field string) []string {
 	return filter(o.Settings, func(setting string) bool {
+		// setsField does not count field=null as a match, so the second condition adds that removal.
 		return setsField(setting, field) || strings.HasPrefix(setting, field+"=")
 	})
 }
@@ -69,6 +70,8 @@ func setsField(setting, field string) bool {
 	name, value, _ := strings.Cut(setting, "=")
 	group, key, _ := strings.Cut(field, ".") // "kubeReserved" and "cpu" for kubeReserved.cpu; key is "" for maxPods
 	namesGroupOrFlag := name == group || "--"+name == config.FlagFor(field)
+	// A value for the whole map, such as kubeReserved={"cpu":"1"}, counts only if it mentions the key. An empty key
+	// always matches.
 	setsWithGroup := namesGroupOrFlag && strings.Contains(value, key)
 	setsKeyWithinField := key == "" && strings.HasPrefix(name, field+".")
 	return name == field || setsWithGroup || setsKeyWithinField

@@ -229,8 +229,9 @@ func (t *trial) changesHelp() bool {
 	return true
 }
 
-// withoutStep returns those obstacles in all that still need a step in the plan. An obstacle needs none if the plan has a
-// step for it whose kind of proof is among proofs, or if the simulation cannot tell whether the obstacle is real.
+// withoutStep returns those obstacles in all that still need a step in the plan. proofs selects the steps that count as
+// dealing with an obstacle although it is still there, such as byFix while ckpt fix has not been simulated yet. An
+// obstacle also needs no step if the simulation cannot tell whether it is real.
 func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 	return filter(all, func(o obstacle) bool {
 		return !t.isUnknowable(o) && !t.hasStepFor(o.Problem, proofs...)
@@ -241,6 +242,7 @@ func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
 // a conflict with reserved CPUs that the kubelet picks itself, and the plan brings CPUs online. The kubelet picks by
 // core, and /sys does not say to which core an offline CPU belongs.
 func (t *trial) isUnknowable(o obstacle) bool {
+	// Such a conflict has a Field only if the operator has chosen the CPUs, with reservedSystemCPUs.
 	if o.Code != finding.ReservedCPUs.Code || o.Field != "" {
 		return false
 	}

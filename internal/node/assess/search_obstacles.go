@@ -49,9 +49,9 @@ func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 	return o
 }
 
-// obstaclesBehindDamage returns the further problems that stop the kubelet once its damaged files are restored. It
-// leaves out those that are among visible, the obstacles with the files as they are. It also leaves out those that may
-// only come from a partly salvaged file.
+// obstaclesBehindDamage returns the further problems that stop the kubelet once its damaged files are restored. visible
+// are the obstacles that show with the files as they are, and those are not returned again. A problem is also left out
+// if it may only come from the missing part of a partly salvaged file.
 func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden []obstacle) {
 	restored := s.afterRestore()
 	if restored == nil {

@@ -142,6 +142,7 @@ func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) 
 	out.actions = append(out.actions, ownAlternatives...)
 	// Another candidate is offered only if it has an introduction for that, such as "or, without a drain: ".
 	for _, c := range st.candidates {
+		// Candidates cannot be compared as a whole, so the step's own candidate is recognised by its introduction.
 		if isChosen := c.offer == st.offer; c.offer != "" && !isChosen {
 			out.offer(d, c.offer, x.alternativeTo(best, i, c))
 		}
@@ -258,7 +259,9 @@ func (t *trial) lossyChanges() []remedy.Change {
 // addCosts adds to the solution's costs what the step st takes from pods, other than by ckpt fix. d is the problem that
 // the step deals with, as the answer presents it.
 func (out *solution) addCosts(st step, d *Problem) {
-	// The step may let a loss happen. That needs a cost only if the answer's first line does not name the loss.
+	// The step may let a loss happen, and make up for it afterwards. That loss is listed as a cost, unless the answer's
+	// first line names it already. The first line has the problem's headline only if the kubelet starts on the node as
+	// it is.
 	if st.endures {
 		stopsNow := newChecker(st.at.original()).stops()
 		if isInFirstLine := d.headline != "" && !stopsNow; !isInFirstLine {
@@ -391,8 +394,8 @@ func (x *search) settingsCorrectedBy(st step) (settings []string) {
 	return settings
 }
 
-// settingsBehind returns the --set changes that cause a problem. If no single one does, but the configuration is
-// unreadable only with them, it returns them all.
+// settingsBehind returns the --set changes that cause a problem. Sometimes no change can be matched with the problem,
+// although the configuration is readable without the changes and unreadable with them. All changes are returned then.
 func (x *search) settingsBehind(p problem.Problem) []string {
 	causes := filter(x.node.Settings, func(setting string) bool { return isCause(setting, p) })
 	release := x.node.Start.Release

@@ -157,8 +157,8 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 
 // addCPUDetails completes p, a problem in which the CPUs of cpu_manager_state are not those that the kubelet expects.
 // It sets the CPUs that differ, the pods that have them, and a Cause that says why they differ. inFile are the CPUs
-// that the kubelet counts for the file. expected are the online CPUs, from which it may leave out strictly reserved
-// ones.
+// that the kubelet finds in the file. expected are the CPUs that it expects there: the online CPUs, usually without the
+// reserved ones if strict-cpu-reservation is on.
 func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	gone, added := inFile.Minus(expected), expected.Minus(inFile)
 	// CPUs that are new to the machine have higher numbers than all earlier ones.

@@ -31,7 +31,8 @@ func (f *finder) areCPUsHalfWritten(count int, mayBeNew bool) bool {
 	if len(unlisted.Pods) > 0 {
 		return unlisted.IsHalfWritten(count)
 	}
-	// If certainly no pod lacks CPUs, they were meant for a container that had not started yet, unless they are new.
+	// If it is certain that no pod lacks CPUs, the missing CPUs were probably meant for a container that had not
+	// started yet. That conclusion is not drawn for CPUs that may be new to the machine.
 	isListComplete := unlisted.All
 	return isListComplete && !mayBeNew
 }

@@ -26,7 +26,9 @@ func (f *finder) podLevelIgnored() []Problem {
 		return nil
 	}
 	pinnedPods := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
-	// runningPodsWith sees only Guaranteed pods. If such a pod is not pinned, it must have pod-level resources.
+	// runningPodsWith sees only Guaranteed pods. If the recorded requests of such a pod should have got it exclusive
+	// CPUs, or do not make it Guaranteed, and yet it is not pinned, then it must have pod-level resources that were not
+	// recorded.
 	pods := f.runningPodsWith(func(c startup.Assignment) bool {
 		resources, isListed := allocated.Pods[c.Pod]
 		lacksPodLevelRecord := isListed && resources.PodLevelResources == nil

@@ -134,6 +134,8 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	if asksContainers && f.input.InferAssignments() != nil {
 		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
 		pods = f.runningPodsWith(hasUnlistedCPUs)
+		// The containers have settled the matter for most pods. Only pods whose containers are ambiguous remain
+		// suspects.
 		maps.DeleteFunc(suspects, func(uid string, _ int) bool { return !f.hasAmbiguousCPUs(uid) })
 	}
 	// A suspect that an existing file does not list at all may just have ended, and so does not count.
