@@ -53,6 +53,8 @@ func (d trialDecoder) findBadValue(doc []byte) (path []string, value json.RawMes
 	}
 	for {
 		var members map[string]json.RawMessage
+		// Descend only if the field at path is meant to be an object, which shows in that an empty object decodes
+		// there.
 		takesObject := d.errorOf(path, struct{}{}) == ""
 		if !takesObject || json.Unmarshal(value, &members) != nil {
 			return path, value
@@ -86,12 +88,14 @@ func (d trialDecoder) errorOf(path []string, value any) string {
 // numberOrBool matches a JSON number or boolean, with or without quotes.
 var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 
-// retyped returns a number or a boolean with its quoting corrected for the field at path: with quotes if the field
-// takes a string, and otherwise without. It returns nil for any other value.
+// retyped returns value with its quoting corrected for the field at path, so that an error can suggest the correction.
+// A number or a boolean gets quotes if the field takes a string, and otherwise loses them. retyped returns nil for any
+// other value, and for a field whose value may be secret.
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	groups := numberOrBool.FindSubmatch(value)
-	// Other values, such as free text, may be secret. ckpt sees only a masked form of them, which it must not suggest.
+	// The value of any other field, such as free text, may be secret. ckpt may see only a masked form of such a value,
+	// and must not suggest that form as a correction.
 	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || FieldContent(path[0]) == Settings
 	if groups == nil || !isUnmasked {
 		return nil

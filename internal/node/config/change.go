@@ -180,6 +180,7 @@ func (l *loader) applyFlags(flags map[string]any) error {
 // applyTo makes the change in tree, a decoded configuration. A change of a top-level field replaces the whole field. A change of a
 // key within a field leaves the other keys as they are.
 func (c change) applyTo(tree map[string]any) {
+	// A merge patch would keep the old keys of a map, so remove the old field first.
 	if len(c.path) == 1 {
 		delete(tree, c.path[0])
 	}

@@ -118,17 +118,20 @@ func isFraction(s setting) bool { return s.number() > 0 && s.number() <= 1 }
 
 // isRepeated reports whether s, an item of a list, equals an earlier item of that list.
 func isRepeated(s setting) bool {
+	// s.value is only the one item. Looking up the item's own field again gives the whole list.
 	list := s.sibling(s.field).items()
 	earlier := list[:s.index]
 	return slices.Contains(earlier, s.value)
 }
 
+// isBeyondASCII reports whether the value has a character that is not ASCII.
 func isBeyondASCII(s setting) bool {
 	return strings.ContainsFunc(s.text(), func(r rune) bool { return r > unicode.MaxASCII })
 }
 
 // isBadTaint reports whether an item of registerWithTaints has an invalid key, value or effect. The effect is optional.
 func isBadTaint(s setting) bool {
+	// A missing effect is allowed, so any valid effect stands in for it.
 	effect := cmp.Or(s.member("effect"), taintEffects[0])
 	return !isLabel(s.member("key"), s.member("value")) || !slices.Contains(taintEffects, effect)
 }

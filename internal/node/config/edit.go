@@ -21,9 +21,9 @@ type Edit struct {
 // configuration whose origin is not known.
 func SourceOf(c Config) Source { return Source{fields: &c} }
 
-// Edited returns a copy of the source in which each edit is made at its place, a file or a flag. Other places still
-// count: if a flag is removed, the file's value applies. An edit without a place overrides all files and flags. Edits
-// that none of the releases would accept are skipped.
+// Edited returns a copy of the source in which each edit is made at its place, which is a file or a flag. The other
+// files and flags still apply as usual: if an edit removes a flag, the value in the file takes effect. An edit without
+// a place overrides all files and flags. An edit is skipped if none of the releases would accept it.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -38,7 +38,8 @@ func (s Source) Edited(edits []Edit, releases []string) Source {
 		case e.Place.File != "":
 			byFile[e.Place.File] = append(byFile[e.Place.File], c)
 		}
-		// s.changes override all files and flags. If one of them would hide this edit, the edit has to join them.
+		// s.changes override all files and flags, so an edit without a place goes there. If an earlier entry of
+		// s.changes sets the same field, it would hide the edit, so the edit is appended there too.
 		hasNoPlace := e.Place == (Place{})
 		if hasNoPlace || slices.ContainsFunc(s.changes, c.overlaps) {
 			s.changes = append(slices.Clip(s.changes), c)

@@ -161,7 +161,9 @@ func (l *loader) load(s Source) error {
 	l.version = fullVersionOf(l.release, s.Versions)
 	l.vendor = s.Vendor
 	defer s.Vendor.applyPatches(&l.config, l.release) // last, because each decoding replaces l.config
-	binaryVersion := ""                               // stays empty for another release: an upgrade would also update --version
+	// A flag --version=vX must match the kubelet binary. That is checked only for the installed version, because an
+	// upgrade would also update the flag.
+	binaryVersion := ""
 	if l.version == s.Installed {
 		binaryVersion = s.Installed
 	}
@@ -228,12 +230,14 @@ func (l *loader) loadFiles(s *Source, mainChanges []change) error {
 	return nil
 }
 
-// applyOverrides applies changes on top of all files and flags of s. A removed field gets its default again.
+// applyOverrides applies changes to the configuration after the files and flags of s were loaded, so that the changes
+// win over both. A field that a change removes gets its default again.
 func (l *loader) applyOverrides(changes []change, s *Source) error {
 	if err := l.applyChanges(changes); err != nil {
 		return err
 	}
-	// In a file, a zero can stand for the default. In a flag it stays zero.
+	// A kubelet treats a zero in some fields of a file as unset, and uses the default. A zero in a flag stays zero. So
+	// a zero is dropped only if no flag sets the field.
 	for _, c := range changes {
 		if field := strings.Join(c.path, "."); s.Place(field).Flag == "" {
 			l.config.dropZeros(field)
@@ -280,8 +284,8 @@ func (l *loader) checkGates(prefix string, configured map[string]bool) {
 }
 
 // setDefaults fills in the defaults after a file was decoded. Some defaults depend on the feature gates, so it combines
-// those of the files and the flags. In releases that check the gates at this point, it also records a refusal for
-// invalid ones.
+// the gates of the files with those of --feature-gates. Some releases validate the gates at this point of their start.
+// For such a release, setDefaults also records a refusal if a gate is invalid.
 func (l *loader) setDefaults() {
 	gates := mergeMaps(l.flagGates, l.config.FeatureGates) // at this point the files win over the flag
 	for _, all := range []string{"AllAlpha", "AllBeta"} {  // for these two alone, the flag wins over the files

@@ -84,10 +84,12 @@ func (e *Effective) Violations(moment Moment, cgroupV1 bool) (faults []Fault) {
 		if blamed == "" { // the rule concerns only defaults
 			continue
 		}
+		// sibling looks up the value of the rule's field, or its default.
 		value := setting{Effective: e, cgroupV1: cgroupV1}.sibling(r.field)
 		if r.ofItems == nil && r.isBrokenBy(value) {
 			faults = append(faults, r.faultOf(value, r.text, blamed))
 		}
+		// If the field is a list, the rule may instead have rules for each item.
 		items := value.items()
 		for index, item := range items[:min(len(items), maxItems)] {
 			itemValue := setting{Effective: e, cgroupV1: cgroupV1, field: r.field, value: item, index: index}
@@ -119,6 +121,7 @@ func (r *rule) isBrokenBy(value setting) bool { return r.span.Has(value.Release)
 // faultOf returns the fault for a value that breaks the rule. errorText is the kubelet's error with its placeholders,
 // and blamed is the field against which the fault is reported.
 func (r *rule) faultOf(value setting, errorText, blamed string) Fault {
+	// The fault shows the value of the blamed field, but the kubelet's error text is always about the rule's own field.
 	shown := value
 	if blamed != r.field {
 		shown = value.sibling(blamed)
@@ -158,7 +161,8 @@ func (e *Effective) setting(field string) setting { return setting{Effective: e}
 
 // lookUp returns the value of a field such as "logging.format"; nil if it is not set.
 func (c *Config) lookUp(field string) any {
-	// A Config that was built in code has no decoded fields. So for these, use the typed fields of the struct.
+	// A Config that was built in code, and not decoded, has nothing in c.fields. So the fields below are read from the
+	// typed fields of the struct, which every Config has.
 	switch field {
 	case "maxPods":
 		return c.PodLimit()
@@ -233,7 +237,8 @@ func (s setting) member(name string) string {
 	return text
 }
 
-// isMasked reports whether the value may have been masked. Archives before format 3 replace masked characters with x.
+// isMasked reports whether ckpt may have masked the value as a possible secret when it archived the node. Archives
+// before format 3 replace each masked character with x, so a run of them is the sign.
 func (s setting) isMasked() bool { return strings.Contains(s.text(), "xx") }
 
 // printed returns the value as the kubelet prints it in errors.
@@ -329,6 +334,7 @@ func logSizeError(s setting) error {
 func validValues() map[string][]string {
 	values := map[string][]string{}
 	for _, r := range slices.Concat(rules[:]...) {
+		// The valid values are listed by the rule itself or, if the field is a list, by the rules for its items.
 		for _, check := range append([]rule{r}, r.ofItems...) {
 			values[r.field] = append(values[r.field], check.valid...)
 		}

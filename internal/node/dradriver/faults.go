@@ -46,8 +46,10 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 		if onlyInDriver && !mayBeUninstalled {
 			faults = append(faults, Fault{Dropped, s})
 		}
-		// While the kubelet waits for one driver, another may have released its part of the claim already. Some drivers
-		// start empty after a boot, and get a claim again when its pod starts.
+		// A claim that is being prepared or released may lack its CDI devices or its record in the driver. For example,
+		// while the kubelet waits for one driver, another may have released its part of the claim already. Some drivers
+		// also start empty after a boot, and get a claim again when its pod starts. But a claim that a running process
+		// uses must be fully prepared.
 		mayBeChanging := e.Settling || waitsForDriver[s.UID] || s.Checkpoint == RecordPreparing || s.Checkpoint == RecordMissing
 		if s.hasDevices && (!mayBeChanging || inUse(s)) {
 			faults = append(faults, faultsOfPrepared(s)...)

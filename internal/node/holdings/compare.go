@@ -159,6 +159,8 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries bool) {
 	assigned := c.exclusiveCPUs(pod, ctr.Name)
 	requested := c.requestedCPUs(pod, ctr)
+	// After a change of the file, the kubelet takes some time to update the cpusets. Until then a difference proves
+	// nothing, unless the change cannot have been about this container.
 	mayBeReconciling := !c.isSettled() && !c.unchangedSinceCreation(ctr, assigned, requested, needsEntries)
 	if mayBeReconciling {
 		return
@@ -166,6 +168,7 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
 		Requested: uint64(requested), Assigned: uint64(assigned.Size())}
 	if assigned.IsEmpty() { // the container belongs in the shared pool
+		// For an intruder, Recorded holds the exclusive CPUs of other containers on which it runs.
 		mismatch.Recorded, mismatch.Victims = c.findIntrusion(mismatch)
 		if mismatch.Victims != nil {
 			c.addMismatch(Intruder, mismatch)
@@ -215,19 +218,21 @@ func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []s
 			pods = append(pods, owner.pod)
 		}
 	}
+	// c.owners is grouped by pod, so Compact removes all repeated UIDs without sorting.
 	return cpuset.New(cpus...), slices.Compact(pods)
 }
 
 // compareMemory records a mismatch for each way in which a running container's memory differs from
-// memory_manager_state. Other NUMA nodes always count. A missing entry, or one of the wrong size, counts only if
-// needsEntries says that the Static policy assigns memory to the pod's containers.
+// memory_manager_state. A container that is bound to other NUMA nodes than its entry names is always a mismatch. A
+// missing entry, or one of the wrong size, is a mismatch only if needsEntries says that the Static policy assigns
+// memory to the pod's containers.
 func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needsEntries bool) {
 	entries := c.Memory.Entries[pod.UID]
 	mismatch := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
 	needsEntry := needsEntries && mismatch.Requested > 0 // an ephemeral container requests nothing
 	if entries[ctr.Name] == nil {
-		// After a recent change of the file, the kubelet may still be writing it. That cannot concern an old container
-		// that was never bound to NUMA nodes.
+		// If the file has changed recently, the kubelet may be about to write the missing entry. That excuse does not
+		// hold for a container that has existed for some time and was never bound to NUMA nodes.
 		isOldAndUnbound := len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created)
 		if needsEntry && (c.isSettled() || isOldAndUnbound) {
 			c.addMismatch(NoMemoryEntry, mismatch)

@@ -37,8 +37,8 @@ func DeviceFiles(response []byte) (files []string) {
 	return sorted.Unique(files)
 }
 
-// missingDevices returns a mismatch for each assigned device file that the node lacks. It skips pods without a
-// cgroup, whose entries stay until the next allocation.
+// missingDevices returns a mismatch for each assigned device file that the node lacks. It skips pods without a cgroup,
+// because the kubelet keeps the entries of a pod that has ended until it next allocates a device.
 func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 	if st == nil || len(o.MissingDevices) == 0 {
 		return nil

@@ -90,7 +90,8 @@ func (s Setup) infer(o *Observed) *Inferred {
 		if hasPodLevelAssignment || mayHaveOne {
 			inf.addAmbiguity(pod.UID, WholePod, "cgroups do not show pod-level assignments")
 		}
-		// If such a pod had entries only for its containers, the kubelet would never free them.
+		// A pod with a pod-level assignment gets no inferred assignments. A file that was rebuilt from them would have
+		// entries for the pod's containers but none for the pod, and the kubelet would never free those entries.
 		if !hasPodLevelAssignment {
 			pods = append(pods, pod)
 		}

@@ -111,15 +111,18 @@ const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the
 func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
+	// Under the policy none, no container gets exclusive CPUs, so a cpuset of another size is the shared pool.
 	if policyIsNone := inf.CPUs.IsEmpty(); policyIsNone && !hasRequestedSize {
 		return
 	}
-	// No cpuset means the shared pool only if a shared container has none either, and this one was created without one.
+	// An empty cpuset stands for all CPUs. It counts as the shared pool only if a container that is known to be shared
+	// has an empty cpuset too, and this container was created with an empty one.
 	emptyMeansShared := inf.isKnownSharedSet(ctr.CPUs) && ctr.InitialCPUs.IsEmpty()
 	if ctr.CPUs.IsEmpty() && !emptyMeansShared {
 		inf.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
 		return
 	}
+	// The container was created with exclusive CPUs, but no longer has that many. Its assignment is in doubt.
 	if createdExclusive := inf.isAssignable(ctr.InitialCPUs, ctr.Asked); createdExclusive && !hasRequestedSize {
 		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 		return
@@ -145,9 +148,11 @@ func (inf *Inferred) mayBeUnseenSharedPool(ctr running.Container) bool {
 	return hasAllReserved && len(inf.sharedSets) == 0 && !isProvenExclusive
 }
 
-// looksLikeOutdatedSharedPool reports whether a container's cpuset seems to be the shared pool as it was earlier. Such
-// a set includes a reserved CPU. If the cpuset that the container was created with is unknown, the set must also have
-// only unassigned CPUs.
+// looksLikeOutdatedSharedPool reports whether a container's cpuset seems to be the shared pool as it was earlier. The
+// sign is a reserved CPU in the set, because a kubelet never assigns a reserved CPU exclusively.
+//
+// The caller has checked that the container was not created with exclusive CPUs. That check needs the cpuset at
+// creation. If that cpuset is unknown, more evidence is required: no CPU of the set may be assigned to a container.
 func (inf *Inferred) looksLikeOutdatedSharedPool(ctr running.Container) bool {
 	hasReservedCPU := !ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
 	initialSetIsKnown := !ctr.InitialCPUs.IsEmpty()
@@ -233,6 +238,7 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 ) {
 	resources, listed := admitted.ContainerResources[ctr.Name]
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
+	// If another container of the pod runs, the init container is taken to have completed, and will not run again.
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
 	a = Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	if runtimeHasRecord := ctr.Memory != nil; runtimeHasRecord {
@@ -255,8 +261,9 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	if listed && requested == 0 { // it ran in the shared pool
 		return a, false
 	}
-	// Later containers of a pod reuse the CPUs of its init containers. The CPUs of any other ended container would
-	// still be unassigned, so one that requests more than that must be an init container too.
+	// The runtime has no record, so the container's own CPUs are unknown. That does not matter for an init container,
+	// because later containers of its pod reuse its CPUs. Any other ended container would have left its CPUs
+	// unassigned. So a container that requests more CPUs than are unassigned must be an init container too.
 	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
 	cpusWereReused := isInit || (!podCPUs.IsEmpty() && requested > unassigned)
 	if !cpusWereReused {

@@ -117,7 +117,8 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 	if !src.Observed.ListsAllPods() {
 		return PresenceUnknown
 	}
-	// Whether the place that the pod came from, the API server or the manifests, is known not to have it any more.
+	// The pod was not found above in the API server's list or among the manifests. That proves its removal only if the
+	// source that it came from could be read.
 	isWithdrawn := src.Specs.Listed
 	if p.IsStatic() {
 		isWithdrawn = src.Specs.ManifestDir != DirUnknown
@@ -265,7 +266,8 @@ func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 		return Completed
 	case byStatus.IsStopped():
 		return byStatus
-	case p.InGuaranteedCgroup || p.Observed.EndedListed: // all ended containers of such a pod are observed, and this is not one
+	// For such a pod, ckpt sees every container that has ended. This container is not among them, so it never started.
+	case p.InGuaranteedCgroup || p.Observed.EndedListed:
 		return NotStarted
 	}
 	return NotRunning

@@ -44,13 +44,16 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	_, isListed := p.Allocated.ContainerResources[c.Name]
 	isOmitted := !isListed && p.IsAllocated() && c.MemoryKnown() // an ephemeral container is omitted too, but has no memory
 	switch {
-	case c.State == Running: // while an init container runs, the app containers do not
+	// While an init container runs, the app containers of its pod do not. So a running container is an init container
+	// only if allocated_pods_state omits it and another container is stopped.
+	case c.State == Running:
 		return isOmitted && p.hasContainer(func(other Container) bool { return other.State.IsStopped() })
 	case isOmitted:
 		return true
 	case c.State == NotStarted:
 		return false
-	case isListed && src.InitUnlisted && c.State != StateUnknown: // this release lists no init containers
+	// This release leaves init containers out of allocated_pods_state, so a listed container is not one.
+	case isListed && src.InitUnlisted && c.State != StateUnknown:
 		return false
 	}
 	stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
@@ -64,6 +67,7 @@ func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
 		return false // the containers of such a pod share CPUs anyway
 	}
 	return p.hasContainer(func(other Container) bool {
+		// If c is still running, only a container that has not started yet can come after it.
 		mayStartLater := c.State != Running || other.State == NotStarted
 		return mayStartLater && other.Role != Init && c.SharesAssignment(&other)
 	})

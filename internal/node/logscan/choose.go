@@ -33,6 +33,9 @@ func mostInformativeFirst(a, b match) int {
 
 // isGenuine reports whether the match m really has the meaning that the catalogue gives to its message. all are the
 // matches in the record. who is the program that wrote the record, and isFatal is set if that program ended with it.
+//
+// A message about the kubelet is not genuine if another program wrote it. A message of the rank Common, whose words
+// other programs print too, needs further evidence unless it was pasted alone.
 func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool {
 	isAboutKubelet := m.effect == message.Stops || m.effect == message.Ignores
 	isByOtherProgram := who == kubectl || who == otherProgram
@@ -48,9 +51,11 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	// Other programs print the words of a Common message too, so such a message needs more evidence.
 	if isAboutKubelet {
 		effectFits := isFatal || m.effect == message.Ignores
-		// These messages blame the configuration, but a state file can cause the same errors.
+		// These messages blame the configuration. A state file can cause the same errors, so they do not count in a
+		// record that is about restoring a state file.
 		return who == kubelet && effectFits && !r.hasWords("restorestatefromcheckpoint")
 	}
+	// A Common message about a pod counts only if the record also has a distinctive message with the same effect.
 	confirmsEffect := func(other match) bool { return other.effect == m.effect && other.entry.Rank != message.Common }
 	return slices.ContainsFunc(all, confirmsEffect)
 }
@@ -97,7 +102,8 @@ func (r *record) isSpeltRight(m match) bool {
 // kubectl prints a status.
 func (r *record) isUsedAsStatus(m match) bool {
 	from, to := r.span(m, 0)
-	// The word must go on exactly if the message has a value there, as the resource in OutOfmemory.
+	// Some statuses end in a value: in OutOfmemory, the resource follows the literal "OutOf". For such a status, more
+	// letters must follow the literal. For any other status, the word must end there.
 	wordGoesOn := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
 	valueFollows := m.gaps[1].names != nil
 	if wordGoesOn != valueFollows {

@@ -90,8 +90,9 @@ func (f *Finding) delaysStart() bool {
 	return blocksStart && listsAllPods
 }
 
-// isSupersededBy reports whether other is a failure that stops the kubelet on the same host as f. The caller must make sure that
-// other is the newer of the two.
+// isSupersededBy reports whether the failure f no longer matters, because other is a later failure that stops the
+// kubelet on the same host. It does not compare their times, so the caller must make sure that other is the newer of
+// the two.
 func (f *Finding) isSupersededBy(other *Finding) bool {
 	return other.Effect == message.Stops && other.Newest.Host == f.Newest.Host
 }
@@ -131,7 +132,8 @@ func (f *Finding) isExplainedBy(other *Finding) bool {
 }
 
 // isSameFailureAs reports whether two findings with the same effect seem to be about one failure. If both name pods,
-// other must name all the pods of f.
+// other must name all the pods of f. If f is a failure of a pod but names none, the same host is enough. In all other
+// cases, the two must have been logged close together.
 func (f *Finding) isSameFailureAs(other *Finding) bool {
 	if len(f.Pods) > 0 && len(other.Pods) > 0 {
 		otherLacks := func(pod string) bool { return !slices.Contains(other.Pods, pod) }

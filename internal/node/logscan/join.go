@@ -76,6 +76,8 @@ func (j *joiner) add(line []byte, number int) {
 // terminal seems to have wrapped one long entry of a log there.
 func (j *joiner) continueRecord(prefix, text []byte) {
 	// A terminal wraps at a fixed width, even within a word, so all the lines that it breaks have the same length.
+	// j.lastLength is the length of the line before this break, and j.wrapWidth that of the line before the previous
+	// break.
 	brokeAtSameWidth := j.lastLength == j.wrapWidth
 	isLogEntry := j.record.severity != noSeverity
 	isWrapped := isLogEntry && len(prefix) == 0 && brokeAtSameWidth && !j.hasLongValue()

@@ -216,10 +216,11 @@ var (
 )
 
 // classifyDenial corrects f, a finding that says a pod was rejected, if the record r may only be about a resize that
-// has to wait. A kubelet sends new pods and resizes through the same admission, and logs which it was only from 1.36
-// on.
+// has to wait. A kubelet sends new pods and resizes through the same admission. Only from 1.36 on does its log say
+// which of the two was denied.
 //
-// For a certain resize, f is replaced by a harmless finding. For a possible resize, its effect becomes MayReject.
+// If the denial is certainly about a resize, f is replaced by a harmless finding. If it may be about either, the effect
+// of f becomes MayReject.
 func (s *scanner) classifyDenial(r *record, f *Finding) {
 	isResize := resizeSign.Match(r.text)
 	saysNewPod := r.hasWords("operationadd")
@@ -228,6 +229,8 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 		// A rejection is final, while a resize is retried. So it is a resize if one kubelet process denies a pod twice.
 		processAndPod := firstGroup(klogProcess, head(r.text)) + uid
 		lastDenial := s.denials[f.Newest.origin+processAndPod]
+		// Compare in both directions, because a log may be sorted either way. Two lines with the same time are one
+		// denial.
 		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
 			isResize = true
 		}
@@ -252,8 +255,9 @@ func mayBeResize(values message.Values) bool {
 // fatalText finds a fatal error after klog's header, and before a stack, the usage or the other fields of an export.
 var fatalText = regexp.MustCompile(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
 
-// addFailure records a finding if r, which has no known message, still shows that the kubelet has failed. who is the
-// program that wrote r, and isFatal is set if that program ended with it.
+// addFailure records a finding if r, which has no known message, still shows that the kubelet has failed. The record
+// may be a supervisor's notice that the kubelet has exited, systemd's notice that the unit has failed, or a fatal
+// error. who is the program that wrote r, and isFatal is set if that program ended with it.
 func (s *scanner) addFailure(r *record, who speaker, isFatal bool) {
 	f := Finding{Entry: &message.UnknownFailure, Effect: message.Stops, isVague: true}
 	mayBeSupervisor := who != kubectl // such as systemd

@@ -46,7 +46,8 @@ func (r *record) place() Place {
 	case p.Host != "":
 		p.origin = p.Host
 	case bytes.ContainsRune(r.prefix, '"'):
-		// This is a field of an unknown export, and the host is in some other field. So no two lines can be compared.
+		// Quotes in the prefix mean an export in an unknown format, in which the host cannot be found. The line gets an
+		// origin of its own, so that its time is never compared with that of a line from another host.
 		p.origin = strconv.Itoa(r.line)
 	default:
 		prefixWithoutTimes := anyTime.ReplaceAll(head(r.prefix), nil)
@@ -146,7 +147,8 @@ func (p Place) newerFirst(other Place) int {
 func (p Place) isNewerThan(other Place) bool { return p.newerFirst(other) < 0 }
 
 // isNear reports whether two places may belong to one failure, which is logged several times in a row. They must be at
-// most two seconds apart. If a time is missing, it is enough that they are within ten lines.
+// most two seconds apart, and not on different hosts. For places within ten lines of each other the rule is looser: a
+// time may be missing, and a difference in time zone is ignored.
 func (p Place) isNear(other Place) bool {
 	const maxLines, maxTime = 10, 2 * time.Second
 	if !p.mayShareHost(other) {

@@ -79,7 +79,9 @@ func (r *record) speaker() (who speaker, isFatal bool) {
 	}
 	isFatal, hasKubeletWords := r.isFatalError()
 	_, program := r.process()
-	namesOtherProgram := program != "" && !sharedProgram.MatchString(program) // unless it is the kubelet itself
+	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out. The kubelet's own name is
+	// handled by the first case below.
+	namesOtherProgram := program != "" && !sharedProgram.MatchString(program)
 	switch {
 	case kubeletProgram.MatchString(program):
 		return kubelet, isFatal

@@ -64,8 +64,10 @@ func Adopt(in startup.Input, file string) (a Adoption, err error) {
 // be intact, and has to be the reason why the kubelet does not start. verdict is the verdict on that file.
 func (p *planner) checkAdoptable(a *Adoption, verdict *kubelet.Verdict) error {
 	_, exists := p.input.Files[a.File]
+	// Any warning or error means that the file contradicts itself. The exception is a warning about CPUs that the file
+	// does not mention, because only the machine can show whether that is a fault.
 	contradiction := slices.IndexFunc(verdict.Findings, func(f kubelet.Finding) bool {
-		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code // only the machine shows if that is a fault
+		return f.Severity != kubelet.SeverityInfo && f.Code != finding.CPUsUnassigned.Code
 	})
 	switch {
 	case a.Before.Undecided != "":

@@ -35,6 +35,8 @@ func (p *planner) rebuildAllocated() *Step {
 			continue
 		}
 		if why := p.whyAllocationUnknown(pod); why != "" {
+			// The pod gets no entry, so the kubelet admits it with the requests in its spec. That harms the pod only if
+			// a resize is pending, because only then do those requests differ from what it has.
 			if startup.MayAwaitResize(pod) {
 				step.losers = append(step.losers, startup.Holder{Pod: pod.UID, Why: why})
 			}
@@ -93,7 +95,7 @@ func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 	switch {
 	case len(pod.Actuated.ContainerResources) == 0:
 		return "no file shows its current resources"
-	case pod.PodLevel != nil: // its limits are recorded as those of its containers
+	case pod.PodLevel != nil: // actuated_pods_state may show the pod's limits as those of its containers
 		return "it has pod-level resources"
 	case pod.Spec == nil && p.input.HasHugePages() && mayHaveLostHugePages(pod):
 		return "no file records its hugepages"

@@ -71,7 +71,8 @@ func (p *planner) adaptCPUs(full, loaded *kubelet.CPUState, strictReservation bo
 	case losers != nil:
 		step.Basis = p.explainLostCPUs(losers)
 	case !unlisted.IsEmpty():
-		// A file does not list strictly reserved CPUs, so these may be the previous reservation.
+		// With strict reservation, the file does not mention the reserved CPUs. If the CPUs that are reserved now were
+		// shared before, the unlisted CPUs may simply be the ones that used to be reserved.
 		reservationMoved := strictReservation && reserved.IsSubsetOf(oldShared) && unlisted.Size() <= reserved.Size()
 		risk := p.assessUnlistedCPUs(loaded, unlisted, listed, reservationMoved)
 		step.Basis, step.losers, step.lossUnknown = risk.basis, risk.losers, risk.lossUnknown
@@ -125,6 +126,9 @@ type cpuRisk struct {
 // assessUnlistedCPUs judges whether it is safe to add the CPUs in unlisted to the shared pool. The CPU state st does
 // not mention them, so they may be new, or belong to a pod whose entry is missing. listed are the CPUs that st does
 // mention. reservationMoved says that the unlisted CPUs may be an earlier strict reservation.
+//
+// The node's other state files are asked first, and then the backups. If nothing else explains the CPUs, their numbers
+// decide: CPUs that are added to a machine normally have higher numbers than all the old ones.
 func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpuset.CPUSet, reservationMoved bool) cpuRisk {
 	// The best evidence is whether the node's other files name pods that st lacks.
 	missingPods := p.input.UnlistedPods(st)

@@ -12,8 +12,11 @@ import (
 const maxChance = 1e-3
 
 // restore proposes the file as it was before the damage, or returns nil if that cannot be determined. The candidates
-// are the undamaged contents that match the stored checksum. It accepts a single certain candidate. Otherwise exactly
-// one candidate must be likely and fit the machine.
+// are the undamaged contents that match the stored checksum.
+//
+// If there is only one candidate and its diagnosis is certain, restore takes it. Otherwise a candidate may match the
+// checksum by accident. restore then drops each candidate for which an accident is too likely, or which is itself
+// faulty, and exactly one candidate must remain.
 func (p *planner) restore(file string) *Step {
 	damaged := p.input.Files[file]
 	candidates := p.input.Diagnose(p.ctx, file)

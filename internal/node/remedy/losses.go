@@ -105,9 +105,11 @@ func (c *Change) amendBasis(omitted []string) {
 	}
 }
 
-// podsLosingAssignments returns the pods that lose something if file gets newContent. inferred is what their containers
-// really have, and before is the verdict on the old file. The UID of each pod maps to "" if the loss is certain, and
-// otherwise to the reason why its assignments are unknown.
+// podsLosingAssignments returns the pods that lose CPUs or memory, or may lose them, if file gets newContent. inferred
+// is what their containers really have, and before is the verdict on the old file.
+//
+// The result is by UID. If a pod may lose something because its assignments are unknown, the value says why they are
+// unknown. Otherwise the value is "".
 func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kubelet.Verdict, newContent any) map[string]string {
 	losers := map[string]string{}
 	cpus, _ := newContent.(*kubelet.CPUState) // nil for the memory file, and the other way round
@@ -122,7 +124,8 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 			continue
 		}
 		keepsEntry := hasEntryFor(newContent, doubt.Pod, doubt.Container)
-		// If the doubt is about a whole pod, only the kubelet's own intact file shows that its entries are complete.
+		// If nothing is known of a whole pod, having some entries does not prove that the pod has all it needs. The
+		// entries are trusted only if the old file was intact and listed the pod too.
 		listedByKubelet := before.State == kubelet.StateOK && hasEntryFor(before.Content, doubt.Pod, doubt.Container)
 		mayBeIncomplete := doubt.Container == holdings.WholePod && !listedByKubelet
 		if !keepsEntry || mayBeIncomplete {
@@ -150,7 +153,8 @@ func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	if newState == nil || a.Memory == nil {
 		return false
 	}
-	// A container that only seems to restart may be an init container, which needs no memory.
+	// A container that seems about to restart may really be a completed init container, which needs no memory. So it
+	// counts as a loss only if the whole pod is left without memory.
 	entries := newState.Entries[a.Pod]
 	return (a.Restarts && !holdsMemory(entries)) || (a.Runs && entries[a.Container] == nil)
 }

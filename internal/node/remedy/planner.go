@@ -35,7 +35,8 @@ func (p *planner) planChange(file string) *Change {
 	old, exists := p.input.Files[file]
 	change := &Change{File: file, Old: old, Loses: []startup.Holder{}}
 	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
-	// Plan.Restored gets the readable part of a faulty file, unless a remedy below restores or rebuilds it.
+	// p.restored becomes Plan.Restored, the node without its damage. A faulty file starts there as the part that can
+	// still be read. A remedy below replaces that part if it restores or rebuilds the file.
 	if exists && p.restored != nil && p.isFaulty(file, old) {
 		if readable, _ := p.encodeReadablePart(file, old); readable != nil {
 			p.restored[file] = readable

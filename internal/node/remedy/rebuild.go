@@ -24,8 +24,9 @@ type Evidence struct {
 	By        string `json:"by"`
 }
 
-// rebuild proposes a CPU, memory or allocation file made from what the running containers have, where the file
-// is lost or lacks pods; otherwise nil.
+// rebuild proposes a replacement for a file that is lost or lacks pods, made from what the running containers have.
+// Only cpu_manager_state, memory_manager_state and allocated_pods_state can be rebuilt, the first two only under a
+// static policy. rebuild returns nil if no replacement is needed or possible.
 func (p *planner) rebuild(file string) *Step {
 	switch {
 	case file == startup.CPUManagerState && p.input.Settings().StaticCPU() && p.cpuStateMayLackPods():

@@ -182,8 +182,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 }
 
 // DropOptionalChanges removes the changes that cost pods something although the kubelet starts without them, and
-// simulates the start again. With alsoHarmless it removes every change that the start does not need. A rebuilt file
-// does not count as costly, and a change that frees unused entries always stays. Copies of the plan are not affected.
+// simulates the start again. With alsoHarmless, it also removes the harmless changes that the start does not need.
+// Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Input.Files = maps.Clone(p.Input.Files)
 	kept := make([]Change, 0, len(p.Changes))

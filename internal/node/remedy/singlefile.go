@@ -20,6 +20,7 @@ func FindForFile(ctx context.Context, name string, blob []byte, releases []strin
 	return change
 }
 
+// planForFile plans the change of one state file without any knowledge of its node. It returns nil if no remedy helps.
 func planForFile(ctx context.Context, name string, blob []byte, releases []string) *Change {
 	p := planner{ctx: ctx, fileOnly: true, input: startup.Input{Releases: releases, Files: startup.Files{name: blob}}}
 	if c := p.planChange(name); c.Steps != nil {

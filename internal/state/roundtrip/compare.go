@@ -14,6 +14,8 @@ type comparer struct {
 	inOpaqueStruct bool // within a struct that has nothing but unexported fields
 }
 
+// changedByJSON returns the loss for a value that differs after encoding and decoding, when no more exact cause is
+// known.
 func changedByJSON() *loss {
 	return &loss{reason: `JSON omits or changes it; check for two fields with the same name, and for a MarshalJSON method, ` +
 		`including one of an embedded type; to leave the field out, tag it json:"-"`}

@@ -35,7 +35,7 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *los
 	if staysShared(p, dst, src) {
 		return nil
 	}
-	onlyStored = false
+	onlyStored = false // dst is now a shallow copy of all of src, including the parts that JSON skips
 	return copyByKind(p, dst, src, depth, onlyStored)
 }
 
@@ -107,8 +107,11 @@ func copyTime(dst, src reflect.Value) *loss {
 	return nil
 }
 
-// copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that JSON cannot
-// represent. With onlyStored, dst starts out as zero, so the maps in its fields tagged "-" are made empty here, as Fill would do.
+// copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that
+// JSON cannot represent.
+//
+// With onlyStored, dst stands in for the result of decoding. [Fill] makes the nil maps of a decoded value empty even in
+// fields that are tagged "-", so copyFields does the same to dst.
 func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]

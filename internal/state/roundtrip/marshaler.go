@@ -88,6 +88,7 @@ func (c comparer) compareMarshalers(p *plan, original, decoded reflect.Value) *l
 		}
 		return nil
 	}
+	// No Equal method can decide, so compare what is visible: the length of a map or slice, or the fields of a struct.
 	if differInLength(original, decoded) {
 		return notRestored(p)
 	}

@@ -49,6 +49,7 @@ func marshal(value, decoded reflect.Value) ([]byte, error) {
 // fails if that result would differ from value.
 func marshalAsIs(value, decoded reflect.Value) ([]byte, error) {
 	p := planOf(value.Type())
+	// A nil pointer is stored as the zero value that it could point to, and not as null.
 	if value.Kind() == reflect.Pointer && value.IsNil() {
 		value = reflect.New(p.elem.typ)
 	}
@@ -64,7 +65,7 @@ func marshalAsIs(value, decoded reflect.Value) ([]byte, error) {
 	if err := readBack(data, decoded.Addr()); err != nil {
 		return nil, locate(p, encoded, err, outermost)
 	}
-	allocate(decoded)
+	allocate(decoded) // if the JSON is null, decoding leaves a pointer nil
 	if lost := (comparer{seen: visits{}}).compare(p, encoded, decoded); lost != nil {
 		return nil, lost
 	}
@@ -125,8 +126,10 @@ func (l *loss) under(step string) *loss {
 	return l
 }
 
+// atIndex puts the index of a list element before the path of the loss, and returns l.
 func (l *loss) atIndex(i int) *loss { return l.under(fmt.Sprintf("[%d]", i)) }
 
+// atKey puts the key of a map entry before the path of the loss, and returns l.
 func (l *loss) atKey(key reflect.Value) *loss {
 	return l.under(fmt.Sprintf("[%q]", fmt.Sprint(key)))
 }
