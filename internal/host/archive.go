@@ -34,9 +34,9 @@ const (
 	keepNoNode = 0
 )
 
-// NodesInArchive yields the nodes whose files are in an archive, or in several that follow
-// each other, each node in a directory of its own. Memory does not grow with their number.
-// An error is about a part of the archive that could not be read.
+// NodesInArchive reads src, which has one archive or several in a row, and yields the options for reading each node in it.
+// Every node must have a directory of its own in the archive. Memory use does not grow with the number of nodes. A yielded
+// error describes a part of src that could not be read or searched.
 func NodesInArchive(opts Options, src io.Reader) iter.Seq2[Options, error] {
 	return func(yield func(Options, error) bool) {
 		members, err := unpack.NewReader(src)
@@ -85,6 +85,8 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 			}
 			return false
 		}
+		// Nodes wait in memory in case more of their files follow. Once a node has been yielded early, the archive must have the
+		// files of each node together anyway, so a lower limit is enough.
 		maxBytes := maxWaiting
 		hasYieldedEarly := len(a.nodeParents) > 0
 		if hasYieldedEarly {

@@ -96,7 +96,8 @@ func (r cgroupReader) showsPodsInCgroupV2() bool {
 	})
 }
 
-// cgroupV2Fault checks that a cgroup exists and has the needed controllers. available are the machine's controllers.
+// cgroupV2Fault returns what the kubelet would find wrong with a cgroup under cgroup v2: that it is missing, or lacks needed
+// controllers. available lists the controllers that the machine has. The result is zero if nothing is wrong.
 func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.CgroupFault {
 	if _, err := r.files.stat(cgroupMount + cgroup); IsMissing(err) {
 		return node.CgroupFault{Missing: true}
@@ -111,8 +112,9 @@ func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.Cgro
 	if lacking == nil || !isTopLevel {
 		return node.CgroupFault{Controllers: lacking}
 	}
-	// The kubelet first creates the cgroup of all pods, which enables every controller for all cgroups at the top level.
-	// So a controller that is not yet enabled for that level is not a fault.
+	// Before it checks this cgroup, the kubelet creates the cgroup of all pods. That step enables every controller for all
+	// cgroups at the top level. So a controller counts as lacking only if it is already enabled for the top level, which
+	// cgroup.subtree_control shows, and this cgroup still does not have it.
 	topLevelControllers, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
 	if err == nil {
 		lacking = lackingControllers(enabled, strings.Fields(string(topLevelControllers)))

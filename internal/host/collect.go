@@ -89,7 +89,8 @@ func (r *reader) maskFile(ctx context.Context, name string, content []byte) []by
 	return secret.Config(content) // this masks the whole content of a file of an unknown kind
 }
 
-// maskState returns a state file with its secrets masked. The search for its damage may take up to diagnosisTime.
+// maskState returns the content of a state file with its secrets masked. If the file is corrupt, masking first searches for
+// the content before the damage, so that the masked file can still be diagnosed. That search may take up to diagnosisTime.
 func maskState(ctx context.Context, name string, content []byte) []byte {
 	ctx, cancel := context.WithTimeout(ctx, diagnosisTime)
 	defer cancel()

@@ -36,6 +36,8 @@ func (r *reader) readConfig(line config.Line) error {
 		r.snap.AskedGates = r.opts.Gates
 	}
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
+	// Some feature gates exist only from a certain patch release on. The versions that the user has given come first, so they
+	// win over the installed version of the same release.
 	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
 	if err := r.readDropIns(); err != nil {

@@ -97,6 +97,7 @@ func (ch crossChecker) missingSetting() string {
 	if ch.snap.Kubelet.Release != "" {
 		cfg = cfg.In(ch.snap.Kubelet.Release)
 	}
+	// The three settings are strings, so their concatenation is empty only if none of them is set.
 	reservesNoCPU := cfg.ReservedSystemCPUs+cfg.KubeReserved["cpu"]+cfg.SystemReserved["cpu"] == ""
 	switch {
 	case cfg.Unreadable:
@@ -161,7 +162,7 @@ func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
 	}
-	guaranteedPods := ch.snap.Running.Pods
+	guaranteedPods := ch.snap.Running.Pods // the pods of the other QoS classes are in Running.Shared
 	switch {
 	case ch.hasDirOfRunningPod(ch.snap.Dir): // nothing has moved
 	case ch.hasDirOfRunningPod(node.StateDir):
@@ -207,8 +208,9 @@ func (ch crossChecker) runsWithCurrentConfig() bool {
 	return !slices.ContainsFunc(files, func(f config.File) bool { return ch.files.changedAfter(f.Name, process.Started) })
 }
 
-// checkVendorSettings adds a gap if a vendor's build of the kubelet gets a flag or feature gate that upstream lacks, and
-// that this build is not known to accept. It does nothing if the caller has named a release.
+// checkVendorSettings adds a gap if a vendor's build of the kubelet gets a flag or feature gate that the upstream kubelet
+// lacks. ckpt cannot tell whether such a build accepts the setting or exits. Settings that the build is known to accept do
+// not count. The check is skipped if the caller has named the release to simulate.
 func (ch crossChecker) checkVendorSettings() {
 	if !launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.opts.isReleaseNamed() {
 		return
@@ -241,13 +243,17 @@ func (ch crossChecker) addMaybePatchedGap(err error) {
 var strictReservation = kubelet.Span{From: "1.32"}
 
 // mayBePatched reports whether a vendor may have patched the node's kubelet to keep the reserved CPUs out of the pool of
-// CPUs that all containers share. It is false if the user has named the release to simulate, or if too little is known about
-// the kubelet.
+// CPUs that all containers share. That is possible for a vendor's build. It is also possible for any release before the
+// option strict-cpu-reservation existed, because only a patch could have that effect then.
+//
+// The result is false if the user has named the release to simulate, if the kubelet's release is unknown, or if neither its
+// service nor its process was found.
 func (ch crossChecker) mayBePatched() bool {
 	foundServiceOrProcess := ch.snap.Origin != node.Presumed
 	if ch.snap.Kubelet.Release == "" || ch.opts.isReleaseNamed() || !foundServiceOrProcess {
 		return false
 	}
+	// AnyGate marks a kubelet that tolerates unknown feature gates, which the upstream kubelet does not.
 	isVendorKubelet := launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.snap.Vendor.AnyGate
 	upstreamOffersOption := strictReservation.Has(ch.snap.Kubelet.Release) // before that, only a patch could do it
 	return isVendorKubelet || !upstreamOffersOption
@@ -285,9 +291,12 @@ func (ch crossChecker) checkSimulation() {
 	}
 }
 
-// checkRefusedCPUState adds a gap if the simulated start, whose outcome is result, has refused a cpu_manager_state that a
-// patched kubelet may have written. unassigned are the online CPUs that the file does not mention. kubeletAccepts says that
-// the real kubelet runs with the current configuration.
+// checkRefusedCPUState is called when the simulated start, whose outcome is result, has refused cpu_manager_state. It adds a
+// gap if a patched kubelet may have written that file, because the refusal may then be wrong. unassigned are the online CPUs
+// that the file does not mention. kubeletAccepts says that the real kubelet runs with the current configuration.
+//
+// There are two signs of a patch. The first is that the real kubelet runs, and has itself left those CPUs out of the file.
+// The second is that the kubelet may be patched, and the file leaves out exactly the reserved CPUs.
 func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cpuset.CPUSet, kubeletAccepts bool) {
 	cfg := ch.snap.Configured.In(ch.snap.Kubelet.Release)
 	reserved := cpulist.Set(result.ReservedCPUs)

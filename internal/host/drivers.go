@@ -29,8 +29,8 @@ var driverFiles = []string{"checkpoint.json", "claims"}
 // readDrivers reads the checkpoints of DRA drivers into Snapshot.Drivers, and their sockets and CDI files into
 // Snapshot.ClaimEvidence. It does nothing if the caller needs only one kind of state file.
 //
-// Call it after readState and before readRunning. If a pod is still running afterwards, its DRA claims cannot have been
-// released while the drivers' files were being read.
+// Call it after readState and before readRunning. In that order, a pod that readRunning still finds running cannot have
+// released its DRA claims while the drivers' files were being read.
 func (r *reader) readDrivers(ctx context.Context) {
 	if !r.opts.Whole && r.opts.Only != "" {
 		return

@@ -98,7 +98,8 @@ func (f nodeFiles) probe(socket string) error {
 	return rewrite.Probe(resolved)
 }
 
-// plainFiles returns a reader of the node's files that gives state files no special treatment, unlike [NewFileReader].
+// plainFiles returns a reader of the node's files. Unlike the result of [NewFileReader], this reader does not know the names
+// of the state files, and never reads a file again because the kubelet is in the middle of updating it.
 func (opts Options) plainFiles() *input.Reader {
 	return &input.Reader{Root: opts.Root, Archive: opts.Archive}
 }
@@ -118,7 +119,8 @@ func NewFileReader(root string, stdin io.Reader) *input.Reader {
 	return r
 }
 
-// IsMissing reports whether err says that there is no such file.
+// IsMissing reports whether err, an error of package input, says that there is no such file. Unlike [input.IsAbsent], it is
+// false for a symbolic link whose target does not exist.
 func IsMissing(err error) bool {
 	reason := input.ReasonOf(err)
 	return reason == input.Missing || reason == input.NotDirectory

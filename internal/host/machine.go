@@ -120,8 +120,11 @@ func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err erro
 	return m, err
 }
 
-// ReadMachine reads only a node's CPUs and memory. It uses the description in the file opts.Machine if there is one,
-// and otherwise the node's /sys and /proc.
+// ReadMachine reads only a node's CPUs and memory. It uses the description in the file opts.Machine if there is one, and
+// otherwise the node's /sys and /proc.
+//
+// The kernel's own /sys is read exactly as the kubelet reads it. A copy of /sys may lack files, so the facts that it lacks
+// are reported as unknown. The kernel's /sys is read again in that second way if ckpt was denied access to a part of it.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
 		return opts.cache().machine.get(opts.readDescription)

@@ -52,7 +52,8 @@ func (r *reader) dropInvalidPodNames() {
 	maps.DeleteFunc(r.snap.Pods, func(_ string, pod node.Pod) bool { return !isValidPodName(pod) })
 }
 
-// isValidPodName reports whether a real pod can have this name and namespace.
+// isValidPodName reports whether a pod's name and namespace are safe to print in a command. Both must have the form of a
+// host name. The namespace must also look like an ordinary identifier, and not like a secret.
 func isValidPodName(pod node.Pod) bool {
 	return secret.IsHostName(pod.Name) && secret.IsHostName(pod.Namespace) && secret.IsID(pod.Namespace)
 }

@@ -94,8 +94,10 @@ func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 }
 
 // IsCopy reports whether snap, which was read with opts, describes a copy of a node, which ckpt cannot repair. Archives and
-// the output of ckpt collect are always copies. A directory is a copy unless it is a running system, or the user has
-// explicitly given it as the root (ownRoot).
+// the output of ckpt collect are always copies.
+//
+// ownRoot is the directory that the user has given with --root, or "". The node at that root is not a copy, and neither is a
+// running system. Any other directory, such as one that a search has found, is a copy.
 func (opts Options) IsCopy(snap *node.Snapshot, ownRoot string) bool {
 	foreignTree := opts.Root != ownRoot && !snap.Live
 	return opts.Archive != nil || snap.Collected || foreignTree
@@ -147,6 +149,7 @@ func readerThrough(root *input.Reader, opts Options) *reader {
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.Input.Gates = r.opts.Gates
 	r.snap.Input.Only = r.opts.Only
+	// A simulation of the whole kubelet only warns about unknown configuration fields, as a real kubelet does.
 	r.snap.Input.Lenient = r.opts.Only == ""
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()

@@ -198,8 +198,9 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if hasNode || depth == startDepth || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
-	// This subdirectory has neither a node nor an archive. A doubtful error is kept only if the directory that it is about
-	// has nodes or archives next to it, so the doubtful errors from further down are dropped here.
+	// This subdirectory has neither a node nor an archive. If it may be a failed copy of a node, it gets an error, which is
+	// marked as doubtful unless dir is clearly the root of a system. Only a directory with nodes or archives, or the start
+	// of the search, keeps the doubtful errors about its subdirectories. dir is neither, so it drops them.
 	mayBeFailedCopyOfNode := len(entries) == 0 || systemDirCount > 0
 	if mayBeFailedCopyOfNode {
 		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false

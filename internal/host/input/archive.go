@@ -118,6 +118,7 @@ func (a *Archive) newFileEntry(h *tar.Header, content Held) *archiveEntry {
 		entry.link = strings.Clone(h.Linkname)
 	case tar.TypeLink:
 		target := a.findMember(h.Linkname)
+		// An entry with taken set is only the mark of a directory that Take has removed.
 		if target == nil || target.isDir() || target.taken {
 			entry.Gap = errHardLink
 			return entry
@@ -211,8 +212,8 @@ func (a *archiveEntry) ownCost(name string) int {
 }
 
 // Take moves the existing directory name into a new archive, where it has the same path, and returns that archive. A mark
-// stays in the directory's place, so that adding a file below it later fails with ErrTaken. Taking "/" leaves a empty,
-// without a mark.
+// stays in the directory's place, so that adding a file below it later fails with ErrTaken. If name is "/", everything is
+// moved, and the old archive is left empty and without a mark.
 func (a *Archive) Take(name string) *Archive {
 	dirPath := cleanRelative(name)
 	if dirPath == "" {

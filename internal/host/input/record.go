@@ -233,6 +233,7 @@ func (r *Recording) Index() Index {
 	for _, name := range sorted.Keys(r.entries) {
 		record := r.entries[name]
 		// In the archive, an empty file or a listed directory looks the same as a placeholder for something that was not read.
+		// index.Whole names these paths, to tell the reader that they are real.
 		looksLikePlaceholder := record.wasRead && len(record.content) == 0
 		failedToRead := !record.wasRead && record.unreadable != ""
 		switch {

@@ -170,8 +170,8 @@ const maxSteps = 32
 const maxWrapperWords = 200
 
 // unwrapCommand returns the commands that c finally runs, looking through wrappers such as env or nice and through shell
-// scripts. It returns c itself if c is neither a wrapper nor a script. To bound the work, it also does so after it has
-// looked through more than maxSteps wrappers and scripts of this service.
+// scripts. It returns c itself if c is neither a wrapper nor a script. To bound the work, it also returns c unchanged once
+// more than maxSteps wrappers and scripts of this service have been unwrapped.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.unwrapSteps > maxSteps {
 		return []command{c}

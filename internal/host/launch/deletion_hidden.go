@@ -71,7 +71,7 @@ func (l *launch) isGeneralPurpose(c command, file string) bool {
 	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
 	}
-	isUnevaluatedText := c.program() == ":"
+	isUnevaluatedText := c.program() == ":" // skippedCommands marks script text that was not evaluated in this way
 	if slices.Contains(deleters, c.baseName()) || isUnevaluatedText {
 		return false
 	}

@@ -136,7 +136,7 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 	} else {
 		l.Generated, l.GeneratedFrom = nil, flagListAdvice(options.configFile)
 		builtIn = append(builtIn, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		dropInDir = ""
+		dropInDir = "" // this tells rancherArgs that the release has no drop-ins
 	}
 	if program == "rke2" { // RKE2 keeps the logging flags for itself
 		userItems = slices.DeleteFunc(userItems, isKlogFlag)

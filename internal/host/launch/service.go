@@ -195,8 +195,9 @@ func (l *launch) unitCommand(c systemd.Command) command {
 // such a file is certainly or likely needed, it adds a gap, which marks the kubelet's flags as unknown. If the file only might be
 // needed, it lists it in l.Omitted, among the files that a copy of the node may have left out.
 //
-// Most nodes lack some optional file, such as /etc/default/kubelet, so that alone means nothing. But kubeadm always writes
-// its file of flags, so its absence counts even though the unit marks it as optional.
+// Most nodes lack some optional file, such as /etc/default/kubelet. Such a file might be needed only if ckpt reads a partial
+// copy of a node, and start uses variables that no file sets. kubeadm's file of flags is an exception, because kubeadm always
+// writes it. Although the unit marks it as optional, it is likely needed in a partial copy, and might be needed elsewhere.
 func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
 	for _, file := range service.Absent {
@@ -233,8 +234,9 @@ func (l *launch) checkMissingDropIn(service *systemd.Service, start systemd.Comm
 	}
 }
 
-// configMentionsPolicy reports whether kubeadm's configuration file mentions a manager's policy, which a kubelet without
-// flags would ignore.
+// configMentionsPolicy reports whether the kubelet configuration file that kubeadm writes mentions a setting such as
+// cpuManagerPolicy. A kubelet without --config would ignore that file, so such a setting suggests that the flag is missing
+// by mistake.
 func configMentionsPolicy(h Host) bool {
 	blob, _ := h.Read(node.ConfigFile)
 	return strings.Contains(string(blob), "ManagerPolicy")

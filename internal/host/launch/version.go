@@ -25,8 +25,8 @@ var (
 	plainVersion   = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?$`)
 )
 
-// IsVendorBuild reports whether a version is that of a vendor's build, which may have flags and
-// feature gates of its own.
+// IsVendorBuild reports whether a version is that of a vendor's build, which may have flags and feature gates of its own.
+// Every version counts as such unless it is empty, is a plain upstream version, or has the suffix of k3s, RKE2 or k0s.
 func IsVendorBuild(version string) bool {
 	return version != "" && !plainVersion.MatchString(version) && !bundledVersion.MatchString(version)
 }
@@ -126,7 +126,7 @@ var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kube
 // report. It adds a gap if the version stays unknown.
 func (l *launch) findVersion(p *process) {
 	switch {
-	case l.startsKubelet: // the launcher has read the version, if it could
+	case l.startsKubelet: // the version was already looked for when the service was read
 	case p != nil:
 		l.Version = l.runningVersion(p)
 	case !l.mayStartAnyKubelet: // an unknown command of the service need not use a binary at a usual path

@@ -77,8 +77,12 @@ func (j *Job) mayControlService() bool {
 	return j.Plan.Scope != NamedFiles && !j.Plan.OtherRelease
 }
 
-// chooseSteps decides whether to stop and start a service that is in this phase. dependents are the units that stop with it.
-// A service that an operator has stopped is not started.
+// chooseSteps decides whether to stop and start the kubelet's service, which is in this phase. dependents are the units that
+// stop with it.
+//
+// If there are files to write, a service that is not down is stopped for the write, and normally started afterwards. A
+// service that is already down is started only if it has failed, or if an interrupted run of ckpt fix has stopped it. A
+// service that an operator has stopped stays down.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	steps := Steps{Dependents: dependents}
 	if interruptedRun := j.readPending(); interruptedRun != nil {

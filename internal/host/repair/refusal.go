@@ -26,8 +26,11 @@ const (
 )
 
 // refusalOf returns why the fix of a whole node may not be written, or NotRefused. The reason is Loss if pods would lose
-// something, and OtherAdvice if ckpt verify advises something other than a fix. A fix without changes is never refused, and
-// neither is one for which the user has allowed losses. The state of the service is considered later, by Prepare.
+// something, either through the new files or when the kubelet starts with them. It is OtherAdvice if ckpt verify advises
+// something other than a fix. At boot, it is OtherAdvice only if the kubelet would not start even with the fix.
+//
+// A fix without changes is never refused, and neither is one for which the user has allowed losses. The state of the service
+// is considered later, by Prepare.
 func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	if len(fix.Plan.Changes) == 0 || o.AllowLoss {
 		return NotRefused
@@ -123,8 +126,11 @@ func riskyRestartError(after *assess.Result) error {
 		"to restart the kubelet anyway, add --allow-loss", why, next)
 }
 
-// Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any.
-// Bad means that something is known to be wrong or still to be done, and Unknown that ckpt could not find out.
+// Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any. Bad
+// means that something is known to be wrong or still to be done, and Unknown that ckpt could not find out.
+//
+// If the job itself has left no problem, the result is normally the assessment of the node with the new files. A plan
+// without such an assessment, as for single files or an undo, then counts as Good.
 func (j *Job) Outcome(err error) assess.Outcome {
 	dryRunFoundWork := j.DryRun && (err != nil || j.Needed())
 	if j.Plan.Refused() || dryRunFoundWork || j.kubeletFailedToStart(err) {

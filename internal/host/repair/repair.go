@@ -175,7 +175,7 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 // stopService stops the service. A failed attempt counts as success if the service is down all the same. After an error,
 // stillRuns is true if the service is known to be neither down nor stopping, so that the caller need not start it again.
 func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
-	j.Progress(j.Service.Name() + " to stop")
+	j.Progress(j.Service.Name() + " to stop") // tells the user what the job is waiting for
 	if err = retry(func() error { return j.Service.Stop(ctx) }); err == nil {
 		return false, nil
 	}
@@ -188,7 +188,8 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 }
 
 // writeFiles writes the plan's files, after checking that no kubelet can overwrite them. If pods were running when the plan
-// was made, it first plans again, since they may have changed. It writes nothing if that new plan has no files.
+// was made, it first plans again, because their containers may have changed since. It writes nothing if that new plan has no
+// files. A job of ckpt fix --boot does not plan again.
 func (j *Job) writeFiles(ctx context.Context) error {
 	if j.Service == nil { // without a service, only processes and sockets show whether a kubelet runs
 		if err := j.checkNoKubeletRuns(ctx); err != nil {
@@ -208,7 +209,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	j.Progress("the state files to be written")
+	j.Progress("the state files to be written") // tells the user what the job is waiting for
 	if err := replace(j.openDir(), j.Plan.Files); err != nil {
 		j.Plan.Harm = errUnchecked // the plan may describe files that are no longer there
 		return err
@@ -282,7 +283,7 @@ const replanTimeout = time.Minute
 // it ignores the cancellation of ctx, sets a time limit of its own, and turns a panic into an error.
 func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
 	defer recoverTo(&err)
-	j.Progress("the node to be checked again")
+	j.Progress("the node to be checked again") // tells the user what the job is waiting for
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replanTimeout)
 	defer cancel()
 	return j.Replan(ctx)
@@ -307,7 +308,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	j.Progress("the kubelet to come up")
+	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
 		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or start the kubelet with: %s", err, j.StartCommand())
 	}

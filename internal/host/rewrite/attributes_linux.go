@@ -36,9 +36,8 @@ func checkNotProtected(path string) error {
 	return fmt.Errorf("%q is %s; first run sudo %s %s", path, state, command, termtext.ShellPath(path))
 }
 
-// copyAttributes gives the file at the path to the owner and the extended attributes of the file at the path from. Those
-// attributes include the SELinux label and ACLs. A value that is already right is not set again, because setting it may be
-// forbidden.
+// copyAttributes copies the owner and the extended attributes of one file (from) to another (to). Those attributes include
+// the SELinux label and ACLs. A value that is already right is not set again, because setting it may be forbidden.
 func copyAttributes(from, to string) error {
 	var want, have syscall.Stat_t
 	if err := errors.Join(syscall.Stat(from, &want), syscall.Stat(to, &have)); err != nil {

@@ -202,8 +202,8 @@ func (k Kubelet) Ready() (ready bool, since time.Time) {
 	return ready, since
 }
 
-// Visible reports whether the kubelet has a process or a socket that this process can see. Without one, nothing shows
-// how far its start has come.
+// Visible reports whether the kubelet has a process or a socket that this process can see. If it has neither, ckpt cannot
+// observe how far the kubelet's start has come.
 func (k Kubelet) Visible() bool {
 	podsSocketCreated, _ := k.probeSocket(podsSocket)
 	_, devicesSocketCreated := k.Ready()

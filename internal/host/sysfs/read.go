@@ -128,7 +128,8 @@ func (r *reader) addNote(format string, args ...any) {
 // errEscapes is for a link that leads out of the directory that is read.
 var errEscapes = errors.New("a link leads out of the directory that is read")
 
-// withoutPath strips the path from an error, so that the caller can give it in full.
+// withoutPath removes the path from an error, because that path is relative and the caller reports the full one. The error
+// of os.Root for a link that leads out of the root becomes errEscapes.
 func withoutPath(err error) error {
 	if e, ok := errors.AsType[*fs.PathError](err); ok {
 		err = e.Err

@@ -39,8 +39,8 @@ type Units struct {
 	paths    map[string][]string // by base name, in order of precedence
 }
 
-// Index lists systemd's unit directories in files, so that services can be loaded. hostname is the value of the
-// specifier %H, or "" if that is unknown.
+// Index reads the names in all of systemd's unit directories through files. It returns them as Units, from which a service
+// can then be loaded. hostname is the value of the specifier %H, or "" if that is unknown.
 func Index(files Files, hostname string) *Units {
 	u := &Units{files: files, hostname: hostname, paths: map[string][]string{}}
 	for _, dir := range unitDirs {

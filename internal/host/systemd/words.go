@@ -54,8 +54,8 @@ func cutWord(text string, d dialect) (word, rest string, err error) {
 	return string(out), "", nil
 }
 
-// unescape interprets the text that follows a backslash, by the rules that systemd uses in the place d. It returns what the
-// backslash and the first size bytes of text stand for.
+// unescape decodes an escape sequence by the rules of d, one of systemd's ways to split text into words. text is what
+// follows the backslash. value is what the sequence stands for, and size is the number of bytes that it takes in text.
 func (d dialect) unescape(text string) (value string, size int, err error) {
 	firstByte := text[:min(1, len(text))]
 	if d == inVariable { // in the value of a variable, a backslash only quotes the next byte
