@@ -204,8 +204,9 @@ func (a *attempt) isManaged() bool {
 	return a.pod.guaranteed && !skipped
 }
 
-// getsExclusive reports whether the CPU and memory managers assign exclusive resources to the container.
-// Where they manage pod-level resources, the container must also be Guaranteed by its own requests.
+// getsExclusive reports whether the CPU and memory managers assign exclusive resources to the container. Normally they do
+// so for every container of a Guaranteed pod that they do not skip. If they manage the pod's pod-level resources, the
+// container's own requests and limits must also qualify as Guaranteed.
 func (a *attempt) getsExclusive(c container) bool {
 	return a.isManaged() && (c.guaranteed || !a.managesPodLevel())
 }

@@ -7,9 +7,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// DoubtsAfterBoot returns the pods that may no longer fit on the machine after a reboot: they wait to start, and their
-// requests are not recorded. It skips the pods that the outcome already lists as unknown. It returns nil once the kubelet
-// has started any pod from the API server since the boot.
+// DoubtsAfterBoot returns the pods that may no longer fit on the machine after a reboot. These pods wait to start, and
+// their requests are not recorded, so their admission cannot be simulated. Pods that outcome already lists as unknown are
+// skipped.
+//
+// The result is nil once the kubelet has started any pod from the API server since the boot. The kubelet has then received
+// its pods, and has already decided whether to admit them.
 func DoubtsAfterBoot(in *startup.Input, outcome *Outcome) (doubts []UnknownOutcome) {
 	if in.Running == nil || len(in.Running.Waiting) == 0 {
 		return nil

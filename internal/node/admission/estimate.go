@@ -30,11 +30,12 @@ const (
 	defaultThreshold = 100 << 20
 )
 
-// UnknownOfUnrecordedMemory returns why it is unknown whether all pods still fit, if an estimate of their unrecorded
-// memory requests exceeds what is allocatable now. Otherwise it returns "".
+// UnknownOfUnrecordedMemory checks whether pods whose memory requests are not recorded still fit on the node. If an
+// estimate of all requests exceeds the allocatable memory, the kubelet may reject pods, and the result describes that
+// doubt. Otherwise the result is "".
 //
-// Running pods do not necessarily fit. Hugepages may have been added since they were admitted, and a kubelet that
-// starts with a larger reservation may still admit pods according to the old one.
+// That the pods are running does not prove that they fit. Hugepages may have been added since they were admitted, and a
+// kubelet that starts with a larger reservation may still admit pods according to the old one.
 func (k *Kubelet) UnknownOfUnrecordedMemory() string {
 	allocatable := k.allocatable[memory]
 	// If no more than the default eviction threshold is withheld from pods, allocatable memory is assumed not to have shrunk.

@@ -129,8 +129,9 @@ func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 	}
 }
 
-// deviceAffinityMayMatter reports whether the admission of a request for devices may depend on the NUMA nodes of the
-// free devices.
+// deviceAffinityMayMatter reports whether the admission of a request for devices may depend on the NUMA nodes of the free
+// devices. That is so if the topology manager aligns resources on a machine with several nodes, enough devices are free,
+// and devices of this resource are or may be attached to particular nodes.
 func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int64, free pool) bool {
 	alignsToNUMA := k.policy != noPolicy && len(k.machine.Nodes) > 1
 	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
@@ -151,6 +152,7 @@ func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResou
 		isUnhealthy := func(d device) bool { return reported.IsUnhealthy(string(name), d.id) }
 		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), isUnhealthy)
 
+		// Keep only the free devices that are also in the list of healthy ones.
 		unhealthy := devicesExcept(free[name], healthy[name])
 		usable := devicesExcept(free[name], unhealthy)
 		freeAndHealthy[name] = withReportedNodes(k, usable, nodesByID)

@@ -148,15 +148,16 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 	return k
 }
 
-// giveUp records err as the reason why the answer is unknown, unless it is nil or there already is one.
+// giveUp marks the answer of the current simulation as unknown, and records err as the reason. Only the first reason is
+// kept. It does nothing if err is nil.
 func (k *Kubelet) giveUp(err error) {
 	if k.err == nil {
 		k.err = err
 	}
 }
 
-// resetSimulation clears the effort and the error of the previous answer. If the machine is not known,
-// the new simulation has given up from the start.
+// resetSimulation prepares k for a new simulation. It clears the count of the work done, and the reason why the previous
+// simulation gave up. If the machine's CPUs and NUMA nodes are not known, the new simulation gives up at once.
 func (k *Kubelet) resetSimulation() {
 	k.effort, k.err = 0, nil
 	if len(k.machine.Nodes) == 0 {

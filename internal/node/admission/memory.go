@@ -150,9 +150,9 @@ func (a *attempt) podMemoryHints() []hints {
 	return a.memoryHints(need)
 }
 
-// hintsFor returns the topology hint for a container that has this memory assigned already: exactly its NUMA nodes, as
-// preferred. If the assigned sizes differ from need there is no hint, which the topology manager treats as no
-// preference.
+// hintsFor returns the topology hint for a container that already has the memory blocks b, and requests need. The hint
+// allows exactly the NUMA nodes of the blocks, and marks them as preferred. If the sizes of the blocks differ from need,
+// there is no hint, which the topology manager treats as no preference.
 func (b blocks) hintsFor(need amounts) []hints {
 	if len(need) == 0 || !maps.Equal(b.sizes, need) {
 		return nil

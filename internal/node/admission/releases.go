@@ -50,7 +50,7 @@ var hashesImageOnly = kubelet.Span{From: "1.31"}
 var runningAttemptBackports = map[string]int{"1.34": 7, "1.35": 4}
 
 // rulesOf returns the admission rules of a minor release such as "1.35". version is the full version, which determines
-// whether backported fixes apply. If it is empty, none does.
+// whether backported fixes apply. If version is empty, no backported fix applies.
 func rulesOf(minor, version string) rules {
 	from := func(first string) bool { return kubelet.Span{From: first}.Has(minor) }
 	patch, _ := release.PatchOf(version)

@@ -136,11 +136,12 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	return pod
 }
 
-// seemsSkipped reports whether the managers seem to have skipped a Guaranteed pod because of pod-level resources that
-// no file records. The sign is that the pod runs without assignments while other pods have some. A pod that has lost
-// its entries looks the same, but a separate finding reports that case.
+// seemsSkipped reports whether the CPU and memory managers seem to have skipped a Guaranteed pod, because it has pod-level
+// resources that no file records. The sign is that the pod runs without assignments while other pods have some. A pod that
+// has lost its entries looks the same, but a separate finding reports that case.
 func (k *Kubelet) seemsSkipped(r *resident) bool {
-	// If its recorded resources do not make the pod Guaranteed, unrecorded pod-level resources must.
+	// The pod is Guaranteed. If its recorded resources do not qualify for that class, it must have unrecorded pod-level
+	// resources, so no further sign is needed.
 	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
 		return k.mayBeSkipped(r)
 	}
@@ -209,7 +210,9 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 // The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
 // pod-level assignment that this release keeps after a restart.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
-	// In container scope, only the releases that look for memory even for sharing containers depend on the requests.
+	// In pod scope, the managers assign to the pod as a whole, according to its pod-level requests. In container scope,
+	// these requests matter only before 1.37, where the memory manager also handles containers that share the pod's
+	// memory.
 	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
 	mayBeGuaranteed := pod.guaranteed || r.InGuaranteedCgroup
@@ -261,9 +264,11 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	return c
 }
 
-// matchDeviceRequests makes a container request as many devices as it has, which counts gives by resource. restored are
-// the container's devices in the device checkpoint. A running container stops requesting a resource that is missing
-// there, because a starting kubelet gives it no new devices.
+// matchDeviceRequests adjusts a container's device requests to the devices that it was assigned. counts has the number of
+// those devices by resource, and replaces the recorded requests.
+//
+// restored are the container's devices in the device checkpoint. If the container is running, its request for an extended
+// resource that restored lacks is dropped, because a starting kubelet gives a running container no new devices.
 func (c *container) matchDeviceRequests(counts inventory.Amounts, restored devicesByResource) {
 	maps.Copy(c.requests, counts)
 	if c.stopped {
@@ -338,8 +343,9 @@ func (r *resident) orderByCreation(pod *Pod) {
 	}
 }
 
-// guessOrders orders the containers of pod, the first candidate spec for r, when their real order is not known. Init
-// containers come first, and within each group the largest CPU request.
+// guessOrders sorts the containers of pod, the first candidate spec for r, when their real order is not known. The init
+// containers come before the others. Within each of these two groups, the container with the largest CPU request comes
+// first.
 //
 // It also adds to r.specs a candidate for each other order that can change the outcome of admission.
 func (r *resident) guessOrders(pod *Pod) {
@@ -373,8 +379,9 @@ func (r *resident) guessOrders(pod *Pod) {
 	}
 }
 
-// mayStartBeforeAny reports whether the pod's container c may come before at least one of the init containers. c must
-// come after an init container whose assignment it reuses, and after one that has started while c has not.
+// mayStartBeforeAny reports whether the pod's container c may come before at least one of the init containers in inits.
+// Two signs show that c comes after an init container: c reuses its CPUs or devices, or the init container has started
+// while c has not.
 func (r *resident) mayStartBeforeAny(c container, inits []container) bool {
 	own := r.Container(c.name)
 	for _, initContainer := range inits {
@@ -402,11 +409,11 @@ func (r *resident) withContainers(edit func(*container)) *resident {
 	return &edited
 }
 
-// asReplaced returns a static pod as it comes back under a new UID, without assignments and without running containers.
-// The assignments of its old UID are not freed.
+// asReplaced returns a copy of a static pod as it comes back under a new UID, without assignments and without running
+// containers. The assignments of its old UID are not freed.
 //
-// If its manifest was edited, the new manifest is its only spec. A pod that still waits to start is not marked as
-// replaced.
+// If the pod's manifest was edited, the new manifest is the copy's only spec. The field replaced stays false for a pod
+// that still waits to start, because such a pod has no containers that would be restarted.
 func (r *resident) asReplaced() *resident {
 	fresh := *r
 	if r.ManifestState() == inventory.Edited {

@@ -16,9 +16,9 @@ type Restarts struct {
 	Resized, PolicyUnknown []string
 }
 
-// FindRestarts returns which running containers the kubelet restarts after it has admitted all pods. It restarts all if
-// it hashes containers differently from the previous release. It also restarts those that it resizes, if their
-// resizePolicy says so.
+// FindRestarts returns which running containers the kubelet restarts after it has admitted all pods. The kubelet restarts
+// all containers if it computes their hashes differently from the previous release, because they then look changed. It
+// also restarts a container that it resizes, if the container's resizePolicy says so.
 func (k *Kubelet) FindRestarts() (restarts Restarts) {
 	for _, p := range k.residents {
 		if p.AwaitsStart || !p.MayExist() {
@@ -56,7 +56,8 @@ func (k *Kubelet) policiesOfResizedContainers(r *resident) (policies []inventory
 	return policies
 }
 
-// mayBeResized reports whether the pod is of a kind that can be resized in place: neither static nor BestEffort.
+// mayBeResized reports whether the pod is of a kind that can be resized in place: neither static nor BestEffort. A
+// container whose resources are not recorded may have requests, so its pod is not taken for BestEffort.
 func (r *resident) mayBeResized() bool {
 	mayRequest := func(c inventory.Container) bool { return c.Resources == nil || len(c.Resources.Requests) > 0 }
 	return !r.IsStatic() && slices.ContainsFunc(r.Containers, mayRequest)

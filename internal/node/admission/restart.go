@@ -140,8 +140,9 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // simulateEmptyStatuses simulates the first start after an upgrade, if the new release reads requests from pod statuses
 // and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
-// results come from an ordinary restart of the same pods, and are updated in place. Setting their field kept makes a
-// loss count as uncertain.
+// results come from an ordinary restart of the same pods, and are updated in place. If a pod is rejected or moved in this
+// first start, that outcome replaces its result. Otherwise the pod's result is marked as kept, so that a loss in the
+// ordinary restart counts as uncertain.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesLackRequests || !k.readsStatus {
 		return
@@ -157,7 +158,7 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 			continue
 		}
 		*results[i] = *firstStart
-		if firstStart.mayHaveCompletedApp() { // the simulation may have given a container the wrong role
+		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role, so the loss is uncertain
 			results[i].kept = true
 		}
 	}
@@ -205,11 +206,11 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 	return "if it is still running, it may get different CPUs or memory", nil
 }
 
-// dependsOnHiddenPodLevel reports whether a pod's simulated rejection by the CPU or memory manager may be wrong,
-// because the pod may have pod-level resources that nothing records. The managers would skip such a pod instead of
-// rejecting it.
+// dependsOnHiddenPodLevel reports whether a pod's simulated rejection by the CPU or memory manager may be wrong, because
+// the pod may have pod-level resources that nothing records. The managers would skip such a pod instead of rejecting it.
 //
-// That cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at all.
+// Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at
+// all. The pod may then lack entries either because they were lost, or because it never had any.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
 	byManager := p.rejection != nil && p.rejection.Cause != PluginLate && p.rejection.Cause != Overcommitted
 	return p.IsUnrecorded() && byManager && k.hasEmptyManager && k.mayBeSkipped(p.resident)
@@ -285,9 +286,10 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	return true
 }
 
-// assignsToUnpinnedContainer reports whether this admission has made a memory entry that a running container of the pod
-// does not follow. That is so if the entry is new and names only some of the NUMA nodes, while the container's memory
-// is not pinned to any.
+// assignsToUnpinnedContainer reports whether this admission has bound a running container's memory to NUMA nodes only in
+// the state file, without effect on the container. That is so if the container's memory entry is new and names only some
+// of the NUMA nodes, while the container runs without being pinned to any. The kubelet pins memory only when it creates a
+// container.
 func (a *attempt) assignsToUnpinnedContainer(pod *resident) bool {
 	return slices.ContainsFunc(pod.Containers, func(c inventory.Container) bool {
 		nodes := a.held.memory[c.Name].nodes

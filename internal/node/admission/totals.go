@@ -110,8 +110,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 			b.most[name] = max(b.most[name], n)
 		}
 	}
-	// Containers of unknown role request the least if they run one after another, like init containers. A pod that may
-	// be gone keeps the higher bound: its rejection is only reported as unknown, so it cannot be a false alarm.
+	// If the roles of the containers are unknown, the pod requests the least if all are init containers, which run one
+	// after another. Lowering the bound to that amount avoids a false report that the pod is rejected. A pod that may be
+	// gone does not need this, because its rejection is reported only as unknown.
 	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
 		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
 		b.least = allInit.specs[0].totalRequests()
@@ -128,9 +129,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 	return b
 }
 
-// correctByCgroup adjusts the lower and upper bound of a pod's requests to what the pod's cgroup shows. The CPU weight
-// corresponds to a range of CPU requests, and both CPU bounds are moved into that range. If the cgroup has a memory
-// limit, both memory bounds become that limit.
+// correctByCgroup adjusts the lower and upper bound of a pod's requests to what the pod's cgroup shows. The cgroup's CPU
+// weight corresponds to a range of CPU requests, and both CPU bounds are moved into that range. The cgroup's memory limit
+// is known only for a Guaranteed pod, where it equals the request, so both memory bounds become that limit.
 func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 	low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU
 	if weightKnown := high > 0; weightKnown {
@@ -164,16 +165,17 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 	return !r.IsAllocated() || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
 }
 
-// showsHiddenPodLevel reports whether a pod seems to have pod-level requests that nothing records. One sign is a
-// Guaranteed cgroup although its containers' resources are not Guaranteed. The other is Guaranteed containers to which
-// the static policies have assigned nothing.
+// showsHiddenPodLevel reports whether a pod seems to have pod-level requests that nothing records. One sign is that the
+// pod's cgroup is in the Guaranteed class, although the resources of its containers do not qualify. The other sign is that
+// the containers do qualify, but the static policies have assigned nothing to them. The managers skip a pod in this way if
+// it has pod-level resources.
 func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	pod := r.specs[0]
 	if pod.podLevel != nil {
-		return false // they are known
+		return false // the pod-level requests are known
 	}
 	if pod.guaranteed {
-		return false // it has assignments, or is about to get them
+		return false // the managers have not skipped the pod: it has assignments, or is about to get them
 	}
 	if !pod.hasOnlyGuaranteedContainers() {
 		return r.InGuaranteedCgroup

@@ -76,11 +76,11 @@ func (w *WaitingPod) mayNeedEntries() bool {
 	return w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry)
 }
 
-// hasLostContainerList reports whether the node seems to have had an allocated_pods_state. If so, a pod that the file
-// does not list must have been lost from it. A node that was just upgraded from 1.32 never had the file.
+// hasLostContainerList reports whether a pod that allocated_pods_state does not list must have been lost from that file.
+// That is so if the node seems to have had the file. A node that was just upgraded from 1.32 never had it.
 //
-// The node had the file if it or actuated_pods_state exists. The same is assumed if cpu_manager_state is missing too,
-// because someone has then deleted all state files.
+// The node counts as having had the file if allocated_pods_state or actuated_pods_state exists. It also counts if
+// cpu_manager_state is missing too, which suggests that someone has deleted all state files.
 func hasLostContainerList(in *startup.Input) bool {
 	return !in.IsMissing(startup.AllocatedPods) || !in.IsMissing(startup.ActuatedPods) || in.IsMissing(startup.CPUManagerState)
 }
@@ -126,14 +126,14 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 }
 
 // wasAdmitted reports whether an earlier kubelet admitted the pod, and the next kubelet will see it again with the same
-// containers.
+// containers. The CPU and memory state files must keep the entries of such a pod.
 func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
 	if !p.AwaitsStart {
 		return p.Presence == inventory.Exists && !p.LacksManifest && p.ManifestState() != inventory.Edited
 	}
-	// The pod waits to start, for example for the network, and has no cgroup. Normally the next kubelet creates its
-	// entries, so it does not count. It counts only if that kubelet would read all its requests as zero, from a status
-	// that is still empty. The requests of a static pod are never read from a status.
+	// The pod waits to start, for example for the network, and has no cgroup. Normally the result is false, because the
+	// next kubelet creates the pod's entries itself. But that kubelet cannot create them if it reads all the pod's
+	// requests as zero, from a status that is still empty. The requests of a static pod are never read from a status.
 	hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
 	return f.readsUnstartedAsZero && !p.IsStatic() && !slices.ContainsFunc(p.Containers, hasStarted)
 }
@@ -141,11 +141,13 @@ func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
 // getsContainerEntries reports whether the CPU and memory managers create an entry for each container of a pod. They do
 // that for a Guaranteed pod. With pod-level resources, they may instead skip the pod, or assign to it as a whole.
 func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
+	// Nothing shows the QoS class of a pod that has neither a cgroup nor known containers, so it is treated as Guaranteed.
 	qosClassUnknown := p.AwaitsStart && len(p.Containers) == 0
 	if !p.IsGuaranteed() && !qosClassUnknown {
 		return false
 	}
-	// If its containers do not make it Guaranteed, pod-level resources must, even if none are recorded.
+	// The pod counts as Guaranteed here. If the recorded resources of its containers do not qualify for that class, the
+	// pod must have pod-level resources, even if no file records them.
 	hasPodLevel := p.PodLevel != nil || !holdings.IsGuaranteed(p.Allocated)
 	assignedAsWhole := hasPodLevel && f.podManagersGate && f.podScope
 	skipped := hasPodLevel && !f.podManagersGate && f.skipsPodLevel
@@ -167,7 +169,7 @@ func (f *waitingFinder) describePod(p *inventory.Pod) WaitingPod {
 	if p.Spec != nil {
 		return w
 	}
-	// Started containers come first, and within each group the init containers.
+	// Put the started containers before the unstarted ones. Within each of these two groups, init containers come first.
 	slices.SortStableFunc(w.containers, func(a, b waitingContainer) int {
 		return cmp.Or(sorted.TrueFirst(a.started, b.started), sorted.TrueFirst(a.init, b.init))
 	})
@@ -196,8 +198,9 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 	return anyRole, false
 }
 
-// isDebugContainer reports whether a container seems to be an ephemeral one, as kubectl debug adds them. The signs are
-// that it requests nothing, or that it does not run and is missing from a complete entry in allocated_pods_state.
+// isDebugContainer reports whether a container seems to be an ephemeral container, such as kubectl debug adds. If the
+// container's resources are recorded, the sign is that it requests nothing. Otherwise the sign is that the container does
+// not run, and that allocated_pods_state omits it although that file lists all regular containers of the pod.
 func (f *waitingFinder) isDebugContainer(p *inventory.Pod, c inventory.Container) bool {
 	if c.Resources != nil {
 		return len(c.Resources.Requests) == 0
@@ -233,8 +236,10 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 		return w
 	}
 
-	// An unstarted container needs an entry if the file is lost, or if it has an entry now. It also needs one if the
-	// kubelet would never create it, because this release reads the container's requests as zero.
+	// The kubelet creates the entries of all containers when it admits a pod. So if a state file is lost, the rebuilt file
+	// needs an entry for an unstarted container. If the file is intact and has such an entry, a repair must keep it. An
+	// intact file without the entry needs a new one only if the kubelet would never create it, because this release reads
+	// the container's requests as zero.
 	neverCreated := f.readsUnstartedAsZero && f.mustBeListed(p)
 	_, hasCPUEntry := f.cpuEntries[p.UID][c.Name]
 	_, hasMemoryEntry := f.memoryEntries[p.UID][c.Name]
@@ -288,8 +293,10 @@ func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inve
 		return c.Role
 	case !listed && p.IsAllocated(): // older releases leave init containers out of allocated_pods_state
 		return inventory.Init
-	case listed && !f.listsInitContainers: // and so what they list is not an init container
+	case listed && !f.listsInitContainers: // such a release lists only containers that are not init containers
 		return inventory.App
+	// Each of these shows an init container: it has completed, a later container has taken over its memory, or it runs
+	// while the pod's other container has to wait for it.
 	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && mustRunInTurn(p):
 		return inventory.Init
 	}
@@ -304,9 +311,11 @@ func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) 
 	})
 }
 
-// mustRunInTurn reports whether a pod's two remaining containers must run one after the other, so that the first is an
-// init container. That is so if exactly two have not completed, one of them is unstarted, and together they request
-// more CPU than the weight of the pod's cgroup allows.
+// mustRunInTurn reports whether the two containers of a pod that have not completed must run one after the other. The one
+// that has started is then an init container.
+//
+// The weight of the pod's cgroup shows the most CPU that its containers request at one time. So the result is true if
+// exactly two containers have not completed, one of them is unstarted, and their CPU requests together exceed that amount.
 func mustRunInTurn(p *inventory.Pod) bool {
 	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
 	if len(remaining) != 2 || !slices.ContainsFunc(remaining, isUnstarted) {
@@ -341,8 +350,9 @@ func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	if !hasFractions {
 		return p.Observed.MinMilliCPU > knownMilliCPU
 	}
-	// The sum of the requests is not known, so the weight alone proves nothing. It counts only if cpu_manager_state is
-	// lost, and the node has exclusive CPUs that no known container has.
+	// Some requests are not whole CPUs, so their sum is not known, and the weight alone proves nothing. The pod then seems
+	// to have another container only if its weight leaves room for one, cpu_manager_state is lost, and the node has
+	// exclusive CPUs that no known container has.
 	weightUnknown := p.Observed.MaxMilliCPU == 0
 	weightAllowsAnotherCPU := p.Observed.MaxMilliCPU >= knownMilliCPU+1000
 	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && knownMilliCPU == 0)
@@ -381,9 +391,10 @@ func (w *WaitingPod) Lacks(content any) (why string) {
 	return ""
 }
 
-// lacksCPUs reports whether one of the pod's containers needs exclusive CPUs, and has none in st. If the node's own
-// cpu_manager_state was lost, st may stem from a damaged file. An entry with the wrong number of CPUs then counts as
-// missing too.
+// lacksCPUs reports whether the pod's container c needs exclusive CPUs, but has none in the CPU state st.
+//
+// If the node's own cpu_manager_state was lost, an entry with the wrong number of CPUs counts as missing too. The entries
+// in st may then have been recovered from a damaged file.
 func (w *WaitingPod) lacksCPUs(c waitingContainer, st *kubelet.CPUState) bool {
 	assigned := len(cpulist.Of(st.Entries[w.UID][c.name]))
 	differsFromRequest := c.cpus > 0 && assigned != c.cpus

@@ -160,9 +160,12 @@ func (d *distributor) spendBudget() bool {
 	return d.budget >= 0
 }
 
-// evaluateNodes rates a combination of NUMA nodes: the choice says how evenly the free CPUs would be spread afterwards,
-// and which nodes should give the remainder. The choice has no nodes if they have too few CPUs. It fails if the
-// budget runs out or the kubelet would hang.
+// evaluateNodes rates taking the needed CPUs from a combination of NUMA nodes. The returned choice says how evenly the
+// free CPUs would be spread afterwards. It also says which nodes give the remainder, the CPUs that are still needed after
+// each node has given an equal share.
+//
+// If the nodes have too few free CPUs, the choice is empty. It is an error if the search is too large, or if the kubelet
+// would hang.
 func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.spendBudget() {
 		return choice{}, errTooMany
@@ -170,8 +173,9 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.haveEnoughFree(nodes) {
 		return choice{}, nil
 	}
-	// Each node gives an equal share. The kubelet's rating caps the shares only with preferOneSocket, even in releases
-	// that always cap them when they take the CPUs.
+	// Each node gives an equal share. When the kubelet rates a combination, it caps that share at the free CPUs of the
+	// fullest node only with preferOneSocket. This holds even for releases that always cap the share when they take the
+	// CPUs.
 	share := d.sharePerNode(nodes, d.preferOneSocket)
 	copy(d.freeAfterShares, d.free)
 	for _, node := range nodes {

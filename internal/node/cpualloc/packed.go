@@ -159,10 +159,10 @@ func (a *accumulator) takeWholeGroups(level int) {
 	}
 }
 
-// groupSize returns how many CPUs the kubelet believes a NUMA node, socket, uncore cache or core to have. level says
-// which of these id names.
+// groupSize returns how many CPUs the kubelet believes the NUMA node, socket, uncore cache or core with this ID to have.
+// level says which kind of unit is meant, such as byCore.
 //
-// From 1.38 on (a.exact), that is always the true number. Older releases use the machine's average for sockets and
+// From 1.38 on (a.exact), the result is always the true number. Older releases use the machine's average for sockets and
 // cores.
 func (a *accumulator) groupSize(level, id int) int {
 	switch {

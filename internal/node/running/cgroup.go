@@ -88,7 +88,7 @@ func (r *reader) readCgroups() {
 // cgroup.procs omits the processes of other PID namespaces, and because tar stores such files as empty ones.
 func (r *reader) checkProcessesVisible() error {
 	rootProcs, err := r.readText(r.hierarchy + "/cgroup.procs")
-	if rootProcs != "" { // in both of those cases, the root cgroup would seem empty too
+	if rootProcs != "" { // another PID namespace or a tar archive would make the root cgroup seem empty too
 		return nil
 	}
 	if r.hasLivePod() {

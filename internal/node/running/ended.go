@@ -13,8 +13,9 @@ import (
 // podLogsDir has a directory NAMESPACE_NAME_UID for each pod, with one for each container.
 const podLogsDir = "/var/log/pods"
 
-// addEnded adds each pod's ended containers to the observation, and counts the starts of all containers. For a Guaranteed pod it
-// also finds out their CPUs and memory. For other pods it adds only their names.
+// addEnded adds each pod's ended containers to the observation, and records how often each container has started. For a
+// Guaranteed pod, it also looks up the CPUs and memory of the ended containers. For other pods it adds only their names,
+// because such pods have no exclusive CPUs or memory.
 func (r *reader) addEnded() {
 	logDirs := r.podLogDirs()
 	for i := range r.Shared { // the pods that are not Guaranteed

@@ -37,7 +37,8 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 	if err != nil {
 		return err
 	}
-	// If a container was created with a cpuset and this cgroup shows none, it may be the wrong cgroup.
+	// The container was created with a cpuset, but this cgroup shows none. If the cgroup has no processes either, the
+	// container must be running in another cgroup, whose cpuset is not known.
 	if c.CPUs.IsEmpty() && !c.InitialCPUs.IsEmpty() {
 		if procs, err := r.readText(dir + "/cgroup.procs"); err == nil && procs == "" {
 			return errors.New("the cgroup that has its processes was not found")

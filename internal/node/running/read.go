@@ -126,9 +126,12 @@ func (r *reader) readText(file string) (string, error) {
 	return strings.TrimSpace(string(blob)), err
 }
 
-// checkTaskWithoutCgroup handles a container that the runtime lists but whose cgroup was not found. Unless it is a
-// harmless leftover, it marks the container's pod as unknown, or the whole observation as incomplete. podsWithDir are
-// the UIDs in the kubelet's pods directory.
+// checkTaskWithoutCgroup handles a container that the runtime lists (a task), but whose cgroup was not found. Normally the
+// task is ignored if it has ended, is a sandbox, or belongs to no existing pod. Any other task may be running with CPUs
+// that ckpt cannot see, so its pod is marked as unknown.
+//
+// If the task's pod cannot be identified, or if no pod was seen at all, the whole observation is marked as incomplete
+// instead. podsWithDir are the UIDs in the kubelet's pods directory.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	byCRIO, crioStatus := t.store == crioStore, ""
 	if byCRIO {

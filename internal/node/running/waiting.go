@@ -30,8 +30,9 @@ func (r *reader) readTokenVolumes(uids []string) (hasToken map[string]bool) {
 // FinishedAndWaiting divides the pods without a cgroup into those that have finished and those that may be waiting to
 // start, as after a boot or without a network.
 //
-// A pod's token volume decides, if it ever had one. Otherwise the pod counts as finished if the kubelet has started
-// another pod from the same source since the boot. The two sources are static pod manifests and the API server.
+// If a pod ever had a volume for its service account token, the pod has finished if that volume is gone. Any other pod
+// counts as finished if the kubelet has started another pod from the same source since the boot, because the kubelet would
+// then have started this pod too. The two sources are static pod manifests and the API server.
 func (o *Observation) FinishedAndWaiting() (finished, waiting []string) {
 	var startedStaticPod, startedAPIPod bool
 	for _, p := range slices.Concat(o.Pods, o.Shared) {

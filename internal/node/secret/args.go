@@ -205,6 +205,7 @@ func hasOnlyNamesAndNumbers(setting string) bool {
 	return true
 }
 
+// isOneOf returns a function that reports whether a character is among signs.
 func isOneOf(signs string) func(rune) bool {
 	return func(r rune) bool { return strings.ContainsRune(signs, r) }
 }

@@ -33,8 +33,9 @@ func DeviceWords(s *kubelet.DeviceState) Words {
 	return public
 }
 
-// Content returns the decoded content of a device or DRA state file with the plugins' responses masked, in a copy.
-// Other content is returned as it is; the pods of an allocated state have their own method for masking.
+// Content takes the decoded content of a state file. For a device or DRA state, it returns a copy in which the data from
+// device plugins and drivers is masked. Any other content is returned unchanged. That includes the content of
+// allocated_pods_state, whose pods have their own method for masking.
 func Content(content any) any {
 	switch c := content.(type) {
 	case *kubelet.DeviceState:
@@ -101,8 +102,9 @@ func maskMessage(field string, text []byte, public Words) {
 // invalidByte is valid neither in UTF-8 nor, when repeated, as protobuf. It masks data that has to stay undecodable.
 const invalidByte = 0xff
 
-// maskPodText overwrites one value of a protobuf-encoded list of pods in place, if content says that it is free text, or if it has
-// control characters. Names and resources stay. Malformed bytes are replaced by others that do not decode either.
+// maskPodText masks text, one value in a protobuf-encoded list of pods, in place. content says what sort of value text is.
+// Free text is overwritten with asterisks, and so is any value with control characters. Names and resources stay. A
+// malformed value is overwritten with bytes that do not decode either.
 func maskPodText(text []byte, content kubepod.Content) {
 	// A control character suggests that a damaged length has made other fields, which may be secret, a part of this text.
 	isControl := func(c byte) bool { return c < ' ' }

@@ -76,8 +76,9 @@ func isEscapeSequence(run string) bool {
 	return run[0] == '\\' && settingRun.FindStringSubmatch(run)[1] != ""
 }
 
-// keepInvalid makes r mask the words of an invalid name with Hidden, instead of a numbered mask. Hidden is not a valid name
-// either, so the masked configuration is still refused.
+// keepInvalid makes sure that name, an invalid name in the configuration, is still invalid after masking. It tells r to
+// replace the secret words of name with Hidden, which is not valid in a name. The usual numbered mask could turn name into
+// a valid one, and the masked configuration would then no longer be refused.
 func (r redactor) keepInvalid(name string) {
 	for _, run := range settingRun.FindAllString(name, -1) {
 		r.masks[run] = Hidden

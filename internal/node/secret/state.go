@@ -26,7 +26,8 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
-	// Unless an original is found, the file stands for its own original.
+	// The new checksums are computed from the masked original. If no original is found, they are computed from the masked
+	// file itself.
 	maskedOriginal, originalVerdict := masked, verdict
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
 		originalVerdict = kubelet.Judge(original, options)

@@ -49,10 +49,11 @@ func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	return v
 }
 
-// openFile returns a state file, decoded only once for each content.
+// openFile returns the decoded form of the input's state file called name. The result is cached, so the same bytes are
+// decoded only once.
 func (in *Input) openFile(name string) *openedFile { return in.cache().open(name, in.Files[name]) }
 
-// cache returns in.Cache or, without one, an empty cache.
+// cache returns in.Cache. If the input has none, it returns a new, empty cache, which is not kept for later calls.
 func (in *Input) cache() *Cache { return cmp.Or(in.Cache, new(Cache)) }
 
 // open returns the decoded form of blob, which is a content of the state file called name. Each distinct content is

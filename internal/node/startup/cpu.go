@@ -90,11 +90,12 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs decides which CPUs the static policy reserves, and stores them in s.reservedCPUs. They are reservedSystemCPUs
-// if that is set. Otherwise the kubelet chooses as many CPUs as amount, the CPU reservation, rounds up to.
+// reserveCPUs decides which CPUs the static policy reserves, and stores them in s.reservedCPUs. If reservedSystemCPUs is
+// set, it names these CPUs. Otherwise the kubelet chooses them. amount is the configured CPU reservation, and is rounded
+// up to give their number.
 //
-// It fails the start if the machine has too few CPUs or the kubelet would panic. It leaves the start undecided if the
-// choice cannot be simulated.
+// reserveCPUs fails the start if the machine has too few CPUs or the kubelet would panic. It leaves the start undecided if
+// the choice cannot be simulated.
 func (s *start) reserveCPUs(amount quantity.Quantity) {
 	milli, ok := amount.Scaled(resource.Milli)
 	if !ok {
@@ -253,9 +254,11 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 		Error: message.CPUsDiffer.With(expected, total)})
 }
 
-// checkEmptyDefaultCPUSet checks a CPU state whose default cpuset is empty. The kubelet refuses that if the state has
-// assignments of containers or, in releases that check them, baselines of resizes. The start then fails, and the fault
-// names expected as the right cpuset.
+// checkEmptyDefaultCPUSet reports whether the kubelet refuses st, a CPU state whose default cpuset is empty. The kubelet
+// refuses such a state if it assigns CPUs to containers. Newer releases also refuse it if it has baselines, which the
+// kubelet records for in-place resizes.
+//
+// A refusal fails the start. The fault names expected as the default cpuset that the file should have.
 func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
 	// From 1.38 on, the kubelet also looks at the baselines of resized containers, and its error says what it has found.
 	knowsBaselines := checksBaselines.Has(s.release)

@@ -106,8 +106,11 @@ func (s *start) checkFileWithoutConfig(f StateFile) {
 	}
 }
 
-// checkMemoryConsistency checks the content of memory_manager_state against the machine when the configuration is
-// unknown. It assumes that the configuration reserves what the file records as reserved.
+// checkMemoryConsistency checks the content of memory_manager_state against the machine when the configuration is unknown.
+// It assumes that the configuration reserves what the file records as reserved.
+//
+// It checks nothing if the file lists no NUMA nodes, or if ckpt does not know how this kubelet behaves. It also skips a
+// file with pod-level entries, because the unknown feature gates decide whether the kubelet counts them.
 func (s *start) checkMemoryConsistency(st *kubelet.MemoryState) {
 	dependsOnFeatureGate := len(st.PodEntries) > 0 // pod-level entries count only if a gate is on
 	kubeletUnknown := s.input.Gaps.Has(gap.Model)

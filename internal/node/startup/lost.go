@@ -28,9 +28,11 @@ func (in *Input) exists(file string) bool {
 	return found || in.Directories[file]
 }
 
-// PodsRequestingDevices returns the pods that request an extended resource, which a device plugin may provide. unknown
-// are the pods that have neither a spec nor recorded requests. A pod that waits to start counts only while other pods
-// are running.
+// PodsRequestingDevices returns the pods that request an extended resource, which a device plugin may provide. unknown are
+// the pods that may request one, because neither a spec nor allocated_pods_state says what they request.
+//
+// Only pods that can have devices now are considered. Normally these are the pods that were observed on the node. A pod
+// that waits to start is considered only while other pods are running, because the kubelet may then have admitted it.
 func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 	for _, p := range in.Inventory().Pods {
 		isObserved := p.Presence == inventory.Exists && p.Observed != nil
@@ -59,7 +61,8 @@ func requestsExtendedResource(c inventory.Container) bool {
 	return false
 }
 
-// UsesAllocatedPods reports whether the one selected release admits pods by allocated_pods_state.
+// UsesAllocatedPods reports whether the kubelet admits pods with the requests that allocated_pods_state records, rather
+// than with those in their specs. The input must select exactly one release.
 func (in *Input) UsesAllocatedPods() bool {
 	return usesFile(in.Releases[0], AllocatedPods) && in.RecordsAllocations()
 }

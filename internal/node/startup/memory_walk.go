@@ -203,8 +203,8 @@ func (replay *memoryReplay) walkPodsInOrder(st nodesState, pods []pod) stateSet 
 	return reached
 }
 
-// singleState returns a set that has only st. It saves the work of building a key, so the set must not be merged with
-// another.
+// singleState returns a set that has only st. To save work, st is stored under the empty key instead of its real one. The
+// set must therefore not be merged with another set, where equal states would not be recognised.
 func singleState(st nodesState) stateSet { return stateSet{"": st} }
 
 // countByShape groups pods that have identical memory assignments, which is called having the same shape. shapes has

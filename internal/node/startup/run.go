@@ -183,7 +183,8 @@ func (s *start) addStep(stage string, st Step) {
 	s.result.Steps = append(s.result.Steps, st)
 }
 
-// markPassed records success for a stage with no other step.
+// markPassed records that a stage has passed. It does nothing if the stage has a step already, such as a fault or a
+// warning.
 func (s *start) markPassed(stage string) {
 	for _, st := range s.result.Steps {
 		if st.Stage == stage {

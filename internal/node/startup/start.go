@@ -198,7 +198,8 @@ type Details struct {
 	Memory                    MemoryChange
 }
 
-// DetailsOf returns the unexported fields of a step.
+// DetailsOf returns the facts behind a step, such as its cause, for use by other packages of ckpt. Step keeps these facts
+// in unexported fields, because it is part of the public API.
 func DetailsOf(st Step) Details {
 	return Details{Cause: st.cause, Reason: st.reason, Resource: st.resource, Ignored: st.ignored, Memory: st.memory}
 }

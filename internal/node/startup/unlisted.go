@@ -41,9 +41,12 @@ func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	return onlyOnePod && sizeFits
 }
 
-// PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. The sign of a loss
-// is a surplus: st counts more memory as used than its entries add up to. The result is then the Guaranteed pods that
+// PodsUnlistedInMemory returns the pods whose entries may have been lost from the memory state st. The sign of a loss is a
+// surplus: st counts more memory as used than its entries add up to. The result is then the Guaranteed pods that
 // allocated_pods_state lists and st does not.
+//
+// The result is nil if a container of such a pod requests exactly the surplus, because an interrupted update of the file
+// explains that case.
 func (in *Input) PodsUnlistedInMemory(st *kubelet.MemoryState) (pods []Holder) {
 	allocated := in.IntactAllocatedState()
 	if allocated == nil {

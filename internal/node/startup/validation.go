@@ -55,7 +55,8 @@ func (s *start) violations(at config.Moment) (steps []Step) {
 	return steps
 }
 
-// failAtFirst records faults of the validation, of which the kubelet prints only the first.
+// failAtFirst fails the validation stage if there are any faults. The kubelet exits at the first fault, and prints only
+// that one. Up to MaxFaults are recorded all the same, so that the user can correct them together.
 func (s *start) failAtFirst(faults []Step) {
 	for _, st := range faults[:min(len(faults), MaxFaults)] {
 		s.fail(StageValidation, st)
