@@ -43,7 +43,8 @@ func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	return append(dst[:start], withoutType...), err == nil
 }
 
-// isBase64 reports whether text is valid, padded base64 without a line feed.
+// isBase64 reports whether text is valid, padded base64. Go's decoder silently skips line feeds, which a kubelet never
+// writes there, so they are refused separately.
 func isBase64(text []byte) bool {
 	_, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	return err == nil && bytes.IndexByte(text, '\n') < 0

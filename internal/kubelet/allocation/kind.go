@@ -175,8 +175,8 @@ func mapPods[V any](pods map[string]V, change func(V) (V, bool)) map[string]V {
 // the form in which they are written, so the paths have the file's names.
 func (Kind) Lost(full, held *State) []string { return format.Lost(full.layout(), held.layout()) }
 
-// Check looks for requests above their limits. That all quantities parse was
-// checked when the file was decoded.
+// Check reports each resource request that is above its limit. It need not validate the quantities themselves, because a
+// file with an invalid quantity does not decode.
 func (Kind) Check(s *State, report func(finding.Finding)) {
 	var found []finding.Finding
 	checkRequests := func(r *Requirements, path ...string) {

@@ -128,10 +128,10 @@ func (s *State) Objects(hide string) (pods []json.RawMessage) {
 	return pods
 }
 
-// Spec returns a pod's specification if the kubelet recorded all of it, as it does from 1.38
-// on; otherwise nil.
+// Spec returns the pod's full specification, which kubelets record from 1.38 on. It returns nil for a pod from an older
+// file. That includes a pod that was converted to the new format, because its specification has only the resources.
 func Spec(p Pod) *kubepod.Object {
-	if _, name := p.Name(); name == "" { // converted from an older file
+	if _, name := p.Name(); name == "" { // older files do not record the name
 		return nil
 	}
 	return p.object.Object("Spec")

@@ -64,8 +64,9 @@ func (d *v1) possibleSpellings() (r respellings, ok bool) {
 	return r, true
 }
 
-// yieldRespelled yields variants of d with one combination of the spellings in r after another, up to a limit. It returns
-// false if yield has asked it to stop.
+// yieldRespelled yields Go values that are written as the same JSON as d, but have other checksums. Each value uses one
+// combination of the quantity spellings in r, and comes with a description of how it differs from d. The number of
+// combinations is limited. The result is false if yield has asked to stop.
 func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsMore bool) {
 	texts := sorted.Keys(r.spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
@@ -83,7 +84,7 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 			if !yield(&variant, difference) {
 				return false
 			}
-			if len(d.ResizeStatusEntries) == 0 {
+			if len(d.ResizeStatusEntries) == 0 { // the file omits this map, so it may also have been nil
 				variant.ResizeStatusEntries = nil
 				if !yield(&variant, difference) {
 					return false
@@ -119,9 +120,9 @@ func (r respellings) advance(texts []string, choice []int) bool {
 	return false
 }
 
-// explainSpellings says why the checksum does not match the file. choice[i] is the index of the spelling that the
-// checksum covers for the quantity texts[i], where 0 is the file's own spelling. If no quantity is spelled differently,
-// the reason is an empty map.
+// explainSpellings returns the sentence that tells the user why the checksum does not match the file. choice[i] is the
+// index of the spelling that the checksum covers for the quantity texts[i], where 0 is the file's own spelling. If all
+// quantities have the file's spelling, the only difference left is between a nil map and an empty one.
 func explainSpellings(texts []string, choice []int) string {
 	for i, c := range choice {
 		if c > 0 {

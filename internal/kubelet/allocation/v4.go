@@ -56,8 +56,8 @@ func (d *v4) Content() *State {
 	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {
 		uid, pod := object.Object("ObjectMeta").Text("UID"), resourcesOf(object)
-		// In actuated_pods_state, a pod has the resources of its cgroup, even if it did not ask for
-		// pod-level resources. Kubelets leave them out of what older ones read.
+		// In actuated_pods_state, the whole pod has the resources of its cgroup as pod-level resources, even if the pod
+		// did not ask for any. The entry for older kubelets has none in that case, so follow that entry.
 		if older, ok := d.info.Entries[uid]; ok && older.PodLevelResources == nil {
 			pod.PodLevelResources = nil
 		}

@@ -94,6 +94,7 @@ func (d *decoder) decode(b []byte, dialect Dialect) (err error) {
 	case Gogo:
 		_, err = d.decodeGogo(b, &responseMessage)
 	case GogoNoCDI:
+		// These kubelets do not know the last field, CDIDevices, and so skip it as an unknown field.
 		withoutCDI := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
 		_, err = d.decodeGogo(b, &withoutCDI)
 	}

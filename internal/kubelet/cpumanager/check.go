@@ -122,6 +122,7 @@ func (c *checker) check(s *State) {
 		c.report(finding.DefaultEmpty.At("defaultCpuSet"))
 	}
 	c.reportOverlaps(defaults)
+	// A gap between the sets means something only if all sets could be parsed, and the policy keeps track of every CPU.
 	if s.PolicyName != "none" && c.allValid && !defaults.IsEmpty() {
 		c.reportUnassigned(defaults)
 	}
@@ -231,9 +232,12 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 // Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
-// Without describes the effect on a kubelet that restores only held, a part of full. stops says why it does not start,
-// and frees names the CPUs that it may give to other pods. The static policy does not start if a CPU of the machine is
-// unaccounted for. The exception is an empty state, in which it treats all CPUs as free.
+// Without describes what happens if a kubelet ignores a part of the file. full is the file's content, and held is the
+// part that the kubelet keeps. stops says why the kubelet does not start, and frees names the assigned CPUs that it may
+// give to other pods.
+//
+// The static policy does not start if a CPU of the machine is in no set. The exception is an empty state, in which the
+// policy treats all CPUs as free.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	gone := full.allCPUs().Difference(held.allCPUs())
 	lostCPUs := words.CPUs(gone.String())

@@ -145,7 +145,8 @@ func (Kind) Canonical(s *State) *State {
 	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && baselinesAreCanonical {
 		return s
 	}
-	// Whatever does not parse stays as it is. Restore reports it.
+	// A cpuset that does not parse stays as it is, and Restore reports it. The errors are dropped here, so it does not
+	// matter that errorByID words them for another version of the file.
 	out := *s
 	out.Containers = nil
 	if sets, err := canonicalSets(s.Entries, cpuset.Parse, errorByID); err == nil {

@@ -64,8 +64,9 @@ func (e *Entry) holder() string {
 	return fmt.Sprintf("container %s of pod %s", e.ContainerName, e.PodUID)
 }
 
-// Without describes the effect on a kubelet that restores only held, a part of full. frees is how many assigned devices
-// it forgets, such as "2 devices". stops would say why it does not start, and is always empty for this file.
+// Without describes what happens if a kubelet ignores a part of the file. full is the file's content, and held is the
+// part that the kubelet keeps. frees says how many assigned devices the kubelet forgets, such as "2 devices". stops is
+// always empty, because this file never keeps a kubelet from starting.
 func (Kind) Without(full, held *State) (stops, frees string) {
 	n := full.countDevices() - held.countDevices()
 	switch n {

@@ -20,7 +20,8 @@ type Entry struct {
 // PerNUMA is NUMA node → device ids; the ids of node -1 have no affinity.
 type PerNUMA map[int64][]string
 
-// IDs returns the ids of all devices of the entry, in the order of their nodes.
+// IDs returns the IDs of all devices of the entry, in the order of their NUMA nodes. The result is nil only if the entry
+// has no list of IDs at all. Empty lists give an empty result.
 func (e Entry) IDs() (all []string) {
 	for _, node := range sorted.Keys(e.DeviceIDs) {
 		if all == nil && e.DeviceIDs[node] != nil {

@@ -116,7 +116,9 @@ func (s *search) recordEdit(p *place, from, to int, replacement string) {
 	s.recordOldValue(p, old)
 }
 
-// tryMovedNames tries single-character edits of a map key that would give its entry another position in the map.
+// tryMovedNames tests whether a damaged character in the map key at p has moved its entry within the sorted map. Editing
+// the key where it stands cannot find that, because the original entry was hashed at another position. Only the start of
+// the key decides the position, so only that part is edited.
 func (s *search) tryMovedNames(p *place) {
 	if p.isName && p.Key {
 		s.trySingleEdits(p, p.Name, s.sortPrefixLength(p))

@@ -84,11 +84,11 @@ func (s *search) tryCPUBalance() {
 		missing := subtract(all, c.inAny)
 		for i, p := range c.places {
 			alone := subtract(intersection(c.sets[i], all), c.inSeveral) // the machine's CPUs that only this set has
-			s.tryOldSet(p, union(missing, alone))
-			s.tryOldSet(p, alone)
+			s.tryOldSet(p, union(missing, alone))                        // the damage has added some CPUs to the set and removed others
+			s.tryOldSet(p, alone)                                        // the damage has only added CPUs
 			if !isEmpty(missing) {
-				s.tryOldSet(p, missing)
-				s.tryOldSet(p, union(c.sets[i], missing))
+				s.tryOldSet(p, missing)                   // the damage has replaced the whole set
+				s.tryOldSet(p, union(c.sets[i], missing)) // the damage has only removed CPUs
 			}
 			if s.stopped() {
 				return

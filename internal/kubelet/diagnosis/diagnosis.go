@@ -198,8 +198,9 @@ func (e *explainer) explainLegacyMismatch(versions []Version) {
 	}
 }
 
-// explain handles a file whose deciding checksum does not match, or that cannot be decoded. It tries the rules for the
-// whole file and then the search for changed values, and stops at the first that finds a cause.
+// explain handles a file that cannot be decoded, or in which the checksum that the newest kubelet checks does not match.
+// It first tries the rules for damage to the whole file, and then searches for changed values. It stops at the first step
+// that finds a cause.
 func (e *explainer) explain(versions []Version) {
 	e.beginStage("the whole file")
 	for _, rule := range fileRules {
@@ -234,7 +235,9 @@ func rank(e Explanation) int {
 	return slices.Index(order, e.Confidence)
 }
 
-// confidence returns how far a single match can be trusted, given the number of candidates tried so far.
+// confidence returns how far a single match can be trusted. The more candidates were tried, the likelier it is that one
+// matches the 32-bit checksum by chance. A search that was stopped is never certain, because a candidate that was not
+// tried may match too.
 func (e *explainer) confidence() Confidence {
 	switch {
 	case e.tried <= maxCertain && !e.stopped():

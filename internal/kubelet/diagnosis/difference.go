@@ -22,8 +22,8 @@ func (c *comparison) addDifference(was, now *node) {
 	c.differences = append(c.differences, difference{was, now})
 }
 
-// compare records in c.differences where the original value was and the current value now differ in meaning. It descends into
-// objects, lists and embedded JSON.
+// compare records in c.differences where two values differ in meaning. was is the value in the original file, and now is
+// the value in the damaged file. compare descends into objects, lists and embedded JSON.
 func (c *comparison) compare(was, now *node) {
 	if was.Raw == now.Raw {
 		return

@@ -46,7 +46,8 @@ var fields = map[string]field{
 	"EmptyDirVolumeLimits": {names: []*Kind{nameKind}, value: quantityKind},
 }
 
-// isSecret reports whether a value can contain the environment variables of containers.
+// isSecret reports whether the value of n must not be shown, because it can contain the environment variables of
+// containers.
 func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList" }
 
 // kindsOf returns what the name and the value of n stand for, such as a pod UID or a cpuset. This decides which

@@ -33,8 +33,8 @@ var fileRules = []func(*explainer, []Version){
 // to e.found.
 func (e *explainer) explainTrailingData([]Version) {
 	intact := int(jsonfault.FirstObject(e.blob))
-	// If two state files follow each other, the first may be outdated. explainPasted reports that, but only up to
-	// paste.MaxSize.
+	// If a second state file follows, the first may be outdated and must not be proposed as the original. explainPasted
+	// normally handles that case before this rule runs, but it skips inputs above paste.MaxSize.
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[intact:]) > 0 {
 		return
 	}
@@ -99,6 +99,7 @@ func (e *explainer) explainFieldName(versions []Version) {
 	for _, v := range versions {
 		for _, p := range e.parts(v) {
 			for _, member := range p.Nodes {
+				// A name that another version has at its top level is a real field, not a damaged one.
 				if !member.Unknown || known[member.Name] {
 					continue
 				}
@@ -155,7 +156,7 @@ func commonEndsLength(a, b string) int {
 func (e *explainer) explainChecksumDigit(versions []Version) {
 	for _, v := range versions {
 		stored := e.tree(v.Type).Top().Part(v.Fields[decidingSumIndex])
-		if stored == nil || stored.Value == "0" {
+		if stored == nil || stored.Value == "0" { // 0 stands for a missing checksum, not for a damaged one
 			continue
 		}
 		if _, ok := isDecodable(stored); !ok { // a checksum that is not a number keeps the file from being decoded

@@ -127,6 +127,8 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 // newer kubelets, or its checksum, was damaged. It reports whether it has recorded an explanation.
 func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
 	const evidence = "the copy for older kubelets is intact and still has the original content"
+	// The newer copy repeats the members of the older one, and may have more. Rebuild it with those extra members and
+	// without them, because they may be the result of the damage.
 	withExtraMembers := "{" + joinMembers(h.legacyMembers, h.dataOnlyMembers) + "}"
 	sameAsLegacy := "{" + h.legacyMembers + "}"
 	for _, data := range []string{withExtraMembers, sameAsLegacy} {

@@ -51,8 +51,10 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	}
 }
 
-// isDecodable reports whether the value of n can be decoded into its type. If not, standIn is a value that can. It
-// judges only values without parts, and also returns true if the type is unknown or has no stand-in.
+// isDecodable reports whether the value of n can be decoded into its Go type. If it cannot, standIn is the JSON of a
+// placeholder that can, so that the caller can make the rest of the file decode. The result is also true whenever no
+// placeholder would help: for null, for a filled object or list, and for a type that is unknown or accepts no
+// placeholder.
 func isDecodable(n *node) (standIn string, ok bool) {
 	if n.Type == nil || len(n.Parts) > 0 || n.Kind == 'n' || n.Unknown {
 		return "", true
@@ -104,8 +106,9 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	}
 }
 
-// tryNear tests candidates for the original name or value at p, where the damaged file has the text now. It tries every
-// single-character edit of that text, the text itself, and common values.
+// tryNear tests candidates for the original name or value at p. The searched text has only a placeholder at p, so the
+// damaged text is passed in now. The candidates are each single-character edit of the damaged text, that text itself, and
+// common values.
 func (s *search) tryNear(p *place, now string) {
 	const maxLength = 2000
 	if len(now) < maxLength {

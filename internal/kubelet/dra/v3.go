@@ -120,8 +120,8 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 
-// Sure reports whether the file is certainly of this version. Only v3 sets Data to a string. v3Empty does not count,
-// because Data has that default before the file is decoded.
+// Sure reports whether the file is certainly of v3, the only version that has a string in the member Data. The value
+// v3Empty proves nothing, because Data has that default even if the file lacks the member.
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
 // Content returns the state in d. It first converts the claims to the types of the newest release, which has all fields.

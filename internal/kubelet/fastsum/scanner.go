@@ -50,8 +50,9 @@ type Found struct {
 func (s *Scanner) Run(p *Plan, src []byte) bool {
 	prog := p.program(len(src))
 	s.src, s.escaped, s.onlyOneSum = src, false, prog.onlyOneSum
-	// Two budgets limit how large the file may become when it is decoded. Weigh estimates the cost of strings that may be
-	// cpusets. Any other string costs 1 and takes at least three bytes, so their share is subtracted at once.
+	// Two budgets limit how large the file may become when it is decoded: s.weightLeft for the CPUs in its cpusets, and
+	// s.dumpBytesLeft for its printed values. Only strings that look like cpusets are passed to Weigh. Every other string
+	// costs 1, so the largest possible number of strings is subtracted in advance.
 	const minStringSize = 3
 	s.weigh, s.weightLeft = p.doc.Weigh, p.doc.MaxWeight-len(src)/minStringSize
 	s.dumpBytesLeft = maxDumpBytes

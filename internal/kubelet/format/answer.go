@@ -120,7 +120,8 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, resul
 	}
 }
 
-// whatStopsKubelet returns the message of the first fault that keeps a kubelet from starting, or "" if none does.
+// whatStopsKubelet returns the message of the first fault that keeps a kubelet from starting, or "" if none does. Only
+// errors can do that, and only in a kind of file whose content the kubelet validates when it starts (kind.Strict).
 func whatStopsKubelet[S any](kind Kind[S], faults []finding.Finding) string {
 	if !kind.Strict() {
 		return ""

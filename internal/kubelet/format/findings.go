@@ -29,8 +29,8 @@ func (j *judging[S]) collectFindings() {
 	slices.SortStableFunc(j.Findings, finding.WorstFirst)
 }
 
-// Faults returns the findings of the kind's own checks on content. It returns a limited number for each code, and
-// counts the rest.
+// Faults runs the kind's own checks on content, and returns their findings. It keeps only a limited number of findings
+// with the same code, and adds one that says how many were left out.
 func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 	const limit = 20
 	count := map[string]int{}
@@ -131,8 +131,9 @@ func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	return false
 }
 
-// reportLegacyHalf adds findings for the copy of the state that a file has for older kubelets: if its checksum, legacy,
-// is missing or wrong, and for each member in which it differs from the copy for newer kubelets.
+// reportLegacyHalf checks the copy of the state that a file has for older kubelets. legacy is the checksum of that copy.
+// It adds a finding if the checksum is missing or wrong, and one for each member that differs from the copy for newer
+// kubelets.
 func (j *judging[S]) reportLegacyHalf(legacy Checksum) {
 	switch {
 	case legacy.Stored == 0:
@@ -242,8 +243,9 @@ func (j *judging[S]) reportIgnored() {
 	j.report(row.At(path, who, ignored, kubelet.Stops))
 }
 
-// worstLossyKubelet returns a kubelet that ignores some data of the file, or nil if none does. It prefers the first one
-// for which that does harm. If the feature gates are unknown, it considers only kubelets with the default gates.
+// worstLossyKubelet returns a kubelet that ignores some data of the file, or nil if none does. It prefers the first
+// kubelet that then fails to start, or frees the resources of running pods. If the feature gates are unknown, it
+// considers only kubelets with the default gates.
 func (j *judging[S]) worstLossyKubelet() (worst *Answer[S]) {
 	for i := range j.Kubelets {
 		next := &j.Kubelets[i]
@@ -262,8 +264,9 @@ func (j *judging[S]) worstLossyKubelet() (worst *Answer[S]) {
 // harmless reports whether the kubelet starts, and running pods keep their assignments.
 func (a *Answer[S]) harmless() bool { return a.Stops == "" && a.Frees == "" }
 
-// gateFor returns a feature gate that would help the kubelet harmed: with only that gate on, the same release reads the
-// file without harm. It returns "" if there is none.
+// gateFor returns the name of a feature gate that would avoid the harm described by the answer harmed. It looks for a
+// kubelet of the same release that has only this gate on, and reads the file without harm. It returns "" if there is
+// none.
 func (j *judging[S]) gateFor(harmed *Answer[S]) string {
 	for i := range j.Kubelets {
 		other := &j.Kubelets[i]
@@ -287,8 +290,11 @@ func (j *judging[S]) anyRefused() bool {
 // ancientRelease is release 1.13, which is too old for its refusal to need a finding.
 const ancientRelease = 13
 
-// reportRefusals adds a finding if every kubelet refuses the file, or if an explicitly selected one does. It quotes the
-// error of the oldest kubelet that refuses it, but that of 1.13 only if there is no other.
+// reportRefusals adds one finding if kubelets refuse the file. If the user has named releases, a single refusal is
+// enough. Otherwise all kubelets must refuse the file, because it is normal that some releases cannot read a format.
+//
+// The finding quotes the error of the oldest kubelet that refuses the file. Release 1.13 is too old to be of interest, so
+// it is quoted only if no later release refuses the file.
 func (j *judging[S]) reportRefusals() {
 	refusals, anyCrashes := 0, false
 	var quoted *Answer[S]

@@ -72,15 +72,18 @@ func (f *File[S]) searchIdentity() identity[S] {
 	return identity[S]{}
 }
 
-// claimOutweighs reports whether the version that the file claims to be is a better answer than the version whose
-// checksum matches. valid is nil if no checksum matches. Both can apply to a file that contains the state twice: if its
-// newer copy is damaged, its older copy is still a valid file of an older version.
+// claimOutweighs decides between two readings of the file, and reports whether claimed is the better one. claimed is a
+// version that the file's members clearly point to. valid is a version whose checksum matches, or nil if there is none.
+// The two differ for a file that contains the state twice: if the newer copy is damaged, the older copy is still a valid
+// file of an older version.
+//
+// The matching checksum normally decides. claimed wins only if it leaves fewer members of the file unknown.
 func (f *File[S]) claimOutweighs(claimed, valid *reading[S]) bool {
 	if valid == nil {
 		return true
 	}
 	if valid.version.selfIdentifying {
-		return false // the checksum matches for a version that is just as recognisable
+		return false // valid's version can be recognised by its members too, and it also has the matching checksum
 	}
 	return f.countUnknown(claimed) < f.countUnknown(valid)
 }

@@ -74,8 +74,8 @@ type judging[S any] struct {
 	identity[S]
 }
 
-// Judge says what the file is, what each kubelet does with it, and what is wrong
-// with it.
+// Judge returns the verdict on the file: its version and state, what each kubelet that q selects does with it, and the
+// findings about what is wrong.
 func (f *File[S]) Judge(q Question) Verdict[S] {
 	j := judging[S]{File: f, Question: &q}
 	if !f.AsWritten() {
@@ -124,8 +124,13 @@ func (j *judging[S]) findVersion() {
 	j.Checksums = j.checksums(j.identified, j.typeName)
 }
 
-// state returns whether the file is valid, corrupt, damaged, without a checksum, or of a format that no selected kubelet
-// reads. j.Kubelets must be filled in.
+// state classifies the file. Whether a checksum matters depends on the selected kubelets, so j.Kubelets must be filled
+// in.
+//
+// A file that does not decode is Damaged. A file of another kind, or in a version that no selected kubelet tries to read,
+// is Other. Any other file is OK if its checksum matches, Unsigned if a kubelet accepts it without a checksum, and
+// otherwise Corrupt. A file that contains the state twice is also Corrupt if the kubelets try only its older copy (the
+// legacy half), and all of them fail.
 func (j *judging[S]) state() State {
 	if j.Damage != nil {
 		return Damaged

@@ -66,8 +66,9 @@ func droppedBy[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) m
 	return dropped
 }
 
-// BothHalves helps to compare the two copies of the state in a file. legacy is the copy that blob has for older
-// kubelets, and agreeing is what that copy would be if it were written from content. Both are nil if v stores the state
+// BothHalves returns two states that differ if the two copies of the state in the file blob contradict each other.
+// content is the file's copy for newer kubelets. legacy is its copy for older kubelets. agreeing is content reduced to
+// the fields that the older copy can store, so that the two results are comparable. Both are nil if v stores the state
 // only once.
 func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, err error) {
 	stored, ok := v.New().(Halves[S])

@@ -79,7 +79,7 @@ func lostMembers(full, held reflect.Value) (all []string) {
 // lostEntries compares the maps full and held, and returns the paths of the data that held lacks or has changed. If
 // held is empty, the whole map counts as lost, and the result is a single empty path.
 func lostEntries(full, held reflect.Value) (all []string) {
-	if full.Pointer() == held.Pointer() {
+	if full.Pointer() == held.Pointer() { // both states share this map, so nothing in it is lost
 		return nil
 	}
 	if held.Len() == 0 {
@@ -103,7 +103,7 @@ func lostElements(full, held reflect.Value) (all []string) {
 	switch {
 	case full.Len() != held.Len():
 		return allLost
-	case full.Pointer() == held.Pointer():
+	case full.Pointer() == held.Pointer(): // both states share this slice, so nothing in it is lost
 		return nil
 	}
 	for i := range full.Len() {

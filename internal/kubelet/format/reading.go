@@ -55,8 +55,9 @@ func (r *reading[S]) decode() {
 	}
 }
 
-// fillDocument sets r.document and r.err by decoding the outer JSON of the file in the fastest way that applies. The
-// fast ways need a file that is byte for byte what a kubelet writes in some version. file.exact is then its reading.
+// fillDocument decodes the outer JSON of the file into r.document, and stores a failure in r.err. The standard decoder is
+// slow, so it is the last resort. The faster ways need a file that is byte for byte what a kubelet writes in some
+// version. file.exact is the reading of that version, or nil for any other file.
 func (r *reading[S]) fillDocument() {
 	file := r.file
 	r.document = r.version.New()
@@ -90,14 +91,15 @@ func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact avoids decoding the file again. It fills r.document by copying from exact, the reading of the version
-// in which a kubelet wrote the file. It returns true if r is now final: it has the document, or the decoding error in
-// r.err. It returns false if the caller must decode the file after all.
+// copyFromExact fills r.document by copying the members of exact, which avoids decoding the file again. exact is the
+// reading of the version in which a kubelet wrote the file. The result is true if r now has its document, or its decoding
+// error in r.err. The result is false if the caller must decode the file after all.
 func (r *reading[S]) copyFromExact(exact *reading[S]) (isFinal bool) {
 	exact.decode()
 	allCopied := true
-	// A member with another Go type in r's version cannot be copied, and most likely does not decode. A small sample
-	// gives the same error as the whole member, because all entries have one type and the error names no entry.
+	// A member that has another Go type in r's version cannot be copied, and most likely does not decode. To get the
+	// error quickly, decode only the member's first entry. All entries have the same type, and the error does not name
+	// the entry, so the text is the same as for the whole member.
 	decodeSample := func(name string, member reflect.Value) {
 		allCopied = false
 		sample, err := json.Marshal(map[string]any{name: firstEntriesOnly(member).Interface()})
@@ -268,12 +270,12 @@ func (r *reading[S]) hasValidChecksum() bool {
 // isCertain reports whether the file is certainly of r's version, whether or not its checksum matches.
 func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
-		// Decoding was skipped, so the file is spelled exactly as this version is written. That is unmistakable only
-		// for a version that contains the state twice.
+		// The file was scanned but not decoded, which happens only if it is spelled exactly as a kubelet writes this
+		// version. A file with one copy of the state can fit several versions in that way. A file with two copies cannot.
 		return r.version.legacyVersion != nil
 	}
 	switch doc := r.document.(type) {
-	case Halves[S]: // only such a version has the embedded copy of the state, or a checksum for it
+	case Halves[S]: // the version stores the state twice, so the embedded copy or its checksum gives it away
 		text, _ := doc.Inner()
 		return *text != "" || r.storedSum != 0
 	case Sure:

@@ -26,7 +26,7 @@ func (f *File[S]) hasWriter(v *Version[S]) bool {
 	return slices.ContainsFunc(f.kind.Generations(), func(g Generation[S]) bool { return g.writes(v) })
 }
 
-// WrittenBy returns the version that a kubelet writes, or nil.
+// WrittenBy returns the version that kubelet k writes, or nil if k does not use this kind of file.
 func WrittenBy[S any](kind Kind[S], k release.Kubelet) *Version[S] {
 	if g := generationOf(kind.Generations(), k); g != nil {
 		return g.Writes

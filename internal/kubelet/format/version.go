@@ -118,9 +118,9 @@ func Plain[S any](about About, types *Types, sum Sum, newDocument func() Documen
 	return v.initialized()
 }
 
-// Within returns a version whose content is JSON embedded in a string. The kubelet decodes that string after it
-// has checked the checksum, and words is the prefix of its error. older lists the variants of this version in
-// earlier releases, which know fewer members.
+// Within returns a version whose content is JSON embedded in a string. The kubelet decodes that string after it has
+// checked the checksum. words is the prefix of the kubelet's error if the string does not decode. older lists the
+// variants of this version in earlier releases, which know fewer members.
 func Within[S any](about About, types *Types, sum Sum, words string, newDocument func() InString[S], older ...*Version[S]) *Version[S] {
 	v := &Version[S]{About: about, Sums: []Sum{sum}, types: types, innerErrorPrefix: words, olderVariants: older}
 	v.New = func() Document[S] { return newDocument() }
@@ -213,8 +213,9 @@ func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
 	return v.field(doc, v.Sums[decidingSum].Field).Uint()
 }
 
-// Covers returns the value that the i-th checksum of doc is computed over: one member, or a copy of the document with
-// its checksum set to 0. The second checksum is that of the legacy half.
+// Covers returns the value over which the i-th checksum of doc is computed. That is either one member of doc, or a copy
+// of the whole document with its checksum set to 0. Only a file that contains the state twice has a second checksum (i is
+// 1), which covers the copy for older kubelets.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
 	if i > 0 {
 		return v.legacyVersion.Covers(0, doc.(Halves[S]).Legacy())
@@ -300,7 +301,8 @@ func (s *Sum) AllNames() []string {
 	return orTextName(s.Names)
 }
 
-// orTextName returns names, or the name "string" if there are none, as for a checksum over a string.
+// orTextName returns names, the Go type names with which a checksum is computed. A checksum over a string declares no
+// names, so for nil it returns the single name "string".
 func orTextName(names []string) []string {
 	if names == nil {
 		return textNames

@@ -16,6 +16,7 @@ func (c Crash) Error() string { return string(c) }
 // OneOf is a list of errors of which the kubelet reports only one, depending on the order in which it walks a map.
 type OneOf []error
 
+// Error returns the text of the first of the alternative errors.
 func (e OneOf) Error() string { return e[0].Error() }
 
 // Err returns e, or nil if it is empty.

@@ -48,7 +48,8 @@ const (
 	maxDepth = 100
 )
 
-// Parse parses text, whose Go type is t. t may be nil if the type is unknown.
+// Parse returns the tree of the JSON text, whose Go type is t. t may be nil if the type is unknown. Parse never fails: if
+// the text is broken, the tree has everything before the error, and [Tree.Complete] returns false.
 func Parse(text []byte, t reflect.Type) *Tree {
 	p := &parser{Tree: &Tree{Text: text}, text: string(text)}
 	top := &Node{Type: t}
@@ -253,6 +254,7 @@ func (n *Node) resolveName(name string) {
 		if f := jsonfields.Find(t, name); f != nil {
 			n.Name, n.Type = f.Name, f.Type
 		} else {
+			// A struct without any JSON fields, such as a quantity, does not show which names are valid.
 			n.Unknown = len(jsonfields.Of(t)) > 0
 		}
 	}
@@ -273,8 +275,8 @@ func (p *parser) skipString() bool {
 	return false
 }
 
-// skipLiteral moves past the number or word at p.End, and reports whether it is valid and complete. One that reaches the
-// end of the text may have been cut, and does not count as complete.
+// skipLiteral moves past the number or word at p.End, and reports whether it is valid and complete. A literal that
+// reaches the end of the text may have been cut off, so it does not count as complete.
 func (p *parser) skipLiteral() bool {
 	const delimiters = " \t\r\n,]}:\""
 	start := p.End
@@ -284,8 +286,8 @@ func (p *parser) skipLiteral() bool {
 	return p.End < len(p.Text) && json.Valid(p.Text[start:p.End])
 }
 
-// Unquote decodes what stands between the quotation marks of a string. What does
-// not decode is returned as it stands.
+// Unquote decodes raw, the text between the quotation marks of a JSON string. If raw is not valid, Unquote returns it
+// unchanged.
 func Unquote(raw []byte) string {
 	s, ok := Decode(raw)
 	if !ok {
@@ -310,6 +312,6 @@ func Decode(raw []byte) (string, bool) {
 
 // Quote returns s as a JSON string, with the same quotes and escapes as in a kubelet's file.
 func Quote(s string) string {
-	b, _ := json.Marshal(s) // of a string, it cannot fail
+	b, _ := json.Marshal(s) // encoding a string cannot fail
 	return string(b)
 }

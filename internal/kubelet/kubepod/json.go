@@ -42,9 +42,9 @@ func (o *Object) append(dst []byte, hide string) []byte {
 	return append(dst, '}')
 }
 
-// appendMembers appends the members of o to dst as JSON, each followed by a comma. Those of an embedded message (JSON
-// name "-") are written as members of o. It leaves out unset fields, and non-pointer fields with a zero value. If hide
-// is not empty, it stands in for each text that may be secret.
+// appendMembers appends the members of o to dst as JSON, each followed by a comma. The members of an embedded message
+// (JSON name "-") are written as if they belonged to o. Unset fields are left out, and so are non-pointer fields with a
+// zero value. If hide is not empty, it replaces each text that may be secret.
 func (o *Object) appendMembers(dst []byte, hide string) []byte {
 	for i := range o.message.fields {
 		f := &o.message.fields[i]

@@ -60,7 +60,8 @@ func (o *Object) Time() time.Time {
 	return time.Unix(seconds, 0).UTC()
 }
 
-// NewPod returns an empty pod.
+// NewPod returns an empty pod. The schema is reached through the PodList message, so the pod is created as an item of a
+// list that is then discarded.
 func NewPod() *Object { return (&Object{message: podList()}).Append("Items") }
 
 // memberNamed returns the member for the field with the given Go name, and adds it if o has none yet. It panics if the

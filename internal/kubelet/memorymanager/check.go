@@ -56,9 +56,9 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// check reports the memory tables of the NUMA node id whose numbers do not add up. Free and reserved memory must make the
-// allocatable memory. That and the system's reservation must make the total, which for regular memory also includes the
-// huge pages. The sums may overflow, as they do in the kubelet.
+// check reports the memory tables of the NUMA node id whose numbers do not add up. In each table, allocatable must equal
+// free plus reserved, and the total must equal allocatable plus systemReserved. The total of regular memory also includes
+// the node's huge pages. The sums may overflow, as they do in the kubelet.
 func (node *Node) check(id int, report func(finding.Finding)) {
 	var hugePages uint64
 	for name, t := range node.MemoryMap {
@@ -160,8 +160,9 @@ func (s *State) isConsistent() bool {
 	return true
 }
 
-// add counts the blocks in t. It returns false unless each block lists, in ascending order, exactly the group that its
-// NUMA nodes are in according to machine.
+// add counts the blocks in t: one assignment on each NUMA node that a block uses, and the block's size on that group of
+// nodes. A group is identified by its first node. add returns false unless each block lists, in ascending order, exactly
+// the nodes that form a group in machine. It also returns false for an unknown resource, or if a sum overflows.
 func (t *tally) add(blocks []Block, machine Nodes) bool {
 	for i := range blocks {
 		b := &blocks[i]

@@ -33,8 +33,9 @@ func (s *State) isBetweenWrites(diff imbalance, booked Nodes) bool {
 	return s.listsReusedMemoryTwice(diff)
 }
 
-// countsUnlistedContainer reports whether the surplus diff in the machine state can be the memory of a single container
-// that has no entry yet, or has none any more. booked is the machine state that the entries imply.
+// countsUnlistedContainer reports whether one container explains why the machine state counts too much. Such a container
+// is counted in the machine state, but its entry was not yet written or was already removed. diff is the surplus, and
+// booked is the machine state that the entries imply.
 func (s *State) countsUnlistedContainer(diff imbalance, booked Nodes) bool {
 	for _, surplus := range diff.reserved {
 		if surplus < 0 {
@@ -50,8 +51,9 @@ func (s *State) countsUnlistedContainer(diff imbalance, booked Nodes) bool {
 	return fitsOneContainer && (reservesMemory || canReuseMemory)
 }
 
-// listsUncountedPod reports whether the shortfall diff in the machine state can be the pod-level memory of one pod, which
-// has an entry but is not counted yet.
+// listsUncountedPod reports whether one pod with pod-level memory explains why the machine state counts too little. Such
+// a pod already has its entry, but the kubelet has not yet added its blocks to the machine state. diff is the shortfall.
+// Each block counts as one assignment, so the pod must have as many blocks as there are assignments missing.
 func (s *State) listsUncountedPod(diff imbalance) bool {
 	missingAssignments := -diff.assignments
 	for pod, entry := range s.PodEntries {
@@ -63,8 +65,9 @@ func (s *State) listsUncountedPod(diff imbalance) bool {
 	return false
 }
 
-// listsReusedMemoryTwice reports whether the shortfall diff in the machine state can be memory that a container is taking
-// over from an init container. For a moment, both containers list that memory, while the machine state counts it once.
+// listsReusedMemoryTwice reports whether a container that takes over memory from an init container explains why the
+// machine state counts too little. For a moment, both containers list that memory, while the machine state counts it
+// once. diff is the shortfall.
 func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
 	const timesListed = 2
 	for _, containers := range s.Entries {
@@ -140,8 +143,9 @@ func (s *State) imbalance(booked Nodes) (diff imbalance, ok bool) {
 	return diff, diff.group != nil && affectsWholeGroup && !offByOtherAmount
 }
 
-// surplusOver returns how many more bytes nodes reserves than booked on a group of NUMA nodes, for each resource of the
-// node id. A shortfall is negative, and resources without a difference are left out.
+// surplusOver compares two machine states, nodes and booked, on one group of NUMA nodes. For each resource of the NUMA
+// node id, it returns the bytes reserved in nodes minus the bytes reserved in booked. Resources without a difference are
+// left out.
 func (nodes Nodes) surplusOver(booked Nodes, id int, group []int) map[quantity.Resource]int64 {
 	surplus := map[quantity.Resource]int64{}
 	for name := range nodes[id].MemoryMap {

@@ -83,7 +83,7 @@ func (t *Text) collectFiles(text []byte) (around [][]byte) {
 		if object == nil {
 			t.Incomplete = t.Incomplete || firstMember.Match(text[start:])
 			if t.Incomplete && t.Files == nil {
-				break // with one wrong bracket, the end of a file looks like a file
+				break // a wrong bracket can make the rest of a damaged file look like a whole file
 			}
 			position = start + 1
 			rescanBudget -= len(text[start:])
@@ -174,13 +174,15 @@ func (t *Text) classifySurroundings(around [][]byte) {
 // Appended reports whether the input starts with an untouched state file, so that any extra text was appended to it.
 func (t *Text) Appended() bool { return !t.textBefore && !t.fenced && t.edits == edits{} }
 
-// Ambiguous reports whether the input may stand for more than one state.
+// Ambiguous reports whether it is unclear which state the input stands for. That is so if it contains state files that
+// differ, or further JSON that could not be read and may be another state file.
 func (t *Text) Ambiguous() bool {
 	return t.Incomplete || slices.ContainsFunc(t.Files, func(f []byte) bool { return !bytes.Equal(f, t.Files[0]) })
 }
 
-// Evident reports whether the signs of pasting or editing are too many to come from one damaged byte. If they are
-// not, only a matching checksum can confirm them.
+// Evident reports whether the input was certainly pasted or edited. That is so if it has extra text, another encoding, or
+// more than one edit. A single edit, such as one changed quotation mark, could also be a damaged byte. The caller then
+// needs a matching checksum to confirm the edit.
 func (t *Text) Evident() bool {
 	total := 0
 	for _, n := range t.edits {

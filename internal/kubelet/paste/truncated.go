@@ -68,10 +68,14 @@ func cutEmbeddedJSON(file []byte) (name string, embedded []byte, ok bool) {
 	return string(match[1]), []byte(content), true
 }
 
-// wrapData returns a file that has a document within the string called name.
+// wrapData rebuilds a state file around document, the JSON that was recovered from a truncated file. The result has one
+// member with the given name, whose value is document as a string.
+//
+// If document starts with "entries", it comes from a file of allocated resources. That kind of file is recognised only if
+// it has a checksum member, so the result also gets a checksum of 0.
 func wrapData(name string, document []byte) []byte {
 	quoted := jsontree.Quote(string(document))
-	if bytes.HasPrefix(document, []byte(`{"entries"`)) { // such a file is recognised only if it has a checksum field
+	if bytes.HasPrefix(document, []byte(`{"entries"`)) {
 		return fmt.Appendf(nil, `{%q:%s,"checksum":0}`, name, quoted)
 	}
 	return fmt.Appendf(nil, `{%q:%s}`, name, quoted)

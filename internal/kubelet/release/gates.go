@@ -29,7 +29,7 @@ var gates = []Gate{
 	{InPlacePodVerticalScalingExclusiveCPUs, "InPlacePodVerticalScalingExclusiveCPUs", "X", 32, 37, 0},
 }
 
-// GateNamed returns the gate of that name.
+// GateNamed returns the feature gate with the given name. It returns false if the gate is not in ckpt's table.
 func GateNamed(name string) (g Gate, ok bool) {
 	i := slices.IndexFunc(gates, func(g Gate) bool { return g.Name == name })
 	if i < 0 {

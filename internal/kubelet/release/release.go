@@ -45,8 +45,7 @@ type Release struct {
 	Patch string
 }
 
-// All returns the known releases, oldest first. Those between 1.13 and 1.29 read
-// their files as one of their neighbours does.
+// All returns the releases for which ckpt gives answers, oldest first. The releases from 1.14 to 1.28 are not among them.
 func All() []Release { return known }
 
 // KnowUpTo hides the releases after newest. Tests use it so that adding a release does not change their goldens.

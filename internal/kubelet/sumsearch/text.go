@@ -106,7 +106,7 @@ func (t *Text) OneByte(a, b int) (byte, bool) { return t.alg.solve(t.stateAt[a],
 
 // hashFrom returns the state of the hash alg after it has hashed s, starting from the state h.
 func hashFrom[T ~string | ~[]byte](alg Algorithm, h uint32, s T) uint32 {
-	if alg == FNV1a {
+	if alg == FNV1a { // the same as the loop below, but without a test of the algorithm for each byte
 		for i := range len(s) {
 			h = (h ^ uint32(s[i])) * fnvPrime
 		}
