@@ -77,17 +77,14 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		return asUndecided(err)
 	}
 	comparesNodes := nodes != nil
-	var diffs []report.Diff
+	diffs, undecodable := comparePairs(cmd, pairs, opts)
+	// The text output can say that a file was left out, so it shows the other files. The JSON has no field for that.
+	if undecodable != nil && (len(diffs) == 0 || o.output == "json") {
+		return asUndecided(undecodable)
+	}
 	code := assess.Good
-	for _, pair := range pairs {
-		diff, err := compareFiles(cmd, pair, opts)
-		if err != nil {
-			return asUndecided(err)
-		}
-		if !diff.Same {
-			code = exitBad
-		}
-		diffs = append(diffs, diff)
+	if slices.ContainsFunc(diffs, func(d report.Diff) bool { return !d.Same }) {
+		code = exitBad
 	}
 
 	show := o.reportOptions()
@@ -105,11 +102,34 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if err := report.WriteDiffs(cmd.OutOrStdout(), diffs, show); err != nil {
 		return asUndecided(err)
 	}
+	if undecodable != nil {
+		return asUndecided(undecodable)
+	}
 	notCompared := "Checksums were not compared. Use ckpt verify to check them."
 	if comparesNodes {
 		notCompared = "The machines, the kubelets' configurations and the checksums were not compared. Use ckpt verify to check each node."
 	}
 	return exitAfterWrite(code, o.printProse(cmd, notCompared))
+}
+
+// comparePairs returns the differences of each pair of files that can be decoded. The error names the other pairs.
+func comparePairs(cmd *cobra.Command, pairs [][2]namedBlob, opts kubelet.Options) (diffs []report.Diff, err error) {
+	var failures []string
+	for _, pair := range pairs {
+		diff, err := compareFiles(cmd, pair, opts)
+		switch {
+		case err == nil:
+			diffs = append(diffs, diff)
+		case len(pairs) == 1: // there is nothing else to compare
+			return nil, err
+		default:
+			failures = append(failures, err.Error())
+		}
+	}
+	if failures == nil {
+		return diffs, nil
+	}
+	return diffs, fmt.Errorf("not compared: %s; to see what is wrong, run ckpt verify with the same paths", strings.Join(failures, "; "))
 }
 
 // namedBlob is the name and the bytes of a file. The bytes are nil if the file does not exist.

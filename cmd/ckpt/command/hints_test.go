@@ -110,6 +110,15 @@ func TestDiffCitesWholePaths(t *testing.T) {
 	says(t, "diff -o json a b", exitBad, `"a/var/lib/kubelet/cpu_manager_state"`, `"b/data/cpu_manager_state"`, `"b/var/lib/kubelet/`+fakenode.DeviceFile+`"`)
 }
 
+func TestDiffOfNodesGoesOnAfterADamagedFile(t *testing.T) {
+	n := madeHere(t)
+	n.Write("a")
+	n.Files[fakenode.CPUFile] = []byte{}
+	n.Write("b")
+	says(t, "diff a b", exitUndecided, "No differences in the content of ", "memory_manager_state",
+		`not compared: "b/var/lib/kubelet/cpu_manager_state": the file is empty`, "run ckpt verify")
+}
+
 func TestNextOfAnOlderRelease(t *testing.T) {
 	n := madeHere(t)
 	n.Files = nil
