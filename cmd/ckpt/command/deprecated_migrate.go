@@ -136,7 +136,7 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 func (o *migrateOptions) convertAll(reader *input.Reader, path string) (files []*migratedFile, err error) {
 	for item := range reader.Expand([]string{path}) {
 		stateFile, isStateFile := stateFileAt(item.Name)
-		if o.isDir && !isStateFile { // Expand yields the directory itself if it has no state files
+		if o.isDir && !isStateFile { // for a directory without state files, Expand yields its other files, or an error
 			return nil, asUndecided(fmt.Errorf("%q has none of the files that a kubelet keeps", path))
 		}
 		content, readErr := item.Load(nil)

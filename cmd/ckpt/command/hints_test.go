@@ -78,10 +78,10 @@ func TestNamesakes(t *testing.T) {
 	n.Write("bad/node-07")
 	n.Name = "node-08"
 	n.Write("bad/node-08")
-	says(t, "verify good bad", exitBad, "\nnode-07 (bad/node-07)  1.37", "\nnode-08      ")
+	says(t, "verify good bad", exitBad, "\nnode-07 (bad)  1.37", "\nnode-08      ")
 	says(t, "collect --root bad/node-07 a.tgz", exitGood)
 	says(t, "collect --root bad/node-07 b.tgz", exitGood)
-	says(t, "verify a.tgz b.tgz", exitBad, "\nnode-07 (a.tgz/node-07)  ", "\nnode-07 (b.tgz/node-07)  ")
+	says(t, "verify a.tgz b.tgz", exitBad, "\nnode-07 (a.tgz)  ", "\nnode-07 (b.tgz)  ")
 	blob, err := os.ReadFile("a.tgz")
 	if err == nil {
 		err = os.WriteFile("both.tgz", append(blob, blob...), 0o644)

@@ -81,7 +81,9 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 	}
 	rows.Add("intact", f.intactEntries(o))
 	readers := fileanswer.ReadersOf(f.Verdict.Kubelets)
-	rows.Add("log", readers.LoggedError())
+	if logged := readers.LoggedError(); logged != "" {
+		rows.Add("log", "the kubelet would log: "+logged)
+	}
 	if f.Verdict.State != kubelet.StateCorrupt {
 		rows.Add("note", readers.Losses()...) // such as the fields that older kubelets ignore
 	}

@@ -108,7 +108,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 }
 
 // earlierFailure returns a note about a failure that the plan follows up on: an earlier fix that did not finish, or a
-// failed start that needs no change to a file. It returns "" if there is none, or if the node's answer names it already.
+// failed start that needs no change to a file. It returns "" if there is none.
+// A failed start also gets no note if the node's answer names it already.
 func (f *Fix) earlierFailure(node *assess.Fix) string {
 	onlyStartsKubelet := f.Start && len(f.Files) == 0
 	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""

@@ -57,7 +57,7 @@ const schemaVersion = 1
 // fileObjectOf converts a file and its answer to their JSON form.
 func fileObjectOf(f File, o Options) fileObject {
 	obj := verdictObjectOf(f, o)
-	// Only ckpt explain asks for the content. For a log, that has an answer for each message, and the file needs none.
+	// ckpt explain (o.Content) answers each message of a log in the field "log", so the log as a file gets no answer.
 	if f.isOnlyALog() && o.Content {
 		return obj
 	}

@@ -60,7 +60,8 @@ func (n *Nodes) uniqueName(r nodeRow) string {
 	if n.names[r.name] == 1 {
 		return r.name
 	}
-	return r.host + " (" + n.uniquePath(r) + ")"
+	// In an archive, a node's directory is called after the node, and need not be shown twice.
+	return r.host + " (" + strings.TrimSuffix(n.uniquePath(r), "/"+r.host) + ")"
 }
 
 // uniquePath returns the node's path and, if other nodes share that path, the node's number within it.

@@ -45,6 +45,9 @@ func (b *builder) describeUnreadable() {
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
 	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
 		b.answer.Next = "check the spelling; the kubelet's file is called " + intendedName(b.Name)
+	case b.Verdict.State == kubelet.StateMissing:
+		b.answer.Next = "check the path; to find and check the state files of this node, run: sudo ckpt verify"
+		b.answer.NextIsGeneral = true
 	default:
 		b.adviseFindingStateFiles()
 	}

@@ -159,12 +159,6 @@ func (r *Readers) whoCanRead() string {
 	return "only " + words.And(groups...) + " can read it"
 }
 
-// whoCanReadWithContainers returns a clause that says which kubelets can read a very old file, whose entries are keyed
-// by container ID. The kubelets that decode such a file accept it only if they find all its containers.
-func (r *Readers) whoCanReadWithContainers() string {
-	return Kubelets(r.canDecode) + " can read it only while its containers run, and " + ranges(r.cannotDecode) + " cannot read it"
-}
-
 // gatedExceptions returns a note for each group of releases that whoCanRead lists as unable to read the file, although
 // they can with other feature gates.
 func (r *Readers) gatedExceptions() (notes []string) {

@@ -176,8 +176,8 @@ func (b *builder) describePartlyCorrupt() {
 	if lacksOlderChecksum {
 		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
 	} else {
+		b.addCause("the file has two copies of its state, so that the kubelet can be rolled back, and one copy is corrupt")
 		b.addCauseOfMismatch()
-		b.addNote("the file stores its state twice, so that the kubelet can be rolled back")
 	}
 	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
 		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
@@ -361,7 +361,7 @@ func (b *builder) describeAccepted() {
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
 	case b.finding(finding.NeedsContainers) != nil && r.askedAllReleases: // its entries are keyed by container ID
 		b.answer.Valid = true
-		b.say("is valid, but old: " + MatchingChecksums(&b.Verdict) + ", " + r.whoCanReadWithContainers() + b.scopeSuffix())
+		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", but the format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
 	default:
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scopeSuffix())
