@@ -37,7 +37,7 @@ var (
 	NullNode     = Row{"machine-state", Error, "the entry of a NUMA node is null", notRestored}
 	MachineState = Row{"machine-state", Error, "the file counts %s of %s as assigned on %s, but the pods' entries add up to %s (%s)",
 		notRestored}
-	WrongAssignmentCount = Row{"machine-state", Error, "the number of assignments of NUMA node %d is %d, but the pods' entries add up to %d",
+	WrongAssignmentCount = Row{"machine-state", Error, "the number of memory assignments on NUMA node %d is %d, but the pods' entries add up to %d",
 		notRestored}
 	WrongGroup = Row{"machine-state", Error, "the file lists NUMA node %d %s, but the pods' entries put it %s", notRestored}
 	// Interrupted is for a file that looks as it does between the kubelet's two writes for one container.

@@ -26,7 +26,7 @@ var (
 	// Pasted is reported in addition to the finding that says where decoding stopped.
 	Pasted = Row{"pasted", Error, "the file may have been pasted or saved by an editor: %s",
 		"copy the original file again with cp or scp, or run ckpt fix; ckpt explain shows the content"}
-	PastedBeyondFix = Pasted.Hinting("copy the original file with cp or scp; ckpt explain shows the content of this copy")
+	PastedBeyondFix = Pasted.Hinting("an editor or a terminal seems to have changed this copy, so copy the original again with cp or scp; ckpt explain shows its content")
 	// Compressed is also reported in addition to that finding. The caller adds a hint, which depends on the file's
 	// name.
 	Compressed = Row{"compressed", Info, "the file is compressed with %s", ""}
@@ -101,7 +101,7 @@ const fixFirst = "before you start this kubelet, run ckpt fix with --kubelet, an
 
 // NeedsNode is about flags that could not be applied to a file without its node. It makes a good file's outcome unknown.
 var NeedsNode = Row{"needs-node", Info, "%s cannot be checked with this file alone",
-	"run sudo ckpt verify on the node, with the same flags and without the file"}
+	"run sudo ckpt verify on the node with the same flags, but name no file"}
 
 // Irregularities that encoding/json accepts without an error.
 var (
