@@ -24,8 +24,11 @@ func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubele
 		}
 		pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
 		limitsAreKnown := pod.HugePages != nil
-		if limitsAreKnown && (len(pod.Containers) <= 1 || inf.hugePagesAddUp(pod)) {
+		if limitsAreKnown && len(pod.Containers) <= 1 {
 			a.addMissingBlocks(pod.HugePages)
+			continue
+		}
+		if limitsAreKnown && inf.hugePagesAddUp(pod) { // the runtime has recorded them, so a container without any has none
 			continue
 		}
 		if limitsAreKnown {
