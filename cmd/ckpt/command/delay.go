@@ -29,7 +29,8 @@ func newDelayed(w io.Writer) *delayedWriter {
 	return d
 }
 
-// Write buffers p, and flushes if the buffer is full. It returns the first error of any write so far.
+// Write buffers p, and flushes if the buffer is full. A write into an empty buffer starts the timer that flushes it
+// after flushDelay. Write returns the first error of any write so far.
 func (d *delayedWriter) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -22,7 +22,8 @@ import (
 // otherFileName maps each name of the pods' state file to the other: 1.33 renamed it, and no kubelet reads both.
 var otherFileName = map[string]string{startup.PodStatusManager: startup.AllocatedPods, startup.AllocatedPods: startup.PodStatusManager}
 
-// stateFileAt returns the kubelet's state file whose name path ends in.
+// stateFileAt finds out from the end of path which of the kubelet's state files it is. It reports false if path does
+// not end in the name of any of them.
 func stateFileAt(path string) (kubelet.File, bool) {
 	for _, f := range kubelet.Files() {
 		if strings.HasSuffix("/"+filepath.ToSlash(path), "/"+f.Name) {
@@ -66,9 +67,10 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	}
 }
 
-// checkOtherFileIsOlder is for a file f that also exists under its other name, at otherPath. Only their modification
-// times show which of the two is stale, and rewriting f would make f look newer. So a loss is added to f if the other
-// file is not older. That does not apply to the migration of a directory, which compares the two files.
+// checkOtherFileIsOlder protects a state file that exists under both its old and its new name: as f, and at otherPath.
+// Only their modification times show which of the two is stale, and rewriting f would make f look newer. So if the
+// other file is not older, it records a loss in f, which prevents the write unless --allow-loss is given. The migration
+// of a directory is exempt, because it compares the two files.
 func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, otherName string) {
 	order, err := compareModTimes(f.File, otherPath)
 	otherMayBeCurrent := err == nil && order <= 0

@@ -121,8 +121,9 @@ func (o *repairOptions) writeRepaired(cmd *cobra.Command, path string, old, repa
 	return cmp.Or(o.out, files[0].Path), files[0].Backup, nil
 }
 
-// exitCodeFor returns the exit code for a repair of file. If there was no damage to undo, the file's own outcome
-// decides. With --output that case is a failure, because the output file was not written.
+// exitCodeFor returns the exit code for a repair of file. The code is good if the file was repaired and no fault
+// remains. If there was no damage to undo, the file's own outcome decides. With --output, having nothing to undo is a
+// failure instead, because the output file was not written.
 func (o *repairOptions) exitCodeFor(file report.File, result *repairSummary) exitCode {
 	switch {
 	case result.Reason == undo.Nothing && o.out == "":

@@ -12,7 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// patience is how long the search for the damage of one file may take.
+// patience returns the time limit for the search for what has damaged a file. Tests can override it with Env.Patience.
 func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, assess.Patience) }
 
 // diagnosisFlags control the search for the cause of a file's damage.

@@ -245,6 +245,7 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 	legacyA, legacyB := legacyHalfDifferences(old), legacyHalfDifferences(now)
 	noteLegacyHalf(cmd, a.name, legacyA)
 	noteLegacyHalf(cmd, b.name, legacyB)
+	// The legacy halves must differ if they contradict the rest of their files in different fields.
 	halvesDiffer := !slices.Equal(legacyA, legacyB)
 	return report.DiffOf(a.name, b.name, old, now, halvesDiffer), nil
 }

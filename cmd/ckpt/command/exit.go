@@ -32,8 +32,9 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-// isUsageError reports whether err is an error without an exit code, which is how a wrong command line is reported.
-// The bare error of an interrupt has no exit code either, so a caller that must tell the two apart checks its context.
+// isUsageError reports whether err stands for a wrong command line. Commands return such errors without an exit code,
+// and attach a code to other errors. The exception is the context's error after an interrupt, which also counts as a
+// usage error here. A caller that must tell the two apart checks its context.
 func isUsageError(err error) bool {
 	_, hasExitCode := errors.AsType[*exitError](err)
 	return err != nil && !hasExitCode

@@ -36,7 +36,7 @@ func (o *rootFlag) newReader(cmd *cobra.Command) *input.Reader {
 // readBytes returns the bytes of one file below --root, or of standard input for "-".
 func (o *rootFlag) readBytes(cmd *cobra.Command, path string) ([]byte, error) {
 	r := o.newReader(cmd)
-	r.Known = nil            // these are the names to look for in a directory, and path is meant to be a file
+	r.Known = nil            // Known lists the files to look for in a directory, but path must be a file
 	if path == input.Stdin { // ReadFile cannot read standard input, but Expand yields it as its only item
 		for item := range r.Expand([]string{path}) {
 			c, err := item.Load(nil)
@@ -149,9 +149,9 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 	f.CheckState(blob)
 }
 
-// mayBeProgramState reports whether f, which looks like a kubelet's file, may really have been written by another program
-// with the library type checkpoint.State. The two can have the same JSON fields. That is possible if f has findings,
-// and its kind was guessed from its content alone: not from --kind, its node or its name.
+// mayBeProgramState reports whether f, which looks like a kubelet's file, may really have been written by another
+// program with the library type checkpoint.State. The two kinds of file can have the same JSON fields. f is in doubt
+// only if it has findings as a kubelet's file, and neither --kind, its node nor its name confirms its kind.
 func (how judgeOptions) mayBeProgramState(f report.File) bool {
 	kindWasGuessed := how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
 	return kindWasGuessed && len(f.Verdict.Findings) > 0

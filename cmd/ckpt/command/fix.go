@@ -93,7 +93,7 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	o.yes = true
 	err := repair.RunWithTimeout(bootLimit, func() error { return o.planAndApply(cmd) })
 	exit, hasCode := errors.AsType[*exitError](err)
-	lacksMessage := hasCode && exit.err == nil
+	lacksMessage := hasCode && exit.err == nil // such an error only carries an exit code
 	if err != nil && !lacksMessage {
 		printNote(cmd, err.Error())
 	}
@@ -104,7 +104,8 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 var bootLimit = 30 * time.Second
 
 // planAndApply plans an undo, a fix of single files or a fix of the whole node. It then shows the plan, and applies it
-// if the user agrees. With --boot, an earlier fix of this boot is first reverted if the machine has changed again since.
+// if the user agrees. With --boot, a file may need a second fix during one boot, because the machine was still being
+// set up at the first. The first fix may then have dropped assignments without need, so it is reverted beforehand.
 func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	o.readAllFiles = true
 	where, err := o.hostOptions(cmd, nil /* settings */)

@@ -58,7 +58,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 		}
 		jobErr = job.Recheck(ctx) // the node may have changed while ckpt waited for the answer
 	}
-	if jobErr == nil && job.Needed() && !o.dryRun { // a job that was not confirmed is no longer needed
+	if jobErr == nil && job.Needed() && !o.dryRun { // Needed is false if the user has not confirmed the plan
 		releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
 		defer releaseSignals()
 		jobErr = o.applyJob(ctx, job)
@@ -66,8 +66,9 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 	return o.reportResult(cmd, job, jobErr, show)
 }
 
-// applyJob carries out a job, and shows on a terminal what it waits for. If the job has touched the node on which ckpt
-// runs, the result goes to the journal. That happens before any result is printed, since the terminal may be gone.
+// applyJob carries out a job, and shows on a terminal what the job is waiting for. If the job has touched the node on
+// which ckpt runs, applyJob logs the result to the system's journal. It does so before the caller prints the result,
+// because the terminal may have been closed in the meantime.
 func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 	stopShowing := showWaiting(o.env, job)
 	jobErr := job.Apply(ctx)
@@ -270,9 +271,9 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 	return strings.Join(words, " ")
 }
 
-// openKeyboard returns the reader from which to take the user's confirmation, or nil if nobody can be asked. That is
-// normally standard input. If a flag such as --pods - already reads standard input, it is the controlling terminal. The
-// caller must call done to close it.
+// openKeyboard returns the reader from which to take the user's confirmation, or nil if nobody can be asked. The reader
+// is normally standard input. If a flag such as --pods - already reads standard input, the controlling terminal is
+// opened instead. The caller must call done when it has finished reading.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
 	if usesStdin(cmd, nil /* paths */) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {

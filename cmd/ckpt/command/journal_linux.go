@@ -7,8 +7,9 @@ import (
 	"syscall"
 )
 
-// stdoutIsJournal reports whether standard output is the stream whose device and inode systemd has put into
-// JOURNAL_STREAM.
+// stdoutIsJournal reports whether standard output goes to systemd's journal. systemd puts the device and inode of the
+// journal's stream into JOURNAL_STREAM. They are compared with those of standard output, because the variable is
+// inherited even if the output is redirected.
 func stdoutIsJournal() bool {
 	var out syscall.Stat_t
 	err := syscall.Fstat(int(os.Stdout.Fd()), &out)
@@ -22,7 +23,7 @@ func journal(line string) {
 		return
 	}
 	if log, err := syslog.New(syslog.LOG_DAEMON|syslog.LOG_NOTICE, "ckpt"); err == nil {
-		_ = log.Notice(line) // the log beside the backups has it as well
+		_ = log.Notice(line) // a failure is harmless, because ckpt-fix.log also records each changed file
 		_ = log.Close()
 	}
 }

@@ -166,8 +166,8 @@ func (o *nodeFlags) sameNodeArgs() string {
 	return b.String()
 }
 
-// portableArgs returns the given flags that name no file, and so mean the same on another machine: --kubelet-flags,
-// --gates and --only. Each has a space before it.
+// portableArgs returns those of --kubelet-flags, --gates and --only that the user gave, for use in a suggested command.
+// These flags name no file, so they mean the same on another machine. Each flag has a space before it.
 func (o *nodeFlags) portableArgs() string {
 	portable := nodeFlags{kubeletFlags: o.kubeletFlags, noFlags: o.noFlags, gates: o.gates, only: o.only}
 	return portable.sameNodeArgs()

@@ -104,9 +104,9 @@ func (q taskQueues[T, R]) work(ctx context.Context, judge func(*worker, T) R) {
 	}
 }
 
-// receiveOrCancel waits for a value from c, or for ctx to end. If c is closed, more is false and err is nil. Otherwise
-// more is true, and err is the error of ctx. So even a value that was received comes with an error if ctx has ended,
-// because the work that produced it may have been cut short.
+// receiveOrCancel waits for a value from c, or for ctx to end. more is false only if c is closed, and err is then nil.
+// In all other cases err is ctx.Err(). So a value that is received after ctx has ended comes with an error, because the
+// work that produced the value may have been cut short.
 func receiveOrCancel[T any](ctx context.Context, c <-chan T) (v T, more bool, err error) {
 	select {
 	case v, more = <-c: // c comes first if both are ready

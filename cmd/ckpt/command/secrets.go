@@ -20,7 +20,9 @@ func showsSecrets(cmd *cobra.Command) bool {
 	return show
 }
 
-// maskKubeletFlags masks the value of --kubelet-flags before a command runs, since suggested commands repeat it.
+// maskKubeletFlags masks possible secrets in the value of --kubelet-flags before a command runs, unless --show-secrets
+// is given. The commands that ckpt suggests repeat that value, and would otherwise print the secrets. Masking does not
+// change ckpt's answer.
 func maskKubeletFlags(cmd *cobra.Command, _ []string) error {
 	flags := cmd.Flag("kubelet-flags")
 	if flags == nil || showsSecrets(cmd) {

@@ -156,6 +156,7 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 	if o.table != nil { // the deprecated -o table or -o wide
 		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
 	}
+	// The search for what has damaged a file may take seconds, so it runs only for people, and only for a few files.
 	if format == report.Text && areFewFiles(reader, paths) {
 		how.diagnose, err = new(diagnosisFlags).newDiagnoser(cmd, o.patience(), reader, opts)
 		if err != nil {

@@ -29,8 +29,8 @@ type fileNodes struct {
 	settings fileSettings
 }
 
-// flagsRuleOutNode reports whether files must be judged without their node: with --kind, --policy, or a release whose
-// start is not simulated.
+// flagsRuleOutNode reports whether the flags force ckpt to judge files alone, even if they lie on a node. --kind and
+// --policy do, because they apply only to single files. So does a --kubelet release whose start ckpt cannot simulate.
 func (o *verifyOptions) flagsRuleOutNode() bool {
 	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, func(name string) bool {
 		release, err := parseRelease(name)

@@ -166,7 +166,8 @@ func (e *unreadError) add(cmd *cobra.Command, err error) {
 	e.parts++
 }
 
-// summary returns one error for all unreadable parts, or nil if there are none.
+// summary returns one error for all parts of the input that could not be read, or nil if there are none. For a single
+// part, that is the part's own error. For several parts it is e itself, whose message also counts the others.
 func (e unreadError) summary() error {
 	if e.parts > 1 {
 		return e
@@ -274,8 +275,9 @@ func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) re
 	return answer
 }
 
-// reportUndecided ends a check that has no answer, and returns cause. If cause has exit code 3 and the output is for
-// programs, it first prints an answer of "unknown" in that form. People only need the error on standard error.
+// reportUndecided ends a check that failed with the error cause before it had an answer, and returns cause. Programs
+// that read the output still expect an answer. So if form is not text and cause has exit code 3, it first prints the
+// answer "unknown". People only need the error on standard error.
 func (o *verifyOptions) reportUndecided(cmd *cobra.Command, form report.Format, cause error) error {
 	exit, hasCode := errors.AsType[*exitError](cause)
 	isUndecided := hasCode && exit.code == exitUndecided

@@ -134,8 +134,8 @@ func (a *NodeAnswer) warningMessages() (texts []string) {
 	return append(texts, rest...)
 }
 
-// firstOfEachCode returns the first maxAlike findings of each code, and for each code that has more a text that counts
-// them.
+// firstOfEachCode shortens a list of findings for printing. shown has the first maxAlike findings of each code. rest
+// has one text for each code with more findings than that, which says how many were left out.
 func firstOfEachCode(all []kubelet.Finding) (shown []kubelet.Finding, rest []string) {
 	alike := map[string]int{}
 	for _, f := range all {

@@ -42,10 +42,11 @@ func (s *Start) assessStart() *assess.Answer {
 	return new(assess.AnswerFor(&subject))
 }
 
-// Tell assesses the start, and returns the answer as a sentence with labelled rows.
+// Tell assesses the simulated start of the kubelet, and returns the answer as a sentence with labelled rows.
 func (s *Start) Tell() Told { return toldOf(s.assessStart()) }
 
-// Advised reports whether ckpt verify would recommend ckpt fix for this start, at least as an alternative.
+// Advised reports whether ckpt verify would recommend running ckpt fix after this simulated start of the kubelet. That
+// includes advice in which ckpt fix is only one of several alternatives.
 func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 
 // Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken,

@@ -34,7 +34,7 @@ type Diff struct {
 func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: halvesDiffer, old: old.Content, now: now.Content}
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
-	// The pod objects in a corrupt file are not decoded, so only the computed checksums can show that they differ.
+	// The pod objects in a corrupt allocated_pods_state are not decoded. Only the computed checksums can show that they differ.
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
 	mayHidePods := d.Kind == kubelet.Allocated && old.State != now.State // for example, only one of the files is corrupt
 	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)

@@ -109,7 +109,7 @@ func (f File) isBad() bool {
 	return f.hasErrors()
 }
 
-// writeNodeAnswer writes the answer that the file got when it was checked as part of its node, after the file's name.
+// writeNodeAnswer writes the answer for the node on which the file was checked, with the file's name in front.
 func (f File) writeNodeAnswer(p *page.Page) {
 	a := AnswerOf(f.OnNode)
 	a.prefix = f.Name + ": "

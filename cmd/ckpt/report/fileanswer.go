@@ -61,6 +61,7 @@ func (f File) answer(o Options, d detail) fileanswer.Answer {
 	})
 }
 
+// firstLine returns the first line of the answer a. a.Sentence has no subject, so the file's name is put before it.
 func (f File) firstLine(a *fileanswer.Answer) string { return DisplayName(f.Name) + a.Sentence }
 
 // styleOf returns the style of the first line of a file's answer: Bad for a bad outcome, Good if the file is known to
@@ -90,9 +91,9 @@ func answerRows(a *fileanswer.Answer) (rows output.Rows) {
 	return rows
 }
 
-// askedFileRows is for the answer of a node that was assessed because the user named one of its state files. It returns
-// a row that says that this file's checksums match. There is no row if a checksum is wrong, because the node's answer
-// describes that, or if the user asked about the whole node.
+// askedFileRows returns a row that says that the checksums of a state file match. The row is for a user who named that
+// file, and who gets the answer for its whole node. There is no row if the user asked about the whole node. Nor is
+// there one for a wrong checksum, because the node's answer describes that fault.
 func (a *NodeAnswer) askedFileRows() (rows output.Rows) {
 	if a.result == nil || a.result.Options.File == "" {
 		return nil

@@ -107,9 +107,9 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	return writePage(w, p)
 }
 
-// earlierFailure returns a note about a failure that the plan follows up on: an earlier fix that did not finish, or a
-// failed start that needs no change to a file. It returns "" if there is none.
-// A failed start also gets no note if the node's answer names it already.
+// earlierFailure returns a note that explains why the plan starts the kubelet: an earlier ckpt fix did not get it
+// running, or its last start failed although no file needs a change. It returns "" in all other cases, and for a failed
+// start that the node's answer already mentions.
 func (f *Fix) earlierFailure(node *assess.Fix) string {
 	onlyStartsKubelet := f.Start && len(f.Files) == 0
 	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""
@@ -242,7 +242,9 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint returns the advice to start the kubelet if the fix leaves it stopped, and otherwise "".
+// startHint returns the advice to start the kubelet by hand, or "" if there is none. If somebody else has stopped the
+// kubelet and it can now start safely, the advice is the start command. If files were written, but the start is both
+// blocked and unsafe, the advice is to start the kubelet only after ckpt verify finds no more problems.
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
 	if node == nil {

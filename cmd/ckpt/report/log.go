@@ -24,9 +24,9 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 	return assess.Unknown
 }
 
-// LogOutcomeOn returns the outcome for a log that was checked together with its node, whose outcome is node. That is
-// normally just node. If the log is empty, has an unknown error, or has a message that may be a fault, the result is
-// the worse of node and the outcome of the log alone.
+// LogOutcomeOn returns the outcome for a log that was checked together with its node. The parameter node is the node's
+// outcome, and normally decides alone. But a good node does not settle a log that is empty, has an unknown error, or
+// has a message that may be a fault. The result is then the worse of the node's outcome and the log's own.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	showsNothing := log.Lines == 0 || log.NoEntries
 	if log.Unknown == nil && !showsNothing && !slices.ContainsFunc(log.Findings, mayBeFault) {
@@ -35,8 +35,8 @@ func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	return assess.Worse(LogOutcome(log), node)
 }
 
-// mayBeFault reports whether a message still matters: no later line shows it resolved, and it is not about something
-// that the kubelet merely ignores.
+// mayBeFault reports whether a log message may show a fault that still exists. That is not so if a later line shows the
+// fault resolved, or if the message is about something that the kubelet merely ignores.
 func mayBeFault(f *logscan.Finding) bool { return !f.Resolved && f.Effect != message.Ignores }
 
 // isFault reports whether a message certainly shows a fault that is not resolved. Unlike mayBeFault, it is false for a

@@ -122,7 +122,8 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 	m.drawNodesWithoutCPUs(p, withoutCPUs)
 }
 
-// legend explains the marks that have been drawn.
+// legend returns the line that explains the marks on the map. It lists only the marks in m.used, so the map must have
+// been drawn before.
 func (m *nodeMap) legend() (legend []page.Span) {
 	if len(m.marks) > 0 {
 		legend = append(legend, page.Plain.Say("A-Z"), page.Faint.Say(" a pod in the table  "))
@@ -302,9 +303,10 @@ func (h Holdings) memoryIsPodLevel(c *Holder) bool {
 // allNUMANodes is the value of onlyNode with which writeMemoryPools describes the whole machine.
 const allNUMANodes = -1
 
-// writeMemoryPools says which NUMA nodes the memory manager has joined into groups. It does that for a container whose
-// memory does not fit on one node. Only the group of the NUMA node onlyNode is described. For allNUMANodes, all groups
-// are described, after the most memory that one container can still get.
+// writeMemoryPools says which NUMA nodes the memory manager has joined into groups. The manager forms a group for a
+// container whose memory does not fit on one node. If onlyNode is the ID of a NUMA node, only that node's group is
+// described. If onlyNode is allNUMANodes, the text first says how much memory a new container can get, and then
+// describes all groups.
 func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 	if h.memoryState == nil || len(h.memoryState.MachineState) < 2 { // one NUMA node forms no group
 		return
@@ -324,8 +326,9 @@ func (h Holdings) writeMemoryPools(p *page.Page, onlyNode int) {
 	}
 }
 
-// writeLargestPool says how much memory one new container can get, if there are several pools to choose from. If any
-// pool is in use, an empty line first separates the text from the tables above it.
+// writeLargestPool says how much memory one new container can get. A container takes its memory from one pool, which is
+// a NUMA node or a group of them. The sentence is left out if there is only one pool. If any pool is in use, an empty
+// line comes first, to separate the text from the tables above it.
 func writeLargestPool(p *page.Page, pools []holdings.MemoryPool) {
 	if slices.ContainsFunc(pools, func(pool holdings.MemoryPool) bool { return pool.InUse }) {
 		p.Line()

@@ -119,7 +119,8 @@ func (h Holdings) hasUnplacedFreeDevices() bool {
 	})
 }
 
-// summary says "3 free of 4", or "1 assigned" if the free devices are not known.
+// summary returns a count of the devices, such as "3 free of 4". If the free devices are not known, it counts only the
+// others, as in "1 assigned".
 func (d NUMADevices) summary() string {
 	if d.Free == nil {
 		return fmt.Sprintf("%d assigned", len(d.Held))

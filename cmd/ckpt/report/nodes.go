@@ -144,7 +144,8 @@ func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
 // path, so that nodes that share one can be told apart later.
 func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
 	name, source := a.Name, baseName(path)
-	if !strings.Contains(strings.ToLower(source), strings.ToLower(name)) { // host names need not be unique
+	// Host names need not be unique, so the name of the node's directory or archive is added, unless it has the host name in it.
+	if !strings.Contains(strings.ToLower(source), strings.ToLower(name)) {
 		name += " (" + source + ")"
 	}
 	n.names[name]++

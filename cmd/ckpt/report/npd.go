@@ -37,8 +37,8 @@ func (n *npdPrinter) addFile(f File) error {
 // close writes the one summary line, in ASCII.
 func (n *npdPrinter) close() error { return writeASCIILine(n.w, n.summaryLine()) }
 
-// summaryLine returns the sentence of the most urgent file with the number of other bad ones, or says that all files
-// are good.
+// summaryLine returns the one line that -o npd prints for node-problem-detector. If any file needs attention, the line
+// is the answer for the most urgent file, followed by the number of others. Otherwise it says how many files are good.
 func (n *npdPrinter) summaryLine() string {
 	switch {
 	case n.files == 0:

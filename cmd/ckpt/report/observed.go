@@ -69,8 +69,9 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	}
 }
 
-// namesPlaceOf reports whether q asks about a CPU or NUMA node that a mismatch involves. That is one that the state file
-// assigns to the container, or one that the container uses instead.
+// namesPlaceOf reports whether the CPU or NUMA node that q asks about is involved in m, a difference between a
+// container and its assignment. A CPU or NUMA node is involved if the state file assigns it to the container, or if the
+// container uses it instead of the assigned ones.
 func (q Who) namesPlaceOf(m assess.Mismatch) bool {
 	asked := q.NUMA // a mismatch lists CPUs if it is about the CPU manager, and NUMA nodes otherwise
 	if m.File == startup.CPUManagerState {

@@ -196,7 +196,8 @@ func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	return rows
 }
 
-// addClaimRows adds a row for each device that a holder has by a resource claim.
+// addClaimRows adds a row to table for each device that the container has through a DRA resource claim. pod is the name
+// to show for its pod.
 func (c *Holder) addClaimRows(table *page.Table, pod string) {
 	if c.Status == statusGone {
 		pod += " (gone)"
@@ -211,7 +212,8 @@ func (c *Holder) addClaimRows(table *page.Table, pod string) {
 	}
 }
 
-// labels returns the IDs for a table, or "no device".
+// labels returns the IDs of the devices for a table, with each ID only once. Without IDs it returns the one label "no
+// device", so that the entry still gets a row.
 func (d Devices) labels() []string {
 	if len(d.IDs) == 0 {
 		return []string{"no device"}

@@ -21,8 +21,8 @@ type tsvRow struct {
 	effect, release, problem, fix string
 }
 
-// String returns the row as a line of tab-separated, truncated fields. A fix that is too long becomes "sudo ckpt
-// verify".
+// String returns the row as a line of tab-separated fields, with long fields truncated. A fix that is too long is not
+// truncated, but replaced by "sudo ckpt verify", which prints the fix in full.
 func (r tsvRow) String() string {
 	const maxName, maxRelease, maxProblem = 253, 32, 500 // bytes; a node's name has at most 253
 	fix := tsvField(r.fix, maxTSV)
@@ -81,7 +81,8 @@ func tsvRowOf(name string, t Told) tsvRow {
 	return row
 }
 
-// writeTSV writes the file's line, or its node's answer under the file's name if it was checked on a node.
+// writeTSV writes the file's line for -o tsv. If the file was checked on its node, it writes the node's lines instead,
+// with the file's name in place of the node's.
 func (f File) writeTSV(w io.Writer, strict bool) error {
 	if f.OnNode != nil {
 		a := AnswerOf(f.OnNode)

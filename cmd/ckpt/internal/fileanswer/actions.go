@@ -9,12 +9,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// advise adds the next step of the fix.
+// advise appends one step to the fix: as an action for programs, and as text for people.
 func (b *builder) advise(action assess.Action) {
 	b.answer.Actions = append(b.answer.Actions, action)
 	b.answer.Fix = append(b.answer.Fix, action.Text)
 }
 
+// adviseManual appends a step that the user must carry out by hand.
 func (b *builder) adviseManual(text string) { b.advise(assess.Action{Kind: assess.Manual, Text: text}) }
 
 // adviseChoice adds a step that the user can take in either of two ways: by hand, or with a command. The step's text
@@ -35,11 +36,13 @@ const (
 // AsksFirst follows the purpose of ckpt fix on a node. It tells the reader that starting the command is safe.
 const AsksFirst = " (ckpt shows its plan and asks first)"
 
+// adviseFixOnNode appends the step of running ckpt fix for the file's whole node. purpose starts the step's text, as in
+// "to repair or replace the file". release is the value for --kubelet, or "" for none.
 func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNode(purpose, release)) }
 
-// adviseRepair adds the step that repairs a damaged file. release is the kubelet to repair it for, or "" for the default.
-// ckpt fix FILE can only undo damage that the checksum proves. Anything else needs the node, whose containers show what
-// the file has lost.
+// adviseRepair adds the step that repairs a damaged file. release is the kubelet to repair it for, or "" for the
+// default. ckpt fix FILE is advised only for a copy whose original content the diagnosis has found for certain. Other
+// repairs need ckpt fix on the node, because only the running containers show what the file has lost.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
 	isCopy := !b.isInKubeletDir() // a file that the kubelet uses is always repaired together with its node
@@ -77,8 +80,9 @@ func forKubelet(release string) string {
 	return " for kubelet " + release
 }
 
-// canBeRestored reports whether the diagnosis has found exactly one earlier content, and is certain of it. The start of
-// a truncated file does not count: it can be a valid file for older kubelets and still lack assignments.
+// canBeRestored reports whether the diagnosis is certain of what the file contained before the damage, and has found no
+// other candidate. A truncated file never counts: the part that is left can be a valid file for older kubelets, and
+// still lack assignments.
 func (b *builder) canBeRestored() bool {
 	candidates := 0
 	for _, e := range b.Explanations {

@@ -127,8 +127,9 @@ func (b *builder) addCause(text string) { b.answer.Causes = append(b.answer.Caus
 
 func (b *builder) addNote(text string) { b.answer.Notes = append(b.answer.Notes, text) }
 
-// addUncheckedFlags says which of the user's flags could not be applied to the file. If the file has no fault, they
-// are the reason for an unknown outcome, and so they replace the sentence.
+// addUncheckedFlags says which of the user's flags, such as --machine, could not be checked without the file's node. A
+// bad file only gets a note. For any other file, the unchecked flags are why the outcome is unknown, so the answer's
+// sentence is replaced by one that names them.
 func (b *builder) addUncheckedFlags() {
 	unchecked := b.finding(finding.NeedsNode)
 	if unchecked == nil {

@@ -61,8 +61,8 @@ func (b *builder) addCauseOfMismatch() {
 		return
 	}
 	best := b.Explanations[0]
-	// The diagnosis may find signs that something is missing, without finding the earlier content. That does not explain
-	// the checksum, so it is printed only after the sentence that says so.
+	// The diagnosis may find signs that something is missing, without finding the earlier content. Such a clue does not
+	// explain the checksum, so the answer first says that no edit was found, and then gives the clue.
 	if isOnlyAClue := best.Kind == kubelet.KindMissing && best.Was == nil; isOnlyAClue {
 		b.addCause(noSingleEdit)
 	}
@@ -80,8 +80,9 @@ func (b *builder) causeIsCertain() bool {
 	return best.Kind != kubelet.KindUnknown && best.Confidence == kubelet.Certain
 }
 
-// placeOf returns the start of a cause, which says where the change is. Without it, a reader could take a changed
-// value for a change of the machine or of a pod.
+// placeOf returns the words that go before the cause e to say where the change is, such as "in the file, ". Without
+// them, a reader could take a changed value or key for a change of the machine or of a pod. Other kinds of damage get
+// "", unless only one of the file's two copies of the state is broken.
 func (b *builder) placeOf(e kubelet.Explanation) string {
 	if place := b.brokenCopyPrefix(); place != "" {
 		return place
@@ -136,8 +137,9 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 	return fieldName(e.Path) + changed(e.Old, e.New)
 }
 
-// causeInPodEntry puts an explanation into words whose change lies in the entry of a pod. at is the parsed path of the
-// change, and kind is the kind of state file. podName returns the name of a pod by its UID, or "".
+// causeInPodEntry describes e, a change within the entry of a pod, as in "an entry for pod prod/db was added". at is
+// the parsed path of the change, and kind is the kind of state file. podName returns the name of a pod by its UID, or
+// "".
 func causeInPodEntry(e kubelet.Explanation, at *podPath, kind kubelet.Kind, podName func(uid string) string) string {
 	pod := "pod " + cmp.Or(podName(at.uid), at.uid)
 	owner := pod

@@ -40,7 +40,7 @@ func (b *builder) addChecksums() {
 		if c.OK && !b.Detailed {
 			continue
 		}
-		if !c.OK && b.isPartlyDecoded() { // its numbers come only from the part that was decoded
+		if !c.OK && b.isPartlyDecoded() { // a checksum computed from only a part of the file would mislead
 			b.answer.Checksums = collections.AppendUnique(b.answer.Checksums, notChecked)
 			continue
 		}
@@ -66,7 +66,8 @@ func checksumValue(c kubelet.Checksum) string {
 	return fmt.Sprintf("stored %d, computed %d", c.Stored, c.Computed)
 }
 
-// usersOf names the kubelets that check c. It is empty if that is not known, as for a file that all of them refuse.
+// usersOf names the kubelets that check the checksum c, as in "kubelets 1.37 and later". It returns "" if they are not
+// known, as for a file whose only checksum does not match.
 func (b *builder) usersOf(c kubelet.Checksum) string {
 	if len(b.Verdict.Checksums) == 1 {
 		if !c.OK || len(b.readers.canDecode) == 0 {
@@ -74,8 +75,8 @@ func (b *builder) usersOf(c kubelet.Checksum) string {
 		}
 		return Kubelets(b.readers.canDecode)
 	}
-	// A file with two checksums has the authoritative one for the releases from the first that writes its format. The
-	// other one is for the releases before that.
+	// The file has two checksums. The release that introduced its format checks the authoritative one, as do all later
+	// releases. Earlier releases check the other one.
 	first, before := firstWriter(&b.Verdict)
 	switch {
 	case first == "":

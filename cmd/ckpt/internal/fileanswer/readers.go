@@ -83,7 +83,8 @@ func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 	}
 }
 
-// preferCurrent leaves out very old releases if there is a current one to name. "1.13 and 1.29–1.38" looks like a typo.
+// preferCurrent returns releases without the very old ones, whose start ckpt does not simulate. A list such as "1.13
+// and 1.29–1.38" would look like a typo. If all of the releases are very old, they are returned unchanged.
 func preferCurrent(releases []string) []string {
 	var current []string
 	for _, release := range releases {
@@ -159,8 +160,8 @@ func (r *Readers) whoCanRead() string {
 	return "only " + words.And(groups...) + " can read it"
 }
 
-// gatedExceptions returns a note for each group of releases that whoCanRead lists as unable to read the file, although
-// they can with other feature gates.
+// gatedExceptions returns notes such as "kubelet 1.36 can read it with the feature gate A". They are for the releases
+// that cannot use the file by default, but can with other feature gates. They qualify the clause from whoCanRead.
 func (r *Readers) gatedExceptions() (notes []string) {
 	if len(r.accept) == 0 { // whoCanRead then names the gates itself
 		return nil
@@ -171,8 +172,8 @@ func (r *Readers) gatedExceptions() (notes []string) {
 	return notes
 }
 
-// gatesThatHelpAll names the feature gates with which all refusing releases accept the file. It is empty if there are
-// no such gates.
+// gatesThatHelpAll returns a phrase such as "the feature gate A" if every release that refuses the file would accept it
+// with the same feature gates. Otherwise it returns "".
 func (r *Readers) gatesThatHelpAll() string {
 	for gates, releases := range sorted.All(r.acceptWithGates) {
 		if slices.Equal(releases, r.refuse) {
@@ -182,7 +183,8 @@ func (r *Readers) gatesThatHelpAll() string {
 	return ""
 }
 
-// LoggedError returns the error that the newest kubelet logs. It is empty if any release accepts the file.
+// LoggedError returns the error that the newest kubelet logs when it refuses the file. It is empty if any release
+// accepts the file without other feature gates.
 func (r *Readers) LoggedError() string {
 	if len(r.accept) > 0 {
 		return ""

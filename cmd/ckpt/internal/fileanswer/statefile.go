@@ -10,8 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one: a file
-// must decode before its checksum means anything, and the checksum must match before the content does.
+// describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one. A
+// checksum means nothing unless the file can be decoded, and a fault in the content means nothing unless the checksum
+// matches.
 func (b *builder) describeStateFile() {
 	v := &b.Verdict
 	hasNoChecksum := v.State == kubelet.StateUnsigned
@@ -189,8 +190,9 @@ func (b *builder) describePartlyCorrupt() {
 	}
 }
 
-// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix repairs
-// that copy only for a release that reads it. If no such release can be named, the advice is about a later rollback.
+// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix
+// repairs that copy only for a release that reads it, so the command names the newest release that fails on the copy.
+// If ckpt fix supports no such release, the answer only says what to do before a rollback.
 func (b *builder) adviseRepairOfOlderCopy() {
 	if release := newestFixable(b.readers.cannotDecode); release != "" {
 		b.adviseRepair(release)
@@ -208,8 +210,8 @@ func (b *builder) addNotesOnOtherReleases() {
 
 const beforeRollback = "before you roll the kubelet back, run sudo ckpt fix on the node, with --kubelet and the older release"
 
-// contentFault returns the first error that is about what the file says, and not about who can read it. It returns nil
-// if there is none.
+// contentFault returns the first error in the file's content, such as a device that is assigned twice, or nil. It skips
+// errors that only say that some kubelet releases cannot use the file.
 func (b *builder) contentFault() *kubelet.Finding {
 	for i, x := range b.Verdict.Findings {
 		isAboutReaders := hasCode(x, finding.Refused, finding.Crash, finding.NoReader, finding.PreRelease, finding.IgnoresAndStops)
@@ -234,7 +236,7 @@ func (b *builder) describeInconsistent() {
 	}
 	b.say(condition)
 	b.addCause(fault.Message)
-	// ckpt fix cannot tell which of two entries is right, or what a device plugin has answered. Those faults need a new pod.
+	// ckpt fix cannot tell which of two entries is right, or what a device plugin has answered. So the user must recreate pods.
 	switch {
 	case hasCode(*fault, finding.DeviceHeldTwice):
 		b.adviseManual("recreate one of the two pods")
@@ -275,7 +277,8 @@ func (b *builder) describeOtherPolicy() {
 		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
 }
 
-// askedPolicy names the policy that the user asked about, as the kubelet's error quotes it.
+// askedPolicy returns a phrase such as "the policy static" for the manager policy that the user asked about. The name
+// is taken from the error with which a kubelet refuses the file. If no error names it, the phrase is "another policy".
 func (b *builder) askedPolicy() string {
 	configured := regexp.MustCompile(`configured policy "([\w-]+)"`)
 	for _, a := range b.Verdict.Kubelets {
@@ -330,7 +333,8 @@ func (b *builder) adviseConversion(gates string) {
 	}
 }
 
-// addNoteOnContainers adds a note if the file is so old that kubelets need the list of containers to read it.
+// addNoteOnContainers adds a note if the file has the old format whose entries are keyed by container ID. Kubelets
+// accept such a file only while those containers run, so the note suggests --containers.
 func (b *builder) addNoteOnContainers() {
 	if containers := b.finding(finding.NeedsContainers); containers != nil {
 		b.addNote(containers.Message + "; " + containers.Hint)
@@ -403,7 +407,8 @@ func (b *builder) addImportantWarnings() {
 	}
 }
 
-// explainStrict gives causes and a next step to a file that is bad only because warnings count.
+// explainStrict explains a file that is bad only because of --strict. Each warning becomes a cause, and the first hint
+// becomes the next step if there is none yet. It does nothing if the answer already has a cause.
 func (b *builder) explainStrict() {
 	if !b.Strict || b.hasSeverity(kubelet.SeverityError) || len(b.answer.Causes) > 0 {
 		return

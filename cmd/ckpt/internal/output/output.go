@@ -39,7 +39,8 @@ type Start struct {
 	MemoryState *kubelet.MemoryState `json:"memoryState,omitempty"`
 }
 
-// Starts converts simulated starts to their JSON form, with empty gates and steps in place of nil.
+// Starts converts simulated starts of the kubelet to their JSON form. Nil gates and steps become empty ones, so that
+// the JSON has {} and [] instead of null.
 func Starts(results []startup.Result) []Start {
 	all := []Start{}
 	for _, r := range results {
