@@ -136,3 +136,8 @@ func TestNextOfAnOlderRelease(t *testing.T) {
 	n.Write("vendor")
 	says(t, "verify --root vendor --kubelet next", exitUndecided, "has no flag --vendor-flag", "add --kubelet 1.29\n")
 }
+
+func TestUnsimulatedSettingHasANextStep(t *testing.T) {
+	madeHere(t).Write("node")
+	says(t, "verify --root node --set failSwapOn=false", exitUndecided, "ckpt does not simulate failSwapOn", "try the change on a test node first")
+}

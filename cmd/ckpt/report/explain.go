@@ -51,6 +51,10 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		writeDriverClaims(p, f.Driver)
 	}
 	if !f.isUnreadable() && f.Verdict.Content != nil {
+		if f.Verdict.State == kubelet.StateCorrupt {
+			p.Line()
+			p.Prose("What follows is read from the corrupt file, so it may be wrong and may not add up.")
+		}
 		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil /* machine */, "" /* reserved */).writeHoldings(p)
 	}
 	if f.Readable != nil {

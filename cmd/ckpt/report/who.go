@@ -118,6 +118,9 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 	}
 	h.writeMemoryPools(p, id)
 	local := Holdings{Holders: node.localParts(h.Holders)}
+	if len(local.Holders) > 0 && len(h.NUMA) > 1 {
+		p.Prose("Containers are shown only with what they have on this NUMA node.")
+	}
 	local.writeHolderTables(p, nil /* marks */)
 }
 

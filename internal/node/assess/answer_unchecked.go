@@ -72,6 +72,9 @@ func (an answerer) qualifyBySettings(a *Answer) {
 		a.Notes = append(a.Notes, values+words.Plural(count, " was", " were")+" not checked")
 		return
 	}
+	if len(nextSteps) == 0 {
+		nextSteps = []string{"try the change on a test node first"}
+	}
 	var clauses []string
 	for risk, names := range sorted.All(namesByRisk) {
 		clauses = append(clauses, strings.Join(names, " or ")+", which can "+risk)

@@ -32,7 +32,7 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 // admitted them, and k may have less room.
 func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 	if k.MayGrantPendingResize() {
-		return "this kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
+		return "this release of the kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
 	}
 	if why := k.UnknownOfUnrecordedMemory(); why != "" {
 		return why

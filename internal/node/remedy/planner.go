@@ -79,7 +79,7 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	}
 	step.What = step.describe(file, p.input.Releases)
 	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
-		step.Basis = "no pod is running, so none is affected"
+		step.Basis = "no pod runs at the moment, so none is affected"
 	}
 	change.New = step.newBytes
 	change.Steps = append(change.Steps, *step)

@@ -50,7 +50,7 @@ func (b *builder) addChecksums() {
 			text += "; used by " + users
 		}
 		if b.Detailed && b.hasOldTypeName(c) {
-			text += "; kubelets compute it under the old type name " + c.TypeName
+			text += "; it is always computed under the old type name " + c.TypeName
 		}
 		b.answer.Checksums = append(b.answer.Checksums, text)
 	}
