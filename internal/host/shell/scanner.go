@@ -330,7 +330,7 @@ func (s *scanner) lookUp(name string) []Word {
 			if len(s.args) == 0 && s.mayRunLater() {
 				return []Word{{Text: Unknown}}
 			}
-			s.unsupported = s.inAssignment()
+			s.unsupported = s.inAssignment() // there a shell joins the arguments into one word, which the scanner does not do
 			return s.args
 		}
 		if isArgument := '1' <= name[0] && name[0] <= '9'; isArgument {

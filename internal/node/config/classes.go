@@ -181,7 +181,8 @@ var rejectionTable = tableOf(rejectionText)
 // which are not simulated.
 func UncheckedRejections(releases []string) (reasons []string) {
 	for _, r := range rejectionTable().in(releases...) {
-		if r.class.Risk() != "" {
+		isUnchecked := r.class.Risk() != "" // a class has a risk only if ckpt does not simulate what it can do
+		if isUnchecked {
 			reasons = append(reasons, r.name)
 		}
 	}

@@ -161,13 +161,14 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 // reserved ones if strict-cpu-reservation is on.
 func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	gone, added := inFile.Minus(expected), expected.Minus(inFile)
-	// CPUs that are new to the machine have higher numbers than all earlier ones.
+	// CPUs that are new to the machine have higher numbers than all earlier ones. If either list is empty, there are no
+	// numbers to compare, so nothing rules that out.
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
 	pods := f.holdersIn(startup.CPUManagerState)
 	podsWithAdded := holdersOfCPUs(pods, added)
 	goneAreOnline := len(gone.Minus(f.input.Machine.Online())) == 0
 	switch {
-	case len(gone) == 0 && len(podsWithAdded) > 0: // the file assigns the added CPUs, in a part that the kubelet skips
+	case len(gone) == 0 && len(podsWithAdded) > 0: // pods have these CPUs, in a part of the file that the kubelet skips
 		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, podsWithAdded
 	case len(gone) > 0 && goneAreOnline: // the kubelet leaves these CPUs out, because they are strictly reserved
 		p.Cause, p.CPUs = CPUsReserved, gone

@@ -47,8 +47,9 @@ func (in *Input) Inventory() *inventory.Inventory {
 // keyOfInventory returns the key under which the inventory of the node's pods is cached. It identifies all evidence
 // except the pods' specs.
 func (in *Input) keyOfInventory() inventoryKey {
-	wroteFiles := cmp.Or(in.Previous, in.newestSelected()) // the release that wrote the state files
-	key := inventoryKey{running: in.Running, specsListed: in.Specs.Listed, initUnlisted: !listsInit.Has(wroteFiles)}
+	releaseThatWroteFiles := cmp.Or(in.Previous, in.newestSelected())
+	filesListInitContainers := listsInit.Has(releaseThatWroteFiles) // in allocated_pods_state
+	key := inventoryKey{running: in.Running, specsListed: in.Specs.Listed, initUnlisted: !filesListInitContainers}
 	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
 		if _, found := in.Files[name]; found {
 			key.files[i] = in.openFile(name)
