@@ -59,6 +59,7 @@ func BenchmarkArchive(b *testing.B) {
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(took[0].Seconds()/float64(b.N), "ckpt-s")
+	b.ReportMetric(used[0].Seconds()/float64(b.N), "ckpt-processor-s")
 	b.ReportMetric(took[1].Seconds()/float64(b.N), "reference-s")
 	b.ReportMetric(float64(took[0])/float64(took[1]), "ckpt/reference")
 	b.ReportMetric(float64(used[0])/float64(used[1]), "processor-time/reference")
