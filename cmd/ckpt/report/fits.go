@@ -52,12 +52,23 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 			cause.Text = "container " + rejection.Container + ": " + rejection.Detail
 		}
 		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
-		rows.Add("next", "to see what is free on the node, run ckpt explain without --fits")
+		rows.Add("next", nextAfterRejection(rejection.Cause))
 		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+rejection.Reason+".", slices.Insert(rows, 0, cause)...)
 	default:
 		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)
 	}
 	return writePage(w, p)
+}
+
+// nextAfterRejection returns the step for a user whose new pod would be rejected.
+func nextAfterRejection(cause admission.Cause) string {
+	switch cause {
+	case admission.Overcommitted: // the map of ckpt explain does not show the requests of pods on shared CPUs
+		return "request less, or move other pods away; kubectl describe node lists what every pod requests"
+	case admission.Shortage, admission.Misaligned, admission.WholeCores:
+		return "to see what is free on each NUMA node, run ckpt explain without --fits"
+	}
+	return "change the pod's resources, or choose another node"
 }
 
 // describePlacement says which CPUs a container would get, and on which NUMA nodes its CPUs, memory and devices would

@@ -167,7 +167,7 @@ func (r *Readers) gatedExceptions() (notes []string) {
 		return nil
 	}
 	for gates, releases := range sorted.All(r.acceptWithGates) {
-		notes = append(notes, Kubelets(releases)+" can read it with "+gates)
+		notes = append(notes, "as an exception, "+Kubelets(releases)+" can read it with "+gates)
 	}
 	return notes
 }
