@@ -16,7 +16,10 @@ import (
 type nodeJSON struct {
 	Outcome string
 	Advice  []struct{ Code, File, Tool string }
-	Answers []struct{ Answer string }
+	Answers []struct {
+		Answer string
+		Causes []string
+	}
 }
 
 func parseNodeJSON(t *testing.T, text string) (n nodeJSON) {

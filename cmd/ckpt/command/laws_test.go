@@ -77,7 +77,7 @@ func TestSameNodeSameAnswer(t *testing.T) {
 				args = slices.Concat(way, strings.Fields(strings.TrimPrefix(s.Args, "DIR")), []string{archive})
 			}
 			code, out, errs := run(0, nil, args...)
-			if code != want || !oneFile && !agrees(t, way[2], out, assess.Outcome(want), firstLine(said)) {
+			if code != want || !oneFile && !agrees(t, way[2], out, assess.Outcome(want), said) {
 				t.Errorf("verify ends with %d:\n%s\nbut %q with %d:\n%.1500s%s", want, said, args, code, out, errs)
 			}
 		}
@@ -97,8 +97,9 @@ func TestSameNodeSameAnswer(t *testing.T) {
 // saysItStarts matches the first line of an answer by which the kubelet starts.
 var saysItStarts = regexp.MustCompile(` (will|should) start`)
 
-// agrees reports whether an output has an outcome, and the sentence where it has one.
-func agrees(t *testing.T, form, out string, want assess.Outcome, sentence string) bool {
+// agrees reports whether an output has the wanted outcome and, if it has a sentence, says the same as the text output.
+func agrees(t *testing.T, form, out string, want assess.Outcome, text string) bool {
+	sentence := firstLine(text)
 	switch form {
 	case "text":
 		return firstLine(out) == sentence
@@ -109,7 +110,29 @@ func agrees(t *testing.T, form, out string, want assess.Outcome, sentence string
 			strings.Contains(out, "cannot be judged") == (want == assess.Unknown)
 	}
 	n := parseNodeJSON(t, out)
-	return n.Outcome == want.String() && (len(n.Answers) > 1 || n.Answers[0].Answer == sentence) && (want != assess.Bad || len(n.Advice) > 0)
+	saysTheSame := len(n.Answers) > 1 || n.Answers[0].Answer == sentence || spellsOut(text, n.Answers[0].Answer, n.Answers[0].Causes)
+	return n.Outcome == want.String() && saysTheSame && (want != assess.Bad || len(n.Advice) > 0)
+}
+
+// startOfReason matches the place in a first line where the verdict ends.
+var startOfReason = regexp.MustCompile(`: |, but |\.$`)
+
+// spellsOut reports whether the JSON's answer is the first line of text with its reasons spelled out. Both must have the
+// same verdict, and each cause row of text must be in that answer or among the JSON's causes.
+func spellsOut(text, answer string, causes []string) bool {
+	verdict := startOfReason.Split(firstLine(text), 2)[0]
+	if verdict != startOfReason.Split(answer, 2)[0] {
+		return false
+	}
+	rows := regexp.MustCompile(`(?m)^  cause +(.*)$`).FindAllStringSubmatch(text, -1)
+	for _, row := range rows {
+		cause := row[1]
+		isInAnswer := strings.Contains(answer, strings.TrimPrefix(cause, "the kubelet "))
+		if !isInAnswer && !slices.Contains(causes, cause) {
+			return false
+		}
+	}
+	return len(rows) > 0
 }
 
 // evidence are the parts of a node, apart from its state files, as patterns.
