@@ -98,7 +98,22 @@ func writeFlags(help *strings.Builder, title string, flags []*pflag.Flag) {
 	set := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	set.SortFlags = false
 	for _, f := range flags {
-		set.AddFlag(f)
+		set.AddFlag(asListed(f))
 	}
 	fmt.Fprintf(help, "\n%s:\n%s", title, set.FlagUsagesWrapped(helpWidth))
 }
+
+// asListed returns the flag to show in the help. From v1.1 on, pflag prints "[=true|false]" after each boolean flag. A
+// copy that hides its type keeps the help short, and the same with every version of pflag.
+func asListed(f *pflag.Flag) *pflag.Flag {
+	if f.Value.Type() != "bool" {
+		return f
+	}
+	listed := *f
+	listed.Value, listed.NoOptDefVal = untypedValue{f.Value}, ""
+	return &listed
+}
+
+type untypedValue struct{ pflag.Value }
+
+func (untypedValue) Type() string { return "" }
