@@ -7,7 +7,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one. A
@@ -149,66 +148,12 @@ func (b *builder) describeCorrupt() {
 	b.adviseRepair(b.Release)
 }
 
-// describePartlyCorrupt answers for a file with a copy of the state for older kubelets and one for newer kubelets, of
-// which only one has the right checksum.
-func (b *builder) describePartlyCorrupt() {
-	r, sums := b.readers, b.Verdict.Checksums
-	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
-	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
-	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
-	switch {
-	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair
-		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
-		return
-	case onlyOlderCopyIsBroken && refusedForAnotherReason: // the broken copy is not what stops these kubelets
-		b.describeOtherKubelet()
-		return
-	case lacksOlderChecksum && len(r.cannotDecode) > 0:
-		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
-		b.addNotesOnOtherReleases()
-	case len(r.accept) > 0 && len(r.refuse) > 0:
-		b.say("is partly corrupt: " + r.whoCanRead())
-	case len(r.cannotDecode) > 0:
-		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.cannotDecode) + " will not start with it")
-		b.addNotesOnOtherReleases()
-	default:
-		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
-	}
-	if lacksOlderChecksum {
-		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
-	} else {
-		b.addCause("the file has two copies of its state, so that the kubelet can be rolled back, and one copy is corrupt")
-		b.addCauseOfMismatch()
-	}
-	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
-		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
-	}
-	if onlyOlderCopyIsBroken {
-		b.adviseRepairOfOlderCopy()
-	} else {
-		b.adviseRepair(b.Release)
-	}
-}
-
-// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix
-// repairs that copy only for a release that reads it, so the command names the newest release that fails on the copy.
-// If ckpt fix supports no such release, the answer only says what to do before a rollback.
-func (b *builder) adviseRepairOfOlderCopy() {
-	if release := newestFixable(b.readers.cannotDecode); release != "" {
-		b.adviseRepair(release)
-	} else {
-		b.answer.Next = beforeRollback
-	}
-}
-
 // addNotesOnOtherReleases adds a note that says which kubelets can still read a faulty file. It adds none if no kubelet can.
 func (b *builder) addNotesOnOtherReleases() {
 	if b.readers.anyAccepts() {
 		b.addNote(b.readers.whoCanRead())
 	}
 }
-
-const beforeRollback = "before you roll the kubelet back, run sudo ckpt fix on the node, with --kubelet and the older release"
 
 // contentFault returns the first error in the file's content, such as a device that is assigned twice, or nil. It skips
 // errors that only say that some kubelet releases cannot use the file.
@@ -338,72 +283,6 @@ func (b *builder) adviseConversion(gates string) {
 func (b *builder) addNoteOnContainers() {
 	if containers := b.finding(finding.NeedsContainers); containers != nil {
 		b.addNote(containers.Message + "; " + containers.Hint)
-	}
-}
-
-const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
-
-// describeAccepted answers for a file without an error. It calls the file valid only if a checksum confirms it, its two
-// copies of the state agree, and --strict finds no warning. Notes on releases that cannot read the file follow.
-func (b *builder) describeAccepted() {
-	r := b.readers
-	switch {
-	case b.Verdict.State == kubelet.StateUnsigned && b.Strict && b.hasSeverity(kubelet.SeverityWarning):
-		b.say("has no checksum, which --strict counts as a fault")
-		b.answer.Next = compareWithPods
-	case b.Verdict.State == kubelet.StateUnsigned:
-		b.say("is usable: " + r.whoCanRead() + b.scopeSuffix())
-		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
-		b.answer.Next = compareWithPods
-	case b.finding(finding.HalvesDiffer) != nil:
-		b.say("is inconsistent: both checksums match, but older and newer kubelets read different states from it")
-		if !b.addDiagnosis() {
-			b.addCause("the file's two copies of " + b.finding(finding.HalvesDiffer).Path + " differ")
-		}
-		b.answer.Next = beforeRollback
-	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
-		b.say("is intact, but it has a warning, which --strict counts as a fault")
-	case b.finding(finding.NeedsContainers) != nil && r.askedAllReleases: // its entries are keyed by container ID
-		b.answer.Valid = true
-		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", but the format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
-	default:
-		b.answer.Valid = true
-		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scopeSuffix())
-	}
-	b.addNoteOnContainers()
-	b.answer.Notes = append(b.answer.Notes, r.gatedExceptions()...)
-	newestKubeletRefuses := len(r.acceptWithGates) == 0 && slices.Contains(r.refuse, r.newest.Release)
-	if newestKubeletRefuses && r.askedAllReleases {
-		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
-	}
-	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
-		b.addImportantWarnings()
-	}
-}
-
-// scopeSuffix returns the end of the sentence for a usable file, which says whether it was checked against a node.
-func (b *builder) scopeSuffix() string {
-	if b.FitsNode {
-		return " (it also fits its node)"
-	}
-	return " (not checked against a node)"
-}
-
-// addImportantWarnings adds the warnings that are likely to affect running pods.
-func (b *builder) addImportantWarnings() {
-	for _, x := range b.Verdict.Findings {
-		if x.Severity != kubelet.SeverityWarning {
-			continue
-		}
-		switch {
-		case hasCode(x, finding.CPUHeldTwice, finding.DeviceHeldTwice):
-			b.answer.Warnings = append(b.answer.Warnings, x.Message)
-			b.answer.Next = "to see whether running pods are affected, run on the node: sudo ckpt verify"
-		case hasCode(x, finding.Ignores):
-			b.answer.Warnings = append(b.answer.Warnings, x.Message)
-		case hasCode(x, finding.CPUsUnassigned): // only a note, since it merely suggests that the file has lost an entry
-			b.addNote(x.Message)
-		}
 	}
 }
 

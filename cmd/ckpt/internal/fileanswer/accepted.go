@@ -1,0 +1,74 @@
+package fileanswer
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+)
+
+const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
+
+// describeAccepted answers for a file without an error. It calls the file valid only if a checksum confirms it, its two
+// copies of the state agree, and --strict finds no warning. Notes on releases that cannot read the file follow.
+func (b *builder) describeAccepted() {
+	r := b.readers
+	switch {
+	case b.Verdict.State == kubelet.StateUnsigned && b.Strict && b.hasSeverity(kubelet.SeverityWarning):
+		b.say("has no checksum, which --strict counts as a fault")
+		b.answer.Next = compareWithPods
+	case b.Verdict.State == kubelet.StateUnsigned:
+		b.say("is usable: " + r.whoCanRead() + b.scopeSuffix())
+		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
+		b.answer.Next = compareWithPods
+	case b.finding(finding.HalvesDiffer) != nil:
+		b.say("is inconsistent: both checksums match, but older and newer kubelets read different states from it")
+		if !b.addDiagnosis() {
+			b.addCause("the file's two copies of " + b.finding(finding.HalvesDiffer).Path + " differ")
+		}
+		b.answer.Next = beforeRollback
+	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
+		b.say("is intact, but it has a warning, which --strict counts as a fault")
+	case b.finding(finding.NeedsContainers) != nil && r.askedAllReleases: // its entries are keyed by container ID
+		b.answer.Valid = true
+		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", but the format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
+	default:
+		b.answer.Valid = true
+		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scopeSuffix())
+	}
+	b.addNoteOnContainers()
+	b.answer.Notes = append(b.answer.Notes, r.gatedExceptions()...)
+	newestKubeletRefuses := len(r.acceptWithGates) == 0 && slices.Contains(r.refuse, r.newest.Release)
+	if newestKubeletRefuses && r.askedAllReleases {
+		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
+	}
+	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
+		b.addImportantWarnings()
+	}
+}
+
+// scopeSuffix returns the end of the sentence for a usable file, which says whether it was checked against a node.
+func (b *builder) scopeSuffix() string {
+	if b.FitsNode {
+		return " (it also fits its node)"
+	}
+	return " (not checked against a node)"
+}
+
+// addImportantWarnings adds the warnings that are likely to affect running pods.
+func (b *builder) addImportantWarnings() {
+	for _, x := range b.Verdict.Findings {
+		if x.Severity != kubelet.SeverityWarning {
+			continue
+		}
+		switch {
+		case hasCode(x, finding.CPUHeldTwice, finding.DeviceHeldTwice):
+			b.answer.Warnings = append(b.answer.Warnings, x.Message)
+			b.answer.Next = "to see whether running pods are affected, run on the node: sudo ckpt verify"
+		case hasCode(x, finding.Ignores):
+			b.answer.Warnings = append(b.answer.Warnings, x.Message)
+		case hasCode(x, finding.CPUsUnassigned): // only a note, since it merely suggests that the file has lost an entry
+			b.addNote(x.Message)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package fileanswer
+
+import (
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// describePartlyCorrupt answers for a file with a copy of the state for older kubelets and one for newer kubelets, of
+// which only one has the right checksum.
+func (b *builder) describePartlyCorrupt() {
+	r, sums := b.readers, b.Verdict.Checksums
+	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
+	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
+	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
+	switch {
+	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair
+		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
+		return
+	case onlyOlderCopyIsBroken && refusedForAnotherReason: // the broken copy is not what stops these kubelets
+		b.describeOtherKubelet()
+		return
+	case lacksOlderChecksum && len(r.cannotDecode) > 0:
+		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	case len(r.accept) > 0 && len(r.refuse) > 0:
+		b.say("is partly corrupt: " + r.whoCanRead())
+	case len(r.cannotDecode) > 0:
+		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.cannotDecode) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	default:
+		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
+	}
+	if lacksOlderChecksum {
+		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
+	} else {
+		b.addCause("the file has two copies of its state, so that the kubelet can be rolled back, and one copy is corrupt")
+		b.addCauseOfMismatch()
+	}
+	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
+		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
+	}
+	if onlyOlderCopyIsBroken {
+		b.adviseRepairOfOlderCopy()
+	} else {
+		b.adviseRepair(b.Release)
+	}
+}
+
+// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix
+// repairs that copy only for a release that reads it, so the command names the newest release that fails on the copy.
+// If ckpt fix supports no such release, the answer only says what to do before a rollback.
+func (b *builder) adviseRepairOfOlderCopy() {
+	if release := newestFixable(b.readers.cannotDecode); release != "" {
+		b.adviseRepair(release)
+	} else {
+		b.answer.Next = beforeRollback
+	}
+}
+
+const beforeRollback = "before you roll the kubelet back, run sudo ckpt fix on the node, with --kubelet and the older release"
