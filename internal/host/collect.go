@@ -97,13 +97,9 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 	return secret.StateFile(ctx, name, content)
 }
 
-// MaskAlike makes the state files of nodes comparable, and reports whether they are masked. ckpt collect masks the secrets
-// in the files that it packs, so such a file would differ from an unmasked copy of itself. If any node comes from ckpt
-// collect, MaskAlike therefore masks the files of the other nodes too, in place.
-func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
-	if !slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected }) {
-		return false
-	}
+// MaskAlike masks the secrets in the nodes' state files, in place, as ckpt collect does. It skips the nodes that come from
+// ckpt collect, whose files are masked already. Without it, a collected file would differ from an unmasked copy of itself.
+func MaskAlike(ctx context.Context, nodes []*node.Snapshot) {
 	for _, n := range nodes {
 		if n.Collected {
 			continue
@@ -112,7 +108,6 @@ func MaskAlike(ctx context.Context, nodes []*node.Snapshot) bool {
 			n.Files[name] = maskState(ctx, name, content)
 		}
 	}
-	return true
 }
 
 // packArchive returns a gzipped tar archive with the manifest and the recorded files below the directory top.

@@ -80,7 +80,7 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	diffs, undecodable := comparePairs(cmd, pairs, opts)
 	// The text output can say that a file was left out, so it shows the other files. The JSON has no field for that.
 	if undecodable != nil && (len(diffs) == 0 || o.output == "json") {
-		return asUndecided(undecodable)
+		return asUndecided(errNotCompared(undecodable))
 	}
 	code := assess.Good
 	if slices.ContainsFunc(diffs, func(d report.Diff) bool { return !d.Same }) {
@@ -97,39 +97,66 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if o.output == "json" {
+		if anyIsCollected(nodes) {
+			printNote(cmd, "possible secrets were not compared, because they are masked in an archive from ckpt collect")
+		}
 		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), diffs, comparesNodes, show))
+	}
+	for _, file := range undecodable { // these come first, so that the first line is never an all-clear
+		code = exitUndecided
+		if err := o.printProse(cmd, file.name+" could not be compared: "+file.err.Error()+"."); err != nil {
+			return asUndecided(err)
+		}
 	}
 	if err := report.WriteDiffs(cmd.OutOrStdout(), diffs, show); err != nil {
 		return asUndecided(err)
 	}
-	if undecodable != nil {
-		return asUndecided(undecodable)
-	}
-	notCompared := "Checksums were not compared. Use ckpt verify to check them."
-	if comparesNodes {
-		notCompared = "The machines, the kubelets' configurations and the checksums were not compared. Use ckpt verify to check each node."
-	}
-	return exitAfterWrite(code, o.printProse(cmd, notCompared))
+	return exitAfterWrite(code, o.printProse(cmd, whatDiffLeavesOut(nodes)))
 }
 
-// comparePairs returns the differences of each pair of files that can be decoded. The error names the other pairs.
-func comparePairs(cmd *cobra.Command, pairs [][2]namedBlob, opts kubelet.Options) (diffs []report.Diff, err error) {
-	var failures []string
+// whatDiffLeavesOut returns the last line of ckpt diff, which says what it never compares. nodes is nil for two files.
+func whatDiffLeavesOut(nodes []*node.Snapshot) string {
+	switch {
+	case nodes == nil:
+		return "diff does not compare checksums. Use ckpt verify to check them."
+	case anyIsCollected(nodes):
+		return "diff does not compare machines, kubelet configurations, checksums, or secrets that ckpt collect has masked. " +
+			"Use ckpt verify to check each node."
+	}
+	return "diff does not compare machines, kubelet configurations or checksums. Use ckpt verify to check each node."
+}
+
+// anyIsCollected reports whether any of the nodes was read from an archive of ckpt collect, in which secrets are masked.
+func anyIsCollected(nodes []*node.Snapshot) bool {
+	return slices.ContainsFunc(nodes, func(n *node.Snapshot) bool { return n.Collected })
+}
+
+// undecodableFile is a state file that could not be compared, because one of its two versions cannot be decoded.
+type undecodableFile struct {
+	name string // without a directory
+	err  error
+}
+
+// comparePairs returns the differences of each pair of files that can be decoded, and lists the other pairs.
+func comparePairs(cmd *cobra.Command, pairs [][2]namedBlob, opts kubelet.Options) (diffs []report.Diff, undecodable []undecodableFile) {
 	for _, pair := range pairs {
 		diff, err := compareFiles(cmd, pair, opts)
-		switch {
-		case err == nil:
-			diffs = append(diffs, diff)
-		case len(pairs) == 1: // there is nothing else to compare
-			return nil, err
-		default:
-			failures = append(failures, err.Error())
+		if err != nil {
+			undecodable = append(undecodable, undecodableFile{name: path.Base(pair[0].name), err: err})
+			continue
 		}
+		diffs = append(diffs, diff)
 	}
-	if failures == nil {
-		return diffs, nil
+	return diffs, undecodable
+}
+
+// errNotCompared returns the error that names the files that could not be compared, and says what to do.
+func errNotCompared(files []undecodableFile) error {
+	var reasons []string
+	for _, file := range files {
+		reasons = append(reasons, file.err.Error())
 	}
-	return diffs, fmt.Errorf("not compared: %s; to see what is wrong, run ckpt verify with the same paths", strings.Join(failures, "; "))
+	return fmt.Errorf("%s; to see what is wrong, run ckpt verify with the same paths", strings.Join(reasons, "; "))
 }
 
 // namedBlob is the name and the bytes of a file. The bytes are nil if the file does not exist.
@@ -187,8 +214,8 @@ func readNodePairs(cmd *cobra.Command, args [2]string, places [2]host.Options) (
 		nodes = append(nodes, n)
 	}
 	// If one node's secrets are masked, the other's must be masked too, or each secret would count as a difference.
-	if wereMasked := host.MaskAlike(cmd.Context(), nodes); wereMasked {
-		printNote(cmd, "possible secrets were not compared, because they are masked in an archive from ckpt collect")
+	if anyIsCollected(nodes) {
+		host.MaskAlike(cmd.Context(), nodes)
 	}
 	for _, f := range kubelet.Files() {
 		var pair [2]namedBlob

@@ -161,8 +161,8 @@ func generatedConfig(file, marker, text string) distribution {
 func TestDrainLeavesDaemonSets(t *testing.T) {
 	const drain = "  fix    kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data\n"
 	for name, want := range map[string]string{
-		"cache-0":              drain + "  then   in /var/lib/kubelet/config.yaml set",
-		"web-5d8f7c9b6d-x7k2p": drain + "  then   in /var/lib/kubelet/config.yaml set",
+		"cache-0":              drain + "  then   apply your change: in /var/lib/kubelet/config.yaml set",
+		"web-5d8f7c9b6d-x7k2p": drain + "  then   apply your change: in /var/lib/kubelet/config.yaml set",
 		daemonSetPod:           drain + "  then   if the drain leaves prod/" + daemonSetPod + " running, keep its DaemonSet off this node\n",
 	} {
 		dir := fakenode.Situation{Make: func(n *fakenode.Node) { n.Pods[fakenode.CachePod] = "prod_" + name }}.Tree(t, runCkpt)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,6 +53,52 @@ func TestHintsForFiles(t *testing.T) {
 	says(t, "verify n/-edited --kubelet 1.13", exitBad, "kubelet 1.13")
 	says(t, "explain --root n --kubelet 1.36 -- -edited", exitBad, " ckpt fix --root n --kubelet 1.36 ./-edited\n")
 	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+fakenode.CPUFile, exitBad, " sudo ckpt fix --root n --only cpu --kubelet 1.37\n")
+}
+
+func TestAdviceRestoresTheCopyForOlderKubelets(t *testing.T) {
+	n := newFakeNode(t)
+	intact := string(n.Recorded("cpu/1.37/static-3pods"))
+	n.Others = map[string]string{"half": strings.Replace(intact, "8,10,12", "8,10,13", 1)}
+	t.Chdir(t.TempDir())
+	n.Write("n")
+	says(t, "verify n/half", exitGood, "is partly corrupt", "only a rollback", "run: ckpt fix n/half\n")
+	says(t, "verify n/half --kubelet 1.35", exitBad, "run: ckpt fix --kubelet 1.35 n/half\n")
+	says(t, "fix n/half --yes", exitGood)
+	says(t, "verify n/half", exitGood, "is valid: both checksums match")
+}
+
+func TestReleaseThatNeedsAGateIsNotAlsoSaidToRefuse(t *testing.T) {
+	n := newFakeNode(t)
+	n.Others = map[string]string{"v3": string(n.Recorded("cpu/1.36/static-3pods+PLRM"))}
+	t.Chdir(t.TempDir())
+	n.Write("n")
+	says(t, "verify n/v3", exitGood, "but 1.29–1.35 cannot", "kubelet 1.36 can read it only with the feature gate", "before a rollback")
+}
+
+func TestDiffNamesTheTotalsOfNUMANodes(t *testing.T) {
+	n := newFakeNode(t)
+	n.Files[fakenode.MemoryFile] = n.Recorded("memory/1.29/static-cross-numa")
+	t.Chdir(t.TempDir())
+	n.Write("a")
+	n.Files[fakenode.MemoryFile] = bytes.Replace(n.Files[fakenode.MemoryFile], []byte(`"free":`), []byte(`"free":1`), 1)
+	n.Write("b")
+	says(t, "diff a b", exitBad, "the free ", " of NUMA node 0 changed from ")
+}
+
+func TestDamagedDeviceFileOfANodeWithoutRunningPods(t *testing.T) {
+	n := newFakeNode(t)
+	n.MakeIdle()
+	n.Config["cpuManagerPolicy"] = "none"
+	n.TurnOffMemoryManager()
+	n.Files[fakenode.DeviceFile] = []byte("x")
+	n.Others = map[string]string{
+		"sys/fs/cgroup/cgroup.controllers":           "cpuset cpu memory\n",
+		"sys/fs/cgroup/cgroup.procs":                 "1\n",
+		"sys/fs/cgroup/kubepods.slice/cgroup.events": "populated 0\n",
+	}
+	t.Chdir(t.TempDir())
+	n.Write("n")
+	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "you can ignore the warning")
 }
 
 func TestMisspeltPathFlags(t *testing.T) {
@@ -116,7 +163,7 @@ func TestDiffOfNodesGoesOnAfterADamagedFile(t *testing.T) {
 	n.Files[fakenode.CPUFile] = []byte{}
 	n.Write("b")
 	says(t, "diff a b", exitUndecided, "No differences in the content of ", "memory_manager_state",
-		`not compared: "b/var/lib/kubelet/cpu_manager_state": the file is empty`, "run ckpt verify")
+		`cpu_manager_state could not be compared: "b/var/lib/kubelet/cpu_manager_state": the file is empty`, "Use ckpt verify")
 }
 
 func TestNextOfAnOlderRelease(t *testing.T) {

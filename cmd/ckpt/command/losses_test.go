@@ -84,7 +84,7 @@ func TestLossesThatNoFileShows(t *testing.T) {
 		{fakenode.Situation{Title: "pod-level resources, back to 1.33", Make: withPodLevel, Args: "--kubelet 1.33"}, exitBad, "PodLevelResources in allocated_pods_state"},
 		{fakenode.Situation{Title: "pod-level resources, back to 1.32", Make: withPodLevel, Args: "--kubelet 1.32"}, exitBad, "ignores the pod-level resources of prod/dpdk-7x"},
 		{fakenode.Situation{Title: "pod-level resources, back to 1.31", Make: withPodLevel, Args: "--kubelet 1.31"}, exitBad, "ignores the pod-level resources of prod/dpdk-7x"},
-		{fakenode.Situation{Title: "the same with the gate", Make: withPodLevel, Args: "--kubelet 1.32 --set featureGates.PodLevelResources=true"}, exitUndecided, "if a resize is pending"},
+		{fakenode.Situation{Title: "the same with the gate", Make: withPodLevel, Args: "--kubelet 1.32 --set featureGates.PodLevelResources=true"}, exitUndecided, "waiting for an in-place resize"},
 		{fakenode.Situation{Title: "unrecorded pod-level resources", Make: withUnrecordedPodLevel}, exitGood, "will start"},
 		{fakenode.Situation{Title: "the same, back to 1.33", Make: withUnrecordedPodLevel, Args: "--kubelet 1.33"}, exitBad, "ignores the pod-level resources of prod/cache-0"},
 		{fakenode.Situation{Title: "the same with the gate and a static memory policy", Make: func(n *fakenode.Node) {

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/collections"
@@ -108,7 +110,11 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 		fields = d.Differences
 	}
 	for _, c := range output.MaskChanges(fields, showSecrets) {
-		lines = append(lines, formatChange(c.Path, c.Old, c.New))
+		if isOfNUMANode := strings.HasPrefix(c.Path, "machineState["); isOfNUMANode {
+			lines = append(lines, fileanswer.FieldChange(c.Path, c.Old, c.New))
+		} else {
+			lines = append(lines, formatChange(c.Path, c.Old, c.New))
+		}
 	}
 	return lines
 }

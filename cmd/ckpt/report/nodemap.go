@@ -338,7 +338,7 @@ func writeLargestPool(p *page.Page, pools []holdings.MemoryPool) {
 	}
 	largest := slices.MaxFunc(pools, func(a, b holdings.MemoryPool) int { return cmp.Compare(a.Free, b.Free) })
 	where := words.Plural(len(largest.Nodes), "NUMA node ", "NUMA nodes ") + joinNumbers(largest.Nodes)
-	p.Prose(fmt.Sprintf("The largest new container can have %s (%s).", words.Size(largest.Free), where))
+	p.Prose(fmt.Sprintf("The largest new container can have about %s of memory (%s).", words.Size(largest.Free), where))
 }
 
 // joinNumbers joins numbers as a sentence does: "0, 1 and 3".

@@ -271,8 +271,9 @@ func (a *attempt) fit(used amounts) Fit {
 		}
 		if requests[name] > 0 {
 			left := max(0, k.allocatable[name]-used[name])
-			detail := fmt.Sprintf("the pod requests %s, but the node has only %s left to allocate",
-				formatAmount(name, requests[name]), formatAmount(name, left))
+			detail := fmt.Sprintf("the pod requests %s, but the node has only %s left: it can allocate %s, and other pods request %s",
+				formatAmount(name, requests[name]), formatAmount(name, left),
+				formatAmount(name, k.allocatable[name]), formatAmount(name, used[name]))
 			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}}
 		}
 	}

@@ -127,7 +127,7 @@ func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	detail += ", but the free memory is " + a.describeFreeMemory(need.sortedNames())
 	maySpanNodes := boundTo.count() != 1
 	if maySpanNodes && a.free.memory.bytes.covers(a.allNodes(), need) { // the whole machine has enough
-		detail += " (NUMA nodes that are in use cannot be combined)"
+		detail += "; the kubelet does not combine NUMA nodes that are already in use"
 	}
 	return a.rejectForShortage(memory, detail)
 }

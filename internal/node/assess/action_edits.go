@@ -178,6 +178,15 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
+// asUsersChanges words the actions that make the user's own --set changes, and returns them. In a list of steps, such an
+// action would otherwise read as if the setting that causes the problem were its fix.
+func asUsersChanges(actions []Action) []Action {
+	for i := range actions {
+		actions[i].Text = "apply your change: " + actions[i].Text
+	}
+	return actions
+}
+
 // anySetsField reports whether any of the actions edits the named setting. name is a field such as maxPods, or a flag
 // without its dashes, such as max-pods.
 func anySetsField(actions []Action, name string) bool {

@@ -19,7 +19,6 @@ import (
 // matter. It matters if the answer advises an edit of that file. It also matters if the answer is about another
 // release, and that file sets a static policy.
 func (an answerer) kubeadmNote(a *Answer) string {
-	const overwrites = "kubeadm upgrade overwrites " + node.ConfigFile
 	n, settings := an.Node, an.settings()
 	// minikube sets up its nodes with kubeadm, but its users never run kubeadm upgrade.
 	isMinikube := strings.HasPrefix(n.Kubelet.Binary, "/var/lib/minikube/")
@@ -28,15 +27,15 @@ func (an answerer) kubeadmNote(a *Answer) string {
 	}
 	editsFile := slices.ContainsFunc(a.Actions, func(action Action) bool { return action.File == node.ConfigFile })
 	if editsFile {
-		return overwrites + ", so also make the change in the ConfigMap kubelet-config (for all nodes), " +
-			"or in kubeletconfiguration.yaml in the directory that you give to kubeadm's --patches"
+		return "kubeadm upgrade overwrites " + node.ConfigFile + ". To keep the change, also make it " +
+			"in the ConfigMap kubelet-config, which applies to all nodes, or in the kubeadm patch kubeletconfiguration.yaml"
 	}
 	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
 	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")
 	setsStaticMemory := settings.StaticMemory() && isInFile("memoryManagerPolicy")
 	if (setsStaticCPU || setsStaticMemory) && isOtherRelease(n, an.Start.Release) {
-		return overwrites + "; unless your settings are in a patch or in the ConfigMap kubelet-config, " +
-			"run ckpt verify again before the kubelet restarts"
+		return "if you use kubeadm upgrade, run ckpt verify again before you restart the kubelet, because kubeadm overwrites " +
+			node.ConfigFile + " with the ConfigMap kubelet-config"
 	}
 	return ""
 }
@@ -76,7 +75,11 @@ func (an answerer) restartNotes() (notes []string) {
 			notes = append(notes, text+namedPods(an.Node, pods))
 		}
 	}
-	noteIfAny("the kubelet restarts static pods because their manifests or the kubelet's release changed: ", holdersOf(outcome.Replaced))
+	whyRestarted := "because their manifests or the kubelet's release changed"
+	if isOtherRelease(an.Node, an.Start.Release) {
+		whyRestarted = "which is normal when its release changes"
+	}
+	noteIfAny("the kubelet restarts static pods, "+whyRestarted+": ", holdersOf(outcome.Replaced))
 	if an.Node.Specs.ManifestDir == inventory.DirRead {
 		noteIfAny("the kubelet stops static pods that have no valid manifest: ", podsLackingManifest(an.pods()))
 	}
@@ -155,7 +158,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 	hasOwnNextStep := a.Gap.Next != ""
 	if !hasOwnNextStep && an.evidence().specsMaySettle() {
-		w.Causes = slices.Insert(w.Causes, 0, "ckpt does not have the specs of the pods, so it cannot be certain")
+		w.Causes = append(w.Causes, "to be certain, ckpt needs the specs of the pods; the next command gets them from the API server")
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}
 }

@@ -32,7 +32,7 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 // admitted them, and k may have less room.
 func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 	if k.MayGrantPendingResize() {
-		return "this release of the kubelet ignores " + startup.AllocatedPods + ", so it may reject pods if a resize is pending"
+		return "if a pod is waiting for an in-place resize, this kubelet may reject it, because it does not read " + startup.AllocatedPods
 	}
 	if why := k.UnknownOfUnrecordedMemory(); why != "" {
 		return why

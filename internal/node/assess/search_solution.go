@@ -68,7 +68,7 @@ func (x *search) solve() solution {
 func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	present := t.search.node
 	withoutFix := slices.DeleteFunc(t.actions(), Action.isFix)
-	out.actions = slices.Concat(present.edit.settingActions(withoutFix), withoutFix, fix)
+	out.actions = slices.Concat(asUsersChanges(present.edit.settingActions(withoutFix)), withoutFix, fix)
 	// ckpt fix checks the node again by itself. Without it, a separate step has to do that with the list of pods.
 	if fix == nil && len(withoutFix) > 0 && t.specsMayAvoidLoss() {
 		out.actions = append(out.actions, present.command.askAgainWithPodList())

@@ -115,6 +115,9 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 		p := &all[i]
 		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
 			p.Warning = true
+			if p.Code == finding.DevicesIgnored.Code && p.Cause != FileDirectory {
+				p.Finding.Hint = "you can ignore the warning about the device file: no pod is running, so none loses its devices"
+			}
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)
 	}

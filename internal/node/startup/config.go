@@ -56,13 +56,13 @@ func toleratedFieldsStep(faults []error) Step {
 	var effects []string
 	if slices.ContainsFunc(faults, isUnknown) {
 		cause = finding.FieldsIgnored
-		effects = append(effects, "ignores the unknown fields")
+		effects = append(effects, "ignores the unknown fields in its configuration")
 	}
 	if slices.ContainsFunc(faults, isDuplicate) {
 		effects = append(effects, "uses the last value of each duplicate field")
 	}
 	logged := config.StrictError(faults).Error()
-	warning := "the kubelet logs \"" + logged + "\" and " + strings.Join(effects, ", and ")
+	warning := "the kubelet " + strings.Join(effects, ", and ") + ", which does not stop it (it logs: " + logged + ")"
 	for _, fault := range faults[:min(len(faults), MaxFaults)] {
 		name := quotedName(fault.Error())
 		if meant := config.IntendedField(name); meant != "" && isUnknown(fault) {

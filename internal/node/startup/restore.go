@@ -146,7 +146,8 @@ func (s *start) checkDevices() {
 	case s.input.Directories[DeviceCheckpoint]: // a directory is in the place of the file
 		warn("the kubelet starts, but rejects each pod that asks for devices: " + answer.Error)
 	default:
-		warn("the kubelet cannot use " + DeviceCheckpoint + ", so it starts without knowing which devices are in use; the error is: " + answer.Error)
+		warn("the kubelet cannot read its device file, " + DeviceCheckpoint + ", so it forgets which pods have which devices" +
+			" (it logs: " + answer.Error + ")")
 	}
 }
 

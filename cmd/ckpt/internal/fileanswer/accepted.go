@@ -18,7 +18,7 @@ func (b *builder) describeAccepted() {
 		b.say("has no checksum, which --strict counts as a fault")
 		b.answer.Next = compareWithPods
 	case b.Verdict.State == kubelet.StateUnsigned:
-		b.say("is usable: " + r.whoCanRead() + b.scopeSuffix())
+		b.say("is usable: " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 		b.answer.Warnings = append(b.answer.Warnings, "the file has no checksum, so damage would go unnoticed")
 		b.answer.Next = compareWithPods
 	case b.finding(finding.HalvesDiffer) != nil:
@@ -29,21 +29,40 @@ func (b *builder) describeAccepted() {
 		b.answer.Next = beforeRollback
 	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
-	case b.finding(finding.NeedsContainers) != nil && r.askedAllReleases: // its entries are keyed by container ID
-		b.answer.Valid = true
-		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", but the format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
 	default:
-		b.answer.Valid = true
-		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanRead() + b.scopeSuffix())
+		b.describeValid()
 	}
-	b.addNoteOnContainers()
-	b.answer.Notes = append(b.answer.Notes, r.gatedExceptions()...)
-	newestKubeletRefuses := len(r.acceptWithGates) == 0 && slices.Contains(r.refuse, r.newest.Release)
-	if newestKubeletRefuses && r.askedAllReleases {
-		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
+	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
+	if r.askedAllReleases {
+		b.adviseOnOtherReleases()
 	}
+	b.adviseOnContainers()
 	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
 		b.addImportantWarnings()
+	}
+}
+
+// describeValid says that the file is valid, and which kubelets can read it.
+func (b *builder) describeValid() {
+	b.answer.Valid = true
+	readers := ", and " + b.readers.whoCanReadWithoutGates()
+	// Whether most releases can read such a file depends on the node, so only the certain part is stated.
+	if b.listsContainerIDs() && b.readers.askedAllReleases {
+		readers = ", but the format is too old for " + Kubelets(b.readers.cannotDecode)
+	}
+	b.say("is valid: " + MatchingChecksums(&b.Verdict) + readers + b.scopeSuffix())
+}
+
+// adviseOnOtherReleases adds the next step for an accepted file that some releases cannot read. Nothing needs to be done
+// today, but an upgrade or a rollback to one of those releases would fail.
+func (b *builder) adviseOnOtherReleases() {
+	r := b.readers
+	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
+	switch {
+	case newestRefuses && len(r.acceptWithGates) == 0:
+		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
+	case !newestRefuses && len(r.acceptWithGates) > 0 && b.answer.Next == "": // the gate is not the only way back
+		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }
 

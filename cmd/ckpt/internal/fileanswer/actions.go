@@ -45,10 +45,9 @@ func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNod
 // repairs need ckpt fix on the node, because only the running containers show what the file has lost.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
-	isCopy := !b.isInKubeletDir() // a file that the kubelet uses is always repaired together with its node
-	isStdin := b.Name == "-"
+	isCopy := !b.isInKubeletDir()
 	switch {
-	case b.canBeRestored() && isCopy && !isStdin:
+	case b.canBeRestoredHere():
 		command := "ckpt fix" + b.NodeFlags + kubeletFlag(release) + " " + termtext.ShellPath(b.Name)
 		text := toRestore + forKubelet(release) + ", run: " + command
 		b.advise(assess.Action{Kind: assess.RunFix, Text: text, Run: command, Command: command, File: b.Name})
@@ -95,6 +94,13 @@ func (b *builder) canBeRestored() bool {
 	}
 	best := b.Explanations[0]
 	return best.Was != nil && best.Confidence == kubelet.Certain && best.Kind != kubelet.KindTruncated
+}
+
+// canBeRestoredHere reports whether ckpt fix FILE can restore the file without its node. The file must be a copy on
+// disk, because a file that the kubelet uses is always repaired together with its node.
+func (b *builder) canBeRestoredHere() bool {
+	isStdin := b.Name == "-"
+	return b.canBeRestored() && !b.isInKubeletDir() && !isStdin
 }
 
 // isInKubeletDir reports whether the file has the path at which a kubelet reads it by default.

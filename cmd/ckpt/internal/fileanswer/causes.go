@@ -131,10 +131,17 @@ func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) st
 		return causeInPodEntry(e, inPod, kind, podName)
 	case e.Kind != kubelet.KindValue, isAboutChecksum(e): // the explanation's own text is clear enough
 		return withNUMANames(e)
-	case strings.Contains(e.Path, ".memoryMap"): // the value is a number of bytes
-		return fieldName(e.Path) + changedAmount(e.Old, e.New)
 	}
-	return fieldName(e.Path) + changed(e.Old, e.New)
+	return FieldChange(e.Path, e.Old, e.New)
+}
+
+// FieldChange says that the field at path, which belongs to no pod, has changed from old to now. An example is "the free
+// memory of NUMA node 1 changed from 2 GiB to 1 GiB".
+func FieldChange(path, old, now string) string {
+	if isBytes := strings.Contains(path, ".memoryMap"); isBytes {
+		return fieldName(path) + changedAmount(old, now)
+	}
+	return fieldName(path) + changed(old, now)
 }
 
 // causeInPodEntry describes e, a change within the entry of a pod, as in "an entry for pod prod/db was added". at is

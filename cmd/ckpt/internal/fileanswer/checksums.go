@@ -49,11 +49,20 @@ func (b *builder) addChecksums() {
 		if users := b.usersOf(c); namesUsers && users != "" {
 			text += "; used by " + users
 		}
-		if b.Detailed && b.hasOldTypeName(c) {
-			text += "; it is always computed under the old type name " + c.TypeName
-		}
 		b.answer.Checksums = append(b.answer.Checksums, text)
+		if b.Detailed && b.hasOldTypeName(c) {
+			b.addNote(noteOnOldTypeName(c))
+		}
 	}
+}
+
+// noteOnOldTypeName says that the checksum c is computed under an old type name, and why. It is a note of its own, because
+// beside a checksum that does not match, the name would be taken for the cause.
+func noteOnOldTypeName(c kubelet.Checksum) string {
+	if isForOlderKubelets := !c.Authoritative; isForOlderKubelets {
+		return "the checksum for older kubelets is computed under the old Go type name " + c.TypeName + ", which makes a rollback possible"
+	}
+	return "every file of this format has its checksum computed under the old Go type name " + c.TypeName + "; this is normal"
 }
 
 func checksumValue(c kubelet.Checksum) string {

@@ -33,27 +33,29 @@ func (b *builder) describePartlyCorrupt() {
 	if lacksOlderChecksum {
 		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
 	} else {
-		b.addCause("the file has two copies of its state, so that the kubelet can be rolled back, and one copy is corrupt")
+		b.addCause("the file has two copies of its state, one for newer kubelets and one for older kubelets")
 		b.addCauseOfMismatch()
 	}
-	if onlyOlderCopyIsBroken && b.answer.Outcome == assess.Good {
-		b.addNote("only a rollback is affected, so ckpt does not count the file as bad")
-	}
 	if onlyOlderCopyIsBroken {
-		b.adviseRepairOfOlderCopy()
+		b.adviseOnOlderCopy()
 	} else {
 		b.adviseRepair(b.Release)
 	}
 }
 
-// adviseRepairOfOlderCopy adds the step for a file whose copy of the state for older kubelets is broken. ckpt fix
-// repairs that copy only for a release that reads it, so the command names the newest release that fails on the copy.
-// If ckpt fix supports no such release, the answer only says what to do before a rollback.
-func (b *builder) adviseRepairOfOlderCopy() {
-	if release := newestFixable(b.readers.cannotDecode); release != "" {
-		b.adviseRepair(release)
-	} else {
+// adviseOnOlderCopy adds the impact and the fix for a file in which only the copy for older kubelets is broken.
+func (b *builder) adviseOnOlderCopy() {
+	if b.answer.Outcome == assess.Good {
+		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so the file passes the check"}
+	}
+	release := newestFixable(b.readers.cannotDecode)
+	switch {
+	case release == "": // no release that reads the broken copy was asked about
 		b.answer.Next = beforeRollback
+	case b.readers.askedAllReleases && b.canBeRestoredHere(): // ckpt fix FILE restores both copies
+		b.adviseRepair("" /* release */)
+	default: // on a node, ckpt fix repairs only the copy that the named release reads
+		b.adviseRepair(release)
 	}
 }
 

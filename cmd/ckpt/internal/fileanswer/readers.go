@@ -160,14 +160,32 @@ func (r *Readers) whoCanRead() string {
 	return "only " + words.And(groups...) + " can read it"
 }
 
-// gatedExceptions returns notes such as "kubelet 1.36 can read it with the feature gate A". They are for the releases
-// that cannot use the file by default, but can with other feature gates. They qualify the clause from whoCanRead.
-func (r *Readers) gatedExceptions() (notes []string) {
+// whoCanReadWithoutGates returns the clause of whoCanRead, but leaves out the releases that can read the file only with
+// other feature gates. The caller names those releases with notesOnGates.
+func (r *Readers) whoCanReadWithoutGates() string {
+	others := *r
+	others.refuse = slices.DeleteFunc(slices.Clone(r.refuse), r.needsGates)
+	return others.whoCanRead()
+}
+
+// needsGates reports whether a release accepts the file only with other feature gates than its default ones.
+func (r *Readers) needsGates(release string) bool {
+	for _, releases := range r.acceptWithGates {
+		if slices.Contains(releases, release) {
+			return true
+		}
+	}
+	return false
+}
+
+// notesOnGates returns notes such as "kubelet 1.36 can read it only with the feature gate A". They are for the releases
+// that cannot use the file by default, but can with other feature gates.
+func (r *Readers) notesOnGates() (notes []string) {
 	if len(r.accept) == 0 { // whoCanRead then names the gates itself
 		return nil
 	}
 	for gates, releases := range sorted.All(r.acceptWithGates) {
-		notes = append(notes, "as an exception, "+Kubelets(releases)+" can read it with "+gates)
+		notes = append(notes, Kubelets(releases)+" can read it only with "+gates)
 	}
 	return notes
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // describeStateFile answers for a state file of the kubelet. Of several faults it describes the most basic one. A
@@ -239,6 +240,8 @@ func (b *builder) describeOtherKubelet() {
 	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
 	gates := r.gatesThatHelpAll()
 	switch {
+	case b.listsContainerIDs() && len(r.cannotDecode) == 0 && len(r.refuse) > 0:
+		b.say(b.intactPrefix() + Kubelets(r.refuse) + " cannot read it unless the containers that it lists still exist")
 	case gates != "":
 		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read it only with " + gates)
 	case r.askedAllReleases && !r.anyAccepts():
@@ -257,7 +260,7 @@ func (b *builder) describeOtherKubelet() {
 	if len(r.accept) > 0 {
 		b.addNote(Kubelets(r.accept) + " can read it")
 	}
-	b.addNoteOnContainers()
+	b.adviseOnContainers()
 	b.adviseConversion(gates)
 }
 
@@ -278,12 +281,28 @@ func (b *builder) adviseConversion(gates string) {
 	}
 }
 
-// addNoteOnContainers adds a note if the file has the old format whose entries are keyed by container ID. Kubelets
-// accept such a file only while those containers run, so the note suggests --containers.
-func (b *builder) addNoteOnContainers() {
-	if containers := b.finding(finding.NeedsContainers); containers != nil {
-		b.addNote(containers.Message + "; " + containers.Hint)
+// listsContainerIDs reports whether the file has the format of kubelet 1.17 and older, which names containers by their
+// IDs, and the user has not said with --containers which of them exist.
+func (b *builder) listsContainerIDs() bool { return b.finding(finding.NeedsContainers) != nil }
+
+// adviseOnContainers adds a note and a next step for a file that names containers by their IDs. A newer kubelet can
+// convert such a file only if it finds all of those containers.
+func (b *builder) adviseOnContainers() {
+	containers := b.finding(finding.NeedsContainers)
+	if containers == nil {
+		return
 	}
+	b.addNote(containers.Message)
+	if laterStep := b.answer.Next; laterStep != "" { // an answer has only one next step
+		b.addNote(laterStep)
+	}
+	isPlainPath := b.Name != "-" && b.RootFlag == ""
+	if !isPlainPath {
+		b.answer.Next = containers.Hint
+		return
+	}
+	b.answer.Next = "to check the file against the node's containers, save the output of crictl ps -a -o json " +
+		"as containers.json, and run: ckpt verify" + kubeletFlag(b.Release) + " --containers containers.json " + termtext.ShellPath(b.Name)
 }
 
 // explainStrict explains a file that is bad only because of --strict. Each warning becomes a cause, and the first hint
