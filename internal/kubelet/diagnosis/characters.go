@@ -19,8 +19,9 @@ func (s *search) tryCharacters() {
 	}
 }
 
-// tryBetweenValues tests whether a single character was damaged in the punctuation or the field names of the JSON
-// that the checksum covers. These are the gaps between the values and map keys in s.places.
+// tryBetweenValues tests whether a single character was damaged in the punctuation or the field names of the JSON that
+// the checksum covers. s.places lists the values and map keys in the order of the text, and other rules search those.
+// This rule searches the gaps between them.
 func (s *search) tryBetweenValues() {
 	// Such damage is plausible only if it has broken the JSON or the name of a field.
 	isPlausible := !json.Valid(s.doc.Text) || slices.ContainsFunc(s.doc.Nodes, func(n *node) bool { return n.Unknown })
@@ -30,6 +31,7 @@ func (s *search) tryBetweenValues() {
 			s.tryByteEdits(i, len(s.doc.Text), record)
 		}
 	}
+	// Count every byte at every offset as a candidate, because the confidence in a match depends on their number.
 	s.triedImplausible += byteValues * uint64(len(s.doc.Text))
 	gapStart := 0
 	for _, p := range s.places {
@@ -108,8 +110,7 @@ func (s *search) recordEdit(p *place, from, to int, replacement string) {
 	if p.isName && s.doc.isDump {
 		// A dump prints a map sorted by key, so the old key must belong where the entry stands now.
 		position, taken := s.doc.sortedPosition(p.Up, old)
-		keepsItsPlace := position == p.Index || position == p.Index+1
-		if taken || !keepsItsPlace {
+		if taken || !isNextTo(p.node, position) {
 			return
 		}
 	}

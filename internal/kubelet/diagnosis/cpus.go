@@ -101,19 +101,22 @@ func (s *search) tryCPUBalance() {
 	s.tryAddedCPUEntry(c)
 }
 
-// tryAddedCPUEntry tests whether an entry was added to the file and its CPUs were removed from the default cpuset.
+// tryAddedCPUEntry tests whether somebody assigned CPUs by hand: added an entry to the file, and removed its CPUs from
+// the default cpuset. For each container and each pod, it tries the file without that entry, and with the CPUs back in
+// the default cpuset.
 func (s *search) tryAddedCPUEntry(c *cpuSets) {
 	if c.defaultIndex < 0 {
 		return
 	}
 	for i, p := range c.places {
-		// The added entry may be the container, or the whole pod around it.
+		// The added entry may be the container at p, or the whole pod around it. The CPUs are collected from p to the end of
+		// the entry, so a pod gets all of its CPUs when p is its first container.
 		for entry := p.node; entry != nil && entry.Key && !s.stopped(); entry = entry.Up {
-			held := new(big.Int) // the CPUs of the sets from p to the end of the entry
+			assigned := new(big.Int)
 			for j := i; j < len(c.places) && c.places[j].From < entry.To; j++ {
-				held.Or(held, c.sets[j])
+				assigned.Or(assigned, c.sets[j])
 			}
-			oldDefault := union(c.sets[c.defaultIndex], held)
+			oldDefault := union(c.sets[c.defaultIndex], assigned)
 			s.try(change{what: addedEntry, at: entry}, c.changeFrom(c.defaultIndex, oldDefault))
 		}
 	}
@@ -124,7 +127,9 @@ func (c *cpuSets) changeFrom(i int, old *big.Int) change {
 	return change{what: changedValue, at: c.places[i].node, old: formatCPUs(old)}
 }
 
-// tryMovedCPUs tests whether CPUs were moved from a container to the default cpuset, or the other way.
+// tryMovedCPUs tests whether CPUs were moved from a container to the default cpuset, or the other way. Such an edit
+// changes two cpusets, so each candidate is a pair: an original of the default cpuset, and the matching original of one
+// other set.
 func (s *search) tryMovedCPUs() {
 	c := s.cpuSets()
 	if c.defaultIndex < 0 {

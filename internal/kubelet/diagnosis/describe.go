@@ -24,7 +24,8 @@ func (x *Explanation) describe(list []difference) (offsetInValue int) {
 	case KindPair: // several changes without a pattern
 		// The file lists the shared resources before the containers, but the change to a container should be named first.
 		slices.Reverse(list)
-		if list[0].was == nil {
+		// For example, a container was added, and its CPUs were removed from the default cpuset.
+		if startsWithAddedEntry := list[0].was == nil; startsWithAddedEntry {
 			x.Kind = KindAdded
 		}
 	}
@@ -158,13 +159,15 @@ func (x *Explanation) locate(blob []byte, v Version, offsetInValue int) {
 	})
 }
 
-// pinpoint fills in x for a damaged file, now, that cannot be parsed. It describes the one range of bytes in which that
-// file differs from its original, was. If the range lies within one name or value, x shows all of that name or value.
+// pinpoint fills in x for a damaged file that cannot be parsed, and so cannot be compared value by value. was is the
+// original file, and now is the damaged one. x describes the range from the first to the last byte in which they
+// differ. If that range lies within one name or value, x shows all of that name or value, unless it may contain
+// secrets.
 func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	const maxShown = 40
 	from, wasEnd, nowEnd := differingRange(was, now)
 	x.Offset, x.Length = int64(from), int64(nowEnd-from)
-	var around *located
+	var around *located // the name or value of the original that contains the range, or nil
 	around, x.Path = innermostAround(was, v, from, wasEnd)
 	unescaped := func(text []byte) string {
 		if v.Data != "" && strings.HasPrefix(x.Path, v.Data+".") { // embedded JSON is escaped twice
@@ -196,8 +199,10 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 }
 
 // innermostAround returns the smallest name or scalar value of a file that contains the bytes [from:to], and its path.
-// It returns nil if there is none. The path is then that of the string with the embedded JSON if the bytes lie in that
-// string, and otherwise empty.
+// It also looks into the JSON that the file embeds in the string v.Data. That string itself does not count as a value.
+//
+// found is nil if the bytes are not within one name or value, for example because they include a comma between two
+// members. path is then v.Data if the bytes lie within the embedded JSON, and otherwise empty.
 func innermostAround(blob []byte, v Version, from, to int) (found *located, path string) {
 	smallest := len(blob)
 	eachNameAndValue(blob, v, func(item located) {
@@ -207,8 +212,9 @@ func innermostAround(blob []byte, v Version, from, to int) (found *located, path
 		}
 		isTopLevel := item.Up != nil && item.Up.Up == nil
 		isScalar := len(item.Parts) == 0 && item.Kind != '{' && item.Kind != '['
+		isEmbeddedJSON := !item.isName && isTopLevel && item.Name == v.Data
 		switch {
-		case !item.isName && isTopLevel && item.Name == v.Data:
+		case isEmbeddedJSON:
 			path = v.Data
 		case item.isName || isScalar:
 			found, path, smallest = &item, item.Path(), size

@@ -311,9 +311,12 @@ func (e *explainer) search(v Version, sumIndex int) {
 	e.tried = s.tried
 }
 
-// confirmMatches turns the matches of the search s into explanations in e.found, and reports whether there are any.
-// A match was found in the checksummed text. It counts only if undoing it in the file gives a valid checksum, too.
-// The confidence is lowered if several matches count, or if the search was stopped.
+// confirmMatches turns the matches of the search s into explanations in e.found, and reports whether there are any. It
+// removes the matches from s.
+//
+// A match is a list of changes that makes the checksum right when it is undone in the text that the checksum covers. It
+// becomes an explanation only if undoing it in the file itself also gives a valid checksum. Only one explanation can be
+// true, so the confidence is lowered if there are several. It is also lowered if the search was stopped early.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
 	matches, tried := s.plausible, s.tried
 	if len(matches) == 0 { // fall back on originals that no kubelet is known to write

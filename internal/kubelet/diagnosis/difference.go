@@ -31,7 +31,8 @@ func (c *comparison) compare(was, now *node) {
 	bothAre := func(kind byte) bool { return was.Kind == kind && now.Kind == kind }
 	// An empty object or list against a filled one is a single difference, not one for each part.
 	sameShape := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
-	isSingleEntry := hasOneEntry(was) || hasOneEntry(now) // naming the entry says more than naming its map
+	// The exception is a map with only one entry, because naming that entry tells the user more than naming the map.
+	isSingleEntry := hasOneEntry(was) || hasOneEntry(now)
 	switch {
 	case bothAre('"') && c.version.Data != "" && was.Path() == c.version.Data:
 		c.compareEmbedded(was.Value, now.Value)
@@ -136,9 +137,11 @@ func (c *comparison) compareElements(was, now *node) {
 	}
 }
 
-// entries returns the recorded differences. If a whole map was added or is missing, it returns one difference for each
-// entry instead, because the kubelet leaves an empty map out of the file. A pair of differences that is only a renamed
-// member is returned as it is.
+// entries returns the recorded differences as they should be shown to the user.
+//
+// The kubelet leaves an empty map out of the file. If the first pod is added, for example, the whole map of pods
+// therefore seems to be new. A map that only one of the two files has is replaced by its entries, so that the user sees
+// the pod. The exception is a map that was only renamed: it stays one missing and one added member.
 func (c *comparison) entries() (list []difference) {
 	if len(c.differences) == 2 && c.differences[0].isRenamed(c.differences[1]) {
 		return c.differences

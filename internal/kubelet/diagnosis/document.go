@@ -31,15 +31,16 @@ type document struct {
 }
 
 // dumpDocument prints v as the kubelet does for its checksum, and returns that text with the position of each value.
-// under is the member of the file that contains v, or empty if v is the whole file.
-func dumpDocument(v any, names checksum.Names, under string) (*document, error) {
+// member is the name of the file's member that contains v, or empty if v is the whole file. The tree gets a node for
+// that member, so that each value has the same path as in the file.
+func dumpDocument(v any, names checksum.Names, member string) (*document, error) {
 	text, root, err := checksum.DumpParts(v, names)
 	d := &document{Tree: &jsontree.Tree{Text: []byte(text)}, isDump: true, text: text, names: names,
 		printedDifferently: map[reflect.Type]bool{}, dumps: map[dumpKey]string{}}
 	top := &node{To: len(text), Whole: true}
 	d.Nodes = append(d.Nodes, top)
-	if under != "" {
-		top.Add(&node{Name: under, To: len(text)})
+	if member != "" {
+		top.Add(&node{Name: member, To: len(text)})
 		top = top.Parts[0]
 		d.Nodes = append(d.Nodes, top)
 	}
@@ -311,8 +312,9 @@ func exchange(list []sumsearch.Edit, fromA, toA, fromB, toB int) []sumsearch.Edi
 		sumsearch.Edit{From: fromB, To: toB, Copy: [2]int{fromA, toA}})
 }
 
-// rename appends the edits that give an entry its old name. In a sorted map, they also move the entry to where that
-// name belongs. It returns false if the map already has an entry with the old name.
+// rename appends to list the edits that give the field or map entry n its old name. A kubelet writes a map sorted by
+// key, so the edits also move a map entry to where the old name belongs. rename returns false if the map already has an
+// entry with the old name.
 func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsearch.Edit, bool) {
 	oldName := d.spellName(old)
 	renameInPlace := sumsearch.Edit{From: n.Start, To: n.NameEnd, New: oldName}
@@ -323,12 +325,17 @@ func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsear
 	if taken {
 		return list, false
 	}
-	keepsItsPlace := position == n.Index || position == n.Index+1
-	// An entry that is out of order was likely renamed where it stands.
-	if keepsItsPlace || !d.isInOrder(n) {
+	// If the entry is now out of order, it was likely renamed without being moved, and so must not be moved back.
+	if isNextTo(n, position) || !d.isInOrder(n) {
 		return append(list, renameInPlace), true
 	}
 	return d.move(list, n, oldName, position), true
+}
+
+// isNextTo reports whether position, an index at which a key could be inserted into a map, is directly before or after
+// entry. The entry can then take that key without moving.
+func isNextTo(entry *node, position int) bool {
+	return position == entry.Index || position == entry.Index+1
 }
 
 // isInOrder reports whether the key of a map entry sorts between the keys of its two neighbours.
@@ -339,19 +346,21 @@ func (d *document) isInOrder(entry *node) bool {
 	return followsPrevious && precedesNext
 }
 
-// move appends to list the edits that remove a map entry, and insert its value with the given key before the entry that
-// now has the index position. The edits are in the order of the text.
+// move appends to list the edits that move a map entry and give it another key. The entry is removed, and is inserted
+// again before the entry that now has the index position. If position is the number of entries, it becomes the last
+// one. The edits are appended in the order of the text.
 func (d *document) move(list []sumsearch.Edit, entry *node, key string, position int) []sumsearch.Edit {
 	from, to := removalRange(entry, entry)
 	removal := sumsearch.Edit{From: from, To: to}
 	colonAndValue := [2]int{entry.NameEnd, entry.To}
-	if position < entry.Index {
+	if movesTowardsStart := position < entry.Index; movesTowardsStart {
 		at := entry.Up.Parts[position].Start
 		insertion := sumsearch.Edit{From: at, To: at, New: key, Copy: colonAndValue}
 		separator := sumsearch.Edit{From: at, To: at, New: d.separator()}
 		return append(list, insertion, separator, removal)
 	}
-	at := entry.Up.Parts[position-1].To
+	predecessor := entry.Up.Parts[position-1] // the entry that the moved one will follow
+	at := predecessor.To
 	insertion := sumsearch.Edit{From: at, To: at, New: d.separator() + key, Copy: colonAndValue}
 	return append(list, removal, insertion)
 }
@@ -369,8 +378,8 @@ func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bo
 	switch {
 	case len(parent.Parts) == 0:
 		emptyMap, _ := d.spellJSON(parent.Type, "{}") // map[] or {}
-		bracket := len(emptyMap) - 1
-		return append(list, sumsearch.Edit{From: parent.From, To: parent.To, New: emptyMap[:bracket] + entry + emptyMap[bracket:]}), true
+		opening, closing := emptyMap[:len(emptyMap)-1], emptyMap[len(emptyMap)-1:]
+		return append(list, sumsearch.Edit{From: parent.From, To: parent.To, New: opening + entry + closing}), true
 	case position == len(parent.Parts):
 		at := parent.Parts[position-1].To
 		return append(list, sumsearch.Edit{From: at, To: at, New: d.separator() + entry}), true

@@ -53,7 +53,8 @@ func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList
 // kindsOf returns what the name and the value of n stand for, such as a pod UID or a cpuset. This decides which
 // originals the search tries. A result is nil if the search should try none there.
 func kindsOf(n *node) (name, value *Kind) {
-	// Go up to the struct field that contains n, and count the maps on the way.
+	// Go up to the struct field that contains n, and count the maps on the way. For example, entries[pod][container] is at
+	// depth 2 below the field entries. The table fields gives the kind of the keys at each depth.
 	owner, mapDepth := n, 0
 	for owner.Up != nil && !isField(owner) {
 		if owner.Key {

@@ -159,7 +159,8 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		if stored == nil || stored.Value == "0" { // 0 stands for a missing checksum, not for a damaged one
 			continue
 		}
-		if _, ok := isDecodable(stored); !ok { // a checksum that is not a number keeps the file from being decoded
+		// A checksum that is not a number keeps the file from being decoded. Replace it, so that the right one can be computed.
+		if _, isUndecodable := placeholderFor(stored); isUndecodable {
 			v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0]
 		}
 		if len(v.Sums) == 0 {

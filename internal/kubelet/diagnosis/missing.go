@@ -55,11 +55,11 @@ func (s *search) tryMissingPods() {
 	}
 }
 
-// podJSON returns the JSON of a pod's entry, in which the container names[i] has the JSON value held[i].
-func podJSON(names, held []string) string {
+// podJSON returns the JSON of a pod's entry, in which the container names[i] has the JSON value values[i].
+func podJSON(names, values []string) string {
 	var list []string
 	for i, name := range names {
-		list = append(list, jsontree.Quote(name)+":"+held[i])
+		list = append(list, jsontree.Quote(name)+":"+values[i])
 	}
 	return "{" + strings.Join(list, ",") + "}"
 }
@@ -78,8 +78,9 @@ func (p podDraft) with(name, value string) podDraft {
 	return podDraft{append(slices.Clip(p.names), name), append(slices.Clip(p.values), value)}
 }
 
-// podsForLostCPUs guesses the entry of a pod that was removed from a CPU manager's state. It returns the candidates as
-// JSON. Each divides the unassigned CPUs among some of the container names in the hints.
+// podsForLostCPUs guesses the entry of a pod that was removed from a CPU manager's state. The CPUs of such a pod are
+// left in no cpuset, so each candidate divides those CPUs among some of the container names in the hints. For example,
+// the CPUs 2 and 3 give {"app":"2-3"} and {"app":"2","log":"3"}, among others. The candidates are returned as JSON.
 func (s *search) podsForLostCPUs() (pods []string) {
 	const maxCandidates, maxLostCPUs = 20_000, 64
 	c := s.cpuSets()
@@ -92,7 +93,8 @@ func (s *search) podsForLostCPUs() (pods []string) {
 	if c.defaultIndex < 0 || len(lost) == 0 || len(lost) > maxLostCPUs {
 		return nil
 	}
-	// complete adds to pods each way in which pod can give the CPUs in rest, in their order, to further containers.
+	// complete finishes the draft pod in every possible way, and appends the results to pods. It picks one of the containers,
+	// gives it the first few CPUs of rest, and calls itself with the later containers and the remaining CPUs.
 	var complete func(pod podDraft, containers []string, rest []int)
 	complete = func(pod podDraft, containers []string, rest []int) {
 		if len(rest) == 0 {
@@ -167,11 +169,12 @@ func unassignedMemory(tables []table, blocks []block) amounts {
 		rest[memoryKey{t.numaNode, t.resource}] = numberIn(t.reserved)
 	}
 	for _, b := range blocks {
-		rest.subtract([]block{b})
-		if len(b.numaNodes) > 1 {
-			for _, numaNode := range b.numaNodes {
-				delete(rest, memoryKey{numaNode.Value, b.resource})
-			}
+		if len(b.numaNodes) == 1 {
+			rest.subtract([]block{b}) // a block that is larger than what is left is ignored
+			continue
+		}
+		for _, numaNode := range b.numaNodes {
+			delete(rest, memoryKey{numaNode.Value, b.resource})
 		}
 	}
 	maps.DeleteFunc(rest, func(_ memoryKey, n uint64) bool { return n == 0 })
@@ -193,7 +196,8 @@ func (s *search) podsForLostMemory(rest amounts) []string {
 		blocksByJSON[restJSON] = restBlocks
 	}
 	choices := sorted.Keys(blocksByJSON)
-	// complete adds to pods each way in which pod can give what is left of rest to further containers.
+	// complete finishes the draft pod in every possible way, and appends the results to pods. It picks one of the containers,
+	// gives it blocks that still fit into rest, and calls itself with the later containers until rest is used up.
 	var complete func(pod podDraft, containers []string)
 	complete = func(pod podDraft, containers []string) {
 		if len(pod.names) > 0 && rest.areAllZero() {
@@ -207,7 +211,7 @@ func (s *search) podsForLostMemory(rest amounts) []string {
 				}
 				if fits := rest.subtract(blocksByJSON[choice]); fits {
 					complete(pod.with(container, choice), containers[i+1:])
-					rest.add(blocksByJSON[choice])
+					rest.add(blocksByJSON[choice]) // put the memory back for the next choice
 				}
 			}
 		}
@@ -233,7 +237,8 @@ func (s *search) existingMemoryEntries() (pods []string, blocksByJSON map[string
 		for count < len(blocks) && containerOf(blocks[count]) == container {
 			count++
 		}
-		blocksByJSON[container.Raw], blocks = blocks[:count], blocks[count:]
+		blocksByJSON[container.Raw] = blocks[:count]
+		blocks = blocks[count:]
 		if pod := container.Up.Raw; !seen[pod] {
 			seen[pod] = true
 			pods = append(pods, pod)

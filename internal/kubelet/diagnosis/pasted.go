@@ -5,8 +5,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// explainPasted explains a file that looks as if it went through a terminal, a web page or an editor. It recovers
-// the original only if the input contains one state and its checksum matches.
+// explainPasted explains a file that looks as if it went through a terminal, a web page or an editor. For example, it
+// may have a shell prompt before the JSON, or curly quotes. The explanation includes the original file if the input
+// contains only one state, and its checksum matches once the edits are undone.
+//
+// Otherwise an explanation without an original is recorded, provided that the input may contain several states or was
+// certainly pasted. A single changed character could also be damage on disk, and is left to the other rules.
 func (e *explainer) explainPasted([]Version) {
 	pasted := paste.Find(e.blob)
 	if pasted == nil {

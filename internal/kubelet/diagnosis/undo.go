@@ -76,8 +76,9 @@ func (s *search) undo(v Version, changes []change) []byte {
 	return file.undo(inFile)
 }
 
-// locate takes a change that was found in a dump, the printed Go value that a checksum covers. It returns the same
-// change for d, the JSON file, or false if the file has no place for it.
+// locate translates the change c from a dump to d, the JSON file. A dump is the printed Go value that a checksum
+// covers. The search finds changes there, but they must be undone in the file, where values have other positions and
+// spellings. locate returns false if the file has no place for the change.
 func (d *document) locate(c change) (change, bool) {
 	inDump, isGroup := c.at, isBase64Group(c.at)
 	if isGroup {
@@ -85,14 +86,15 @@ func (d *document) locate(c change) (change, bool) {
 	}
 	inFile := d.Find(inDump)
 	switch {
-	case inFile == nil:
+	case inFile == nil: // a dump shows every field, but the file may omit one
 		return d.restoreField(c)
-	case isGroup: // put the group's four characters back into the base64 string
+	case isGroup: // the original is the file's base64 string, with the group's four characters put back
 		const groupLength = 4
 		from := groupLength * c.at.Index
 		to := min(from+groupLength, len(inFile.Value))
-		c.what, c.old = changedJSON, jsontree.Quote(inFile.Value[:from]+c.old+inFile.Value[to:])
-	case c.what == changedValue:
+		original := inFile.Value[:from] + c.old + inFile.Value[to:]
+		c.what, c.old = changedJSON, jsontree.Quote(original)
+	case c.what == changedValue: // a string needs its quotes in the file
 		c.what, c.old = changedJSON, c.oldJSON()
 	}
 	c.at = inFile

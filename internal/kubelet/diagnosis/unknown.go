@@ -178,8 +178,8 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 		parsed := jsontree.Parse(blob, v.Type)
 		score := 0
 		for _, n := range parsed.Nodes {
-			_, decodes := isDecodable(n)
-			if n.Unknown || (n.Whole && !decodes) {
+			_, isUndecodable := placeholderFor(n)
+			if n.Unknown || (n.Whole && isUndecodable) {
 				score -= penalty
 			} else if n.Up != nil && isField(n) {
 				score++
@@ -192,8 +192,10 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 	return best, tree
 }
 
-// entriesOf returns the paths of the complete entries in the top-level maps and lists of a document, and in those
-// under Data, where the device file has them. It leaves out resizeStatusEntries, which assign nothing.
+// entriesOf returns the paths of the entries that have survived in a truncated document, so that the user can see what
+// is left. These are the complete entries of the maps and lists directly below top. The device manager's file has its
+// maps and lists one level deeper, in the member Data. resizeStatusEntries is left out, because it assigns no
+// resources.
 func entriesOf(top *node) (paths []string) {
 	for _, n := range top.Parts {
 		if isTopLevel := n.Up.Up == nil; isTopLevel && n.Name == "Data" {

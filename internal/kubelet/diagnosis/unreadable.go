@@ -17,13 +17,15 @@ import (
 // The search needs the text that the checksum covers, and that text exists only if the file decodes. The rules here
 // make the file decodable first.
 
-// explainUndecodable explains valid JSON with a name or value that cannot be decoded. It puts a placeholder there,
-// and then searches for the original at that place only.
+// explainUndecodable explains a file that is valid JSON, but has a name or value that cannot be decoded, such as a
+// letter in the ID of a NUMA node. The search for the original needs a file that decodes. explainUndecodable therefore
+// replaces the damaged text by a placeholder, and then searches at that place only. It gives up when the searches
+// become too expensive.
 func (e *explainer) explainUndecodable(versions []Version) {
 	if !json.Valid(e.blob) {
 		return
 	}
-	const costOfSearch = 10 // in decoded candidates
+	const costOfSearch = 10 // one search counts as decoding the file this many times
 	budget := e.decodeBudget()
 	searchIfAffordable := func(withPlaceholder []byte, target *place) {
 		budget -= costOfSearch
@@ -38,10 +40,11 @@ func (e *explainer) explainUndecodable(versions []Version) {
 				return
 			}
 			if !fileDecodes {
-				if placeholder, ok := isDecodable(n); !ok {
+				if placeholder, isNeeded := placeholderFor(n); isNeeded {
 					searchIfAffordable(replaced(e.blob, n.From, n.To, placeholder), &place{node: n})
 				}
 			}
+			// The only numeric map keys are the IDs of NUMA nodes. A placeholder for one must not repeat another key.
 			mustBeNumber := n.Key && hasNumericKeys(n.Up)
 			if _, err := strconv.Atoi(n.Name); mustBeNumber && err != nil {
 				const unusedNUMANode = `"999"`
@@ -51,27 +54,30 @@ func (e *explainer) explainUndecodable(versions []Version) {
 	}
 }
 
-// isDecodable reports whether the value of n can be decoded into its Go type. If it cannot, standIn is the JSON of a
-// placeholder that can, so that the caller can make the rest of the file decode. The result is also true whenever no
-// placeholder would help: for null, for a filled object or list, and for a type that is unknown or accepts no
-// placeholder.
-func isDecodable(n *node) (standIn string, ok bool) {
-	if n.Type == nil || len(n.Parts) > 0 || n.Kind == 'n' || n.Unknown {
-		return "", true
+// placeholderFor reports whether the value of n keeps the file from being decoded, such as a string where a number
+// belongs. If so, it returns the JSON of a placeholder that has the right Go type. With the placeholder in place of the
+// value, the caller can decode the rest of the file.
+//
+// Only scalar values and empty objects and lists are tested. isNeeded is also false if the Go type of n is unknown, or
+// accepts none of the placeholders.
+func placeholderFor(n *node) (placeholder string, isNeeded bool) {
+	isNull := n.Kind == 'n' // null decodes into any type
+	if n.Type == nil || n.Unknown || len(n.Parts) > 0 || isNull {
+		return "", false
 	}
 	if n.Type == reflect.TypeFor[cpuset.CPUSet]() {
-		return `""`, isCPUSet(n.Value)
+		return `""`, !isCPUSet(n.Value)
 	}
 	current := dumpKey{typ: n.Type, value: n.Value, isString: n.Kind == '"'}
 	if _, ok := current.decoded(); ok {
-		return "", true
+		return "", false
 	}
-	for _, standIn := range []string{`""`, `"0"`, "0", "[]", "{}"} {
-		if json.Unmarshal([]byte(standIn), reflect.New(n.Type).Interface()) == nil {
-			return standIn, false
+	for _, candidate := range []string{`""`, `"0"`, "0", "[]", "{}"} {
+		if json.Unmarshal([]byte(candidate), reflect.New(n.Type).Interface()) == nil {
+			return candidate, true
 		}
 	}
-	return "", true
+	return "", false
 }
 
 // searchWithPlaceholder searches for the original of damaged, a name or value that cannot be decoded. blob is the file
@@ -85,11 +91,12 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	if s == nil {
 		return
 	}
-	// Find the placeholder among the places of the checksummed text, and try other texts there.
+	// damaged is a position in the file, but the search works on the text that the checksum covers. Find the place in that
+	// text that corresponds to damaged. Find is slow, so first rule out the places with both another index and another name.
 	s.eachPlace(func(p *place) {
 		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == damaged.Name)
 		if !mayBeSame {
-			return // this spares most places the slower Find
+			return
 		}
 		if inFile := s.file.Find(p.node); inFile != nil && inFile.Start == damaged.Start {
 			s.tryNear(p, damaged.currentValue())
@@ -106,15 +113,15 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	}
 }
 
-// tryNear tests candidates for the original name or value at p. The searched text has only a placeholder at p, so the
-// damaged text is passed in now. The candidates are each single-character edit of the damaged text, that text itself, and
-// common values.
-func (s *search) tryNear(p *place, now string) {
+// tryNear searches for the original of damaged, a name or value that could not be decoded and was replaced by a
+// placeholder at p. It tries each single-character edit of damaged, and the common values for p. It also tries damaged
+// itself, because only the quotes around it may be wrong.
+func (s *search) tryNear(p *place, damaged string) {
 	const maxLength = 2000
-	if len(now) < maxLength {
-		s.trySingleEdits(p, now, len(now))
+	if len(damaged) < maxLength {
+		s.trySingleEdits(p, damaged, len(damaged))
 	}
-	s.tryOldValue(p, now)
+	s.tryOldValue(p, damaged)
 	s.tryCommonValuesAt(p)
 }
 

@@ -35,8 +35,10 @@ func (s *search) trySuspicious() {
 	})
 }
 
-// tryNullAndEmpty tries null, [] and {} in place of each other. It tries each value alone, all values of the same
-// field together, and all values in the file together.
+// tryNullAndEmpty tests whether null, [] and {} were replaced by each other. They mean the same, but a nil list or map
+// has another checksum than an empty one. A tool that rewrites the JSON may change many of them at once. The search
+// therefore tries each value alone, then all values of the same field together, and then all values in the file
+// together.
 func (s *search) tryNullAndEmpty() {
 	for _, old := range emptyInJSON {
 		var all []change

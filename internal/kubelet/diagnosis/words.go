@@ -40,7 +40,7 @@ func (x *Explanation) sentence() string {
 		return fmt.Sprintf("the name %s in %s was changed to %s", displayValue(x.Old), parent, displayValue(x.New))
 	case KindAdded:
 		switch {
-		case len(x.Also) > 0 && x.Also[0].Old == "":
+		case len(x.Also) > 0 && x.Also[0].Old == "": // the next change has no old value, so it is an added entry too
 			return fmt.Sprintf("%s and %d more entries were added after the checksum was computed", x.Path, len(x.Also))
 		case len(x.Also) > 0:
 			return fmt.Sprintf("%s was added after the checksum was computed, and %s was changed from %s to %s",
@@ -65,7 +65,8 @@ func (x *Explanation) sentence() string {
 		return fmt.Sprintf("%s is %s, but was %s when the checksum was computed", x.Path, now, old)
 	case KindHalves:
 		if len(x.Also) == 0 {
-			return fmt.Sprintf("the two copies of the state differ in %s, which is %s for newer kubelets and %s for older ones", x.Path, displayValue(x.Old), displayValue(x.New))
+			return fmt.Sprintf("the two copies of the state differ in %s, which is %s for newer kubelets and %s for older ones",
+				x.Path, displayValue(x.Old), displayValue(x.New))
 		}
 		return fmt.Sprintf("the two copies of the state differ in %d places, starting with %s", len(x.Also)+1, x.Path)
 	}

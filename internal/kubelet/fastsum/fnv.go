@@ -11,7 +11,8 @@ const (
 // computes it while it waits for the first.
 type sums struct{ a, b uint32 }
 
-// byte returns both FNV-1a states after hashing c.
+// byte returns h after hashing c with FNV-1a. h has two states, because the hashed text starts with a Go type name that
+// differs between kubelet releases. The checksums for two such names are computed side by side.
 func (h sums) byte(c byte) sums {
 	return sums{(h.a ^ uint32(c)) * prime, (h.b ^ uint32(c)) * prime}
 }

@@ -48,15 +48,16 @@ func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Valu
 }
 
 // compileCoveredField fills m with what the top-level member f adds to the checksum c.doc.Sums[sumIndex]. That checksum
-// covers the whole struct that declares f, printed as {First:(type)value Second:(type)value}. doc is the empty document,
-// which shows the value that f keeps if the file omits it.
+// covers the whole struct that declares f, printed as {First:(type)value Second:(type)value}. The checksum therefore
+// begins at the struct's first field, and ends at its last. doc is the empty document, which shows the value that f
+// keeps if the file omits it. compileCoveredField returns an error if it cannot tell how the struct is printed.
 func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, doc reflect.Value, sumIndex int) error {
 	sum := c.doc.Sums[sumIndex]
 	owner, position := sum.Of, f.Index[len(f.Index)-1]
 	if _, ok := dumpFields(owner); !ok {
 		return fmt.Errorf("fastsum: %v has fields that are no members", owner)
 	}
-	lead := " "
+	lead := " " // the text that is printed before the field's type and value
 	if position == 0 {
 		lead = "{"
 		c.beginSum(m, sumIndex, sum)

@@ -80,7 +80,7 @@ type Plan struct {
 // program is a compiled document.
 type program struct {
 	members    []member
-	onlyOneSum bool   // no sum has a second head
+	onlyOneSum bool   // no checksum has a second type name, so only the first of the two running sums is needed
 	lastName   string // name of the last member, which is a sum
 }
 
@@ -149,7 +149,9 @@ func compile(doc Document, tables bool) (*program, error) {
 	c := &compiler{doc: &doc, buildTables: tables, built: map[string]fragment{}}
 	p := &program{onlyOneSum: true}
 	for _, s := range doc.Sums {
-		p.onlyOneSum = p.onlyOneSum && len(s.Heads) < 2
+		if hasSecondTypeName := len(s.Heads) > 1; hasSecondTypeName {
+			p.onlyOneSum = false // the scanner must compute this checksum once for each name
+		}
 	}
 	fields, ok := membersOf(fresh.Elem().Type())
 	if !ok || len(fields) == 0 {

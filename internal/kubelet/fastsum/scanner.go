@@ -50,9 +50,11 @@ type Found struct {
 func (s *Scanner) Run(p *Plan, src []byte) bool {
 	prog := p.program(len(src))
 	s.src, s.escaped, s.onlyOneSum = src, false, prog.onlyOneSum
-	// Two budgets limit how large the file may become when it is decoded: s.weightLeft for the CPUs in its cpusets, and
-	// s.dumpBytesLeft for its printed values. Only strings that look like cpusets are passed to Weigh. Every other string
-	// costs 1, so the largest possible number of strings is subtracted in advance.
+	// A small file can be huge once it is decoded, for example with the cpuset "0-999999". Two budgets keep the scanner from
+	// accepting such a file. s.dumpBytesLeft limits the size of the printed values, and s.weightLeft the number of CPUs.
+	//
+	// To save time, s.weigh counts the CPUs only in strings that look like cpusets. Any other string counts as 1. That cost
+	// is subtracted in advance, for as many strings as could fit into the file.
 	const minStringSize = 3
 	s.weigh, s.weightLeft = p.doc.Weigh, p.doc.MaxWeight-len(src)/minStringSize
 	s.dumpBytesLeft = maxDumpBytes
@@ -142,7 +144,9 @@ func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 		return -1, h
 	case m.storesSum != noSum:
 		const signed = false
-		end, _ := s.integer(i, signed, h) // the digits are not hashed: a checksum covers itself as 0
+		// The digits are never hashed, so only their end is needed. If the checksum covers its own field, the kubelet has
+		// computed it while that field was 0. m.dumpedAsZero is then the printed form of the field, and otherwise empty.
+		end, _ := s.integer(i, signed, h)
 		if end < 0 {
 			return -1, h
 		}

@@ -66,7 +66,8 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 		return -1, h
 	}
 	i++
-	// Each field normally hashes the brace or the separator before it. That cannot work if the first field may be absent.
+	// The opening brace and the separators are normally hashed as a part of the field that follows them. If the first field
+	// may be omitted, it is not known in advance which field follows the brace. They are then hashed here instead.
 	if n.firstFieldVaries {
 		h = n.prefix.add(h)
 	}
@@ -182,8 +183,9 @@ func (s *Scanner) mapping(n *node, i int, h sums) (int, sums) {
 	}
 }
 
-// keysAscend reports whether the checksum of the map n covers the key previous before the key next. JSON has its keys
-// sorted as text. So does a printed Go map, except that it sorts integers by value.
+// keysAscend reports whether previous and next, two consecutive keys of the map n, are in the order in which the
+// kubelet hashes them. Keys are normally sorted as text. In a printed Go map, integer keys are sorted by value, so 9
+// comes before 10.
 func (n *node) keysAscend(previous, next []byte) bool {
 	if !n.sortedByValue {
 		return bytes.Compare(previous, next) < 0

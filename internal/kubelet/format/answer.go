@@ -40,9 +40,9 @@ type Restored[S any] struct {
 // fillAnswers fills j.Kubelets with what each selected kubelet does with the file. Releases that read the file with
 // the same code (a generation) and have the same feature gates share one result.
 func (j *judging[S]) fillAnswers() {
-	var full *S
+	var wholeContent *S // each kubelet's state is compared with this, to find the data that the kubelet ignores
 	if j.Content != nil {
-		full = j.identified.asWritten()
+		wholeContent = j.identified.canonicalContent()
 	}
 	type cacheKey struct {
 		generation *Generation[S]
@@ -53,15 +53,17 @@ func (j *judging[S]) fillAnswers() {
 		key := cacheKey{g, k}
 		if cache[key] == nil {
 			cache[key] = &Restored[S]{}
-			j.restore(g, k, full, cache[key])
+			j.restore(g, k, wholeContent, cache[key])
 		}
 		return cache[key]
 	}
 	generations := j.kind.Generations()
 	for _, k := range Kubelets(j.kind, j.Question) {
 		g := generationOf(generations, k)
-		result := resultOf(g, release.Kubelet{Release: g.Since, Gates: k.Gates})
-		// Within a generation, later releases may be built with a Go version that words JSON errors differently.
+		firstOfGeneration := release.Kubelet{Release: g.Since, Gates: k.Gates}
+		result := resultOf(g, firstOfGeneration)
+		// From newJSONRelease on, kubelets are built with a Go version that words JSON errors differently. If k is among
+		// them and the first release of its generation is not, k needs a result of its own for such an error.
 		hasNewerDecoder := g.Since < newJSONRelease && newJSONRelease <= k.Release
 		if result.Outcome == Refused && result.quotesJSONError && hasNewerDecoder {
 			result = resultOf(g, release.Kubelet{Release: newJSONRelease, Gates: k.Gates})
@@ -168,19 +170,20 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	}
 }
 
-// runAttempts simulates kubelet k of generation g, which tries to read the file as one version after another. It
-// returns the state from the first attempt whose checksum passes, or the kubelet's error. It notes in result how the
-// file was read.
+// runAttempts simulates how kubelet k of generation g loads the file. A kubelet tries the versions that it knows one
+// after another, and uses the first one that decodes and passes its checksum test. runAttempts returns the state that
+// the kubelet then has, or the kubelet's error. It notes in result how the file was read.
 func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Restored[S]) (*S, error) {
 	var err error
 	for i := range g.Attempts {
 		attempt := &g.Attempts[i]
 		r := j.asVersion(attempt.Version)
+		// Some kubelets take a stored checksum of 0 to mean that there is nothing to check.
 		skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
 		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
 		if sumMatches || skipsCheck {
 			if err = r.versionTagError(); err != nil {
-				continue
+				continue // the file says that it is of another version
 			}
 			result.unsigned = skipsCheck || r.lacksChecksum
 			return j.restoreAttempt(g, attempt, k, r, result)
@@ -201,9 +204,10 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 	return nil, err
 }
 
-// restoreAttempt returns the state that kubelet k has once the file has passed the checksum test of one attempt. r is
-// the file as the attempt's version. The content is decoded, migrated if the attempt says so, and restored. The version
-// is noted in result.
+// restoreAttempt returns the state that kubelet k has after an attempt in which the file has passed the checksum test.
+// r is the file, read as the version of that attempt. Like the kubelet, restoreAttempt decodes the content, converts an
+// older version to the newer one, and loads the result. It returns the kubelet's error if a step fails, and notes the
+// version in result.
 func (j *judging[S]) restoreAttempt(
 	g *Generation[S], attempt *Attempt[S], k release.Kubelet, r *reading[S], result *Restored[S],
 ) (*S, error) {
@@ -213,12 +217,13 @@ func (j *judging[S]) restoreAttempt(
 		result.quotesJSONError = true
 		return nil, &InnerError{kubeletErrorText(r.decodeErrorOf(k), attempt.names())}
 	}
-	isCanonical := r.asWritten() == content
+	isCanonical := r.canonicalContent() == content
 	node := j.Node
 	// If the configured policy is unknown, assume the one in the content that this kubelet reads.
 	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content))
 	if attempt.Migrate != nil {
-		// Some kubelets keep what their first, failed attempt has decoded.
+		// Data that the first, failed attempt has decoded can end up in the state. For example, kubelet 1.36 does not clear
+		// the pod entries between its attempts.
 		leftover, _ := j.asVersion(g.Attempts[0].Version).decodedContent()
 		content, err = attempt.Migrate(content, leftover, &node)
 		if err != nil {

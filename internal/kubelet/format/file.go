@@ -76,14 +76,16 @@ func (f *File[S]) findExact() {
 	f.legacyFile = append(bytes.Clone(f.blob[:legacySum.end]), '}')
 }
 
-// scan computes the checksums of the file as version v without decoding it, and returns that reading. It returns nil
-// unless the file is spelled exactly as a kubelet writes v. Once a file is known to contain the state twice, only the
-// copy for older kubelets (f.legacyFile) is scanned.
+// scan is the fast way to read the file as version v. It computes the checksums without decoding the file, and returns
+// a reading that has only those. It returns nil unless the file is spelled exactly as a kubelet writes v.
+//
+// The scanned text, f.legacyFile, is normally the whole file. Once findExact has found that the file contains the state
+// twice, it is only the copy for older kubelets, because that is the part that the other versions can read.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
 	if !v.Scan(&f.scanner, f.legacyFile) {
 		return nil
 	}
-	deciding, legacy := &f.scanner.Sums[0], &f.scanner.Sums[1]
+	deciding, legacy := &f.scanner.Sums[decidingSum], &f.scanner.Sums[legacyHalfSum]
 	r := f.newReading(v)
 	r.storedSum, r.isExactSpelling = deciding.Stored, true
 	for i, typeName := range orTextName(v.Sums[decidingSum].Names) { // the checksum depends on the Go type name that is hashed
@@ -131,6 +133,8 @@ func (f *File[S]) shortcutTo(v *Version[S]) *reading[S] {
 	if r := f.scan(v); r != nil {
 		return r
 	}
+	// v may also be an older variant of a version other than the one in which the file was written. The reading of that
+	// version can stand in for v if it has decoded without an error and has the same embedded JSON as f.exact.
 	for _, newer := range f.kind.Versions() {
 		if !slices.Contains(newer.olderVariants, v) {
 			continue

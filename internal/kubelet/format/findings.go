@@ -112,14 +112,17 @@ func (j *judging[S]) newFieldInChecksum() string {
 	return ""
 }
 
-// reportKubeletBug checks whether the checksum fails because of a known kubelet bug, in which the kubelet writes a
-// file that it cannot read back. If so, it adds a finding and returns true.
+// reportKubeletBug checks whether the checksum c fails because of a known kubelet bug rather than damage. If so, it
+// adds a finding and returns true.
+//
+// With such a bug, a kubelet writes a file that it cannot read back. For example, it computes the checksum over an
+// empty list, but leaves the list out of the JSON. The list is read back as nil, which has another checksum.
 func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	doc, ok := j.identified.document.(Rewritten)
 	if !ok {
 		return false
 	}
-	// Test whether the stored checksum belongs to another Go value that is written as the same JSON.
+	// doc.Others yields the other Go values that give the same JSON. The stored checksum may belong to one of them.
 	for other, difference := range doc.Others {
 		sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
 		if err == nil && sum.Sum == c.Stored {
@@ -189,12 +192,14 @@ func (j *judging[S]) reportOutcomes() {
 	hasWriter := j.Version != nil && j.hasWriter(j.Version)
 	var usableContent *S // stays nil unless the file is intact, and in a format that the selected kubelets read
 	switch {
-	case onlyLegacyHalfIsCorrupt: // that alone is only a warning, but the selected kubelets read this half
+	case onlyLegacyHalfIsCorrupt:
+		// Damage to the copy for older kubelets is reported only as a warning. Here the selected kubelets need that copy,
+		// so the user must also learn that they refuse the file.
 		j.reportRefusals()
 	case isBroken: // the damage has its own finding, so the refusals are not reported again
-	case j.State == Other && !hasWriter:
+	case j.State == Other && !hasWriter: // no release writes this version
 		j.report(finding.PreRelease.At("", j.Version.Title))
-	case j.State == Other && j.sumMatches:
+	case j.State == Other && j.sumMatches: // the file is intact, but no selected kubelet reads its version
 		j.report(finding.NoReader.At("", j.kind.Name()+"/"+j.Version.Name, strings.Join(Writers(j.kind, j.Version), ", ")))
 	default:
 		usableContent = j.Content
@@ -202,19 +207,23 @@ func (j *judging[S]) reportOutcomes() {
 	}
 	j.reportIgnored()
 	if j.anyRefused() {
-		j.kind.Refused(usableContent, &j.Node, j.report)
+		j.kind.Refused(usableContent, &j.Node, j.report) // adds the findings that are specific to this kind of file
 		if j.kind.Dispensable() {
 			j.report(finding.StartsEmpty.At(""))
 		}
 	}
 }
 
-// reportIgnored adds a finding if an explicitly selected kubelet accepts the file, but ignores some of its data. If that
-// does harm, the finding says how, and names a feature gate that would avoid it.
+// reportIgnored adds a finding if a kubelet accepts the file, but ignores some of its data. It does so only if the user
+// has named releases, because it is normal that some old release does not know a newer field.
+//
+// Without that data, the kubelet may fail to start, or may give the resources of running pods to other pods. The
+// finding then says so, and names a feature gate that would avoid it if there is one.
 func (j *judging[S]) reportIgnored() {
 	const maxListed = 3
 	kubelet := j.worstLossyKubelet()
-	if kubelet == nil || len(j.Releases) == 0 {
+	releasesWereNamed := len(j.Releases) > 0
+	if kubelet == nil || !releasesWereNamed {
 		return
 	}
 	path := kubelet.Lost[0]
@@ -243,18 +252,20 @@ func (j *judging[S]) reportIgnored() {
 	j.report(row.At(path, who, ignored, kubelet.Stops))
 }
 
-// worstLossyKubelet returns a kubelet that ignores some data of the file, or nil if none does. It prefers the first
-// kubelet that then fails to start, or frees the resources of running pods. If the feature gates are unknown, it
-// considers only kubelets with the default gates.
+// worstLossyKubelet returns the kubelet that a finding about ignored data should name, or nil if no kubelet ignores
+// any. That is the first kubelet that fails to start without the data, or frees the resources of running pods. If none
+// is harmed in this way, it is the first kubelet that ignores data.
+//
+// If the node's feature gates are unknown, only kubelets with the default gates are considered.
 func (j *judging[S]) worstLossyKubelet() (worst *Answer[S]) {
 	for i := range j.Kubelets {
 		next := &j.Kubelets[i]
 		if next.Outcome != Lossy {
 			continue
 		}
-		hasExpectedGates := j.Gates != nil || len(next.Changed()) == 0
+		gatesAreKnown, hasDefaultGates := j.Gates != nil, len(next.Changed()) == 0
 		isWorse := worst == nil || (worst.harmless() && !next.harmless())
-		if hasExpectedGates && isWorse {
+		if (gatesAreKnown || hasDefaultGates) && isWorse {
 			worst = next
 		}
 	}

@@ -37,9 +37,14 @@ func (f *File[S]) identify() *identity[S] {
 	return f.identity
 }
 
-// searchIdentity finds the file's version. It prefers a version that the file clearly claims to be, then one whose
-// checksum matches, and then one that merely decodes. Among equals, it chooses the one with the fewest unknown fields.
-// The result is empty if no version fits.
+// searchIdentity finds the file's version. The result is empty if no version fits. In order of preference, the version
+// is:
+//
+//  1. one that the file's members identify for certain, although its checksum may be wrong (see claimOutweighs);
+//  2. one whose checksum matches;
+//  3. one that some release writes, and as which the file at least decodes.
+//
+// If several versions qualify in step 2 or 3, the one that leaves the fewest members of the file unknown is chosen.
 func (f *File[S]) searchIdentity() identity[S] {
 	if f.AsWritten() {
 		return identity[S]{identified: f.exact, typeName: f.exact.validTypeName(), sumMatches: true}

@@ -84,7 +84,8 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if j.Damage == nil {
 		j.findVersion()
 	}
-	if j.Content != nil && j.Content != f.checked { // the faults are cached, since a file is often judged several times
+	// A file is often judged several times, so f keeps the faults of the content that was checked last.
+	if needsCheck := j.Content != nil && j.Content != f.checked; needsCheck {
 		f.checked, f.faults = j.Content, Faults(j.kind, j.Content)
 	}
 	tooLargeToDecode := j.Damage != nil && j.Damage.Reason == DamageTooLarge

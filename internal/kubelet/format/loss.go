@@ -18,15 +18,17 @@ type Loss struct {
 	Reason string `json:"reason"`
 }
 
-// Losses returns a reason for each of the paths in content that the kubelet target loses. If a feature gate or a
-// later release would keep the data, the reason names it.
+// Losses tells the user why the kubelet target does not keep some data of content. It returns one reason for each of
+// the paths. Where possible, the reason says what would keep the data: the same release with other feature gates, or a
+// later release.
 func Losses[S any](kind Kind[S], content *S, paths []string, target release.Kubelet, node *Node) (losses []Loss) {
 	if len(paths) == 0 {
 		return nil
 	}
 	unexplained := droppedBy(kind, content, target, node)
 	reasons := map[string]string{}
-	// The first kubelet from the target's release on that keeps a path gives the reason for it.
+	// Go through all kubelets from the target's release on, with every setting of the feature gates. The first kubelet
+	// that keeps a path is named in the reason for that path.
 	for _, k := range Kubelets(kind, &Question{}) {
 		if k.Release < target.Release || len(unexplained) == 0 {
 			continue
@@ -66,10 +68,12 @@ func droppedBy[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) m
 	return dropped
 }
 
-// BothHalves returns two states that differ if the two copies of the state in the file blob contradict each other.
-// content is the file's copy for newer kubelets. legacy is its copy for older kubelets. agreeing is content reduced to
-// the fields that the older copy can store, so that the two results are comparable. Both are nil if v stores the state
-// only once.
+// BothHalves returns the two copies of the state in the file blob, in a form in which the caller can compare them. Both
+// results are nil if v stores the state only once.
+//
+// legacy is the copy for older kubelets. The copy for newer kubelets is passed in as content, and can have fields that
+// the older copy cannot store. agreeing is content without those fields. It is what legacy would be if the copies
+// agreed.
 func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, err error) {
 	stored, ok := v.New().(Halves[S])
 	if !ok {

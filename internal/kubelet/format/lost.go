@@ -13,9 +13,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// Lost returns the JSON paths of the data in full that is missing from held, or different there. Null and empty
-// values do not count as data. For an entry that is missing entirely, only its own path is returned. Maps and
-// slices that both share are skipped, which makes the usual case fast.
+// Lost finds the data that a kubelet ignores. full is the content of a file, and held is the state that the kubelet has
+// after reading it. Lost returns the JSON paths of the data in full that is missing from held, or different there.
+//
+// Null and empty values do not count as data. For an entry that is missing entirely, only its own path is returned.
+// Maps and slices that both share are skipped, which makes the usual case fast.
 func Lost[S any](full, held *S) []string {
 	paths := lostMembers(reflect.ValueOf(full).Elem(), reflect.ValueOf(held).Elem())
 	for i := range paths {
@@ -27,8 +29,9 @@ func Lost[S any](full, held *S) []string {
 // allLost is the result for a value that is lost entirely: one empty relative path.
 var allLost = []string{""}
 
-// lostPaths returns the paths of the data in full that is missing from held, or different there. The paths are relative
-// and start with "." or "[". If the whole value is lost, the result is allLost, a single empty path.
+// lostPaths compares full, a value in a file, with held, the same value in the state of a kubelet that has read the
+// file. It returns the paths of the data that held lacks or has changed. The paths are relative to the value, such as
+// ".a.b" or "[0]". If the whole value is lost, the result is allLost, a single empty path.
 func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {

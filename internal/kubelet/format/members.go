@@ -29,8 +29,11 @@ func copyMembers(into, from reflect.Value, onMismatch func(name string, source r
 	}
 }
 
-// firstEntriesOnly returns a small sample of v, in which each field that is a list or a map with string keys has at
-// most one entry. Of a map, it keeps the entry with the lowest key among those that have content.
+// firstEntriesOnly returns a small sample of v that has the same type. Decoding the sample shows quickly whether v has
+// the wrong type for another version of the file.
+//
+// A list keeps only its first element. A map with string keys keeps only the entry with the lowest key among those that
+// have content. A struct is sampled field by field, unless it encodes itself. Any other value is returned as it is.
 func firstEntriesOnly(v reflect.Value) reflect.Value {
 	switch {
 	case v.Kind() == reflect.Slice && v.Len() > 0 && !isBytes(v):

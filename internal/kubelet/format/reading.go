@@ -45,7 +45,8 @@ func (r *reading[S]) decode() {
 	v := r.version
 	r.fillDocument()
 	if r.err == nil && v.Prefilled && r.file.exact == nil {
-		// v.New has stored a default checksum. Decode into a zero document, to see whether the file has its own.
+		// v.New stores a default checksum, so r.document has one even if the file does not. To find out whether the file
+		// has its own, decode it again into a zero document. A file that is spelled as a kubelet writes it always has one.
 		bare := reflect.New(v.typ).Interface().(Document[S])
 		r.lacksChecksum = oldjson.Unmarshal(r.file.blob, bare) == nil && v.storedChecksum(bare) == 0
 	}
@@ -75,8 +76,11 @@ func (r *reading[S]) fillDocument() {
 	r.err = oldjson.Unmarshal(file.blob, r.document)
 }
 
-// decodeDataHalf decodes the embedded JSON of a file that contains the state twice: at the top level for older kubelets,
-// and in a string for newer ones. The top level of doc must already be decoded.
+// decodeDataHalf decodes the embedded JSON of a file that contains the state twice: at the top level for older
+// kubelets, and in a string for newer ones. The top level of doc must already be decoded.
+//
+// If the file is spelled as a kubelet writes it, the string normally starts with the same text as the file
+// (r.file.legacyPrefix). Those members are then copied from the top level, and only the rest of the string is decoded.
 func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	text, into := doc.Inner()
 	if spelledAsWritten := r.file.exact == r; !spelledAsWritten {
@@ -86,14 +90,16 @@ func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	if !repeatsLegacyHalf {
 		return fastsum.Decode(*text, into)
 	}
-	// Copy the repeated members instead of decoding them again. They have the same types, so none can mismatch.
+	// The members have the same types in both copies, so copyMembers needs no function for mismatches.
 	copyMembers(reflect.ValueOf(into).Elem(), reflect.ValueOf(doc.Legacy()).Elem(), nil)
 	return fastsum.Decode("{"+strings.TrimPrefix(rest, ","), into)
 }
 
-// copyFromExact fills r.document by copying the members of exact, which avoids decoding the file again. exact is the
-// reading of the version in which a kubelet wrote the file. The result is true if r now has its document, or its decoding
-// error in r.err. The result is false if the caller must decode the file after all.
+// copyFromExact tries to fill r.document without decoding the file again. exact is the same file, read as the version
+// in which a kubelet wrote it. Members that have the same name in both versions are copied from there.
+//
+// It returns true if r now has either its document, or its decoding error in r.err. It returns false if the caller must
+// decode the file after all.
 func (r *reading[S]) copyFromExact(exact *reading[S]) (isFinal bool) {
 	exact.decode()
 	allCopied := true
@@ -111,12 +117,15 @@ func (r *reading[S]) copyFromExact(exact *reading[S]) (isFinal bool) {
 	if allCopied || r.err != nil {
 		return true
 	}
-	r.document = r.version.New()
+	r.document = r.version.New() // the samples decode, so discard the incomplete copy
 	return false
 }
 
-// decodedContent returns the file's content as r's version. If decoding the file failed halfway, it returns the part
-// that was decoded, and r.err says why. The error that it returns is only about embedded JSON.
+// decodedContent returns the state that the file contains when it is read as r's version. It returns an error if the
+// version keeps its state as JSON in a string, and that JSON does not decode. The result is cached.
+//
+// An error in the outer JSON is not returned, but is in r.err. The result is then the part that was decoded, which is
+// needed because some kubelets keep that part when they fall back to an older version.
 func (r *reading[S]) decodedContent() (*S, error) {
 	if r.content != nil || r.innerErr != nil {
 		return r.content, r.innerErr
@@ -151,8 +160,10 @@ func (r *reading[S]) decodeEmbedded(doc InString[S]) error {
 	return oldjson.Unmarshal([]byte(*text), into)
 }
 
-// reusableInner returns the decoded embedded JSON of another reading of the file, if r has the same embedded JSON and so
-// need not decode it again. It returns nil if there is nothing to reuse.
+// reusableInner returns the already decoded value of the JSON that the file embeds in a string, so that r need not
+// decode that JSON again. The value comes from the version in which a kubelet wrote the file. reusableInner returns nil
+// unless the file is byte for byte what a kubelet writes, and both versions find the same embedded JSON in it. It also
+// returns nil if either version stores the state twice.
 func (r *reading[S]) reusableInner() any {
 	doc, hasEmbeddedJSON := r.document.(InString[S])
 	exact := r.file.exact // the reading of the version in which a kubelet wrote the file, if there is one
@@ -175,15 +186,17 @@ func (r *reading[S]) reusableInner() any {
 	return decoded
 }
 
-// asWritten returns the content in the form that a kubelet writes.
-func (r *reading[S]) asWritten() *S {
+// canonicalContent returns r.content with each value in the form that a kubelet writes. decodedContent must have filled
+// r.content before. The result is cached.
+func (r *reading[S]) canonicalContent() *S {
 	if r.canonical == nil {
 		r.canonical = r.file.kind.Canonical(r.content)
 	}
 	return r.canonical
 }
 
-// versionTagError returns an error if the file has a version field that names another version than r's.
+// versionTagError returns the kubelet's error if the file's version field does not fit r's version, and otherwise nil.
+// Most versions do not check such a field, and the result is then always nil.
 func (r *reading[S]) versionTagError() error {
 	if !r.version.tagged {
 		return nil
@@ -226,8 +239,11 @@ func (r *reading[S]) sum(name string) uint64 {
 		return cached
 	}
 	r.decode()
-	// If the version in which a kubelet wrote the file hashes the same embedded JSON in the same way, take its result.
-	if exact := r.file.exact; r.reusableInner() != nil && r.version.Sums[decidingSum].CRC == exact.version.Sums[decidingSum].CRC {
+	// exact is the file read as the version in which a kubelet wrote it, and already has its checksum. r can use that
+	// checksum if both versions hash the same embedded JSON with the same algorithm.
+	exact := r.file.exact
+	hasSameEmbeddedJSON := r.reusableInner() != nil // false if exact is nil
+	if hasSameEmbeddedJSON && r.version.Sums[decidingSum].CRC == exact.version.Sums[decidingSum].CRC {
 		return exact.sum(name)
 	}
 	computed, err := r.version.computeSum(decidingSum, r.document, name)

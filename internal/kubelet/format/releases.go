@@ -53,9 +53,12 @@ func Writers[S any](k Kind[S], v *Version[S]) []string {
 	return describeGenerations(k.Generations(), nameGatesOff, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
-// describeGenerations returns the release ranges of the generations that include accepts, and merges adjacent ranges.
-// A range that needs a feature gate gets "with GATE". If nameGatesOff is set, a range that needs a gate to be off gets
-// "without GATE".
+// describeGenerations returns, as text, the releases of the generations for which include returns true. A generation is
+// a range of releases that read a file with the same code. Adjacent ranges are merged into one.
+//
+// Some releases have two generations: one with a feature gate on, and one with it off. If only the first is included,
+// its range ends in "with GATE". If only the second is included, its range ends in "without GATE", but only if
+// nameGatesOff is set.
 func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include func(*Generation[S]) bool) []string {
 	ranges := []string{}
 	var pending *release.Span // the range that the next generation may still extend
@@ -82,7 +85,7 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include 
 			flush()
 			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
 		case pending != nil && pending.Has(span.From): // the twin has already covered these releases
-		case pending != nil && pending.To+1 == span.From:
+		case pending != nil && pending.To+1 == span.From: // the two ranges are adjacent
 			pending.To = span.To
 		default:
 			flush()

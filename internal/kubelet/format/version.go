@@ -217,17 +217,17 @@ func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
 // of the whole document with its checksum set to 0. Only a file that contains the state twice has a second checksum (i is
 // 1), which covers the copy for older kubelets.
 func (v *Version[S]) Covers(i int, doc Document[S]) any {
-	if i > 0 {
-		return v.legacyVersion.Covers(0, doc.(Halves[S]).Legacy())
+	if i != decidingSum {
+		return v.legacyVersion.Covers(decidingSum, doc.(Halves[S]).Legacy())
 	}
 	if s := v.Sums[decidingSum]; s.Member != "" {
 		return v.field(doc, s.Member).Interface()
 	}
-	covered := reflect.New(v.typ)
-	covered.Elem().Set(reflect.ValueOf(doc).Elem())
-	without := covered.Interface().(Document[S])
-	v.field(without, v.Sums[decidingSum].Field).SetZero()
-	return without
+	shallowCopy := reflect.New(v.typ)
+	shallowCopy.Elem().Set(reflect.ValueOf(doc).Elem())
+	withoutChecksum := shallowCopy.Interface().(Document[S])
+	v.field(withoutChecksum, v.Sums[decidingSum].Field).SetZero()
+	return withoutChecksum
 }
 
 // A Text is the text that a checksum covers, for one Go type name.

@@ -107,14 +107,16 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 		return nil
 	}
 	for i := range v.Sums {
-		s, covers := &v.Sums[i], v.Covers(i, r.document)
-		text, _ := v.computeSum(i, r.document, s.AllNames()[0])
+		sum, coveredValue := &v.Sums[i], v.Covers(i, r.document)
+		result, _ := v.computeSum(i, r.document, sum.AllNames()[0])
 		c := Covered{
-			Stored: text.Stored, Computed: text.Sum, CRC: s.CRC,
-			Covers: covers, Names: v.dumpNames(covers, text.TypeName), Member: s.Member,
+			Stored: result.Stored, Computed: result.Sum, CRC: sum.CRC,
+			Covers: coveredValue, Names: v.dumpNames(coveredValue, result.TypeName), Member: sum.Member,
 		}
-		if i == decidingSum && c.Stored == v.storedChecksum(v.New()) {
-			c.Stored = 0 // this is only the default of an empty document, so the file has no checksum
+		// For some versions, v.New stores a default checksum, which stays in the document if the file has none of its own.
+		// Report that as a missing checksum.
+		if isDefault := i == decidingSum && c.Stored == v.storedChecksum(v.New()); isDefault {
+			c.Stored = 0
 		}
 		all = append(all, c)
 	}

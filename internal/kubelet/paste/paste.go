@@ -63,8 +63,10 @@ func Find(blob []byte) *Text {
 	return t
 }
 
-// collectFiles adds each JSON object in text that has a checksum to t.Files. It returns the text before each of these
-// files, followed by the text after the last. It sets t.Incomplete if it meets broken JSON or reaches its limits. Broken
+// collectFiles finds the state files in text, and adds them to t.Files. Any JSON object with a checksum counts as one.
+// It returns the text that surrounds them: the piece before each file, and then the piece after the last.
+//
+// It sets t.Incomplete if it meets broken JSON or reaches its limits, because it may then have missed a file. Broken
 // JSON before the first file ends the search.
 func (t *Text) collectFiles(text []byte) (around [][]byte) {
 	position, lastFileEnd := 0, 0
@@ -85,6 +87,7 @@ func (t *Text) collectFiles(text []byte) (around [][]byte) {
 			if t.Incomplete && t.Files == nil {
 				break // a wrong bracket can make the rest of a damaged file look like a whole file
 			}
+			// Go on after this brace. The rest of the text may then be scanned again, and the budget limits how often.
 			position = start + 1
 			rescanBudget -= len(text[start:])
 			continue

@@ -122,8 +122,9 @@ func (s *scanner) isWithinLiteral() bool {
 	return len(s.rest) > 0 && isLiteral(s.rest[0]) && isLiteral(s.out[len(s.out)-1])
 }
 
-// copyString copies the string that the quotation mark open has started. It joins wrapped lines, and writes plain
-// double quotes in place of others.
+// copyString copies a string from s.rest to s.out, up to and including its closing quotation mark. open is the opening
+// mark, which the caller has already consumed. Single or curly quotes around the string become plain double quotes, and
+// lines that were wrapped within the string are joined.
 func (s *scanner) copyString(open rune) {
 	s.writeQuote(open)
 	for escaped := false; len(s.rest) > 0; {
@@ -138,7 +139,7 @@ func (s *scanner) copyString(open rune) {
 			continue
 		case r == open || strings.ContainsRune(`"`+curlyQuotes, r):
 			s.writeQuote(r)
-			if !escaped {
+			if !escaped { // a mark after a backslash is a part of the string, and any other mark ends it
 				return
 			}
 		default:

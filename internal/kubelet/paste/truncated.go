@@ -36,11 +36,13 @@ func Readable(blob []byte) []byte {
 	isClosed := s.object()
 	fault := jsonfault.Find(s.out)
 	if fault == nil {
-		return nil
+		return nil // the JSON is complete
 	}
 	if fault.Reason != jsonfault.Truncated {
 		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:] // keep only what precedes the syntax error
 	}
+	// A file whose end is present is not truncated. The exception is a file in which somebody has replaced a part by "...",
+	// for example to shorten it for a bug report.
 	isElided := bytes.HasPrefix(s.rest, []byte("..."))
 	hasEnd := isClosed || bytes.Contains(s.rest, []byte(checksumNameEnd))
 	if hasEnd && !isElided {

@@ -16,8 +16,10 @@ func (j *jump) do(h uint32) uint32 {
 	return upperBits*j.power + j.table[lowByte]
 }
 
-// undo returns the FNV-1a state before the bytes that j covers, given the state h after them. Hashing those bytes
-// computes h = upperBits*j.power + j.table[lowByte] from the two parts of the earlier state.
+// undo is the inverse of do. Given h, the FNV-1a state after the bytes that j covers, it returns the state before them.
+//
+// do computes h = upperBits*j.power + j.table[lowByte], from the low byte and the upper bits of the earlier state. undo
+// looks up that low byte, and then solves the equation for upperBits. Multiplying by j.inverse divides by j.power.
 func (j *jump) undo(h uint32) uint32 {
 	lowByte := j.lowBefore[h&0xff] // the low byte of h depends only on the earlier low byte
 	upperBits := (h - j.table[lowByte]) * j.inverse

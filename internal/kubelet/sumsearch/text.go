@@ -56,8 +56,9 @@ type Beginning struct {
 	end   int
 }
 
-// With hashes the text up to the end of the last edit, with the edits applied. The caller can then test many further
-// edits with [Beginning.Fits], without hashing that part again.
+// With prepares for testing many candidates that all start with the same edits. It applies the edits, which must be
+// sorted by position, and hashes the text up to the end of the last one. [Beginning.Fits] then tests further edits
+// without hashing that part again.
 func (t *Text) With(edits ...Edit) Beginning {
 	b := Beginning{t: t, state: t.stateAt[0]}
 	if len(edits) > 0 {
@@ -97,7 +98,8 @@ func (t *Text) ReplaceBytes(a, b int, s []byte) bool {
 	return hashFrom(t.alg, t.stateAt[a], s) == t.neededAt[b]
 }
 
-// Without reports whether the text has the wanted checksum once the bytes [a:b] are removed.
+// Without reports whether the text has the wanted checksum once the bytes [a:b] are removed. That is so if the hash's
+// state after the bytes before a is the state from which the bytes from b on lead to that checksum.
 func (t *Text) Without(a, b int) bool { return t.stateAt[a] == t.neededAt[b] }
 
 // OneByte returns the single byte that gives the text its wanted checksum when it replaces the bytes [a:b], and whether
