@@ -85,10 +85,10 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 			}
 			return false
 		}
-		// Nodes wait in memory in case more of their files follow. Once a node has been yielded early, the archive must have the
-		// files of each node together anyway, so a lower limit is enough.
+		// Nodes wait in memory, because an archive may mix the files of several nodes. Once a node has been yielded before the
+		// end, the archive has proved too large for that. Waiting then helps little, so a lower limit is used.
 		maxBytes := maxWaiting
-		hasYieldedEarly := len(a.nodeParents) > 0
+		hasYieldedEarly := len(a.nodeParents) > 0 // takeAndYield fills this map
 		if hasYieldedEarly {
 			maxBytes = maxStreaming
 		}
@@ -155,7 +155,7 @@ func (a *archive) queueIfNode(name string) {
 	dir, _, inKubeletDir := strings.Cut(name+"/", node.StateDir+"/")
 	switch {
 	case inKubeletDir:
-		dir = path.Clean("/" + dir)
+		dir = path.Clean("/" + dir) // the node's root, such as /node-1 for /node-1/var/lib/kubelet/config.yaml
 	case isStateName(path.Base(name)) || strings.HasSuffix(name, manifestFile):
 		dir = path.Dir(name)
 	default:
@@ -165,7 +165,8 @@ func (a *archive) queueIfNode(name string) {
 	if queued > 0 && a.waiting[queued-1] == dir { // the usual case, which needs no search
 		return
 	}
-	isFull := queued > 2*maxBehind
+	const maxQueued = 2 * maxBehind // yieldWaiting normally keeps the queue within half this length
+	isFull := queued > maxQueued
 	if !isFull && !slices.Contains(a.waiting, dir) {
 		a.waiting = append(a.waiting, dir)
 	}
@@ -176,69 +177,76 @@ func isWithin(name, dir string) bool {
 	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// yieldWaiting passes the oldest nodes in the queue a.waiting to the consumer, which frees their memory. It goes on until
-// the archive holds at most maxBytes bytes and the queue has at most maxBehind nodes. If maxBytes is keepNoNode, it goes
-// through the whole queue. A queued directory that turns out to be in no node is dropped from the queue.
+// yieldWaiting frees memory by yielding the oldest nodes in the queue a.waiting. It goes on until at most maxBytes bytes of the
+// archive are in memory, and the queue has at most maxBehind entries. If maxBytes is keepNoNode, it goes through the whole
+// queue. It returns false if the consumer has stopped.
 //
-// The node of the member that was read last (a.current) always stays, because more of its files may follow. The result is
-// false if the consumer has stopped.
+// The current node, which has the member that was read last (a.current), is never yielded here, because more of its files may
+// follow. An entry of the queue is only a directory that looked like a part of a node. If it turns out to be in no node, it
+// is dropped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
 	holdsTooMuch := func() bool { return maxBytes == keepNoNode || a.Held() > maxBytes || len(a.waiting) > maxBehind }
-	for i := 0; i < len(a.waiting) && holdsTooMuch(); {
-		dir := a.waiting[i]
+	kept := 0 // how many entries at the front of the queue stay there, because more of their files may follow
+	for kept < len(a.waiting) && holdsTooMuch() {
+		dir := a.waiting[kept]
 		if isWithin(a.current, dir) {
-			i++
+			kept++
 			continue
 		}
 		owner, isInNode := a.enclosingNode(dir)
 		isInCurrentNode := isInNode && isWithin(a.current, owner.Root)
-		if isInCurrentNode && !slices.Contains(a.waiting[:i], owner.Root) {
-			a.waiting[i] = owner.Root // the current node stays in the queue, but only once, as its root directory
+		if isInCurrentNode && !slices.Contains(a.waiting[:kept], owner.Root) {
+			a.waiting[kept] = owner.Root // the current node stays in the queue, but only once, as its root directory
+			kept++
 			continue
 		}
-		a.waiting = slices.Delete(a.waiting, i, i+1)
-		if !isInNode || isInCurrentNode {
-			continue
-		}
-		if !a.takeAndYield(owner) {
+		a.waiting = slices.Delete(a.waiting, kept, kept+1)
+		isInEarlierNode := isInNode && !isInCurrentNode
+		if isInEarlierNode && !a.takeAndYield(owner) {
 			return false
 		}
 	}
 	return true
 }
 
-// takeAndYield moves the files of the node found into an in-memory archive of their own, and yields that node. It marks the
-// directories above the node in a.nodeParents, so that later searches know that they had a node. It returns false if the
-// consumer has stopped.
+// takeAndYield moves the files of a node out of the archive in memory into an archive of their own, and yields that node. It
+// returns false if the consumer has stopped.
+//
+// The directories above the node would now look as if they had no node. So they are marked in a.nodeParents, which keeps a
+// later search from reporting them as failed copies of a node.
 func (a *archive) takeAndYield(found Options) bool {
 	found.Archive = a.Take(found.Root)
-	for dir := path.Dir(found.Root); !a.nodeParents[dir]; dir = path.Dir(dir) {
+	for dir := path.Dir(found.Root); !a.nodeParents[dir]; dir = path.Dir(dir) { // this ends at "/", which is its own parent
 		a.nodeParents[dir] = true
 	}
 	return a.yield(found, nil)
 }
 
-// makeRoom frees memory when the archive holds too much. It first drops the contents of less important files, and then
-// whole directories. If it has to drop a directory with state files, it yields an error that says so. It returns false if
-// the consumer has stopped, or if nothing of the archive remains.
+// makeRoom frees memory if too much of the archive is in memory, as happens with a copy of a node's whole disk. It returns false
+// if the consumer has stopped, or if nothing of the archive remains.
+//
+// It first drops the contents of the largest unimportant files. If more than maxHeld bytes remain, it removes whole directories,
+// the least important first. If it has to remove a directory with state files, it yields an error that says so.
 func (a *archive) makeRoom() bool {
-	// Trim visits all files, so it runs again only after the archive has grown by another maxOrdinary bytes. a.trimmed is
-	// the size after the last trim, or less if nodes have been yielded since.
-	a.trimmed = min(a.trimmed, a.Held())
-	if a.Held() > max(a.trimmed, maxWaiting)+maxOrdinary {
+	a.trimmed = min(a.trimmed, a.Held()) // the size after the last trim, or less if nodes have been yielded since
+	// Trim visits all files, which is slow. So it runs again only after the archive has grown by another maxOrdinary bytes.
+	nextTrimAt := max(a.trimmed, maxWaiting) + maxOrdinary
+	if a.Held() > nextTrimAt {
 		a.Trim(input.Ordinary, maxOrdinary)
 		a.Trim(input.Preferred, maxPreferred)
 		a.trimmed = a.Held()
 	}
-	// Shed drops the files up to a priority from one directory. It returns that directory, or "" if it has dropped nothing.
+	// Shed removes the files of a priority or lower from one directory. It returns that directory, or "" if no directory would
+	// free minFreed bytes.
 	const minFreed = maxHeld / 8
 	for a.Held() > maxHeld {
-		if a.Shed(input.Ordinary, minFreed) != "" || a.Shed(input.Preferred, minFreed) != "" {
+		removedLesserFiles := a.Shed(input.Ordinary, minFreed) != "" || a.Shed(input.Preferred, minFreed) != ""
+		if removedLesserFiles {
 			continue
 		}
 		dir := a.Shed(input.Essential, minFreed)
 		err := fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)
-		nothingRemains := len(dir) <= 1 // dir is "" or "/"
+		nothingRemains := dir == "" || dir == "/"
 		if !a.yield(Options{}, err) || nothingRemains {
 			return false
 		}

@@ -27,8 +27,9 @@ const (
 // Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
 // only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
-	// When a whole kubelet is simulated, the user's feature gates become one of its flags. When only one manager is
-	// simulated, they stay in Input.Gates, and apply whether or not the release has them.
+	// Normally the feature gates that the user has given to ckpt are passed to the simulated kubelet as a flag, so that it
+	// validates them as a real kubelet does. If only one manager, such as the CPU manager, is simulated, they stay in
+	// Input.Gates, where they apply even to a release that lacks them.
 	simulatesOneManager := r.opts.Only != ""
 	if !simulatesOneManager && len(r.opts.Gates) > 0 {
 		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
@@ -36,8 +37,8 @@ func (r *reader) readConfig(line config.Line) error {
 		r.snap.AskedGates = r.opts.Gates
 	}
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
-	// Some feature gates exist only from a certain patch release on. The versions that the user has given come first, so they
-	// win over the installed version of the same release.
+	// The full versions are needed, because some feature gates exist only from a certain patch release on. The first version
+	// of a release counts: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
 	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
 	if err := r.readDropIns(); err != nil {
@@ -135,9 +136,14 @@ func (r *reader) readConfigFile() {
 	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: kubeletError}
 }
 
-// recordConfigError handles err, the failure to read the kubelet's configuration file name. If the kubelet would fail to read
-// the file too, it returns the kubelet's error message. Otherwise it returns "", and normally adds a gap: a record that this
-// part of the node is unknown.
+// recordConfigError handles err, the failure to read the kubelet's configuration file name. What the failure means depends on
+// who has named the file:
+//   - The kubelet's flags name it, and the kubelet would fail to read it too. The result is the kubelet's error message.
+//   - Nobody names it, and the usual path does not exist. If no kubelet is installed, or if the user has given its flags, ckpt
+//     assumes the default configuration and adds a note.
+//   - In most other cases the configuration is unknown, which is recorded as missing evidence (a gap).
+//
+// Except in the first case, the result is "".
 func (r *reader) recordConfigError(name string, err error) (kubeletError string) {
 	namedByCaller := r.opts.Config != ""
 	namedByKubelet := !namedByCaller && r.snap.Source.Line.Config != ""
@@ -183,8 +189,11 @@ func (r *reader) kubeletOpenError(op, name string, err error) string {
 }
 
 // readDropIns reads the drop-in files below the kubelet's --config-dir into Snapshot.Source, in the order in which the
-// kubelet merges them. It stores an error that the kubelet would meet too in Snapshot.Source, and returns any other
-// error.
+// kubelet merges them.
+//
+// If the kubelet would fail to read them too, as when the directory does not exist, the kubelet's error is stored in
+// Snapshot.Source, so that the simulated start fails with it. readDropIns returns an error only if ckpt cannot tell what the
+// kubelet would read.
 func (r *reader) readDropIns() error {
 	dir := cmp.Or(r.opts.ConfigDir, r.snap.Source.Line.DropInDir)
 	if dir == "" {
@@ -200,7 +209,7 @@ func (r *reader) readDropIns() error {
 		if r.opts.ConfigDir == "" { // the kubelet itself reads this directory, so it may fail in the same way
 			r.snap.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
 		}
-		if r.snap.Source.Dir.Err != "" {
+		if kubeletFailsToo := r.snap.Source.Dir.Err != ""; kubeletFailsToo {
 			return nil
 		}
 		return err
@@ -213,7 +222,7 @@ func (r *reader) readDropIns() error {
 		return err
 	}
 	copyMayLackFiles := len(names) == 0 && !r.snap.Live
-	if copyMayLackFiles && !r.opts.isConfigOverridden() {
+	if copyMayLackFiles && !r.opts.isConfigOverridden() { // checkOmittedConfig later looks for signs that a file is missing
 		r.snap.Omitted = append(r.snap.Omitted, "a drop-in in "+dir)
 	}
 	return r.readDropInFiles(names)

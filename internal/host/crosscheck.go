@@ -97,8 +97,8 @@ func (ch crossChecker) missingSetting() string {
 	if ch.snap.Kubelet.Release != "" {
 		cfg = cfg.In(ch.snap.Kubelet.Release)
 	}
-	// The three settings are strings, so their concatenation is empty only if none of them is set.
-	reservesNoCPU := cfg.ReservedSystemCPUs+cfg.KubeReserved["cpu"]+cfg.SystemReserved["cpu"] == ""
+	// A kubelet does not start with a static policy unless something is reserved, so the reservation must have been set too.
+	reservesNoCPU := cfg.ReservedSystemCPUs == "" && cfg.KubeReserved["cpu"] == "" && cfg.SystemReserved["cpu"] == ""
 	switch {
 	case cfg.Unreadable:
 		// The kubelet refuses its configuration. The cause may be an unset variable, which leaves a flag such as
@@ -121,9 +121,12 @@ func (ch crossChecker) missingSetting() string {
 	return ""
 }
 
-// checkGatedDropIns adds a gap if the user's drop-in files would be applied differently by a simulated release than by the
-// installed one. That can happen with k3s and RKE2, which pass their drop-in directory to the kubelet only from a certain
-// release on. The files that the distribution itself writes into that directory do not count.
+// checkGatedDropIns handles k3s and RKE2, which pass their drop-in directory to the kubelet only from a certain release on. A
+// file in that directory may thus be ignored now, and take effect after an upgrade, or the other way round.
+//
+// ckpt reads the configuration only as the installed release gets it. So if a release to simulate would treat the user's files
+// differently, checkGatedDropIns adds a gap, which marks the configuration as unknown. The files that the distribution itself
+// writes into the directory do not count.
 func (ch crossChecker) checkGatedDropIns() {
 	gated := ch.snap.GatedDropIns
 	if gated == nil || ch.opts.isConfigOverridden() {
@@ -134,7 +137,8 @@ func (ch crossChecker) checkGatedDropIns() {
 	differsFromInstalled := func(release string) bool { return releasesUsingDir.Has(release) != installedUsesDir }
 	if !slices.ContainsFunc(ch.snap.Input.Releases, differsFromInstalled) {
 		if !installedUsesDir {
-			// ckpt collect packs only what has been looked at, and its archive may be checked for another release.
+			// List the directory although the result is not needed now. ckpt collect packs only what has been looked at, and
+			// somebody may later check its archive for a release that uses the directory.
 			_, _ = listDropIns(ch.files, gated.Dir)
 		}
 		return
@@ -145,8 +149,8 @@ func (ch crossChecker) checkGatedDropIns() {
 		ch.snap.Gaps.Add(gap.Config, gated.Dir, err)
 	}
 	for _, name := range names {
-		entry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/")
-		if !launch.RancherWrites(entry) {
+		topEntry, _, _ := strings.Cut(strings.TrimPrefix(name, gated.Dir+"/"), "/") // the file, or the subdirectory that has it
+		if writtenByUser := !launch.RancherWrites(topEntry); writtenByUser {
 			err := fmt.Errorf("%s applies %s only in release %s and later", ch.snap.Distribution, name, gated.From)
 			next := "move the file's settings to " + ch.snap.FlagList + ", or remove the file"
 			ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Path: name, Err: err, Next: next})
@@ -155,9 +159,11 @@ func (ch crossChecker) checkGatedDropIns() {
 	}
 }
 
-// checkMovedDir checks that the running pods have their directories below the kubelet's --root-dir. If the directories are
-// in /var/lib/kubelet instead, the flag was changed, and checkMovedDir adds a gap. If they are in neither place, the pods
-// may have been started with yet another --root-dir, which it records in Snapshot.StrayPods.
+// checkMovedDir detects that the kubelet's --root-dir was changed while pods were running. The next kubelet would then look for
+// its state files in the wrong directory. The sign is that no running pod has its directory below --root-dir.
+//
+// If the pods' directories are in /var/lib/kubelet, checkMovedDir adds a gap that advises the user to change the flag back. If
+// they are not there either, the old directory is unknown, and it may set Snapshot.StrayPods instead.
 func (ch crossChecker) checkMovedDir() {
 	if !ch.snap.Running.HasRunningPods() {
 		return
@@ -168,7 +174,7 @@ func (ch crossChecker) checkMovedDir() {
 	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
-	case ch.snap.Live && len(guaranteedPods) > 0:
+	case ch.snap.Live && len(guaranteedPods) > 0: // a running system shows all its directories, so they are really elsewhere
 		ch.snap.StrayPods = true
 	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")):
 		// A copy of a node may simply have left the pods' directories out, so a second sign is needed: a container has
@@ -259,11 +265,12 @@ func (ch crossChecker) mayBePatched() bool {
 	return isVendorKubelet || !upstreamOffersOption
 }
 
-// checkSimulation simulates the start of the node's own kubelet, to see whether the simulation fits this kubelet. If it
-// does not, a repair could break a healthy node, so checkSimulation adds a gap.
+// checkSimulation guards against a kubelet that behaves unlike the upstream one, for example because a vendor has patched it.
+// The simulation might reject a file with which that kubelet starts, and a repair would then break a healthy node.
 //
-// That happens in two cases. In the first, the simulation refuses a configuration or a CPU state with which the real
-// kubelet runs. In the second, it refuses a CPU state that looks like the work of a vendor's patch.
+// It simulates the start of the node's own release and configuration. It adds a gap, so that the simulation is not trusted, in
+// two cases. In the first, the simulation refuses a configuration or a CPU state with which the real kubelet runs. In the
+// second, it refuses a CPU state that looks like the work of a vendor's patch.
 func (ch crossChecker) checkSimulation() {
 	kubeletAccepts := ch.runsWithCurrentConfig()
 	if !kubeletAccepts && !ch.mayBePatched() {
@@ -282,11 +289,11 @@ func (ch crossChecker) checkSimulation() {
 		return
 	}
 	switch result := results[0]; result.Stage {
-	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew:
+	case startup.StageConfig, startup.StageValidation, startup.StageTopology, startup.StageCPUNew: // these check the configuration
 		if kubeletAccepts {
 			ch.addRunsAnywayGap("a configuration", result.Error)
 		}
-	case startup.StageCPUStart:
+	case startup.StageCPUStart: // this checks cpu_manager_state
 		ch.checkRefusedCPUState(result, unassigned, kubeletAccepts)
 	}
 }
@@ -300,7 +307,8 @@ func (ch crossChecker) checkSimulation() {
 func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cpuset.CPUSet, kubeletAccepts bool) {
 	cfg := ch.snap.Configured.In(ch.snap.Kubelet.Release)
 	reserved := cpulist.Set(result.ReservedCPUs)
-	explainedByConfig := !cfg.SharesReserved() && unassigned.IsSubsetOf(reserved) // as with the option strict-cpu-reservation
+	// With the option strict-cpu-reservation, even the upstream kubelet leaves the reserved CPUs out of the file.
+	explainedByConfig := !cfg.SharesReserved() && unassigned.IsSubsetOf(reserved)
 	if unassigned.IsEmpty() || !cfg.StaticCPU() || explainedByConfig {
 		return // the file was refused for another reason than the CPUs that it leaves out
 	}
@@ -340,9 +348,10 @@ func (ch crossChecker) unassignedCPUs() cpuset.CPUSet {
 	return online.Difference(cpuset.New().Union(mentioned...))
 }
 
-// omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state, as a
-// patched kubelet may. It rules out the two other explanations: that a running pod has lost its entry in the file, and that
-// the CPUs came online after the kubelet had started. It is true for an empty set.
+// omittedByKubelet reports whether the running kubelet itself has left the CPUs in set out of cpu_manager_state, as a patched
+// kubelet may. It is true for an empty set. Otherwise it is true unless there is another explanation for the missing CPUs:
+//   - The file has lost the entry of a pod, which the other state files still list.
+//   - One of the CPUs came online after the kubelet had started, so the kubelet has never seen it.
 func (ch crossChecker) omittedByKubelet(set cpuset.CPUSet) bool {
 	if set.IsEmpty() {
 		return true

@@ -29,8 +29,8 @@ var driverFiles = []string{"checkpoint.json", "claims"}
 // readDrivers reads the checkpoints of DRA drivers into Snapshot.Drivers, and their sockets and CDI files into
 // Snapshot.ClaimEvidence. It does nothing if the caller needs only one kind of state file.
 //
-// Call it after readState and before readRunning. In that order, a pod that readRunning still finds running cannot have
-// released its DRA claims while the drivers' files were being read.
+// Call it after readState and before readRunning. If the pods were read first, a pod could end and release its claims in
+// between. ckpt would then see a running pod whose driver has forgotten its claim, and report a fault that does not exist.
 func (r *reader) readDrivers(ctx context.Context) {
 	if !r.opts.Whole && r.opts.Only != "" {
 		return
@@ -46,9 +46,11 @@ func (r *reader) readDrivers(ctx context.Context) {
 	r.snap.Drivers = map[string]dradriver.Checkpoint{}
 	for file, checkpoint := range checkpoints {
 		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = checkpoint
+		// If only the driver has claims, its socket shows whether it is still installed, or has left its file behind.
+		// claimEvidence looks for the socket of each driver that is a key of the map.
 		_, kubeletHasClaims := cdiIDsByDriver[checkpoint.Driver]
 		if !kubeletHasClaims && len(checkpoint.Claims) > 0 {
-			cdiIDsByDriver[checkpoint.Driver] = nil // the key alone makes claimEvidence look for this driver's socket
+			cdiIDsByDriver[checkpoint.Driver] = nil
 		}
 	}
 	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
@@ -129,11 +131,11 @@ func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver 
 }
 
 // omitClaimsInFlight removes from the DRA drivers' checkpoints the claims that were prepared or released while the node was
-// being read. Such a claim would look like a claim that the kubelet has lost. The keys of claimed are the drivers that the
-// kubelet's claims name.
+// being read. For example, a pod may start after ckpt has read the kubelet's file, and before it reads the driver's. Only the
+// driver then seems to have the pod's claim, as if the kubelet had lost it.
 //
-// It reads the kubelet's file and the drivers' files a second time. A claim counts as lost only if the driver has it both
-// times, and the kubelet has it neither time.
+// If a claim seems lost, both files are read a second time. The claim stays in checkpoints only if the driver has it both times,
+// and the kubelet has it neither time. The keys of claimed are the drivers that the kubelet's claims name.
 func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
 	if !r.snap.Kubelet.Running {
 		return
@@ -176,9 +178,11 @@ func claimUIDs(state *kubelet.DRAState) map[string]bool {
 	return uids
 }
 
-// claimEvidence returns what the node shows about the DRA drivers of its claims: the state of each driver's socket, and
-// whether a CDI file defines each claimed device. cdiIDs has the IDs of those devices by driver. It also marks the drivers
-// that register in a directory that the kubelet does not watch.
+// claimEvidence returns what the node shows about the DRA drivers that are the keys of cdiIDs: the state of each driver's socket,
+// and whether a CDI file defines each of the devices that cdiIDs lists for it.
+//
+// It also marks as SocketUnwatched any driver that registers below /var/lib/kubelet although the kubelet has another --root-dir,
+// even if that driver has no claims. The kubelet never finds such a driver.
 func (r driverReader) claimEvidence(ctx context.Context, cdiIDs map[string][]string) (evidence dradriver.Evidence) {
 	if len(cdiIDs) > 0 {
 		drivers := sorted.Keys(cdiIDs)

@@ -51,9 +51,12 @@ func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok boo
 	return opts, path.Join(node.StateDir, name), true
 }
 
-// nodeWithCustomRootDir returns the node that owns a state file outside /var/lib/kubelet, and the file's path on that node.
-// The candidate is the nearest copy of a node that contains the file, or else the node at opts. ok is true only if the file
-// lies directly in the --root-dir of that node's kubelet.
+// nodeWithCustomRootDir returns the node that owns a state file outside /var/lib/kubelet, and the file's path on that node. For
+// example, /dump/node1/data/kubelet/cpu_manager_state belongs to the node copied to /dump/node1 if that node's kubelet has
+// --root-dir=/data/kubelet.
+//
+// It tries the nearest copy of a node that contains the file, or else the node at opts. ok is true only if the file lies directly
+// in the --root-dir of that node's kubelet.
 func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode string, ok bool) {
 	if !isStateName(path.Base(file)) {
 		return opts, "", false
@@ -66,8 +69,8 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 			return copied, onNode, path.Dir(onNode) == kubeletDir(copied)
 		}
 	}
-	// kubeletDir has to read the node's services. Without a root, that is worthwhile only if dir looks like a kubelet's
-	// directory, since most files outside /var/lib/kubelet are mere copies.
+	// kubeletDir has to read the node's systemd units, which takes time. On this machine, most state files outside
+	// /var/lib/kubelet are mere copies, so the units are read only if dir has a pods directory, as a kubelet's directory does.
 	mayBeOnNode := opts.Root != "" || isDir(s.files, dir+"/pods")
 	return opts, file, mayBeOnNode && dir == kubeletDir(opts)
 }

@@ -39,14 +39,17 @@ func (r *reader) readLaunch() config.Line {
 			r.snap.Gaps = append(r.snap.Gaps, g)
 		}
 	}
-	// A binary that was merely found at a usual path is trusted only if the kubelet's flags are known.
+	// A binary that was merely found at a usual path may be a leftover that the node no longer runs. If it is not even known
+	// how the kubelet is started, the version of that binary is not trusted.
 	if found.Guessed && r.snap.Gaps.Has(gap.Config) {
 		r.snap.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
 		found.Binary, found.Version = "", ""
 	}
 	line := config.NewLine(r.snap.Args.Strings())
-	if r.opts.Flags != nil { // forget where the node's own flags came from, and which of their files may be missing
+	if r.opts.Flags != nil {
 		line = *r.opts.Flags
+		// The node's own flags no longer matter, and so neither do the doubts about them: that a copy may lack one of their
+		// files, or that they were read from a running process and may differ at the next start.
 		r.snap.Omitted = nil
 		if r.snap.Origin == node.FromProcess {
 			r.snap.Origin = node.Presumed
@@ -68,9 +71,11 @@ func (r *reader) readLaunch() config.Line {
 	return line
 }
 
-// fillsLaunchGap reports whether the user's options supply what the gap g says is unknown about how the kubelet is started.
-// origin says where the node's own flags were found. Giving the flags fills every gap in the configuration. Saying which
-// configuration file to use, if any, is enough if the gap is only that no service was found.
+// fillsLaunchGap reports whether the user's options make up for g, a piece of missing evidence about how the kubelet is started.
+// origin says where the node's own flags were found.
+//
+// If the user has given the kubelet's flags, nothing about its configuration is missing any more. If the user has only said
+// which configuration file to use, if any, that makes up for a systemd unit that was not found, but not for an unreadable file.
 func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 	if g.Part != gap.Config {
 		return false
@@ -79,7 +84,7 @@ func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 		return true
 	}
 	configGiven := opts.Config != "" || opts.NoConfig
-	onlyLacksService := origin == node.Presumed && g.Path == ""
+	onlyLacksService := origin == node.Presumed && g.Path == "" // no unit was found, and no particular file is to blame
 	return configGiven && onlyLacksService
 }
 

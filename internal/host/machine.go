@@ -45,25 +45,31 @@ func (r *reader) readMachine() error {
 	r.snap.Input.Machine = reading.Machine
 	r.snap.UnusedMemory = reading.UnusedMemory
 	r.pageSizesUnsure = reading.Unknown.PageSizes
-	if err := reading.Unknown.Memory; err != nil {
-		memoryGap := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
-		if r.snap.SOS {
-			memoryGap.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
-			memoryGap.Next = "on the node: sudo sos report -e numa"
-			if reading.NoNUMA { // the cores are unknown for the same reason
-				reading.Unknown.Cores = memoryGap.Err
-			}
-		}
-		r.snap.Gaps = append(r.snap.Gaps, memoryGap)
-	}
-	// Add does nothing for a nil error.
-	r.snap.Gaps.Add(gap.Cores, "/sys", reading.Unknown.Cores)
+	r.addMachineGaps(reading)
 	if reading.Lost != nil { // this error makes the kubelet discard the whole topology
 		r.snap.Input.Machine.TopologyError = reading.Lost.Error()
 		r.addNote("the kubelet cannot read the CPU topology: %v", reading.Lost)
 	}
 	r.snap.Notes = append(r.snap.Notes, reading.Notes...)
 	return nil
+}
+
+// addMachineGaps records in Snapshot.Gaps that the memory of the NUMA nodes or the layout of the cores is unknown, if m lacks
+// them. An sos report often lacks the NUMA nodes, so for such a report the gap says how to collect them.
+func (r *reader) addMachineGaps(m Machine) {
+	coresErr := m.Unknown.Cores
+	if err := m.Unknown.Memory; err != nil {
+		memoryGap := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
+		if r.snap.SOS {
+			memoryGap.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
+			memoryGap.Next = "on the node: sudo sos report -e numa"
+			if m.NoNUMA { // the cores are unknown for the same reason
+				coresErr = memoryGap.Err
+			}
+		}
+		r.snap.Gaps = append(r.snap.Gaps, memoryGap)
+	}
+	r.snap.Gaps.Add(gap.Cores, "/sys", coresErr) // Add does nothing for a nil error
 }
 
 // checkPageSizes adds a gap if the memory manager's state file has more sizes of hugepages than a copy of /sys shows. The
@@ -123,8 +129,9 @@ func readMachineFrom(files *input.Reader, isKernelSys bool) (m Machine, err erro
 // ReadMachine reads only a node's CPUs and memory. It uses the description in the file opts.Machine if there is one, and
 // otherwise the node's /sys and /proc.
 //
-// The kernel's own /sys is read exactly as the kubelet reads it. A copy of /sys may lack files, so the facts that it lacks
-// are reported as unknown. The kernel's /sys is read again in that second way if ckpt was denied access to a part of it.
+// The kernel's own /sys is read exactly as the kubelet reads it, so an error here is one that the kubelet would meet too. But
+// ckpt may see less than the kubelet does: a copy of /sys may lack files, and ckpt may not run as root. In those cases, the
+// facts that it cannot find are reported as unknown.
 func ReadMachine(opts Options) (m Machine, err error) {
 	if opts.Machine != "" {
 		return opts.cache().machine.get(opts.readDescription)
@@ -149,14 +156,16 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	isKernelSys := sys.Kernel() || isThisMachine
 	if isKernelSys {
 		m.Reading, err = sysfs.Read(sys, proc)
+		m.kernel = !sys.Denied() && !proc.Denied() // ckpt has seen all that the kubelet would see
 	}
-	m.kernel = isKernelSys && !sys.Denied() && !proc.Denied()
-	if !m.kernel { // ckpt may see less than the kubelet: /sys is a copy, or has files that only root may read
+	if !m.kernel { // /sys is a copy, or has files that only root may read
 		m.Reading, err = sysfs.ReadPartial(sys, proc)
-	} else if err != nil {
-		err = fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)
+		return m, err
 	}
-	return m, err
+	if err != nil {
+		return m, fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)
+	}
+	return m, nil
 }
 
 // readDescription reads and parses the file that the user has given with --machine. It describes the node's CPUs and memory,

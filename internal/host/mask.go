@@ -14,8 +14,10 @@ import (
 // quote a secret from them, and a node and its collected archive get the same answer.
 
 // maskLaunch returns found, the description of how the kubelet is launched, with possible secrets in its arguments masked.
-// With Options.ShowSecrets it leaves the arguments alone. In either case it clears a host name or kubeconfig path that is
-// not well formed.
+// With Options.ShowSecrets it leaves the arguments alone.
+//
+// It always clears a host name or a kubeconfig path that is not well formed. Both appear in the commands that ckpt suggests,
+// where other text could reveal a secret or change the command.
 func (r *reader) maskLaunch(found launch.Result) launch.Result {
 	if !secret.IsHostName(found.Hostname) {
 		found.Hostname = ""

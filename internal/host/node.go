@@ -70,8 +70,8 @@ type Options struct {
 	Whole bool
 }
 
-// Read returns the snapshot of the node at opts. What cannot be read of the node is a gap in the snapshot. Read fails
-// only if a root, file, setting or release that opts names cannot be used.
+// Read returns the snapshot of the node at opts. A part of the node that cannot be read is not an error. It is recorded as
+// missing evidence in Snapshot.Gaps. Read fails only if a root, file, setting or release that opts names cannot be used.
 func Read(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	r, err := newReader(opts)
 	if err != nil {
@@ -144,8 +144,11 @@ func readerThrough(root *input.Reader, opts Options) *reader {
 	return &reader{snap: new(node.Snapshot), opts: opts, files: nodeFiles{root: root, bare: opts.Bare}}
 }
 
-// readAll reads all parts of the node, and returns its snapshot. A part of the node that cannot be read becomes a gap in
-// the snapshot. readAll fails only if a file, setting or release that the options name cannot be used.
+// readAll reads all parts of the node, and returns its snapshot. A part that cannot be read is recorded as missing evidence in
+// Snapshot.Gaps. readAll fails only if a file, setting or release that the options name cannot be used.
+//
+// The order matters, because most steps use what earlier ones have stored in r.snap. ckpt collect packs the result of each step
+// that is wrapped in recordOrReplay. When its archive is read later, that result is used, and the step does not run.
 func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.Input.Gates = r.opts.Gates
 	r.snap.Input.Only = r.opts.Only
@@ -156,12 +159,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.snap.HostDir = r.hostDir()
 	r.snap.Live = exists(r.files.root, "/proc/self")
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
-	var err error
-	r.snap.Input.Releases, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
-	// "current" and "next" may fail to resolve because the node's kubelet is too old or too new. checkRelease makes that a gap.
-	isUnsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == ""
-	becomesGap := isUnsupported && !r.opts.isReleaseNamed()
-	if err != nil && !becomesGap {
+	if err := r.chooseReleases(); err != nil {
 		return nil, err
 	}
 	if err := r.readConfig(line); err != nil {
@@ -194,6 +192,20 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readOutage(ctx)
 	crossChecker{r.snap, r.files, r.opts}.crossCheck()
 	return r.snap, nil
+}
+
+// chooseReleases sets Snapshot.Input.Releases to the releases that the caller has asked to simulate. It fails if it cannot tell
+// which release "current" or "next" stands for.
+//
+// There is one exception: the caller has used only those keywords, and the node's kubelet is too old or too new for ckpt.
+// The list then stays empty, and checkRelease later reports the unsupported kubelet as a gap in the snapshot.
+func (r *reader) chooseReleases() (err error) {
+	r.snap.Input.Releases, err = resolveReleases(r.opts.Releases, r.snap.Kubelet.Minor())
+	isUnsupported := r.snap.Kubelet.Version != "" && r.snap.Kubelet.Release == "" // only a supported version has a Release
+	if isUnsupported && !r.opts.isReleaseNamed() {
+		return nil
+	}
+	return err
 }
 
 // hostDir returns the path at which this process reaches the kubelet's directory.
@@ -235,14 +247,14 @@ func resolveReleases(releases []string, installed string) (resolved []string, er
 			resolved = collections.AppendUnique(resolved, name)
 			continue
 		}
-		minor, _ := release.Parse(installed)
+		wanted, _ := release.Parse(installed) // a minor number, such as 36 for 1.36
 		if name == Next {
-			minor++
+			wanted++
 		}
 		switch {
-		case slices.Contains(known, minor.String()): // the next release may be known although the installed one is too old
-			resolved = collections.AppendUnique(resolved, minor.String())
-		case slices.Contains(known, installed):
+		case slices.Contains(known, wanted.String()): // the next release may be known although the installed one is too old
+			resolved = collections.AppendUnique(resolved, wanted.String())
+		case slices.Contains(known, installed): // the keyword is Next, and the installed release is the newest known one
 			nextIsUnknown = true
 		default:
 			return nil, fmt.Errorf("ckpt cannot determine the %s release, because the release of this node's kubelet is not known", name)

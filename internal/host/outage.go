@@ -17,13 +17,15 @@ type ServiceStatus struct {
 	Since time.Duration
 }
 
-// readOutage records in Snapshot.Kubelet.Outage whether the kubelet is down although it should run. It does nothing if
-// the caller has overridden the node's configuration or machine, about which an outage says nothing.
+// readOutage records in Snapshot.Kubelet.Outage whether the kubelet is down although it should run. It records no outage if the
+// caller has given another configuration or machine, as with --config. The caller then asks about a different setup, and the
+// failure of the node's own kubelet is no evidence about that setup.
 func (r *reader) readOutage(ctx context.Context) {
 	if !r.opts.isConfigOverridden() && !r.opts.isMachineOverridden() {
 		r.snap.Kubelet.Outage = recordOrReplay(r, &r.facts.Outage, func() node.Outage { return r.findOutage(ctx) })
 	}
-	// ckpt collect does not pack the log of ckpt fix. If this copy has that log, its files were fixed after the failure.
+	// ckpt collect does not pack the log of ckpt fix. If its output has that log all the same, somebody has run ckpt fix on the
+	// unpacked archive. The recorded outage is then older than the state files, and no longer applies.
 	if r.snap.Collected && len(r.readFixLog()) > 0 {
 		r.snap.Kubelet.Outage = node.NoOutage
 	}

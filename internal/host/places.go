@@ -69,9 +69,12 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 	return p
 }
 
-// addDir adds the nodes and archives in dir to p.matches, or an error if it has none, and returns true. But if dir has
-// state files that belong to no node, it adds nothing and returns false: the caller should treat them as single files.
-func (p *Places) addDir(dir string) bool {
+// addDir handles a path argument that is a directory. If the directory is a node, it adds that node to p.matches. Otherwise it
+// adds the nodes and archives below the directory, or an error if there are none.
+//
+// If dir is a plain folder of state files, such as those attached to a bug report, it adds nothing and returns false: the
+// caller should treat them as single files.
+func (p *Places) addDir(dir string) (added bool) {
 	if named, ok := p.namedNode(dir); ok {
 		p.matches = append(p.matches, match{node: named})
 		return true
@@ -83,11 +86,13 @@ func (p *Places) addDir(dir string) bool {
 	}
 	hasStateFiles := hasStateFile(p.files, dir) || slices.ContainsFunc(entries, p.isCheckpoint)
 	const oneLevel = 1
-	if hasStateFiles && !p.hasNodeRootBelow(dir, oneLevel) {
+	isFolderOfStateFiles := hasStateFiles && !p.hasNodeRootBelow(dir, oneLevel)
+	if isFolderOfStateFiles {
 		return false
 	}
 	found, hasNode := p.findNodesBelow(dir, startDepth)
-	if !hasNode && !slices.ContainsFunc(found, match.isArchive) {
+	hasArchive := slices.ContainsFunc(found, match.isArchive)
+	if !hasNode && !hasArchive {
 		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
 			return false
 		}
@@ -95,7 +100,7 @@ func (p *Places) addDir(dir string) bool {
 	}
 	for _, m := range found {
 		if m.isArchive() {
-			p.addFile(m.archive)
+			p.addFile(m.archive) // this also checks the file's content, and counts its size for Progress
 		} else {
 			p.matches = append(p.matches, m)
 		}
@@ -124,9 +129,11 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	return all
 }
 
-// searchEntries returns the nodes, archives and errors that a command for single files would miss in dir. It always searches
-// the subdirectories. It examines the files directly in dir only if dir has state files: the command then reads only those,
-// and would miss an archive beside them.
+// searchEntries returns the nodes, archives and errors in dir that a command for single files would otherwise miss. Such a command
+// reads only files that lie directly in dir, so searchEntries always searches the subdirectories.
+//
+// If dir has state files, the command reads only those, and would miss an archive beside them. In that case searchEntries
+// examines the files in dir too.
 func (s *search) searchEntries(dir string) (found []match) {
 	entries, _ := s.files.Entries(dir)
 	hasStateFiles := hasStateFile(s.files, dir)
@@ -146,23 +153,29 @@ func (s *search) searchEntries(dir string) (found []match) {
 	return found
 }
 
-// addFile handles a path argument that is not a directory. It adds an archive to p.matches, and returns true. For a file that
-// may be a state file, it adds nothing and returns false: the caller should treat that as a single file. For any other file,
-// or one that cannot be opened, it adds an error to p.matches and returns true.
-func (p *Places) addFile(file string) bool {
+// addFile handles a path argument that is not a directory. It adds an archive to p.matches. It adds an error instead if the file
+// cannot be opened, or is neither an archive nor a possible state file.
+//
+// For a possible state file, it adds nothing and returns false: the caller should treat the argument as a single file.
+func (p *Places) addFile(file string) (added bool) {
 	head, err := p.peekHead(file)
-	switch {
-	case err != nil: // the error is added below
-	case unpack.Recognize(head) && !isStateName(filepath.Base(file)):
+	if err != nil {
+		p.matches = append(p.matches, match{archive: file, err: err})
+		return true
+	}
+	// A file with the name of a state file is judged as one, whatever it contains.
+	isArchive := unpack.Recognize(head) && !isStateName(filepath.Base(file))
+	if isArchive {
 		if info, err := p.files.Stat(file); err == nil {
 			p.size += info.Size() // the total for Progress
 		}
-	case p.mayBeCheckpoint(file):
-		return false
-	default:
-		err = fmt.Errorf("%s is not a tar archive", displayName(file))
+		p.matches = append(p.matches, match{archive: file})
+		return true
 	}
-	p.matches = append(p.matches, match{archive: file, err: err})
+	if p.mayBeCheckpoint(file) {
+		return false
+	}
+	p.matches = append(p.matches, match{archive: file, err: fmt.Errorf("%s is not a tar archive", displayName(file))})
 	return true
 }
 

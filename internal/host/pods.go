@@ -60,17 +60,24 @@ func (r *reader) readAllocatedPodNames() {
 			continue
 		}
 		content, _ := r.files.root.ReadFile(r.files.pathInRoot(file), nil) // only for its permissions
+		everyUserMayRead := content.Public
 		for uid, pod := range state.Pods {
 			if namespace, name := pod.Name(); name != "" {
 				r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 			}
-			for range pod.Env { // the loop only tests whether the pod has any variable
-				if content.Public { // every user may read the file
-					r.snap.Exposed = file
-				}
+			if everyUserMayRead && hasEnvironment(pod) {
+				r.snap.Exposed = file
 			}
 		}
 	}
+}
+
+// hasEnvironment reports whether the kubelet's record of a pod contains the value of any environment variable.
+func hasEnvironment(pod kubelet.PodResources) bool {
+	for range pod.Env {
+		return true
+	}
+	return false
 }
 
 // ParseContainers parses the output of crictl ps -o json, and returns the pod UID and name of each container by its ID.

@@ -147,7 +147,8 @@ func (r runningReader) observePods(ctx context.Context) running.Observation {
 	if !observed.Busy { // no pod was seen
 		return observed
 	}
-	// The times are read last, to notice a write that came after the state files were read.
+	// The kubelet may have rewritten a state file since ckpt read it, so that the content no longer fits these pods. The times
+	// are read after the pods, so that such a write can be noticed.
 	for _, name := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
 		if written := r.files.modTime(path.Join(r.snap.Dir, name)); written.After(observed.Changed) {
 			observed.Changed = written
@@ -203,7 +204,8 @@ func (r runningReader) gapsOf(observed running.Observation) (gaps gap.List) {
 		if pod.Unknown == "" {
 			continue
 		}
-		// A running kubelet keeps its state files up to date. If they list the pod, only the runtime's view of it is unknown.
+		// Normally the pod's CPUs and memory are now unknown. But a running kubelet keeps its state files up to date. If they list
+		// the pod, its assignments are known from there, and the gap is of the less serious kind.
 		part := gap.Pods
 		if r.snap.Kubelet.Running && recordedAssignments().Covers(pod.UID) {
 			part = gap.Runtime

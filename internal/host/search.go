@@ -74,8 +74,7 @@ func (s *search) nodeAtRoot(dir string) (Options, bool) {
 	if isDir(files, node.StateDir) || exists(files, manifestFile) {
 		return opts, true
 	}
-	isSystemRoot := s.countSystemDirs(dir) > 1
-	return opts, isSystemRoot && hasKubeletDir(files, ReadLayout(opts))
+	return opts, s.looksLikeSystemRoot(dir) && hasKubeletDir(files, ReadLayout(opts))
 }
 
 // hasKubeletDir reports whether the layout's kubelet directory exists. It also returns true if the flags misspell
@@ -128,7 +127,6 @@ func (s *search) hasNodeRootBelow(dir string, levels int) bool {
 var systemDirs = []string{"etc", "proc", "run", "sys", "usr", "var"}
 
 // countSystemDirs counts how many of the top-level directories of a system (etc, proc, run, sys, usr and var) dir contains.
-// A directory with several of them is the root of one system, so state files somewhere below it are not separate nodes.
 func (s *search) countSystemDirs(dir string) (n int) {
 	for _, name := range systemDirs {
 		if isDir(s.files, path.Join(dir, name)) {
@@ -138,22 +136,28 @@ func (s *search) countSystemDirs(dir string) (n int) {
 	return n
 }
 
-// enclosingNode returns the outermost node that contains dir, an absolute path, and reports whether there is one. It first
-// looks for the root directory of a node, and then for a directory that merely has state files. That second search ends at
-// the root of a system (a directory with etc, usr and the like), because state files below it are not nodes of their own.
+// looksLikeSystemRoot reports whether dir contains several of the top-level directories of a system, such as etc and usr.
+func (s *search) looksLikeSystemRoot(dir string) bool { return s.countSystemDirs(dir) > 1 }
+
+// enclosingNode returns the outermost node that contains dir, an absolute path, and reports whether there is one. It prefers a
+// whole node, with var/lib/kubelet below its root, to a directory that merely has state files.
+//
+// State files somewhere below the root of a system are not a node of their own. For example, if /host has etc and usr, then
+// /host/tmp/backup is only a backup within that system.
 func (s *search) enclosingNode(dir string) (Options, bool) {
 	ancestors := []string{dir}
 	for dir != "/" {
 		dir = path.Dir(dir)
 		ancestors = append(ancestors, dir)
 	}
-	for _, dir := range slices.Backward(ancestors) {
-		if found, ok := s.nodeAtRoot(dir); ok {
+	slices.Reverse(ancestors) // the outermost first
+	for _, ancestor := range ancestors {
+		if found, ok := s.nodeAtRoot(ancestor); ok {
 			return found, true
 		}
 	}
-	for _, dir := range slices.Backward(ancestors) {
-		if found, ok := s.nodeOfStateFiles(dir); ok || s.countSystemDirs(dir) > 1 {
+	for _, ancestor := range ancestors {
+		if found, ok := s.nodeOfStateFiles(ancestor); ok || s.looksLikeSystemRoot(ancestor) {
 			return found, ok
 		}
 	}
@@ -198,13 +202,14 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if hasNode || depth == startDepth || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
-	// This subdirectory has neither a node nor an archive. If it may be a failed copy of a node, it gets an error, which is
-	// marked as doubtful unless dir is clearly the root of a system. Only a directory with nodes or archives, or the start
-	// of the search, keeps the doubtful errors about its subdirectories. dir is neither, so it drops them.
+	// This subdirectory has neither a node nor an archive, but the user may expect a node here. For example, an empty node-3
+	// beside node-1 and node-2 suggests that copying has failed. Far from any node, an empty directory means nothing. So the
+	// error is marked as doubtful, and the parent decides whether to keep it. For the root of a system, there is no doubt.
 	mayBeFailedCopyOfNode := len(entries) == 0 || systemDirCount > 0
 	if mayBeFailedCopyOfNode {
 		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false
 	}
+	// The subdirectories of dir have no node beside them, so the doubtful errors about them are dropped.
 	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
 }
 
@@ -287,11 +292,11 @@ func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (foun
 	return found, hasNode
 }
 
-// checkLink decides what to report for a link to a directory, which a search does not follow since it may lead anywhere. It
-// returns one match with an error, or nil if the link can be skipped silently.
+// checkLink decides what to report for a link to a directory, which a search does not follow since it may lead anywhere.
+// Normally it returns one match with an error, so that the user learns what was not searched.
 //
-// A link to a directory with etc, usr or the like is always reported, since it may be a node. Any other link is skipped in
-// an archive, or if its target is within or above the directory where the search began.
+// It returns nil for a link in an archive, and for a link that leads into the searched tree or above it, because such a link
+// is unlikely to hide a further node. But a link to a directory with etc, usr or the like is reported even then.
 func (s *search) checkLink(link string) []match {
 	if s.countSystemDirs(link) > 0 {
 		return []match{{err: notCheckedError(link)}}

@@ -63,9 +63,11 @@ func (r *reader) addListedSpecs(evidence inventory.Evidence) {
 	}
 }
 
-// nameStaticPods adds names to Snapshot.Pods for the static pods that only the state files know by UID, as after a power
-// cut that lost their log directories. A manifest fits such a pod if it has all of the pod's containers, and no pod of that
-// manifest is running. The pod gets a name only if exactly one manifest fits.
+// nameStaticPods guesses the names of static pods that the state files list by UID, and adds them to Snapshot.Pods. Normally a
+// name comes from the pod's log directory, but a power cut may have lost that directory.
+//
+// A manifest fits such a pod if it has all the containers that the state files list for the pod, and is not the manifest of a
+// running pod. The pod gets a name only if exactly one manifest fits.
 func (r *reader) nameStaticPods(manifests []*inventory.Spec, evidence inventory.Evidence) {
 	if len(manifests) == 0 {
 		return

@@ -97,9 +97,11 @@ func (r *reader) readFixLog() []byte {
 	return log
 }
 
-// lossesInFixLog returns the pods for which the user has accepted a loss of assignments, according to the log of ckpt fix.
-// The keys are the names of the rewritten state files. Pods that no longer exist are left out, and so is a file whose pods
-// are all gone. An empty list means that ckpt fix could not name the pods.
+// lossesInFixLog returns the pods that may lose their CPUs, memory or devices because ckpt fix has rewritten a state file with the
+// user's consent. It reads them from the log of ckpt fix, and returns them by the name of the state file.
+//
+// Pods that no longer exist are left out. If that leaves no pod for a file, the file is left out too. A file with an empty list
+// means something else: the user has accepted a loss, but ckpt fix could not name the pods.
 func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	log := r.readFixLog()
 	if len(log) == 0 {
@@ -119,20 +121,23 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 				affected = append(affected, startup.Holder{Pod: pod})
 			}
 		}
-		if len(affected) > 0 || len(loss.Pods) == 0 {
+		allPodsAreGone := len(loss.Pods) > 0 && len(affected) == 0
+		if !allPodsAreGone {
 			accepted[name] = affected
 		}
 	}
 	return accepted
 }
 
-// checkKubeletDir adds a gap if the kubelet's --root-dir is a relative path, or is not a directory. If the directory is
-// missing and no state file was found, it sets Snapshot.NoDir instead.
+// checkKubeletDir checks the kubelet's --root-dir after the state files have been read. If the directory does not exist and no
+// state file was found, it sets Snapshot.NoDir, since this machine may have no kubelet.
+//
+// If --root-dir is a relative path or is not a directory, the kubelet will probably fail, but ckpt cannot predict with which
+// error. So the problem is recorded as missing evidence (a gap), and not as a failed start.
 func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
 	_, err := r.files.readFile(r.snap.Dir) // this fails for a directory, and the error tells what is at the path
 	foundStateFile := len(in.Files)+len(in.Directories) > 0 || r.snap.Gaps.Has(gap.StateFile)
-	// An unusable directory is only a gap, because ckpt cannot predict which error the kubelet would print for it.
 	problem := ""
 	switch {
 	case !strings.HasPrefix(r.snap.Dir, "/"):

@@ -38,27 +38,30 @@ type staticPodReader struct {
 // node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
 // is left out if it has several different manifests, or if its UID cannot be determined.
 //
-// The result's Dir stays DirUnknown unless the list is certainly complete. Only then may the caller conclude that the next
-// kubelet stops a static pod that is not in the list.
+// The result's field Dir says whether the list can be trusted to be complete. If Dir is DirUnknown, a running static pod may
+// be missing from the list although its manifest exists. With any other value, the next kubelet will stop such a pod.
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
-	manifests, dir := r.readStaticManifests()
-	uids, allNamed := r.staticPodUIDs(evidence)
-	if allNamed && r.missingManifestStopsPod() {
-		static.Dir = dir
+	manifests, dirState := r.readStaticManifests()
+	uids, allIdentified := r.staticPodUIDs(evidence)
+	static.Dir = inventory.DirUnknown
+	if allIdentified && r.missingManifestStopsPod() {
+		static.Dir = dirState
 	}
 	for name, copies := range manifests {
-		differs := func(m staticManifest) bool { return !reflect.DeepEqual(m.spec, copies[0].spec) }
+		manifest := copies[0]
+		differs := func(other staticManifest) bool { return !reflect.DeepEqual(other.spec, manifest.spec) }
 		if slices.ContainsFunc(copies, differs) { // such as a backup of the manifest with other resources
 			static.Dir = inventory.DirUnknown
 			continue
 		}
-		spec := *copies[0].spec
+		spec := *manifest.spec
 		spec.Name = name.Name
-		if len(uids[name]) == 0 && allNamed { // the pod has not started yet, so it has no UID
+		notYetStarted := allIdentified && len(uids[name]) == 0
+		if notYetStarted { // so the pod has no UID
 			static.Specs = append(static.Specs, spec)
 			continue
 		}
-		spec.UID, spec.Manifest = r.matchManifest(copies[0], uids[name], evidence)
+		spec.UID, spec.Manifest = r.matchManifest(manifest, uids[name], evidence)
 		if spec.UID == "" {
 			static.Dir = inventory.DirUnknown
 			continue
@@ -71,23 +74,27 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 	return static
 }
 
-// missingManifestStopsPod reports whether a running static pod for which ckpt finds no manifest will be stopped by the next
-// kubelet. That cannot be concluded from a copy of a node, or if manifests also come from a URL. Nor can it be concluded while a
-// kubelet runs with the current configuration: that kubelet would already have stopped the pod if the manifest were gone.
+// missingManifestStopsPod reports whether ckpt may conclude that the next kubelet will stop a running static pod for which ckpt
+// finds no manifest. The conclusion is not safe in three cases:
+//   - The node is a copy, which may have left the manifest out.
+//   - The kubelet also gets manifests from a URL, which ckpt does not read.
+//   - A kubelet runs with the current configuration. It would already have stopped the pod if the manifest were gone.
 func (r staticPodReader) missingManifestStopsPod() bool {
-	kubeletFollowsManifests := r.snap.Kubelet.Running && r.snap.Since.Config == nil
+	kubeletFollowsManifests := r.snap.Kubelet.Running && r.snap.Since.Config == nil // no configuration file has changed since its start
 	return r.snap.Live && !kubeletFollowsManifests && !r.snap.Source.HasStaticPodURL()
 }
 
-// staticPodUIDs returns the UIDs of the pods that may be static pods, by the pod's name. The name of a static pod ends in
-// the node's name. allNamed is true if the node is known to have no other static pod.
+// staticPodUIDs returns the UIDs of the pods that may be static pods, by the pod's name. It recognises them by that name, which
+// ends in the node's name, as in etcd-node1. One name can have several UIDs, because a pod gets a new UID when its manifest is
+// edited. allIdentified is true if the node is known to have no static pod other than these.
 //
 // If the cgroups are known, two kinds of old pods are left out: those of which only logs remain, and those that have no
 // cgroup while another pod with the same name is running.
-func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allNamed bool) {
+func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allIdentified bool) {
 	candidates := sorted.Keys(r.loggedPods)
-	allNamed = evidence.Cgroups != nil && r.snap.Name != ""
-	if evidence.Cgroups != nil {
+	cgroupsAreKnown := evidence.Cgroups != nil
+	allIdentified = cgroupsAreKnown && r.snap.Name != ""
+	if cgroupsAreKnown {
 		candidates = slices.Concat(sorted.Keys(evidence.Cgroups), r.snap.Running.Waiting, r.snap.Running.Finished)
 	}
 	isRunning := func(uid string) bool { return evidence.Cgroups[uid] != nil }
@@ -96,25 +103,28 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 		name := r.loggedPods[uid]
 		if !strings.HasSuffix(name.Name, "-"+r.snap.Name) {
 			if running.IsStaticUID(uid) { // a static pod whose name is unknown or unexpected
-				allNamed = false
+				allIdentified = false
 			}
 			continue
 		}
-		namesakes := uids[name]
-		namesakeRuns := namesakes != nil && isRunning(namesakes[0]) // running candidates come first
-		if isRunning(uid) || !namesakeRuns {
-			uids[name] = append(namesakes, uid)
+		sameName := uids[name]
+		otherPodRuns := len(sameName) > 0 && isRunning(sameName[0]) // running candidates come first
+		wasReplaced := otherPodRuns && !isRunning(uid)
+		if !wasReplaced {
+			uids[name] = append(sameName, uid)
 		}
 	}
-	return uids, allNamed
+	return uids, allIdentified
 }
 
 // matchManifest picks the static pod that was created from a manifest; uids are the pods that have the manifest's name. It
 // returns the pod's UID, or "" if the pod cannot be identified.
 //
-// The second result says how the manifest has changed since the pod was created. It is Edited if its content no longer fits
-// the pod. It is Rewritten if the content fits as far as ckpt can see, but the file is newer than the pod. Otherwise it is
-// Unedited.
+// The second result says how the manifest has changed since the pod was created. That matters if somebody has edited the
+// manifest while the kubelet was down, because the next kubelet will then replace the pod.
+//   - Edited: the manifest's containers or requests are no longer those of the pod.
+//   - Rewritten: ckpt sees no difference, but the file is newer than the pod.
+//   - Unedited: there is no sign of a change.
 func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
 	string, inventory.ManifestState,
 ) {
@@ -136,8 +146,9 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 		}
 		return "", "" // no edit explains the difference, so the pod does not come from this manifest
 	}
-	if !uidIsHash && manifest.spec.UID != uid {
-		return "", "" // the manifest would give its pod another UID
+	manifestGivesOtherUID := !uidIsHash && manifest.spec.UID != uid
+	if manifestGivesOtherUID {
+		return "", ""
 	}
 	writtenSinceLastStart := editMayBePending && manifest.written.After(lastStart(r.files))
 	if writtenSinceLastStart && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]) {

@@ -29,8 +29,11 @@ type CDIDevice struct {
 	Files      []string   `json:"files,omitempty"`
 }
 
-// ReadCDISpec returns the sorted IDs of the devices that a CDI file defines. After [yamldoc.ErrTooLarge] the file's
-// content is unknown; any other error means that the runtime ignores the file. The runtime checks more than this does.
+// ReadCDISpec returns the sorted IDs of the devices that a CDI file defines, such as nvidia.com/gpu=0.
+//
+// The error [yamldoc.ErrTooLarge] means that ckpt has not parsed the file, so its devices are unknown. Any other error means that
+// the file is invalid, so the container runtime ignores it. The runtime's checks are stricter, so it may also ignore a file that
+// is accepted here.
 func ReadCDISpec(blob []byte) (ids []string, err error) {
 	var spec struct {
 		Version string `json:"cdiVersion"`
@@ -39,9 +42,10 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 			Name string `json:"name"`
 		} `json:"devices"`
 	}
-	// Check the size first, because YAML aliases can expand enormously. The runtime reads every file as YAML, so an
-	// empty YAML comment is put in front: it keeps a file that starts with "{" from being measured as JSON.
-	if _, err := yamldoc.ExpandedSize(append([]byte("#\n"), blob...)); err != nil {
+	// Check the size first, because YAML aliases can expand enormously. ExpandedSize takes a file that starts with "{" for
+	// JSON, which has no aliases. But every CDI file is parsed as YAML, so an empty YAML comment is put in front.
+	asYAML := append([]byte("#\n"), blob...)
+	if _, err := yamldoc.ExpandedSize(asYAML); err != nil {
 		return nil, err
 	}
 	if err := yaml.Unmarshal(blob, &spec); err != nil {
@@ -53,7 +57,7 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 	for _, d := range spec.Devices {
 		ids = append(ids, spec.Kind+"="+d.Name)
 	}
-	if len(sorted.Unique(ids)) < len(spec.Devices) {
+	if len(sorted.Unique(ids)) < len(spec.Devices) { // this also sorts ids
 		return nil, errors.New("it defines a device twice")
 	}
 	return ids, nil

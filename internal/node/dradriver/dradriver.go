@@ -96,14 +96,14 @@ func Read(blob []byte) *Checkpoint {
 		return c
 	}
 	version, content := file.newestVersion()
-	isOtherAPIObject := file["kind"] != nil && !writtenByState
+	isOtherAPIObject := file["kind"] != nil && !writtenByState // such as a manifest, which readAPIObject has not accepted
 	if content == nil || isOtherAPIObject {
 		return nil
 	}
 	claims, hasClaims := preparedClaims(content)
 	c := newCheckpoint(version, claims, isCorrupt(state, file))
-	// Drivers leave out an empty list of claims. Such a file counts only if its checksum is right and it has no unknown
-	// member.
+	// A driver without claims leaves the list out, and its file could then be that of any program. So a file without the list
+	// counts as a driver's only if its checksum is right, and the version has no member that drivers are not known to write.
 	isEmptyCheckpoint := file["checksum"] != nil && !c.Corrupt && content.hasOnly("checksum", "nodeBootID")
 	if !hasClaims && !isEmptyCheckpoint {
 		return nil
@@ -229,8 +229,9 @@ func checksumsMatch(file object) bool {
 	return true
 }
 
-// topChecksumCoversV1 reports whether a driver's checkpoint has a top-level checksum that is known to cover just its
-// member v1. If the file has members other than versions, it is not known what the driver has summed.
+// topChecksumCoversV1 reports whether a driver's checkpoint has the layout {"checksum":…,"v1":…}, possibly with later versions
+// such as "v2". In that layout the top-level checksum covers only v1. If the file has any other member, ckpt cannot know what the
+// driver has included in the checksum, and so cannot verify it.
 func (o object) topChecksumCoversV1() bool {
 	for name := range o {
 		if name != "checksum" && !strings.HasPrefix(name, "v") {

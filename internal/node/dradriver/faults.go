@@ -25,13 +25,16 @@ type Fault struct {
 // has recorded. It leaves out claims that may be in the middle of being prepared or released. hasProcess reports
 // whether a pod is known to have a running process.
 func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faults []Fault) {
-	// The kubelet prepares a claim before a pod's first process, and releases it after the last.
+	// The kubelet prepares a claim before a pod's first process starts, and releases it after the last one has ended. So a
+	// claim that is in use must be fully prepared.
 	inUse := func(s Status) bool { return slices.ContainsFunc(s.Pods, hasProcess) }
-	// A claim has one status for each of its drivers. These maps, by UID, combine them.
-	waitsForDriver := map[string]bool{}
-	inKubelet := map[string]bool{}
+	// A claim has one status for each of its drivers. These sets of claim UIDs combine them.
+	waitsForDriver := map[string]bool{} // a driver that the kubelet needs for the claim is gone
+	inKubelet := map[string]bool{}      // the kubelet's file has the claim, or is unknown
 	for _, s := range claims {
-		inKubelet[s.UID] = inKubelet[s.UID] || s.Kubelet != RecordMissing
+		if s.Kubelet != RecordMissing {
+			inKubelet[s.UID] = true
+		}
 		driverIsGone := s.Socket == SocketMissing || s.Socket == SocketStale
 		if driverIsGone && s.needsDriver && (s.Kubelet == RecordPrepared || inUse(s)) {
 			faults = append(faults, Fault{DriverGone, s})
@@ -39,23 +42,31 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 		}
 	}
 	for _, s := range claims {
-		// The kubelet records a claim before its driver does, and removes it after, so the driver should never have it
-		// alone.
-		onlyInDriver := !inKubelet[s.UID] && s.Checkpoint == RecordPrepared
-		mayBeUninstalled := s.Socket == SocketMissing // and has left its file behind
-		if onlyInDriver && !mayBeUninstalled {
+		if !inKubelet[s.UID] && installedDriverHasPrepared(s) {
+			// The kubelet records a claim before its driver does, and removes it afterwards. So the kubelet has lost this one.
 			faults = append(faults, Fault{Dropped, s})
 		}
-		// A claim that is being prepared or released may lack its CDI devices or its record in the driver. For example,
-		// while the kubelet waits for one driver, another may have released its part of the claim already. Some drivers
-		// also start empty after a boot, and get a claim again when its pod starts. But a claim that a running process
-		// uses must be fully prepared.
-		mayBeChanging := e.Settling || waitsForDriver[s.UID] || s.Checkpoint == RecordPreparing || s.Checkpoint == RecordMissing
-		if s.hasDevices && (!mayBeChanging || inUse(s)) {
+		if s.hasDevices && (!mayBeChanging(s, e, waitsForDriver[s.UID]) || inUse(s)) {
 			faults = append(faults, faultsOfPrepared(s)...)
 		}
 	}
 	return faults
+}
+
+// installedDriverHasPrepared reports whether the driver's checkpoint lists a claim as prepared. It is false if the driver has no
+// socket, because the driver may then have been uninstalled, and have left its file behind.
+func installedDriverHasPrepared(s Status) bool {
+	return s.Checkpoint == RecordPrepared && s.Socket != SocketMissing
+}
+
+// mayBeChanging reports whether a claim may be in the middle of being prepared or released. Such a claim may lack its CDI
+// devices or its record in the driver, although nothing is wrong.
+//
+// waitsForDriver says that one of the claim's drivers is gone. While the kubelet waits for that driver, another may already have
+// released its part of the claim. A missing record counts too, because some drivers start empty after a boot, and get a claim
+// again when its pod starts.
+func mayBeChanging(s Status, e Evidence, waitsForDriver bool) bool {
+	return e.Settling || waitsForDriver || s.Checkpoint == RecordPreparing || s.Checkpoint == RecordMissing
 }
 
 // faultsOfPrepared returns what is wrong with the CDI devices and the driver's checkpoint of a claim that should be

@@ -84,15 +84,17 @@ func (r *reader) readCgroups() {
 	}
 }
 
-// checkProcessesVisible returns an error if a cgroup v1 that seemed empty may really have processes. That can happen because
-// cgroup.procs omits the processes of other PID namespaces, and because tar stores such files as empty ones.
+// checkProcessesVisible returns an error if the cgroups that seemed empty may really have processes. It is for cgroup v1, where
+// the file cgroup.procs can be misleading in two situations. If ckpt runs in a pod without hostPID, the file omits the processes
+// outside that pod. And in a copy made with tar, the file is always empty.
 func (r *reader) checkProcessesVisible() error {
 	rootProcs, err := r.readText(r.hierarchy + "/cgroup.procs")
-	if rootProcs != "" { // another PID namespace or a tar archive would make the root cgroup seem empty too
+	if rootProcs != "" { // in both situations the root cgroup would seem empty too, so the files can be trusted
 		return nil
 	}
 	if r.hasLivePod() {
-		// The pids controller has shown that pod's processes. Only the cgroups that it does not count remain in doubt.
+		// Processes were found all the same, since the pids controller counts those of all namespaces. The result is in doubt
+		// only if some cgroup had no such count, and was taken for empty because of its cgroup.procs alone.
 		if err == nil && r.emptyByListAlone {
 			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
 				"run ckpt with hostPID")
@@ -116,8 +118,10 @@ func (r *reader) hasLivePod() bool {
 	return false
 }
 
-// searchForPods looks for the cgroups of pods up to depth levels below dir, and records those pods in r.pods. It returns the
-// other cgroups it has passed in which a runtime may run containers that have no pod cgroup.
+// searchForPods looks for the cgroups of pods up to depth levels below dir, and records those pods in r.pods.
+//
+// A kubelet can be configured to create no cgroups for pods, and the runtime then puts containers in other cgroups, such as
+// k8s.io. searchForPods returns the paths of those cgroups, so that the caller can check whether anything runs in them.
 func (r *reader) searchForPods(dir string, depth int) (podless []string) {
 	names, err := r.childCgroups(dir)
 	r.markIncomplete(err)
@@ -128,7 +132,7 @@ func (r *reader) searchForPods(dir string, depth int) (podless []string) {
 		switch {
 		case isKubepods(name):
 			r.readKubepods(child)
-		case isFlatContainer:
+		case isFlatContainer: // a container whose cgroup is outside that of its pod, and has the pod's slice in its name
 			p := r.getOrAddPod(podUID(podSlice), isGuaranteed(podSlice))
 			r.readContainer(p, child, containerID)
 		case podlessCgroup.MatchString(name):
@@ -318,8 +322,9 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 
 var errTooManyCgroups = fmt.Errorf("more than %d cgroups", maxVisits)
 
-// searchProcessLists reports whether the file cgroup.procs lists a process, in the cgroup dir or in any below it. If none does, an
-// error means that this does not prove them empty.
+// searchProcessLists reports whether the file cgroup.procs lists a process, in the cgroup dir or in any below it. If it finds no
+// process, doubt says whether that can be trusted. It is nil if the cgroups are really empty, and otherwise gives the reason,
+// such as a file that could not be read.
 func (r *reader) searchProcessLists(dir string) (found bool, doubt error) {
 	queue := []string{dir}
 	for i := 0; i < len(queue); i++ { // the queue grows during the loop
@@ -332,8 +337,10 @@ func (r *reader) searchProcessLists(dir string) (found bool, doubt error) {
 			return true, nil
 		}
 		children, listErr := r.childCgroups(cgroup)
-		// In version 2, this search runs only if cgroup.events has failed to answer, and an empty list then proves nothing.
-		inconclusive := readErr != nil || listErr != nil || r.hierarchy != cpusetV1
+		// In cgroup v2, this search runs only if cgroup.events has given no answer, as in a copy whose files are all empty.
+		// An empty cgroup.procs then proves nothing either.
+		isV2 := r.hierarchy != cpusetV1
+		inconclusive := readErr != nil || listErr != nil || isV2
 		if inconclusive && doubt == nil && !r.isRemoved(cgroup) {
 			doubt = fmt.Errorf("cannot determine whether %s has processes", cgroup)
 		}

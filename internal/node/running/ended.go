@@ -47,9 +47,12 @@ func (r *reader) podLogDirs() map[string]string {
 }
 
 // addEndedWithRecords adds the ended containers of Guaranteed pods to the observation, because the kubelet keeps their
-// assignments. Their CPUs and memory come from the runtime's records. logDirs has each pod's log directory by UID.
+// assignments. Their names come from each pod's directory and from its logs; logDirs has each pod's log directory by UID. Their
+// CPUs and memory come from the runtime's records.
+//
+// Logs can outlive a container. So a container that only the logs show is dropped again if the runtime has no record of it.
 func (r *reader) addEndedWithRecords(logDirs map[string]string) {
-	certainCount := make([]int, len(r.Pods)) // for each pod, how many of its containers are known by more than their logs
+	firstOnlyLogged := make([]int, len(r.Pods)) // for each pod, the index from which its containers are known only by their logs
 	for i := range r.Pods {
 		p := &r.Pods[i]
 		err := r.addEndedByName(p, logDirs[p.UID])
@@ -57,16 +60,16 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 			p.markUnknown("%v", err)
 		}
 		p.EndedListed = err == nil
-		certainCount[i] = len(p.Containers)
+		firstOnlyLogged[i] = len(p.Containers)
 		p.Containers = append(p.Containers, r.listLogged(p, logDirs[p.UID])...)
 	}
 	r.fillInFromRuntime()
 	recordsAvailable := r.NoRecords == ""
 	for i := range r.Pods {
 		p := &r.Pods[i]
-		if recordsAvailable { // a container that has logs but no record no longer exists, and is dropped
-			certain, onlyLogged := p.Containers[:certainCount[i]], p.Containers[certainCount[i]:]
-			p.Containers = append(certain, slices.DeleteFunc(onlyLogged, lacksRecord)...)
+		if recordsAvailable { // otherwise the lack of a record proves nothing
+			confirmed, onlyLogged := p.Containers[:firstOnlyLogged[i]], p.Containers[firstOnlyLogged[i]:]
+			p.Containers = append(confirmed, slices.DeleteFunc(onlyLogged, lacksRecord)...)
 		}
 		markLastAsCrashed(p.Containers)
 	}
@@ -131,8 +134,11 @@ func estimateSandboxes(running []Container, attempts map[string]int) int {
 	return max(fewest, 1)
 }
 
-// countStarts returns how often a container was started, given the number of attempts to create it that the pod's directory shows.
-// Unless there was exactly one, the logs in logDir are more reliable: an attempt may have failed, or be missing from a copy.
+// countStarts returns how often a container was started. attempts is how often the kubelet has tried to create it, according to
+// the pod's directory, and logDir is the pod's log directory.
+//
+// A single attempt is taken for a single start. For any other number, the logs are preferred if there are any: an attempt may
+// have failed before the container started, and a copy of a node may lack the files of the attempts.
 func (r *reader) countStarts(container string, attempts int, logDir string) int {
 	if attempts == 1 {
 		return 1
@@ -180,9 +186,11 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	return logged
 }
 
-// markLastAsCrashed sets Crashes on the newest of a pod's containers if none of them is running. That container keeps
-// its assignments even if it is an init container, because the kubelet releases them only when the next container
-// starts.
+// markLastAsCrashed handles a pod in which no container runs, as when its init container keeps failing. It sets Crashes on the
+// newest container, which marks it as due to run again. It does nothing if any container runs.
+//
+// The newest container still has its CPUs and memory, even if it is an init container, because the kubelet releases them only
+// when the next container starts.
 func markLastAsCrashed(containers []Container) {
 	var newest *Container
 	for i, c := range containers {

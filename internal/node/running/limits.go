@@ -44,7 +44,8 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 			return errors.New("the cgroup that has its processes was not found")
 		}
 	}
-	// The CPU request (Asked) was derived from cpu.shares, which has a maximum. At that maximum, the cpuset is the better guide.
+	// The CPU request (Asked) was derived from cpu.shares, which cannot express more than 256 CPUs. A container at that maximum
+	// may have requested more, so the size of its cpuset is used if that is larger.
 	const maxRequestFromShares = maxShares / sharesPerCPU
 	if c.Asked == maxRequestFromShares {
 		c.Asked = max(c.Asked, c.CPUs.Size())
@@ -60,14 +61,19 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 }
 
 // readConfiguredCPUs returns the cpuset of the container with the cgroup dir, and the cgroup from which to read its other cpuset
-// files. That is normally dir. But crun keeps the processes in an inner cgroup, whose cpuset takes precedence if it has one.
+// files. Normally both come from dir. But the runtime crun may keep the processes in an inner cgroup, dir/container. If that
+// inner cgroup has a cpuset of its own, it takes precedence.
 func (r *reader) readConfiguredCPUs(dir string) (cpus cpuset.CPUSet, cpusetDir string, err error) {
 	outerCPUs, err := r.readSet(dir + "/cpuset.cpus")
-	innerDir := dir + "/container"
-	if err != nil || r.isRemoved(innerDir) {
+	if err != nil {
 		return outerCPUs, dir, err
 	}
+	innerDir := dir + "/container"
+	if hasNoInnerCgroup := r.isRemoved(innerDir); hasNoInnerCgroup {
+		return outerCPUs, dir, nil
+	}
 	innerCPUs, err := r.readSet(innerDir + "/cpuset.cpus")
+	// The inner cgroup lacks the file if the cpuset controller is not enabled for it. The outer cpuset then confines its processes.
 	onlyOuterHasController := errors.Is(err, ErrMissing) && !outerCPUs.IsEmpty()
 	if onlyOuterHasController {
 		return outerCPUs, dir, nil

@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Read returns the pods and containers of a node, from its cgroups and the runtime's records. What it cannot
-// read is noted in the result. If any pod may be missing, the result has Incomplete set and lists no pods.
+// Read returns the pods and containers of a node, from its cgroups and the runtime's records. It does not fail: the result says
+// what could not be read. If any pod may have been missed, the result has Incomplete set and lists no pods at all.
 func Read(src Source) Observation {
 	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
@@ -24,8 +24,9 @@ func Read(src Source) Observation {
 	tasks := r.listTasks()
 	r.readCgroups()
 	podsWithDir, _ := r.listDir(path.Join(r.StateDir, "pods")) // addEnded reports the error where it matters
-	if !r.Busy {
-		// No pod was seen. That proves an idle node only if the runtime could be read, and all cgroups are visible.
+	if sawNoPod := !r.Busy; sawNoPod {
+		// The node may be idle, or ckpt may be unable to see its pods, as from inside a container. So the empty list is trusted
+		// only if the runtime's directories could be read, and all cgroups are visible.
 		r.Incomplete = cmp.Or(r.Incomplete, r.NoRecords)
 		if err := r.checkAllVisible(); err != nil && r.Incomplete == "" {
 			hasTraceOfContainers := len(tasks) > 0 || slices.ContainsFunc(podsWithDir, r.hadContainers)
@@ -126,12 +127,12 @@ func (r *reader) readText(file string) (string, error) {
 	return strings.TrimSpace(string(blob)), err
 }
 
-// checkTaskWithoutCgroup handles a container that the runtime lists (a task), but whose cgroup was not found. Normally the
-// task is ignored if it has ended, is a sandbox, or belongs to no existing pod. Any other task may be running with CPUs
-// that ckpt cannot see, so its pod is marked as unknown.
+// checkTaskWithoutCgroup handles a container that the runtime lists (a task), but whose cgroup was not found. Such a container
+// may be running with CPUs that ckpt cannot see, so its pod is marked as unknown. podsWithDir are the UIDs in the kubelet's pods
+// directory.
 //
-// If the task's pod cannot be identified, or if no pod was seen at all, the whole observation is marked as incomplete
-// instead. podsWithDir are the UIDs in the kubelet's pods directory.
+// A task is normally ignored if it has ended, is a sandbox, or belongs to no existing pod. If its pod cannot be identified, or if
+// the cgroups show no pod at all, the doubt cannot be confined to one pod. The whole observation is then marked as incomplete.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	byCRIO, crioStatus := t.store == crioStore, ""
 	if byCRIO {
@@ -141,12 +142,15 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 		}
 	}
 	rec, err := r.readRecord(t.store.recordPath(t.id))
-	isNoPodContainer := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
-	// If no pod was seen at all, any task of containerd suggests that the cgroups are hidden, so it is not dismissed.
-	if isNoPodContainer && (r.Busy || byCRIO) {
+	sawNoPod := !r.Busy
+	// A sandbox, a container that no kubelet has created and a task without a record have no assignments.
+	hasNoAssignments := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
+	// But any task of containerd should have a cgroup. If the cgroups show no pod at all, ckpt probably cannot see them.
+	suggestsHiddenCgroups := sawNoPod && !byCRIO
+	if hasNoAssignments && !suggestsHiddenCgroups {
 		return
 	}
-	if !r.Busy || rec.pod == "" { // the problem cannot be confined to one pod
+	if sawNoPod || rec.pod == "" {
 		if r.Incomplete == "" {
 			r.Transient = true // the runtime may be in the middle of writing the record
 		}
@@ -161,7 +165,7 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	podHasCgroup := p != nil && p.hasCgroup
 	lacksCRIOStatus := byCRIO && crioStatus == ""
 	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioStorage.recordPath(t.id)) {
-		return // nothing says that the container runs, and it will be listed as an ended one
+		return // nothing says that the container runs, so addEnded can list it as ended, from CRI-O's record on disk
 	}
 	p = r.getOrAddPod(rec.pod, rec.guaranteed)
 	p.Stopped = false

@@ -65,8 +65,9 @@ func (r *reader) crioStatus(id string) string {
 	return state.Status
 }
 
-// isAbandoned reports whether CRI-O created a container that was never started, because the kubelet has created a newer
-// one of the same name. Such a container still has a process, which waits for the start.
+// isAbandoned reports whether CRI-O has created a container that will never start. That is so if the container still has the
+// status "created", and the kubelet has since created a newer one with the same name. Such a container looks as if it were
+// running, because it has a process that waits for the start.
 func (r *reader) isAbandoned(id string, rec record) bool {
 	if !rec.byCRIO || r.crioStatus(id) != "created" {
 		return false
@@ -252,7 +253,8 @@ func (rec *record) setProcessFacts(config *spec) {
 	}
 	if score := config.Process.OOMScoreAdj; score != nil {
 		rec.OOMScoreAdj = *score
-		if *score == 0 { // a runtime that may not lower the score writes this in place of a negative one
+		// A kubelet never asks for 0. A runtime that is not allowed to lower the score writes 0 in place of a negative value.
+		if *score == 0 {
 			rec.OOMScoreAdj = ProtectedOOMScoreAdj
 		}
 	}

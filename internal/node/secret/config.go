@@ -27,9 +27,11 @@ var maskedConfigs recent.Results[string, []byte]
 func maskConfig(blob []byte) []byte {
 	asJSON, hasDuplicates, err := config.ToJSON(blob)
 	masker := newRedactor(Words{})
-	// If a long number has to be masked, its mask is 0, so that the field keeps its type.
+	// A long number may be a secret too. The usual mask, such as REDACTED-1, would turn it into a string, which the kubelet would
+	// refuse in that field. So if such a number has to be masked, its mask is 0.
 	for _, match := range bareNumber.FindAllSubmatch(slices.Concat(blob, asJSON), -1) {
-		masker.masks[string(match[1])] = "0"
+		digits := string(match[1])
+		masker.masks[digits] = "0"
 	}
 	if err != nil || !json.Valid(asJSON) {
 		return maskBroken(blob, masker)
@@ -40,7 +42,8 @@ func maskConfig(blob []byte) []byte {
 	if bytes.Equal(maskedText, blob) || saysTheSame(maskedText, maskedJSON) {
 		return maskedText
 	}
-	// A kubelet refuses duplicate keys in a drop-in. The conversion to JSON has lost them, so repeat the key "kind".
+	// A kubelet refuses a drop-in with duplicate keys, and must refuse the masked file too. The conversion to JSON has removed
+	// the duplicates, so add a second key "kind" in their place.
 	if hasDuplicates && bytes.HasPrefix(maskedJSON, []byte(`{"`)) {
 		return slices.Concat([]byte(`{"kind":null,`), maskedJSON[1:])
 	}

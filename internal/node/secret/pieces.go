@@ -35,11 +35,14 @@ type piece struct {
 	messageField string // set if the text is a protobuf message in base64
 }
 
-// cutAtQuotes splits a state file, which may be damaged, into the pieces between its quotes, and decides how much of each piece
-// can stay unmasked (its field kept). A key or value that a kubelet can have written stays whole. Of any other piece, only the JSON
-// syntax at its start stays. A piece with a protobuf message is marked with messageField instead.
+// cutAtQuotes splits a state file into the pieces between its quotes, and decides how much of each piece can stay unmasked. It
+// does not parse the JSON, because the file may be damaged. The pieces share the bytes of blob.
 //
-// vouched are the words of the file if its checksum is valid. They allow unusual device IDs. The pieces share the bytes of blob.
+// The field kept of each piece is the number of bytes at its start that can stay. A key or value that a kubelet can have written
+// stays whole. Of any other piece, only the JSON syntax at its start stays. A piece with a protobuf message gets messageField
+// set instead, so that the caller masks it field by field.
+//
+// vouched are the words of the file if its checksum is valid. A device ID that consists of them stays, even if it looks random.
 func cutAtQuotes(blob []byte, vouched Words) []piece {
 	pieces := splitAtQuotes(blob)
 	lastKey := ""
@@ -79,7 +82,10 @@ func splitAtQuotes(blob []byte) (pieces []piece) {
 // position says what a string is in a JSON text, judging by the punctuation around it. In a damaged text, several can apply.
 type position struct{ isKey, followsKey, isListItem bool }
 
-// positionOf guesses whether pieces[i] is a key, the value of a key, or an item of a list, from the pieces before and after it.
+// positionOf guesses whether pieces[i] is a key, the value of a key, or an item of a list. The pieces are the texts between the
+// quotes of a JSON file, so the neighbours of a string are punctuation. For example, {"a":["b"]} has these pieces:
+//
+//	{  a  :[  b  ]}
 func positionOf(pieces []piece, i int) position {
 	var before, after string
 	if i > 0 {

@@ -13,12 +13,13 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// StateFile masks a state file for an archive: the texts of pods, what plugins have returned, and whatever no kubelet has
-// written. name is its file name. The masked file gets the same verdict as blob: a valid file gets new checksums, and a corrupt one
-// stays corrupt.
+// StateFile masks a state file for an archive. It masks the free text in pod specs, the data that plugins have returned, and any
+// text that no kubelet would write. name is the file's name. The masked file gets the same verdict as blob: a valid file gets
+// new checksums, and a corrupt one stays corrupt.
 //
-// For a corrupt file, StateFile searches for the content before the damage, until ctx ends. If it finds that original, the result
-// gets the checksums of the masked original, so that the damage can still be diagnosed.
+// ckpt diagnoses a corrupt file by searching for the original content that matches the stored checksum. That must still work
+// after masking. So StateFile searches for the original now, until ctx ends, and gives the result the checksums of the masked
+// original.
 func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	verdict, options := judgeForMasking(name, blob)
 	mask := newStateMask(blob, verdict)
@@ -73,8 +74,11 @@ const layoutFields = "checksum policyName defaultCpuSet machineState entries Pod
 
 var layoutField = regexp.MustCompile(`(?i)["“”](` + strings.ReplaceAll(layoutFields, " ", "|") + `)\\?["“”]`)
 
-// isMisnamed reports whether the content of a state file is not of the kind that its verdict v expects, even allowing for damage.
-// Malformed JSON counts as a damaged state file if it has any of the field names by which such files are recognised.
+// isMisnamed reports whether a file that is named like a state file contains something else, such as a kubeconfig that was copied
+// over it. ckpt cannot know where such a file has secrets. v is the verdict on blob, and has the kind that the name suggests.
+//
+// A damaged state file is not misnamed. Malformed JSON counts as such a file if it has any of the field names by which state
+// files are recognised.
 func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
 		return !layoutField.Match(withoutNULs(blob))
@@ -107,26 +111,29 @@ func findOriginal(ctx context.Context, name string, blob []byte, v kubelet.Verdi
 // withSmallDamage chooses the masked form of a damaged state file. damaged is the file and original is what it was before the
 // damage; masked and maskedOriginal are their masked forms.
 //
-// If the damage is a few bytes in a part that needs no mask, it returns maskedOriginal with those bytes copied in. They cannot be
-// a secret, and masking them would hide the cause. Otherwise it returns masked.
+// Normally it returns masked. But if a flipped bit has turned a field's name into an unknown word, for example, masking that word
+// would hide the cause. So if the damage is a few bytes in a part that needs no mask, it returns maskedOriginal with the damaged
+// bytes copied in. So few bytes cannot be a secret.
 func withSmallDamage(masked, damaged, maskedOriginal, original []byte) []byte {
 	const maxDamagedBytes, maxReplacedBytes = 4, 8
-	// The damage has replaced original[start:originalEnd] with damaged[start:damagedEnd].
+	// Split damaged into the start that it shares with original, the few bytes from the first difference on, and the tail.
 	start := commonPrefixLength(original, damaged)
 	damagedEnd := min(start+maxDamagedBytes, len(damaged))
-	tail := damaged[damagedEnd:]
+	damagedBytes, tail := damaged[start:damagedEnd], damaged[damagedEnd:]
 	if !bytes.HasSuffix(original, tail) { // there is more damage further on
 		return masked
 	}
-	originalEnd := len(original) - len(tail)
-	if originalEnd < start || originalEnd-start > maxReplacedBytes {
+	// damagedBytes have replaced original[start:end]. Masking keeps the length, so these offsets also apply to maskedOriginal.
+	end := len(original) - len(tail)
+	replacedFewBytes := start <= end && end-start <= maxReplacedBytes
+	if !replacedFewBytes {
 		return masked
 	}
-	inMaskedPart := !bytes.Equal(maskedOriginal[start:originalEnd], original[start:originalEnd])
+	inMaskedPart := !bytes.Equal(maskedOriginal[start:end], original[start:end])
 	if inMaskedPart {
 		return masked
 	}
-	return slices.Concat(maskedOriginal[:start], damaged[start:damagedEnd], maskedOriginal[originalEnd:])
+	return slices.Concat(maskedOriginal[:start], damagedBytes, maskedOriginal[end:])
 }
 
 func commonPrefixLength(a, b []byte) int {
@@ -160,7 +167,10 @@ type stateMask struct {
 }
 
 // newStateMask returns a mask for the state file blob, whose verdict is v. If the content is not of the kind that v expects, all
-// of it will be masked. If the file is valid, its words are noted, so that even unusual device IDs in it can be kept.
+// of it will be masked.
+//
+// A device ID can look as random as a secret. But if the file's checksum is valid, a kubelet has written its IDs. So the words of
+// such a file, apart from the data of plugins, are noted in the field vouched, and IDs that consist of them are kept.
 func newStateMask(blob []byte, v kubelet.Verdict) stateMask {
 	m := stateMask{maskEverything: isMisnamed(blob, v), masks: map[string]string{}}
 	if v.State == kubelet.StateOK {
@@ -230,8 +240,8 @@ func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
 	}
 }
 
-// isEscapedSign reports whether word is a JSON escape such as \n or \u003c, which reveals nothing. An escape above \u00ff counts as
-// a letter instead, because it can be a part of a secret.
+// isEscapedSign reports whether word, a match of escapeOrWord, is a JSON escape that needs no mask, such as \n or \u003c (for "<").
+// It is false for an escape above \u00ff, which may stand for a letter of a secret in another alphabet.
 func isEscapedSign(word []byte) bool {
 	if word[0] != '\\' {
 		return false

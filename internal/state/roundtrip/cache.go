@@ -103,9 +103,11 @@ func (c *Cache) marshal(value reflect.Value, targets []reflect.Value) ([]byte, e
 	return data, nil
 }
 
-// restore puts all entries of the map m back into a value that was encoded with only one of them. data is the JSON of that
-// value, and targets are its decoded copies. restore returns the completed JSON, and completes the targets in place. It takes
-// unchanged entries from cached, and brings cached up to date.
+// restore is the second step of encoding with a cache. In the first step, the value was encoded with its large map m reduced to
+// one entry. data is the JSON of that reduced value, and targets are its decoded copies.
+//
+// restore returns data with the JSON of the whole map in place of the reduced one, and gives each of targets the whole map too. It
+// takes the JSON of unchanged entries from cached, and brings cached up to date.
 func (m largeMap) restore(cached *entries, data []byte, targets []reflect.Value) ([]byte, error) {
 	targetMaps := make([]reflect.Value, len(targets))
 	for i, target := range targets {

@@ -63,9 +63,12 @@ func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	return unshareReference(p, dst, src, inUnmarshaler)
 }
 
-// unshareReference sets dst to a deep copy of src, a slice, map, pointer or interface that is not nil, and reports whether it
-// could. inUnmarshaler is set within a type that has its own method for decoding. Such a method may share references on purpose,
-// so only byte slices, empty maps and scalars in interfaces are copied there.
+// unshareReference sets dst to a deep copy of src, a slice, map, pointer or interface that is not nil. It returns false if it
+// cannot be sure that the copy equals what decoding the JSON again would give.
+//
+// inUnmarshaler says that src is within a type that has its own method for decoding. Such a method may share a reference on
+// purpose, such as a pointer to a global table, and a copy would break that. So within such a type, only byte slices, empty maps
+// and scalars in interfaces are accepted.
 func unshareReference(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	switch src.Kind() {
 	case reflect.Slice:
@@ -100,8 +103,8 @@ func unshareReference(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool 
 	return false
 }
 
-// unshareSlice turns dst, a shallow copy of the non-nil slice src, into a deep copy, and reports whether it could. inUnmarshaler is
-// set within a type that has its own method for decoding, where most references cannot be copied.
+// unshareSlice turns dst, a shallow copy of the non-nil slice src, into a deep copy. It returns false if an element has a reference
+// that cannot be copied safely. inUnmarshaler says that the slice is within a type with its own UnmarshalJSON; see unshareReference.
 func unshareSlice(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	if p.typ == stringSlice { // a fast path without reflection
 		list, _ := reflect.TypeAssert[*[]string](dst.Addr())

@@ -14,9 +14,9 @@ const maxDepth = 9_990
 // copyValue makes dst a deep copy of src for encoding, in which nil maps are replaced with empty ones. It returns a loss if JSON
 // cannot represent some part of src. p describes the type, and depth counts the values that enclose src.
 //
-// With onlyStored, dst gets only what JSON stores, so that it can stand in for the result of decoding. That is possible only for
-// an exact type, whose decoded result is predictable. Otherwise dst also gets a shallow copy of the parts that JSON skips,
-// because methods such as IsZero and MarshalJSON may read them.
+// There are two ways to copy. If onlyStored is set and the type is exact (the result of decoding it is predictable), dst gets
+// only what JSON stores. dst then equals the decoded value, which saves decoding. Otherwise dst also shares the parts of src
+// that JSON skips, such as unexported fields, because methods such as IsZero and MarshalJSON may read them.
 func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	depth++
 	if depth > maxDepth {
@@ -82,8 +82,9 @@ func copyByKind(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 	return nil
 }
 
-// staysShared reports whether the shallow copy dst of src is enough for encoding, so that copyValue need not descend into it. That
-// is the case for a value that has its own marshaler, and for a pointer to such a value.
+// staysShared reports whether copyValue can stop at dst, a shallow copy of src, without copying what src refers to. That is the
+// case for a value with its own MarshalJSON or MarshalText, and for a pointer to such a value. Only that method knows what its
+// fields mean, so they must reach it unchanged.
 func staysShared(p *plan, dst, src reflect.Value) bool {
 	switch src.Kind() {
 	case reflect.Map:
@@ -110,8 +111,8 @@ func copyTime(dst, src reflect.Value) *loss {
 // copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that
 // JSON cannot represent.
 //
-// With onlyStored, dst stands in for the result of decoding. [Fill] makes the nil maps of a decoded value empty even in
-// fields that are tagged "-", so copyFields does the same to dst.
+// With onlyStored, dst is used in place of the decoded value, and has to equal it. In a decoded value, [Fill] replaces nil maps
+// with empty ones even in the fields that are tagged "-". So copyFields does the same in dst.
 func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]
@@ -125,7 +126,7 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		}
 		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
 		omittedByTag := (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice)
-		if omittedByTag {
+		if omittedByTag { // the JSON lacks the field, so decoding would leave it zero
 			continue
 		}
 		if lost := copyValue(f.plan, dst.Field(i), from, depth, onlyStored); lost != nil {

@@ -66,8 +66,11 @@ func clearNullMessage(raw reflect.Value) bool {
 	return true
 }
 
-// fillFields replaces the nil maps in the fields of the struct v with empty ones, and reports whether that has changed the struct
-// itself. It follows references only in the fields that JSON stores.
+// fillFields replaces the nil maps in the fields of the struct v with empty ones. It follows pointers, slices and maps only in the
+// fields that JSON stores.
+//
+// It reports whether it has assigned to a field of v, as opposed to changing something that a field refers to. If v is a copy of
+// a map element, the caller must then store v in the map again.
 func fillFields(p *plan, v reflect.Value, seen visits) (changed bool) {
 	for i, f := range p.fields {
 		var fieldChanged bool

@@ -60,8 +60,11 @@ func hasUnknownIsZero(t reflect.Type) bool {
 }
 
 // compareMarshalers compares a value whose type has its own marshaler with its decoded counterpart, and returns nil if nothing was
-// lost. Only the type knows which of its unexported fields matter, so the values need not be deeply equal. It is enough that they
-// have the same JSON, and are equal by the type's Equal method or, without one, in their exported fields.
+// lost. Only the type knows which of its unexported fields matter: a resource.Quantity, for example, caches its text in one. So
+// the values need not be deeply equal.
+//
+// Normally both must have the same JSON, and be equal by the type's Equal method. If the type has no such method, their exported
+// fields are compared instead.
 func (c comparer) compareMarshalers(p *plan, original, decoded reflect.Value) *loss {
 	if isPlainlyEqual(original, decoded) {
 		return nil
@@ -82,7 +85,8 @@ func (c comparer) compareMarshalers(p *plan, original, decoded reflect.Value) *l
 	if onlyWrapsTime {
 		return nil // such a type, like metav1.Time, rounds the time on purpose
 	}
-	if hasEqual && !isReformatted(original) { // Equal would object to a mere change of spacing in raw JSON
+	canTrustEqual := hasEqual && !isReformatted(original) // Equal would object to a mere change of spacing in raw JSON
+	if canTrustEqual {
 		if !equal {
 			return notRestored(p)
 		}

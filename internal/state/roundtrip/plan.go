@@ -70,8 +70,10 @@ func (p *plan) newVariable() reflect.Value { return reflect.New(p.typ).Elem() }
 // A planner has the plans that one call of planOf has begun, so that planning a recursive type ends.
 type planner map[reflect.Type]*plan
 
-// plan works out how encoding/json treats t and the types within it, and records each result in known. A type is marked as exact
-// if a plain deep copy of a value is sure to equal the result of encoding and decoding it.
+// plan works out how encoding/json treats t and the types within it, and records each result in known.
+//
+// A type is marked as exact if a plain deep copy of a value is sure to equal the result of encoding and decoding it. That is so
+// for a struct of strings and numbers, for example. For such a type, Marshal can skip the slow step of decoding its own output.
 func (known planner) plan(t reflect.Type) *plan {
 	if p := known[t]; p != nil {
 		return p
@@ -84,20 +86,23 @@ func (known planner) plan(t reflect.Type) *plan {
 	usesOwnMethods := p.marshals || p.unmarshals
 	p.exact = (partsAreExact && !usesOwnMethods) || t == timeType // copyTime imitates the methods of a time.Time
 	if t == rawMessage {
-		p.needsFill = true
+		p.needsFill = true // it has no maps, but Fill empties it if it contains null
 	}
 	p.flat = isFlat(t)
 	return p
 }
 
-// planParts adds to p the plans of its type's fields, keys or elements, and works out p.needsFill. It reports whether a deep copy
-// equals the result of encoding and decoding, apart from any marshaler that the type itself has.
+// planParts adds to p the plans of its type's fields, keys or elements. It also works out p.needsFill, which says whether a value
+// of the type may contain nil maps that [Fill] has to replace.
+//
+// It reports whether the parts are exact: whether a deep copy of them is sure to equal the result of encoding and decoding them.
+// The caller checks whether the type has JSON methods of its own.
 func (known planner) planParts(p *plan) (exact bool) {
 	t := p.typ
 	switch t.Kind() {
 	case reflect.Struct:
 		return known.planFields(p)
-	case reflect.Map:
+	case reflect.Map: // p.needsFill stays true, because the map itself may be nil
 		p.key, p.elem = known.plan(t.Key()), known.plan(t.Elem())
 		hasPlainKeys := t.Key().Kind() == reflect.String || isInteger(t.Key().Kind())
 		return hasPlainKeys && p.key.exact && p.elem.exact

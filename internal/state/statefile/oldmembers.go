@@ -31,9 +31,12 @@ type Export struct {
 	Intact   bool              `json:"-"`
 }
 
-// EncodeWithExport returns the State2 file of docs, which are given newest first, and adds the members of the JSON object oldFile.
-// The old program (the release that had no State yet) can then still read the file. A further member, "exported", has their names
-// and their checksum. It fails if oldFile has a member name that the State needs.
+// EncodeWithExport returns the State2 file of docs, which are given newest first, in a form that also survives a rollback to the
+// old program (the release that had no State yet). oldFile is the JSON object that the old program would have written. Its members
+// are added to the file, so that the old program can still read them.
+//
+// A further member, "exported", has the names of those members and their checksum. EncodeWithExport fails if one of the names is
+// also needed by the State.
 func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	members := membersOf(oldFile)
 	if members == nil {

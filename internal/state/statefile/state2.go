@@ -31,7 +31,8 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 		file = splitMembers(membersOf(compact(text)), selfChecked)
 	}
 	if file.Export != nil && rewrittenByOldProgram(text, file) {
-		// A release that has no State has written the file since. Its members count, and the versions are out of date.
+		// The program was rolled back to a release that has no State, and that release has rewritten the file. It has updated
+		// only its own members, so the versions are out of date and are ignored.
 		return File{Format: Foreign, Others: file.Export.Members}
 	}
 	if len(file.Intact()) == 0 { // as a last resort, search the raw text for versions
@@ -46,8 +47,9 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 	return file
 }
 
-// splitMembers sorts the members of a State2 file into versions, members for the old program, and others. It verifies each version
-// against the checksums of the file. A version that selfChecked names is also intact if the checksum within its own JSON matches.
+// splitMembers sorts the members of a State2 file into versions, members for the old program (the release that had no State yet),
+// and others. It deletes those for the old program from the map. It verifies each version against the checksums of the file. A
+// version that selfChecked names is also intact if the checksum within its own JSON matches.
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
@@ -56,7 +58,8 @@ func splitMembers(members object, selfChecked []string) File {
 	var sums []checksum.Checksum
 	_ = json.Unmarshal(members[sumMember], &singleSum)
 	_ = json.Unmarshal(members[sumsMember], &sums)
-	// The member "checksum" may be absent if the old program needs that name, or if the file relies on the versions' own checksums.
+	// Normally a file without the member "checksum" is damaged. There are two exceptions. In a file with members for the old
+	// program, that program may use the name for itself. And a file without a list of checksums may have them inside its versions.
 	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
 	singleSumRequired := export == nil && !reliesOnOwnSums
 	if singleSumRequired || members[sumMember] != nil {
@@ -152,17 +155,22 @@ func firstNumbers(text []byte) (sums []checksum.Checksum) {
 	return sums
 }
 
-// isState2 reports whether a State wrote text in the State2 format, even if the text was damaged since. f is what could be read of
-// it, and badSyntax is set if it is not a JSON object. Damage to one place leaves either the start of the file as it was, or a
-// checksum that matches, so either is enough.
+// isState2 reports whether a checkpoint.State wrote text in the State2 format, even if the text was damaged since. f is what could
+// be read of it, and badSyntax is set if it is not a JSON object. Such a file looks like this:
+//
+//	{"checksum":1,"checksums":[1,2],"v1":{…},"v2":{…}}
+//
+// Damage to one place leaves either the header (the part before the first version) or a version intact, so either is enough.
 func isState2(text []byte, badSyntax bool, f File) bool {
-	if f.Export != nil && f.Export.Intact {
+	if f.Export != nil && f.Export.Intact { // only a State writes the member "exported" with a matching checksum
 		return true
 	}
 	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
-		singleSum, startOfVersion := groups[1], groups[2]
-		// A file with an export may have left the member "checksum" to the old program.
-		hasWholeHeader := (singleSum != nil || f.Export != nil) && startOfVersion != nil
+		hasSumMember, versionFollows := groups[1] != nil, groups[2] != nil
+		// If a file also has members for an older program (an export), that program may need the name "checksum" for itself.
+		mayLackSumMember := f.Export != nil
+		hasWholeHeader := (hasSumMember || mayLackSumMember) && versionFollows
+		// Valid JSON needs the whole header, since it may be another program's file that merely begins with "checksums".
 		if badSyntax || hasWholeHeader {
 			return true
 		}
@@ -171,8 +179,8 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 	return len(f.Intact()) > 0 && hasChecksumList(text)
 }
 
-// hasChecksumList reports whether text has the member "checksums" before its first version. If the name of that list is damaged,
-// the list can still be recognized, because it repeats the number in the member "checksum".
+// hasChecksumList reports whether text has the member "checksums" before its first version, even if the name of that member is
+// damaged. The list then still shows, because it repeats the number in the member "checksum", as in {"checksum":17,"chXcksums":[17].
 func hasChecksumList(text []byte) bool {
 	head := text[:min(headSize, len(text))]
 	beforeVersions, _, _ := bytes.Cut(head, []byte(`"v`))

@@ -85,7 +85,10 @@ func Parse(text []byte, selfChecked ...string) File {
 }
 
 // isState1 reports whether text is in the State1 format, even if it is damaged. members are its JSON members, or nil if it is not a
-// JSON object. That format is recognized by the envelope in which it keeps its versions, or by the remains of one.
+// JSON object.
+//
+// That format keeps all versions in one member, the envelope. If the envelope is too damaged to decode, the text is searched for
+// its typical field names. That search is skipped for a text that begins like a State2 file, whose data could have such names too.
 func isState1(text []byte, members object) bool {
 	if hasEnvelope(members) {
 		return true
@@ -94,8 +97,8 @@ func isState1(text []byte, members object) bool {
 	return !startsLikeState2 && envelopeSigns.Match(text)
 }
 
-// Check returns the first sign that a State's file is not as it was written, even if a State can
-// still read it.
+// Check returns an error for the first sign that the file has changed since a checkpoint.State wrote it, or nil if there is none.
+// It is stricter than a State, which can still read a file with one damaged version if another version is intact.
 func (f File) Check() error {
 	if f.Fault != nil {
 		return f.Fault
@@ -112,7 +115,8 @@ func (f File) Check() error {
 		return errors.New("the checksum of the exported members does not match")
 	}
 	if f.Legacy != nil {
-		// The part of a State1 file that is for an older program has changed. That is fine if its own checksums still match.
+		// A State1 file may have members for an older program, and these have changed. That is fine if their own checksums still
+		// match, because the older program has then rewritten them.
 		legacy := splitMembers(membersOf(f.Legacy), nil)
 		if legacy.Damaged {
 			return errors.New("the legacy part has changed")
