@@ -26,8 +26,9 @@ func isSimpleQuantity(text []byte) bool {
 	return false
 }
 
-// dumpQuantity parses text as a quantity, and appends it to dst as it is printed in the text that a checksum covers. It
-// returns false unless text is a whole number with a common suffix or none.
+// dumpQuantity appends to dst what a kubelet hashes for the quantity text, such as "500m": the printed fields of its
+// resource.Quantity struct. It serves the fast checksum scanner, and handles only whole numbers with a common suffix or
+// none. For any other text it returns false, which leaves the file to the JSON decoder.
 func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	if !isSimpleQuantity(text) {
 		return dst, false

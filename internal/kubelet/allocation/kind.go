@@ -100,25 +100,27 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 // Restore returns the state that kubelet k has after reading s. It drops the fields that k does not know, and replaces nil
 // maps by empty ones where the kubelet does.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
-	// From 1.38 on, kubelets store whole pods in protobuf. Older ones read only the resources that are stored beside them.
-	readsWholePods := k.Release >= 38
+	// From 1.38 on, the file has a list of whole Pod objects in protobuf. Older kubelets ignore that list, and read only
+	// the resources that are stored beside it.
+	readsWholePods, fileHasWholePods := k.Release >= 38, s.whole
 	if readsWholePods && s.broken != nil {
 		return nil, s.broken // the list of whole pods does not decode
 	}
-	held := *s
-	held.whole = readsWholePods
+	restored := *s
+	restored.whole = readsWholePods
 	switch {
 	case k.Release < 32:
-		held.Lists = withoutNils(s.Lists)
+		restored.Lists = withoutNils(s.Lists)
 	case k.Release < 33:
-		held.Containers = withoutNils(s.Containers)
+		restored.Containers = withoutNils(s.Containers)
 	}
-	if hasWholePods := s.whole; hasWholePods && readsWholePods { // the kubelet ignores a pod that is not in that list
-		held.Pods = maps.Clone(s.Pods)
-		maps.DeleteFunc(held.Pods, func(_ string, p Pod) bool { return p.object == nil })
+	if fileHasWholePods && readsWholePods {
+		// This kubelet reads only the whole pods, so it does not see a pod that is stored only for older kubelets.
+		restored.Pods = maps.Clone(s.Pods)
+		maps.DeleteFunc(restored.Pods, func(_ string, p Pod) bool { return p.object == nil })
 	}
-	held.Pods = mapPods(held.Pods, func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
-	return &held, nil
+	restored.Pods = mapPods(restored.Pods, func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
+	return &restored, nil
 }
 
 // asKnownTo returns p without the fields that kubelet k does not know, and with an empty map of containers in place of a
@@ -134,10 +136,11 @@ func (p Pod) asKnownTo(k release.Kubelet) (known Pod, differs bool) {
 	if k.Release >= 38 {
 		known.object = p.object
 	}
-	keepsAllFields := known.PodLevelResources == p.PodLevelResources &&
-		len(known.EmptyDirVolumeLimits) == len(p.EmptyDirVolumeLimits) &&
-		known.object == p.object
-	return known, !keepsAllFields || p.ContainerResources == nil
+	replacesNilMap := p.ContainerResources == nil
+	dropsPodResources := known.PodLevelResources != p.PodLevelResources
+	dropsVolumeLimits := len(known.EmptyDirVolumeLimits) != len(p.EmptyDirVolumeLimits)
+	dropsWholePod := known.object != p.object
+	return known, replacesNilMap || dropsPodResources || dropsVolumeLimits || dropsWholePod
 }
 
 // withoutNils returns pods with each nil map replaced by an empty one. It does not modify pods.
@@ -227,20 +230,22 @@ func (Kind) Example(k release.Kubelet) *State {
 	}}}
 }
 
-// Convert converts between v2, which records only containers, and v3 and v4, which also record pod-level
-// resources. v1 records no limits, so only an empty state can be converted from or to it.
+// Convert returns s in the form of the version to. v3 and v4 record the resources of whole pods (s.Pods). v2 records only
+// those of containers (s.Containers), so a conversion to v2 drops the rest, such as pod-level resources. v1 records
+// requests but no limits (s.Lists), so a conversion from or to v1 fails unless the state is empty.
 func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
-	targetHasPods := to.Name == "v3" || to.Name == "v4"
+	toV3OrV4 := to.Name == "v3" || to.Name == "v4"
+	isEmpty := len(s.Lists)+len(s.Containers)+len(s.Pods) == 0
 	switch {
 	case from.Name == to.Name:
 		return s, nil
-	case len(s.Pods) > 0 && targetHasPods:
+	case len(s.Pods) > 0 && toV3OrV4:
 		return &State{Pods: s.Pods}, nil
-	case from.Name == "v2" && targetHasPods:
+	case from.Name == "v2" && toV3OrV4:
 		return &State{Pods: collections.MapValues(s.Containers, podWithContainers)}, nil
 	case len(s.Pods) > 0 && to.Name == "v2":
 		return &State{Containers: collections.MapValues(s.Pods, containerResources)}, nil
-	case len(s.Lists)+len(s.Containers)+len(s.Pods) > 0: // one of the versions is v1
+	case !isEmpty: // only conversions from or to v1 are left
 		return nil, fmt.Errorf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)
 	}
 	return &State{}, nil
@@ -257,8 +262,9 @@ func containerRequests(p Pod) map[string]List {
 	return collections.MapValues(p.ContainerResources, func(r Requirements) List { return r.Requests })
 }
 
-// Approximate converts s from or to v1, which records the requests of containers but not their limits. If it converts
-// from v1, gaps reports the missing limits. It returns nil unless exactly one of the versions is v1.
+// Approximate converts s from or to v1, which [Kind.Convert] refuses to do. v1 records the requests of containers but not
+// their limits. So after a conversion from v1, the limits are missing, and gaps says so. Approximate returns nil if
+// neither version is v1, or if both are.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
 	fromV1, toV1 := from == versionV1, to == versionV1
 	if fromV1 == toV1 {

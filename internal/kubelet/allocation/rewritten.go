@@ -14,8 +14,9 @@ const maxRespelled = 20_000
 const longestAmount = 64
 
 // Others yields other Go values from which a kubelet may have computed the checksum, each with a description of the
-// difference. In them, the quantities are spelled as a pod may have spelled them. "0.5" and "500m" are written to the file
-// in the same way, but have different fields in memory, and so different checksums.
+// difference. For example, a pod asks for "0.5" CPUs. The kubelet computes the checksum from the quantity as it was
+// parsed from "0.5", but writes "500m" to the file. Parsing "500m" gives other fields in memory, and so another checksum.
+// Others therefore tries the ways in which a pod may have spelled each quantity.
 func (d *v1) Others(yield func(any, string) bool) {
 	r, ok := d.possibleSpellings()
 	if !ok {
@@ -24,7 +25,7 @@ func (d *v1) Others(yield func(any, string) bool) {
 	if wantsMore := d.yieldRespelled(r, yield); !wantsMore {
 		return
 	}
-	// The fields of a quantity also differ on 32-bit machines.
+	// A 32-bit machine stores a quantity differently, so try all spellings again as they would be stored there.
 	for _, spellings := range r.spellings {
 		for i := range spellings {
 			spellings[i] = spellings[i].On32Bits()
@@ -70,25 +71,12 @@ func (d *v1) possibleSpellings() (r respellings, ok bool) {
 func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsMore bool) {
 	texts := sorted.Keys(r.spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
-	// Nil and empty maps give the same file but different checksums, so try both where the file allows it.
-	fillNullLists := []bool{false}
-	if r.hasNullList {
-		fillNullLists = append(fillNullLists, true)
-	}
 	maxCombinations := max(maxRespelled/(r.quantities+1), 1)
 	for range maxCombinations {
 		difference := explainSpellings(texts, choice)
-		for _, fill := range fillNullLists {
-			variant := *d
-			variant.AllocationEntries = respell(d.AllocationEntries, r.chosen(texts, choice), fill)
+		for _, variant := range d.variantsWith(r.chosen(texts, choice), r.hasNullList) {
 			if !yield(&variant, difference) {
 				return false
-			}
-			if len(d.ResizeStatusEntries) == 0 { // the file omits this map, so it may also have been nil
-				variant.ResizeStatusEntries = nil
-				if !yield(&variant, difference) {
-					return false
-				}
 			}
 		}
 		if !r.advance(texts, choice) {
@@ -96,6 +84,26 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 		}
 	}
 	return true
+}
+
+// variantsWith returns copies of d in which each quantity has the spelling that chosen gives for it. Nil and empty maps
+// give the same file but different checksums, so there is one copy for each form that the kubelet may have had.
+// hasNullList says that the resource list of some container is null in the file.
+func (d *v1) variantsWith(chosen map[string]quantity.Hashed, hasNullList bool) (variants []v1) {
+	fillOptions := []bool{false}
+	if hasNullList {
+		fillOptions = append(fillOptions, true)
+	}
+	for _, fillNullLists := range fillOptions {
+		variant := *d
+		variant.AllocationEntries = respell(d.AllocationEntries, chosen, fillNullLists)
+		variants = append(variants, variant)
+		if len(d.ResizeStatusEntries) == 0 { // the file omits this map, so it may also have been nil
+			variant.ResizeStatusEntries = nil
+			variants = append(variants, variant)
+		}
+	}
+	return variants
 }
 
 // chosen returns one spelling for each of the quantities texts. choice[i] is the index of the spelling for texts[i].
@@ -132,8 +140,9 @@ func explainSpellings(texts []string, choice []int) string {
 	return "the checksum covers an empty map, but the kubelet reads it back as null"
 }
 
-// respell returns a copy of entries in which each quantity is replaced by its spelling in chosen. Nil maps of pods and
-// containers become empty ones. Nil resource lists do so only if fillNullLists is set.
+// respell returns a copy of entries, the resource lists by pod and container, with each quantity replaced by another
+// spelling of it. chosen maps the text in the file, such as "500m", to that spelling, such as the parsed form of "0.5".
+// In the copy, nil maps of pods and containers are empty instead. If fillNullLists is set, so are nil resource lists.
 func respell(
 	entries map[string]map[string]hashedList, chosen map[string]quantity.Hashed, fillNullLists bool,
 ) map[string]map[string]hashedList {
@@ -171,10 +180,10 @@ func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
 	}
 }
 
-// units are the suffixes of quantities, each with the next larger one.
-var units = []struct{ small, large string }{
-	{"n", "u"}, {"u", "m"}, {"m", ""}, {"", "k"}, {"k", "M"}, {"M", "G"}, {"G", "T"}, {"T", "P"},
-	{"Ki", "Mi"}, {"Mi", "Gi"}, {"Gi", "Ti"}, {"Ti", "Pi"},
+// nextLargerUnit maps the suffix of a quantity to the suffix of the next larger unit.
+var nextLargerUnit = map[string]string{
+	"n": "u", "u": "m", "m": "", "": "k", "k": "M", "M": "G", "G": "T", "T": "P",
+	"Ki": "Mi", "Mi": "Gi", "Gi": "Ti", "Ti": "Pi",
 }
 
 // spelledAs writes the quantity text in the unit that is the given number of steps larger. For example, "500m" becomes
@@ -185,19 +194,17 @@ func spelledAs(text string, steps int) string {
 	}
 	number := strings.TrimRight(text, "numkKMGTPEi")
 	suffix := text[len(number):]
-	for _, unit := range units {
-		if unit.small != suffix {
-			continue
-		}
-		isBinary := strings.HasSuffix(unit.large, "i")
-		fraction, ok := divideByUnit(number, isBinary)
-		if !ok {
-			return ""
-		}
-		if steps == 1 {
-			return fraction + unit.large
-		}
-		return spelledAs(fraction+unit.large, steps-1)
+	largerSuffix, ok := nextLargerUnit[suffix]
+	if !ok {
+		return ""
 	}
-	return ""
+	isBinary := strings.HasSuffix(largerSuffix, "i")
+	fraction, ok := divideByUnit(number, isBinary)
+	if !ok {
+		return ""
+	}
+	if steps == 1 {
+		return fraction + largerSuffix
+	}
+	return spelledAs(fraction+largerSuffix, steps-1)
 }

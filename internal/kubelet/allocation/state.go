@@ -24,9 +24,11 @@ type State struct {
 	broken error          // the error of 1.38 if the list of pods does not decode
 }
 
-// Careful returns the part of s that is safe to use if the file's checksum does not match. It drops the whole pod objects
-// that kubelet 1.38 stores, and keeps the resources that are stored for older kubelets. In a damaged pod object, a secret
-// can appear in place of a name, and a kubelet could start containers with wrong values.
+// Careful returns the part of s that is safe to use if the file's checksum does not match.
+//
+// Kubelet 1.38 stores each pod twice: as a whole Pod object, and as only its resources, for older kubelets. Careful keeps
+// only the second copy. In a damaged Pod object, a secret can appear in place of a name, and a kubelet could start
+// containers with wrong values. The files of older kubelets have no Pod objects, so their state is returned unchanged.
 func (s *State) Careful() *State {
 	if !s.whole {
 		return s

@@ -87,7 +87,8 @@ func Check(b []byte, dialect Dialect) error { return new(decoder).decode(b, dial
 // decode decodes b, the protobuf response of a device plugin, as kubelets of the given dialect do.
 func (d *decoder) decode(b []byte, dialect Dialect) (err error) {
 	const megabyte = 1 << 20
-	d.textBudget = len(b) + megabyte // for the keys and values of maps, which can overlap in a crafted message
+	// In a crafted message, the keys and values of a map can overlap, and so decode to far more text than b contains.
+	d.textBudget = len(b) + megabyte
 	switch dialect {
 	case Google:
 		_, err = d.decodeGoogle(b, &responseMessage)
@@ -95,7 +96,8 @@ func (d *decoder) decode(b []byte, dialect Dialect) (err error) {
 		_, err = d.decodeGogo(b, &responseMessage)
 	case GogoNoCDI:
 		// These kubelets do not know the last field, CDIDevices, and so skip it as an unknown field.
-		withoutCDI := message{name: responseMessage.name, fields: responseMessage.fields[:cdiDevices-1]}
+		allButLast := responseMessage.fields[:len(responseMessage.fields)-1]
+		withoutCDI := message{name: responseMessage.name, fields: allButLast}
 		_, err = d.decodeGogo(b, &withoutCDI)
 	}
 	return err

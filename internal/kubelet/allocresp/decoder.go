@@ -13,6 +13,9 @@ type record struct {
 	flag  uint64
 }
 
+// setText stores the value of the string field that has the given protobuf field number. The numbers start at 1.
+func (r *record) setText(number int32, value []byte) { r.texts[number-1] = value }
+
 // add stores r, a decoded nested message, in the field of d.response that has the given protobuf field number. It does
 // nothing if d only checks the message.
 func (d *decoder) add(number int32, r record) {

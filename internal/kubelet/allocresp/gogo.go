@@ -15,10 +15,12 @@ func (d *decoder) decodeGogo(b []byte, m *message) (rec record, err error) {
 		case f.kind == flag:
 			rec.flag, err = r.Varint()
 		case f.kind == text:
-			rec.texts[number-1], err = r.Bytes()
-		default:
+			var value []byte
+			value, err = r.Bytes()
+			rec.setText(number, value)
+		default: // a nested message or a map entry
 			var inner record
-			inner, err = d.gogoNested(r, f.of)
+			inner, err = d.gogoNested(r, f.message)
 			d.add(number, inner)
 		}
 		return err
@@ -27,22 +29,28 @@ func (d *decoder) decodeGogo(b []byte, m *message) (rec record, err error) {
 }
 
 // gogoNested reads a nested protobuf message or map entry of type m from r, as gogo/protobuf does. It returns the
-// string and bool fields. It returns ErrTooLarge once the map entries have used up d.textBudget, their budget of bytes.
-func (d *decoder) gogoNested(r *gogo.Reader, m *message) (rec record, err error) {
-	if m != &mapEntry {
-		b, err := r.Bytes()
-		if err != nil {
-			return rec, err
-		}
-		return d.decodeGogo(b, m)
+// string and bool fields.
+func (d *decoder) gogoNested(r *gogo.Reader, m *message) (record, error) {
+	if m == &mapEntry {
+		return d.gogoMapEntry(r)
 	}
+	b, err := r.Bytes()
+	if err != nil {
+		return record{}, err
+	}
+	return d.decodeGogo(b, m)
+}
+
+// gogoMapEntry reads the key and the value of one map entry from r, as gogo/protobuf does. It subtracts their lengths
+// from d.textBudget, and returns ErrTooLarge once that budget is used up.
+func (d *decoder) gogoMapEntry(r *gogo.Reader) (rec record, err error) {
 	err = r.Entry(func(number int32, value []byte) error {
 		// A key or value may reach beyond its entry, so a small message can yield much more text than it contains.
 		d.textBudget -= len(value)
 		if d.textBudget < 0 {
 			return ErrTooLarge
 		}
-		rec.texts[number-1] = value
+		rec.setText(number, value)
 		return nil
 	})
 	return rec, err

@@ -37,12 +37,13 @@ func (d *decoder) decodeGoogle(b []byte, m *message) (rec record, err error) {
 		case f.kind == flag:
 			rec.flag = r.varint()
 		case f.kind == text:
-			rec.texts[number-1] = r.take(r.varint())
-			if !utf8.Valid(rec.texts[number-1]) {
+			value := r.bytes()
+			rec.setText(int32(number), value)
+			if !utf8.Valid(value) {
 				return rec, errUTF8
 			}
-		default:
-			inner, err := d.decodeGoogle(r.take(r.varint()), f.of)
+		default: // a nested message or a map entry
+			inner, err := d.decodeGoogle(r.bytes(), f.message)
 			if err != nil {
 				return rec, err
 			}
@@ -80,6 +81,9 @@ func (r *googleReader) take(size uint64) (b []byte) {
 	return b
 }
 
+// bytes reads a length-prefixed protobuf value, such as a string or a nested message. It sets r.err if that fails.
+func (r *googleReader) bytes() []byte { return r.take(r.varint()) }
+
 // skip moves past the value of the protobuf field with the given tag. depth is the number of groups around the field.
 func (r *googleReader) skip(tag uint64, depth int) {
 	switch number, wire := gogo.SplitTag(tag); wire {
@@ -90,7 +94,7 @@ func (r *googleReader) skip(tag uint64, depth int) {
 	case gogo.Fixed32:
 		r.take(4)
 	case gogo.Bytes:
-		r.take(r.varint())
+		r.bytes()
 	case gogo.StartGroup:
 		r.skipGroup(number, depth+1)
 	default:

@@ -9,9 +9,9 @@ type message struct {
 }
 
 type field struct {
-	name string // in Go, which is how the kubelet's errors name it
-	kind kind
-	of   *message // if kind is nested
+	name    string // in Go, which is how the kubelet's errors name it
+	kind    kind
+	message *message // the type of the field's values, if kind is nested
 }
 
 type kind int

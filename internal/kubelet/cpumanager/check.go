@@ -30,22 +30,23 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// isConsistent is a fast test that there is nothing to report. It is true if every CPU up to the highest one
-// belongs to exactly one pod or to the default cpuset, and all sets are in the kubelet's own form. False only means
-// that the full check is needed.
+// isConsistent is a fast test that lets [Kind.Check] skip the full check of a healthy file. It returns true if every CPU
+// up to the highest one belongs to exactly one pod or to the default cpuset, and all cpusets are written as a kubelet
+// writes them. False only means that the full check is needed.
 func (s *State) isConsistent() bool {
 	noSharedCPUs := s.DefaultCPUSet == "" && len(s.Entries) > 0
 	hasOddBaselines := len(s.Baselines) > 0 && !areCanonical(s.Baselines)
-	if noSharedCPUs || hasOddBaselines || len(s.Containers) > 0 {
+	namesContainersByID := len(s.Containers) > 0
+	if noSharedCPUs || hasOddBaselines || namesContainersByID {
 		return false
 	}
 	var cpus cpuOwners
-	owner := uint16(1) // the default cpuset has the first number, and each pod the next
+	owner := uint16(1) // owners are numbered: the default cpuset is 1, and the pods follow
 	if !cpus.claim(s.DefaultCPUSet, owner) {
 		return false
 	}
 	for pod, containers := range s.Entries {
-		if owner == math.MaxUint16 {
+		if owner == math.MaxUint16 { // too many pods to number
 			return false
 		}
 		owner++
@@ -63,7 +64,7 @@ func (s *State) isConsistent() bool {
 			return false
 		}
 	}
-	return cpus.claimed == cpus.end
+	return cpus.hasNoGaps()
 }
 
 // cpuOwners records who owns each CPU.
@@ -73,8 +74,12 @@ type cpuOwners struct {
 	end     int          // the highest such CPU, plus one
 }
 
-// claim gives the CPUs of list to owner, which must not be 0. It returns false if one of them has another owner or is too
-// high, or if a kubelet would write the list differently.
+// hasNoGaps reports whether every CPU from 0 up to the highest claimed one has an owner.
+func (o *cpuOwners) hasNoGaps() bool { return o.claimed == o.end }
+
+// claim records owner as the owner of the CPUs in list, a cpuset such as "0-3,8". owner must not be 0, which marks a CPU
+// without an owner. claim returns false if a CPU already has another owner or is too high for o.byCPU, or if a kubelet
+// would write the list differently.
 func (o *cpuOwners) claim(list string, owner uint16) bool {
 	available := true
 	isCanonical := cpurange.Each(list, func(from, to int) {
@@ -182,9 +187,10 @@ func (c *checker) parse(list, path string) (cpuset.CPUSet, bool) {
 	return set, true
 }
 
-// reportOverlaps reports each container or pod in c.holders that shares CPUs with the default cpuset or with another pod.
+// reportOverlaps reports each container or pod in c.holders whose exclusive CPUs are also in the default cpuset, or are
+// also assigned to another pod. Containers of the same pod may share CPUs, because they reuse those of init containers.
 func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
-	firstHolder := map[int]int{} // for each CPU, an index into c.holders
+	firstHolder := map[int]int{} // for each CPU, the index in c.holders of the first container or pod that has it
 	for i, h := range c.holders {
 		if both := h.set.Intersection(defaults); !both.IsEmpty() {
 			c.report(h.overlap.At(h.path, words.CPUsAre(both.String())))
@@ -209,15 +215,16 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	known := defaults.Union(collections.MapSlice(c.holders, func(h holder) cpuset.CPUSet { return h.set })...)
 	var gaps []string
-	next := 0 // the CPU that comes next if there is no gap
+	previous := -1
 	for _, cpu := range known.List() {
+		firstMissing, lastMissing := previous+1, cpu-1
 		switch {
-		case cpu == next+1: // only the CPU next is missing
-			gaps = append(gaps, strconv.Itoa(next))
-		case cpu > next:
-			gaps = append(gaps, fmt.Sprintf("%d-%d", next, cpu-1))
+		case firstMissing == lastMissing:
+			gaps = append(gaps, strconv.Itoa(firstMissing))
+		case firstMissing < lastMissing:
+			gaps = append(gaps, fmt.Sprintf("%d-%d", firstMissing, lastMissing))
 		}
-		next = cpu + 1
+		previous = cpu
 	}
 	if len(gaps) == 0 {
 		return
@@ -244,7 +251,7 @@ func (Kind) Without(full, held *State) (stops, frees string) {
 	switch {
 	case held.PolicyName != "static" || gone.IsEmpty():
 		return "", ""
-	case held.DefaultCPUSet == "":
+	case held.DefaultCPUSet == "": // the policy takes the state for empty, and starts with all CPUs free
 		return "", lostCPUs
 	}
 	return lostCPUs + " would be unassigned", ""

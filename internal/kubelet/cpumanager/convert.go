@@ -48,12 +48,13 @@ func (s *State) keyedByName(node *format.Node) (*State, error) {
 			return nil, &ContainersError{ID: id}
 		}
 		if seen[container] {
-			return nil, &ContainersError{Ref: container, N: 2}
+			return nil, &ContainersError{Ref: container, N: 2} // this ID and an earlier one
 		}
 		seen[container] = true
 	}
 	migrate := resolveContainerIDs("") // it needs no error prefix, since all IDs are known
-	return migrate(s, nil, node)
+	var noLeftover *State
+	return migrate(s, noLeftover, node)
 }
 
 // keyedByID returns s with its pod UIDs and container names replaced by container IDs. It fails unless the node has

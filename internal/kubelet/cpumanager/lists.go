@@ -52,8 +52,9 @@ func dumpSet(dst, text []byte) ([]byte, bool) {
 	return append(dst, "]}"...), isCanonical && count < maxCPUs
 }
 
-// TooLarge returns why decoding the file would need too much memory, or "" if it is safe. It counts the CPUs in every
-// string that could be a cpuset, including those in embedded JSON.
+// TooLarge returns why decoding the file would need too much memory, or "" if it is safe. A cpuset as short as
+// "0-999999999" is decoded into a set of a billion CPUs. So TooLarge counts the CPUs in every string that could be a
+// cpuset, including those in embedded JSON.
 func (Kind) TooLarge(blob []byte) string {
 	const searchEmbedded = true
 	if countCPUsInJSON(blob, searchEmbedded) <= maxCPUs {
@@ -93,13 +94,17 @@ func cutString(blob []byte) (text string, rest []byte, isValid bool) {
 	for end < len(blob) && blob[end] != '"' {
 		if blob[end] == '\\' {
 			hasEscapes = true
-			end++
+			end++ // the escaped character may be a quote, so skip it
 		}
 		end++
 	}
-	text, rest = string(blob[:min(end, len(blob))]), blob[min(end+1, len(blob)):]
-	isValid = !hasEscapes || json.Unmarshal([]byte(`"`+text+`"`), &text) == nil
-	return text, rest, isValid
+	end = min(end, len(blob)) // blob may end with a backslash
+	text, rest = string(blob[:end]), bytes.TrimPrefix(blob[end:], []byte(`"`))
+	if !hasEscapes {
+		return text, rest, true
+	}
+	err := json.Unmarshal([]byte(`"`+text+`"`), &text)
+	return text, rest, err == nil
 }
 
 // countCPUs counts the CPUs of a list such as "0-3,8". An invalid range counts as none, and any other part as one.
@@ -149,15 +154,16 @@ func estimateCPUs(text []byte) (total int) {
 // estimatePart returns an upper bound for the number of CPUs in one comma-separated part of a cpuset, such as "4-7".
 // Anything but a range counts as one CPU. isSure is false if the part may be a huge range.
 func estimatePart(part []byte) (count int, isSure bool) {
+	// A plus sign can hide a huge range: cpuset.Parse accepts "0-+999999999", but cpurange.Number stops at the sign.
 	hasAt := func(i int, c byte) bool { return i < len(part) && part[i] == c }
-	first, dash := cpurange.Number(part, 0)
-	// cpuset.Parse accepts a plus sign before a number, but cpurange.Number stops there.
-	if dash == 0 || !hasAt(dash, '-') {
-		return 1, !hasAt(dash, '+')
+	first, afterFirst := cpurange.Number(part, 0)
+	startsWithNumber := afterFirst > 0
+	if !startsWithNumber || !hasAt(afterFirst, '-') {
+		return 1, !hasAt(afterFirst, '+')
 	}
-	last, end := cpurange.Number(part, dash+1)
-	if end < len(part) {
-		return 1, !hasAt(end, '+')
+	last, afterLast := cpurange.Number(part, afterFirst+len("-"))
+	if hasTrailingText := afterLast < len(part); hasTrailingText {
+		return 1, !hasAt(afterLast, '+')
 	}
 	return 1 + max(last-first, 0), last <= maxCPUs
 }

@@ -26,32 +26,30 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))
 	}
-	held := &State{PolicyName: s.PolicyName, DefaultCPUSet: s.DefaultCPUSet, Entries: s.Entries, Containers: s.Containers}
-	baselines := s.Baselines
 	if !canonical {
-		var err error
-		baselines, err = held.parseFrom(s, k)
+		parsed, err := s.asParsedBy(k)
 		if err != nil {
 			return nil, err
 		}
+		s = parsed
 	}
+	restored := &State{PolicyName: s.PolicyName, DefaultCPUSet: s.DefaultCPUSet, Entries: s.Entries, Containers: s.Containers}
 	if k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
-		held.Baselines = baselines
-		if len(baselines) == 0 {
+		restored.Baselines = s.Baselines // a baseline is the cpuset that a container had before it was resized
+		if len(s.Baselines) == 0 {
 			// The file was written without the gate, so no container was resized: each baseline is the current cpuset.
-			held.Baselines = held.Entries
+			restored.Baselines = s.Entries
 		}
 	}
 	if k.On(release.PodLevelResourceManagers) {
-		held.PodEntries = s.PodEntries
+		restored.PodEntries = s.PodEntries
 	}
-	return held, nil
+	return restored, nil
 }
 
-// parseFrom parses the cpusets of s as kubelet k does, and returns that kubelet's error for an invalid one. It stores the
-// default and the assigned cpusets in held, in canonical form. It returns the baseline cpusets instead of storing them,
-// or nil if k does not use them.
-func (held *State) parseFrom(s *State, k release.Kubelet) (baselines sets, err error) {
+// asParsedBy returns a copy of s in which each cpuset that kubelet k parses is written as a kubelet writes it. For
+// example, "3,1,2" becomes "1-3". If a cpuset is invalid, asParsedBy returns that kubelet's error.
+func (s *State) asParsedBy(k release.Kubelet) (*State, error) {
 	parse, cpuWord := cpuset.Parse, "cpu" // the kubelet's spelling in its error
 	switch {
 	case k.Release < 18:
@@ -63,8 +61,9 @@ func (held *State) parseFrom(s *State, k release.Kubelet) (baselines sets, err e
 	if err != nil {
 		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpuWord, s.DefaultCPUSet, err)
 	}
-	held.DefaultCPUSet = set.String()
-	held.Entries, err = canonicalSets(s.Entries, parse, errorByName("cpuset"))
+	out := *s
+	out.DefaultCPUSet = set.String()
+	out.Entries, err = canonicalSets(s.Entries, parse, errorByName("cpuset"))
 	if err != nil {
 		return nil, err
 	}
@@ -73,12 +72,15 @@ func (held *State) parseFrom(s *State, k release.Kubelet) (baselines sets, err e
 		if err != nil {
 			return nil, err
 		}
-		held.Containers = byID[""]
+		out.Containers = byID[""]
 	}
 	if len(s.Baselines) > 0 && k.On(release.InPlacePodVerticalScalingExclusiveCPUs) {
-		return canonicalSets(s.Baselines, parse, errorByName("Baseline cpuset"))
+		out.Baselines, err = canonicalSets(s.Baselines, parse, errorByName("Baseline cpuset"))
+		if err != nil {
+			return nil, err
+		}
 	}
-	return nil, nil
+	return &out, nil
 }
 
 // sets are pod UID → container → CPU set.
@@ -121,8 +123,8 @@ func canonicalSets(pods sets, parse func(string) (cpuset.CPUSet, error), describ
 	return out, errs.Err()
 }
 
-// areCanonical reports whether pods is in the form that the kubelet holds: every cpuset is canonical, and no map is
-// nil.
+// areCanonical reports whether pods already looks as it does in a kubelet's memory after the file was read. There, no map
+// is nil, and every cpuset has the kubelet's own spelling, such as "1-3" instead of "3,1,2".
 func areCanonical(pods sets) bool {
 	for _, containers := range pods {
 		for _, list := range containers {
@@ -137,9 +139,12 @@ func areCanonical(pods sets) bool {
 	return pods != nil
 }
 
-// Canonical returns s with its cpusets in the form that the kubelet writes, or s itself if they already are. It drops
-// the entries that are keyed by container ID. They cannot get lost, because a kubelet either finds all of those
-// containers or refuses the file.
+// Canonical returns s with its cpusets spelled as the kubelet writes them, such as "1-3" for "3,1,2". It returns s itself
+// if nothing changes.
+//
+// The result is compared with the state that a kubelet restores, to find the data that this kubelet loses. So it leaves
+// out s.Containers, the entries that are keyed by container ID. Those entries would look lost when a kubelet replaces
+// their IDs by names, but a kubelet either keeps all of them or refuses the file.
 func (Kind) Canonical(s *State) *State {
 	baselinesAreCanonical := s.Baselines == nil || areCanonical(s.Baselines)
 	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && baselinesAreCanonical {
@@ -163,8 +168,9 @@ func (Kind) Canonical(s *State) *State {
 
 type migration = func(read, left *State, node *format.Node) (*State, error)
 
-// resolveContainerIDs returns a migration that replaces container IDs by pod UIDs and container names. errorPrefix starts
-// its error for an unknown ID.
+// resolveContainerIDs returns the step with which a kubelet upgrades a v1 file. Such a file names containers by ID. The
+// step looks up each ID among the node's containers, and files the cpuset under the pod's UID and the container's name
+// instead. It fails if an ID is unknown. errorPrefix starts that error, because its wording depends on the release.
 func resolveContainerIDs(errorPrefix string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
 		if read.Containers == nil {
@@ -188,9 +194,11 @@ func resolveContainerIDs(errorPrefix string) migration {
 	}
 }
 
-// keepPods is a migration that reproduces a bug of kubelet 1.36, which does not clear the pod entries between its attempts
-// to read the file. It returns read, the state from the attempt that passed, with the pod entries of leftover. leftover is
-// what the first, failed attempt has decoded, or nil.
+// keepPods reproduces a bug of kubelet 1.36 with the gate PodLevelResourceManagers. That kubelet first tries to read the
+// file as v3. If that fails, it reads an older version, but keeps the pod entries that the failed attempt has decoded.
+//
+// keepPods returns read, the content as the older version, with the pod entries of leftover, the result of the failed
+// attempt. leftover may be nil.
 func keepPods(read, leftover *State, _ *format.Node) (*State, error) {
 	if leftover == nil || leftover.PodEntries == nil {
 		return read, nil

@@ -89,19 +89,20 @@ func (Kind) Dispensable() bool { return true }
 // Restore returns the state that kubelet k has after reading s. It lacks the entries whose plugin response (AllocResp)
 // does not decode: the device manager logs an error for each and goes on.
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
-	held := &State{RegisteredDevices: s.RegisteredDevices}
+	var kept []Entry
 	for i, e := range s.PodDeviceEntries {
 		if allocresp.Check(e.AllocResp, dialectOf(k)) != nil {
 			continue
 		}
-		if noneDropped := len(held.PodDeviceEntries) == i; noneDropped {
-			// Share the list of s instead of copying it. Clip makes a later append copy it.
-			held.PodDeviceEntries = slices.Clip(s.PodDeviceEntries[:i+1])
+		if noneDropped := len(kept) == i; noneDropped {
+			// Normally all entries are kept, so share the list of s instead of copying it. Clip ensures that a later
+			// append does not overwrite an entry of s.
+			kept = slices.Clip(s.PodDeviceEntries[:i+1])
 		} else {
-			held.PodDeviceEntries = append(held.PodDeviceEntries, e)
+			kept = append(kept, e)
 		}
 	}
-	return held, nil
+	return &State{PodDeviceEntries: kept, RegisteredDevices: s.RegisteredDevices}, nil
 }
 
 // ToWrite returns the content to write to a new file, which is all of it. It includes the entries that the kubelet
@@ -129,8 +130,8 @@ func (Kind) Lost(full, held *State) (paths []string) {
 	return paths
 }
 
-// isSameEntry reports whether other is the copy of e in a restored state. That state only drops whole entries, so the
-// device IDs need not be compared one by one.
+// isSameEntry reports whether e, an entry in the file, is the same as other, an entry that a kubelet has kept after reading
+// that file. A kubelet keeps or drops an entry as a whole, so the device IDs need not be compared one by one.
 func (e Entry) isSameEntry(other Entry) bool {
 	return e.PodUID == other.PodUID && e.ContainerName == other.ContainerName && e.ResourceName == other.ResourceName &&
 		bytes.Equal(e.AllocResp, other.AllocResp) && len(e.DeviceIDs) == len(other.DeviceIDs)

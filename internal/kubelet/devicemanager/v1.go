@@ -44,9 +44,10 @@ var versionV1 = format.Plain(format.About{
 	return &v1{Data: v1Data{PodDeviceEntries: []v1Entry{}, RegisteredDevices: map[string][]string{}}}
 })
 
-// OwnDump returns the text over which kubelets 1.20 to 1.30 compute the checksum of a v1 file. Their entry type is called
-// PodDevicesEntryV1, so they replace that name by the original one in the whole printed value. The replacement is repeated
-// here because it also changes any pod or device name that contains it.
+// OwnDump returns the text over which kubelets 1.20 to 1.30 compute the checksum of a v1 file. The checksum covers the
+// names of Go types, and these kubelets have renamed the type PodDevicesEntry to PodDevicesEntryV1. To get the old
+// checksum, they replace the new name by the old one in the whole text. That also changes a pod or device name that
+// happens to contain "PodDevicesEntryV1", so OwnDump makes the same replacement.
 func (d *v1) OwnDump() (string, error) {
 	text, err := checksum.Dump(d.Data, types.Names)
 	return strings.ReplaceAll(text, "PodDevicesEntryV1", "PodDevicesEntry"), err

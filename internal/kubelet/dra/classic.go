@@ -63,16 +63,19 @@ var classicNames = checksum.Merge(
 	checksum.Name[bareClaims]("state.ClaimInfoStateList"),
 )
 
-// classicVersion returns a version of the file of kubelets up to 1.30, whose resource handles have the type H.
-func classicVersion[H handle](a format.About) *format.Version[State] {
+// classicVersion returns the on-disk version that about describes, for kubelets up to 1.30. H is the type in which its
+// release stores a resource handle. These kubelets accept a checksum over the whole document, and also one over the
+// claims without their resource handles (see [classicDoc.OwnDump]).
+func classicVersion[H handle](about format.About) *format.Version[State] {
 	sum := format.Sum{Field: "checksum", Names: []string{classic}, Own: bare}
-	return format.Plain(a, types, sum, func() format.Document[State] {
+	return format.Plain(about, types, sum, func() format.Document[State] {
 		return &classicDoc[H]{Version: "v1", Entries: classicClaims[H]{}}
 	})
 }
 
-// OwnDump returns a second text over which kubelets accept the checksum: the claims printed as they were before they had
-// resource handles. That text always has the version "v1", whatever the file says.
+// OwnDump returns a second text over which kubelets accept the checksum. Early kubelets stored claims without resource
+// handles. To read their files, a later kubelet tries the checksum again with the handles left out. It then always uses
+// the version "v1", whatever the file says.
 func (d *classicDoc[H]) OwnDump() (string, error) {
 	all := &bareDoc{Version: "v1", Entries: bareClaims{}}
 	for _, c := range d.Entries {
@@ -82,8 +85,9 @@ func (d *classicDoc[H]) OwnDump() (string, error) {
 	return checksum.Dump(all, types.Names)
 }
 
-// Others yields another Go value that a kubelet may have computed the checksum from, with a description of the
-// difference. A kubelet that never had a claim has a nil list of claims, where the decoded file has an empty one.
+// Others yields another Go value from which a kubelet may have computed the checksum, with a description of the
+// difference. A kubelet that never had a claim computes the checksum over a nil list of claims. The file omits that list,
+// so it is read back as an empty list, which has another checksum.
 func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 	c := *d
 	c.Entries = nil

@@ -21,11 +21,11 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 	return converted, nil
 }
 
-// Approximate converts between the classic claims of v1 and v2 (kubelets up to 1.30) and the claims of v3 (1.31 and
-// later). It carries over what both record: the name of a claim, its pods, its drivers and their CDI IDs. gaps lists
-// what a reader of v3 will miss in converted classic claims.
+// Approximate converts between the "classic" claims of v1 and v2 (kubelets up to 1.30) and the claims of v3 (1.31 and
+// later). It carries over what both record: the name of a claim, its pods, its drivers and their CDI IDs. Classic claims
+// do not name pools, devices or requests. So after a conversion to v3, those are missing, and gaps says so.
 //
-// It returns nil if both versions are classic or both are v3. Their claims have the same form.
+// Approximate returns nil if both versions are classic or both are v3, because their claims have the same form.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
 	fromV3, toV3 := from.Name == versionV3.Name, to.Name == versionV3.Name
 	if fromV3 == toV3 {

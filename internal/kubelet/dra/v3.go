@@ -112,7 +112,8 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 		Source: "pkg/kubelet/cm/dra/state of Kubernetes 1.31, 1.35 (ShareID) and 1.37 (skipNodeOperations)",
 	}
 	sum := format.Sum{Field: "Checksum", Member: "Data", CRC: true}
-	return format.Within(about, types, sum, "", func() format.InString[State] {
+	const noErrorPrefix = "" // the kubelet reports an error in the embedded JSON as it is
+	return format.Within(about, types, sum, noErrorPrefix, func() format.InString[State] {
 		return &v3[D]{Data: v3Empty, Checksum: crc32.ChecksumIEEE([]byte(v3Empty))}
 	}, older...)
 }
@@ -120,8 +121,8 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 // Inner returns the string that contains the embedded JSON, and the value that this JSON is decoded into.
 func (d *v3[D]) Inner() (*string, any) { return &d.Data, &d.claims }
 
-// Sure reports whether the file is certainly of v3, the only version that has a string in the member Data. The value
-// v3Empty proves nothing, because Data has that default even if the file lacks the member.
+// Sure reports whether the file is certainly of v3, the only version that has a string in the member Data. Like the
+// kubelet, ckpt sets d.Data to v3Empty before it decodes a file. So that value does not prove that the file has the member.
 func (d *v3[D]) Sure() bool { return d.Data != "" && d.Data != v3Empty }
 
 // Content returns the state in d. It first converts the claims to the types of the newest release, which has all fields.

@@ -170,8 +170,11 @@ func (r *Reader) skipWithin(limit int) error {
 }
 
 // fieldSize returns the size of the protobuf field that data begins with, including its tag. The size can exceed
-// len(data), so the caller must check it. As in gogo/protobuf, groups may be nested to any depth, and the end of a
-// group need not have the field number of its start.
+// len(data), so the caller must check it.
+//
+// Most fields have one tag, and need one round of the loop. A group, an obsolete form of nested message, consists of all
+// fields between a start tag and an end tag. As in gogo/protobuf, groups may be nested to any depth, and an end tag need
+// not have the field number of its start tag.
 func fieldSize(data []byte) (size int64, err error) {
 	for depth := 0; size < int64(len(data)); {
 		r := Reader{Data: data, At: int(size)}
@@ -179,7 +182,7 @@ func fieldSize(data []byte) (size int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		var length uint64
+		var length uint64 // the bytes of the value that r does not read itself
 		switch _, wire := SplitTag(tag); wire {
 		case Varint:
 			_, err = r.Varint()
@@ -200,11 +203,11 @@ func fieldSize(data []byte) (size int64, err error) {
 		switch {
 		case err != nil:
 			return 0, err
-		case int64(length) < 0 || size < 0:
+		case int64(length) < 0 || size < 0: // the length or the size overflows
 			return 0, errNegative
 		case depth < 0:
 			return 0, errEndGroup
-		case depth == 0:
+		case depth == 0: // no group is open, so the field ends here
 			return size, nil
 		}
 	}

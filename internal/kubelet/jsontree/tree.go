@@ -153,8 +153,9 @@ func (p *parser) accept(c byte) bool {
 	return false
 }
 
-// value reads the value at p.End into n, and reports whether it is whole. If no value starts there, or a limit is
-// reached, n is not added to the tree.
+// value parses the JSON value at p.End, the position up to which the text has been read. It fills in n, and adds n to the
+// tree. depth is the number of objects and lists around the value. The result is false if the value is broken or cut off.
+// If no value starts there, or the tree is too deep or too large, the result is false too, and n is not added.
 func (p *parser) value(n *Node, depth int) bool {
 	p.skipSpace()
 	startsValue := p.End < len(p.Text) && strings.IndexByte(",]}:", p.Text[p.End]) < 0
@@ -163,7 +164,7 @@ func (p *parser) value(n *Node, depth int) bool {
 	}
 	p.Nodes = append(p.Nodes, n)
 	n.From = p.End
-	if hasName := n.Up != nil && !n.Element; !hasName {
+	if isUnnamed := n.Up == nil || n.Element; isUnnamed { // the root, or an element of a list
 		n.Start, n.NameEnd = n.From, n.From
 	}
 	for n.Type != nil && n.Type.Kind() == reflect.Pointer {
@@ -183,14 +184,21 @@ func (p *parser) value(n *Node, depth int) bool {
 	n.To = p.End
 	n.Raw = p.text[n.From:n.To]
 	switch {
-	case n.Kind == '"' && n.Whole:
-		n.Value = Unquote(p.Text[n.From+1 : n.To-1])
 	case n.Kind == '"':
-		n.Value = Unquote(p.Text[n.From+1 : n.To])
+		n.Value = Unquote(p.betweenQuotes(n))
 	case len(n.Parts) == 0:
 		n.Value = n.Raw
 	}
 	return n.Whole
+}
+
+// betweenQuotes returns the text of the JSON string n without its quotation marks. A string that is cut off has only the
+// opening one.
+func (p *parser) betweenQuotes(n *Node) []byte {
+	if n.Whole {
+		return p.Text[n.From+1 : n.To-1]
+	}
+	return p.Text[n.From+1 : n.To]
 }
 
 // readChildren reads the members of an object, or the elements of a list, and adds them to parent. closing is the
@@ -211,7 +219,7 @@ func (p *parser) readChildren(parent *Node, closing byte, depth int) bool {
 		}
 		nodesBefore := len(p.Nodes)
 		isWhole := p.value(child, depth+1)
-		if hasBegun := len(p.Nodes) > nodesBefore; hasBegun {
+		if foundValue := len(p.Nodes) > nodesBefore; foundValue { // a value that is cut off still belongs to parent
 			parent.Add(child)
 		}
 		switch {
@@ -298,11 +306,8 @@ func Unquote(raw []byte) string {
 
 // Decode decodes raw, the text between the quotation marks of a JSON string, and reports whether it is valid.
 func Decode(raw []byte) (string, bool) {
-	plain := utf8.Valid(raw)
-	for _, c := range raw {
-		plain = plain && c != '\\' && c >= ' ' && c != '"'
-	}
-	if plain {
+	isSpecial := func(c byte) bool { return c == '\\' || c == '"' || c < ' ' }
+	if utf8.Valid(raw) && !slices.ContainsFunc(raw, isSpecial) { // most strings need no decoder
 		return string(raw), true
 	}
 	var s string

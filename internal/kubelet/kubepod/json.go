@@ -9,12 +9,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// JSON returns o as kubectl shows it, without empty members. If hide is not empty, it stands in for each text that may
-// be secret, which is any text other than a name or a constant.
+// JSON returns o as kubectl shows it, without empty members. hide is a placeholder that replaces each text that may be
+// secret, which is any text other than a name or a constant. If hide is empty, all texts are shown.
 func (o *Object) JSON(hide string) json.RawMessage { return o.append(nil, hide) }
 
-// append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API. If hide is
-// not empty, it stands in for each text that may be secret.
+// append appends o to dst as JSON. Quantities, timestamps and IntOrString become single values, as in the API. hide is a
+// placeholder that replaces each text that may be secret. If hide is empty, all texts are shown.
 func (o *Object) append(dst []byte, hide string) []byte {
 	switch o.message.name {
 	case "Quantity":
@@ -65,7 +65,7 @@ func (o *Object) appendMembers(dst []byte, hide string) []byte {
 		dst = appendValue(dst, value, hide)
 		text := string(dst[valueStart:])
 		isZero := text == `""` || text == "0" || text == "false" || text == "{}" || text == "null"
-		if f.shape == plain && isZero { // take the member back
+		if f.shape == plain && isZero { // only the JSON shows that a nested object is empty, so remove what was appended
 			dst = dst[:memberStart]
 			continue
 		}
@@ -91,8 +91,8 @@ func masked(value any, hide string) any {
 	return texts
 }
 
-// appendValue appends value to dst as JSON. If hide is not empty, it stands in for each text in nested objects that may
-// be secret.
+// appendValue appends value to dst as JSON. hide is a placeholder that replaces each text in nested objects that may be
+// secret. If hide is empty, all texts are shown.
 func appendValue(dst []byte, value any, hide string) []byte {
 	switch v := value.(type) {
 	case *Object:

@@ -57,15 +57,16 @@ func (o *Object) member(f *field) *member {
 	return &o.members[len(o.members)-1]
 }
 
-// read reads one occurrence of m's protobuf field from r, whose tag has the wire type wire. budget is how many more
-// values may be decoded, which limits the memory use.
+// read reads one value of m's protobuf field from r, and stores it in m. A list or a map occurs once for each of its
+// elements, so read adds the value to those. wire is the wire type in the field's tag. budget is how many more values may
+// be decoded, which limits the memory use.
 func (m *member) read(r *gogo.Reader, wire int, budget *int) error {
 	*budget--
 	isPacked := m.isNumber() && m.shape == repeated && wire == gogo.Bytes
 	switch {
 	case *budget < 0:
 		return ErrTooLarge
-	case isPacked: // several numbers behind one length
+	case isPacked: // a list of numbers can be written as one length, followed by all the numbers
 		end, err := r.End()
 		for r.At < end && err == nil {
 			err = m.readNumber(r, budget)
@@ -73,7 +74,7 @@ func (m *member) read(r *gogo.Reader, wire int, budget *int) error {
 		return err
 	case m.isNumber() && wire == gogo.Varint:
 		return m.readNumber(r, budget)
-	case m.isNumber() || wire != gogo.Bytes:
+	case m.isNumber() || wire != gogo.Bytes: // a number must be a varint, and any other value must be bytes
 		return gogo.WrongType(wire, m.name)
 	case m.shape == mapping:
 		return m.readEntry(r, budget)
@@ -140,16 +141,15 @@ func (m *member) readEntry(r *gogo.Reader, budget *int) error {
 		m.value = entries
 	}
 	key := ""
-	decodeValue := func(b []byte) (any, error) {
-		var existing *Object // none: a repeated value replaces the earlier one
-		return m.decode(b, existing, budget)
-	}
-	value, _ := decodeValue([]byte{}) // an entry without a value has an empty text or message
+	// If the entry has several values, the last one replaces the others, so nothing is merged. If it has none, its value
+	// is an empty text or message.
+	var nothingToMerge *Object
+	value, _ := m.decode([]byte{}, nothingToMerge, budget)
 	err := r.Entry(func(number int32, b []byte) (err error) {
 		if number == gogo.KeyNumber {
 			key = string(b)
 		} else {
-			value, err = decodeValue(b)
+			value, err = m.decode(b, nothingToMerge, budget)
 		}
 		return err
 	})

@@ -25,12 +25,9 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		report(finding.NoPolicy.At("policyName"))
 	}
 	if s.PolicyName == "None" && !s.hasNullTable() {
-		// The policy None does not check the content, so its faults are only warnings. A null table crashes any policy.
-		reportAsIs := report
-		report = func(f finding.Finding) {
-			f.Severity, f.Hint = finding.Warning, finding.NotRead
-			reportAsIs(f)
-		}
+		// A kubelet with the policy None does not check the content, so its faults are only warnings. A null memory table
+		// remains an error, because it crashes a kubelet with any policy.
+		report = asWarnings(report)
 	}
 	switch {
 	case len(s.MachineState) == 0:
@@ -53,6 +50,14 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 	if !s.isConsistent() {
 		s.checkAssignments(report)
+	}
+}
+
+// asWarnings wraps report, so that each finding becomes a warning whose hint says that the kubelet still starts.
+func asWarnings(report func(finding.Finding)) func(finding.Finding) {
+	return func(f finding.Finding) {
+		f.Severity, f.Hint = finding.Warning, finding.NotRead
+		report(f)
 	}
 }
 
@@ -128,9 +133,11 @@ type tally struct {
 	reserved    map[group]uint64
 }
 
-// isConsistent is a fast test that there is nothing to report. It is true if each block spans exactly one group of
-// NUMA nodes, and the blocks of each group add up to the numbers in the machine state. False only means that the full
-// check is needed.
+// isConsistent is a fast test that lets [Kind.Check] skip the full check of a healthy file. False only means that the
+// full check is needed.
+//
+// NUMA nodes form a group when a block of memory spans them. isConsistent adds up the blocks of all pods for each group,
+// and then subtracts what the machine state records as reserved there. It returns true only if nothing is left over.
 func (s *State) isConsistent() bool {
 	machine := s.MachineState
 	sums := tally{assignments: make(map[int]int, len(machine)), reserved: make(map[group]uint64, 2*len(machine))}
@@ -185,18 +192,23 @@ func (t *tally) add(blocks []Block, machine Nodes) bool {
 	return true
 }
 
-// subtract takes the memory that the NUMA node id records as reserved from the tally of its group. It returns false if the
-// node's numbers contradict each other or the tally.
+// subtract compares the NUMA node id with t, which has the sums of all pods' memory blocks. It subtracts the node's
+// reserved memory from the sum for the node's group. In a healthy file, every sum is 0 once all nodes are subtracted.
+// subtract returns false if the node's numbers contradict each other or the blocks.
 func (t *tally) subtract(id int, node *Node) bool {
-	if node.NumberOfAssignments != t.assignments[id] || len(node.Cells) == 0 || !isStrictlyAscending(node.Cells) {
+	if node.NumberOfAssignments != t.assignments[id] {
 		return false
 	}
-	standsAlone := len(node.Cells) == 1 && node.Cells[0] == id
+	members := node.Cells // the NUMA nodes in this node's group; the first one identifies the group
+	if len(members) == 0 || !isStrictlyAscending(members) {
+		return false
+	}
+	standsAlone := len(members) == 1 && members[0] == id
 	if t.assignments[id] == 0 && !standsAlone { // only a block can join nodes into a group
 		return false
 	}
 	for name, table := range node.MemoryMap {
-		g := group{node: node.Cells[0], name: name}
+		g := group{node: members[0], name: name}
 		addsUp := table.Reserved <= table.Allocatable && table.Free+table.Reserved == table.Allocatable
 		if !addsUp || table.Reserved > t.reserved[g] {
 			return false
@@ -310,9 +322,9 @@ func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding
 	return true
 }
 
-// compare reports where the file's nodes differ from want, which was computed from the blocks. Within a group of
-// NUMA nodes it compares only the sums, as the kubelet does since 1.32. The share of each node depends on the
-// order of the pods.
+// compare reports where nodes, the file's machine state, differs from want, the machine state that the pods' memory
+// blocks imply. A block can span a group of NUMA nodes, and how much of it lies on each node depends on the order in which
+// the pods were admitted. So compare checks only the total reserved memory of each group, as kubelets do since 1.32.
 func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 	seen := map[int]bool{}
 	for _, id := range sorted.Keys(nodes) {

@@ -35,8 +35,8 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 // errNullTable is the panic of a kubelet that copies a state with a null memory table.
 const errNullTable = format.Crash("panic: runtime error: invalid memory address or nil pointer dereference")
 
-// afterKubeletCopy is a migration that changes nothing. It stands for the kubelet's deep copy of the state, which panics
-// if a memory table is null.
+// afterKubeletCopy simulates what kubelets 1.37 and later do after they have read a file of an older version: they make a
+// deep copy of the state. It returns s unchanged, or the kubelet's panic if a memory table is null.
 func afterKubeletCopy(s, _ *State, _ *format.Node) (*State, error) {
 	if s.hasNullTable() {
 		return nil, errNullTable
@@ -59,9 +59,11 @@ func (s *State) hasNullTable() bool {
 	return false
 }
 
-// keepPods is a migration that reproduces a bug of kubelet 1.36, which does not clear the pod entries between its attempts
-// to read the file. It returns read, the state from the attempt that passed, with the pod entries of leftover. leftover is
-// what the first, failed attempt has decoded, or nil. Like the kubelet, it fails if a memory table is null.
+// keepPods reproduces a bug of kubelet 1.36 with the gate PodLevelResourceManagers. That kubelet first tries to read the
+// file as v2. If that fails, it reads the file as v1, but keeps the pod entries that the failed attempt has decoded.
+//
+// keepPods returns read, the content as v1, with the pod entries of leftover, the result of the failed attempt. leftover
+// may be nil. Like the kubelet, keepPods fails if a memory table is null.
 func keepPods(read, leftover *State, _ *format.Node) (*State, error) {
 	out := *read
 	if leftover != nil {

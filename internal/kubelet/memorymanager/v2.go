@@ -41,7 +41,8 @@ func (d *v2) Write(s *State) error {
 }
 
 // Others yields other Go values from which a kubelet may have computed the checksum, each with a description of the
-// difference. In them, pods without blocks have an empty list instead of nil, which gives the same JSON.
+// difference. If a pod has no memory blocks, the file omits its list, and the list is decoded as nil. The kubelet that
+// wrote the file may have had an empty list instead, which gives another checksum.
 func (d *v2) Others(yield func(any, string) bool) {
 	var blockless []string
 	for _, pod := range sorted.Keys(d.PodEntries) {
@@ -49,8 +50,8 @@ func (d *v2) Others(yield func(any, string) bool) {
 			blockless = append(blockless, pod)
 		}
 	}
-	// Any subset of these pods may have had the empty list. The bits of subset select the pods.
-	const maxPods = 8
+	// Any of these pods may have had the empty list, so try each subset of them. Bit i of subset selects blockless[i].
+	const maxPods = 8 // each further pod doubles the number of subsets
 	blockless = blockless[:min(len(blockless), maxPods)]
 	for subset := 1; subset < 1<<len(blockless); subset++ {
 		variant := *d

@@ -87,9 +87,9 @@ func (k Kubelet) Label() string {
 	return k.Release.String() + "[" + letters + "]"
 }
 
-// Configured returns the kubelet of release m with the feature gates of a configuration. settings has those by name. Only
-// the gates in relevant are taken from there, and all others keep their defaults. A gate that does not yet affect how
-// release m reads its files always counts as off.
+// Configured returns the kubelet of release m with the feature gates of a configuration. settings is the configuration's
+// featureGates map. Only the gates in relevant are read from settings, and all other gates keep their defaults. A gate
+// that does not yet affect how release m reads its files always counts as off.
 func Configured(m Minor, relevant Gates, settings map[string]bool) Kubelet {
 	k := Kubelet{Release: m}
 	for _, g := range gates {
