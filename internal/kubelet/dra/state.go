@@ -85,10 +85,10 @@ type Handle struct {
 	Structured any    `json:"structuredData,omitempty"` // 1.30
 }
 
-// Holders yields each pod that uses a claim of kubelet 1.31 or later. The container name is always empty, because claims
+// Holders yields each pod that uses a claim, for a file of any release. The container name is always empty, because claims
 // are prepared for whole pods.
 func (s *State) Holders(yield func(pod, container string)) {
-	for _, c := range s.ClaimInfoStateList {
+	for _, c := range s.List() {
 		for pod := range c.PodUIDs {
 			yield(pod, "")
 		}
