@@ -111,12 +111,15 @@ func (a *attempt) admitContainer(c container, podAlignment alignment) *Rejection
 	return a.assignMemory(c, aligned)
 }
 
-// blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason. Some releases
-// read a container's request from the pod's status. If the status has no request, they read zero, even for a container
-// that has exclusive CPUs.
+// blameEmptyStatus changes the cause of a pod-scope rejection to EmptyStatus if that is the real reason.
+//
+// Some releases read a container's request from the pod's status, and read zero if the status has none. If the container
+// has exclusive CPUs, their number then differs from its request. The CPU manager therefore offers no topology hint for
+// the pod, and the rejection looks like a failure to align resources.
 func (a *attempt) blameEmptyStatus(r *Rejection) {
 	for _, c := range a.pod.containers {
 		hasExclusiveCPUs := !a.held.cpus[c.name].IsEmpty()
+		// The CPU manager compares the numbers only if the pod as a whole still needs exclusive CPUs.
 		if c.requestsReadAsZero && hasExclusiveCPUs && a.podCPUCount() > 0 {
 			r.Cause = EmptyStatus
 			r.Detail = "this kubelet release reads the request of container " + c.name + " as zero, although the container has exclusive CPUs"

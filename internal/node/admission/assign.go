@@ -103,8 +103,9 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 // findCramped returns the UIDs of the pods that the kubelet may reject because of an init container that no file lists.
 // They are grouped by the kind of state file, CPU or memory, and only the kinds whose file is lost are checked.
 //
-// The kubelet would give such a container a new assignment out of free. Its size is not recorded, so it is assumed to be
-// as large as its pod.
+// A rebuilt state file cannot have an entry for such a container. So the kubelet gives it a new assignment out of free,
+// and rejects the pod if too little is left. The container's request is not recorded, so it is assumed to be as large as
+// that of its pod.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -281,8 +282,10 @@ func (a *attempt) shrinkInitContainers(i int) {
 }
 
 // addInitPlaceholders gives a memory entry of zero bytes to each init container that has none. Without an entry, the
-// kubelet would reserve additional memory for that container. Placeholders are added only if memory_manager_state is
-// lost and the pod is still starting, which means that a container with a memory entry has not started.
+// kubelet would reserve additional memory for that container, and would reject the pod if there is too little.
+//
+// It does so only if memory_manager_state is lost and the pod is still starting. The pod counts as starting if one of
+// its containers has a memory entry but has not started. The new entries get the NUMA nodes of that container.
 func (a *attempt) addInitPlaceholders(w *WaitingPod) {
 	isUnstartedWithMemory := func(c waitingContainer) bool { return !c.started && a.held.memory[c.name].nodes != 0 }
 	i := slices.IndexFunc(w.containers, isUnstartedWithMemory)

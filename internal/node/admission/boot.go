@@ -11,8 +11,8 @@ import (
 // their requests are not recorded, so their admission cannot be simulated. Pods that outcome already lists as unknown are
 // skipped.
 //
-// The result is nil once the kubelet has started any pod from the API server since the boot. The kubelet has then received
-// its pods, and has already decided whether to admit them.
+// The doubt ends as soon as any pod from the API server has started since the boot, and the result is then nil. By that
+// time the kubelet has received all its pods, and has decided which of them to admit.
 func DoubtsAfterBoot(in *startup.Input, outcome *Outcome) (doubts []UnknownOutcome) {
 	if in.Running == nil || len(in.Running.Waiting) == 0 {
 		return nil

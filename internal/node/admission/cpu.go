@@ -159,7 +159,7 @@ func (a *attempt) podCPUHints() []hints {
 	for _, c := range a.pod.containers {
 		own, assigned := a.held.cpus[c.name]
 		if assigned && own.Size() != a.exclusiveCPUCount(c) {
-			return a.assignedCPUHints(own, a.exclusiveCPUCount(c))
+			return a.assignedCPUHints(own, a.exclusiveCPUCount(c)) // the numbers differ, so no set fits
 		}
 		alreadyAssigned = alreadyAssigned.Union(own)
 	}

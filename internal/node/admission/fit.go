@@ -58,9 +58,11 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	if err := checkDevicesKnown(k, requests, reported, free); err != nil {
 		k.giveUp(err)
 	}
+	// The requests of the other pods are known only within bounds. Begin with the lower bound.
 	fit := k.tryNewPod(pod, free, used.least)
 	if names := k.requestedDeviceResources(requests); names != nil {
-		// A plugin may choose any free device, so the opposite order must give the same answer.
+		// The simulation takes the first free devices, but a plugin may choose any. So try again with the devices in the
+		// opposite order, and trust the answer only if it stays the same.
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
@@ -74,7 +76,7 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	if k.err != nil {
 		return Fit{Verdict: Unknown, Why: k.err.Error()}
 	}
-	// So far the other pods were assumed to request the least. The pod must also fit if they request the most.
+	// The pod is certain to be admitted only if it also fits when the other pods request their upper bound.
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
 		fit.Verdict = Unknown
 		fit.Why = "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
@@ -153,8 +155,8 @@ func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResou
 		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), isUnhealthy)
 
 		// Keep only the free devices that are also in the list of healthy ones.
-		unhealthy := devicesExcept(free[name], healthy[name])
-		usable := devicesExcept(free[name], unhealthy)
+		freeButUnhealthy := devicesExcept(free[name], healthy[name])
+		usable := devicesExcept(free[name], freeButUnhealthy)
 		freeAndHealthy[name] = withReportedNodes(k, usable, nodesByID)
 	}
 	k.devices, k.healthy = all, healthy

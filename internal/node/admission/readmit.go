@@ -85,8 +85,9 @@ func (s *orderSearch) restartInOrder(order []*podResult) pool {
 	return free
 }
 
-// findTightPods returns the competing pods that may only just fit. leftOver is what is free after all pods have been
-// admitted. A pod that would fit into that a second time has enough to spare, and is not returned.
+// findTightPods returns the pods that need new assignments and may only just fit, so that the order of admission may
+// decide their outcome. leftOver is what is free after all pods have been admitted in one order. A pod that would fit
+// into leftOver a second time has enough to spare, and is not returned.
 func (s *orderSearch) findTightPods(leftOver pool) (tight []*podResult) {
 	for _, p := range s.competing {
 		probe := podResult{resident: p.resident} // a separate result, so that the pod's own stays as it is

@@ -136,9 +136,11 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	return pod
 }
 
-// seemsSkipped reports whether the CPU and memory managers seem to have skipped a Guaranteed pod, because it has pod-level
-// resources that no file records. The sign is that the pod runs without assignments while other pods have some. A pod that
-// has lost its entries looks the same, but a separate finding reports that case.
+// seemsSkipped reports whether the CPU and memory managers seem to have assigned nothing to a Guaranteed pod on purpose.
+// They do that for a pod with pod-level resources (spec.resources), which the state files do not always record.
+//
+// The sign is that the pod runs without assignments while other pods have some. A pod that has lost its entries looks
+// the same, but a separate finding reports that case.
 func (k *Kubelet) seemsSkipped(r *resident) bool {
 	// The pod is Guaranteed. If its recorded resources do not qualify for that class, it must have unrecorded pod-level
 	// resources, so no further sign is needed.
@@ -158,8 +160,8 @@ func (k *Kubelet) mayBeSkipped(r *resident) bool {
 }
 
 // mayHaveCompletedApp reports whether a container that ckpt takes for an init container may really be an app container
-// that has completed, as in a Job. That is possible if the pod's spec is not known, and the container has exclusive CPUs
-// that no other container reuses.
+// that has completed, as in a Job. Only the pod's spec settles the question. Without the spec, the sign is that the
+// container has exclusive CPUs that no other container has, because later containers reuse those of an init container.
 func (r *resident) mayHaveCompletedApp() bool {
 	if r.Spec != nil {
 		return false
@@ -186,6 +188,7 @@ func (r *resident) hasUnstartedContainer() bool {
 // A container without any sign of a request is left out. It is taken for a debug container, which needs no admission.
 func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	needsMemoryBlocks := k.staticMemory && pod.guaranteed && pod.podLevel == nil
+	// In a pod with pod-level resources, an ordinary container may request nothing, so it looks like a debug container.
 	onlyPodLevelKnown := pod.podLevel != nil && !r.IsAllocated()
 	for i := range r.Containers {
 		known := &r.Containers[i]
@@ -233,8 +236,9 @@ func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 		if limit, isLimited := r.Observed.HugePages[string(pageType)]; isLimited && limit <= 0 {
 			continue // the pod's cgroup allows none
 		}
-		showsOnlyMemory := func(c inventory.Container) bool { return c.Inferred[memory] > 0 && c.Inferred[pageType] == 0 }
-		if slices.ContainsFunc(r.Containers, showsOnlyMemory) {
+		// If the runtime's record of a container has its memory but no such hugepages, they may just have been left out.
+		mayOmitHugePages := func(c inventory.Container) bool { return c.Inferred[memory] > 0 && c.Inferred[pageType] == 0 }
+		if slices.ContainsFunc(r.Containers, mayOmitHugePages) {
 			return true
 		}
 	}
@@ -246,11 +250,11 @@ func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 // and counts as Guaranteed.
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: cmp.Or(known.Role, inventory.App), requests: amounts(known.Inferred), guaranteed: true}
-	isInitInUnknownState := c.role == inventory.Init && known.State == inventory.StateUnknown
+	isInitInUnknownState := c.role == inventory.Init && known.State == inventory.StateUnknown // it has probably completed
 	c.stopped = known.State.IsStopped() || isInitInUnknownState
 	// Older releases may look at an earlier, stopped instance of a restarted container.
 	c.mayLookStopped = known.Starts > 1 && !k.findsRunningAttempt
-	// The pod's status has no requests for a container that has not started.
+	// Some releases take the requests from the pod's status, which has none for a container that has not started.
 	readsStatus := k.readsStatusOf(r, c)
 	c.requestsReadAsZero = readsStatus && known.State == inventory.NotStarted
 	if resources := k.admittedResources(r, known); resources != nil {
@@ -258,6 +262,7 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 		c.guaranteed = isGuaranteed(*resources)
 		c.matchDeviceRequests(known.Assigned.Devices, r.held.devices[c.name])
 	}
+	// Without an entry in allocated_pods_state, the requests so far are those of the spec. The status may have other ones.
 	if readsStatus && r.Spec != nil && !r.IsAllocated() {
 		c.useStatusRequests(amountsOf(r.Spec.Container(c.name).Allocated))
 	}

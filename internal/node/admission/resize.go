@@ -38,6 +38,9 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 
 // policiesOfResizedContainers returns the resize policies of the running containers that the kubelet will resize because
 // actuated_pods_state does not list their pod. An unknown policy is "".
+//
+// That file records which resources the kubelet has applied to each container. If the record is missing, for example
+// because the file was deleted, the kubelet sees a difference from the requests and applies them again as a resize.
 func (k *Kubelet) policiesOfResizedContainers(r *resident) (policies []inventory.ResizePolicy) {
 	resizesUnlistedPods := k.usesAllocations && !k.fillsActuated // from 1.37 on, the kubelet fills in the missing record instead
 	isListed := r.Actuated.ContainerResources != nil
@@ -63,8 +66,11 @@ func (r *resident) mayBeResized() bool {
 	return !r.IsStatic() && slices.ContainsFunc(r.Containers, mayRequest)
 }
 
-// MayGrantPendingResize reports whether the kubelet ignores the recorded allocation of a pod whose spec is not known.
-// The kubelet then admits the pod with the requests in its spec, which may include a pending resize.
+// MayGrantPendingResize reports whether the kubelet may admit a pod with other requests than ckpt knows of.
+//
+// While a resize is pending, the pod's spec has the new requests, and allocated_pods_state still has the old ones. A
+// kubelet that ignores that file admits the pod with the new requests. If ckpt has only the file and not the spec, it
+// cannot tell whether those requests fit.
 func (k *Kubelet) MayGrantPendingResize() bool {
 	if k.usesAllocations {
 		return false

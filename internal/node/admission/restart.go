@@ -100,9 +100,12 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 	return hasPodCPUs && assignsAnew && neverKept
 }
 
-// toLoss describes the loss of a pod that was rejected or moved in at least one simulated restart. The loss is certain
-// only if all restarts ended alike, and no doubt about a static pod's UID affects it. competitorInDoubt says that some
-// static pod may not need the new assignments that the simulation gave it.
+// toLoss describes the loss of a pod that was rejected, or got other assignments, in at least one simulated restart.
+// The loss is certain only if all restarts ended alike.
+//
+// The simulation assumes that a static pod gets a new UID whenever that is possible, so the loss of such a pod is
+// uncertain if it may keep its UID. competitorInDoubt says that some pod of this kind took new assignments in the
+// simulation. More may then be free in reality, so the loss of any other pod is uncertain too.
 func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 	rejected := p.rejection != nil
 	outcomesDiffer := p.kept || (rejected && p.moved)
@@ -140,9 +143,9 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // simulateEmptyStatuses simulates the first start after an upgrade, if the new release reads requests from pod statuses
 // and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
-// results come from an ordinary restart of the same pods, and are updated in place. If a pod is rejected or moved in this
-// first start, that outcome replaces its result. Otherwise the pod's result is marked as kept, so that a loss in the
-// ordinary restart counts as uncertain.
+// results come from an ordinary restart of the same pods, and are updated in place. If a pod is rejected or gets other
+// assignments in this first start, that outcome replaces its result. Otherwise the result records that the pod has kept
+// its assignments once. A loss in the ordinary restart then counts as uncertain, because the outcomes differ.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesLackRequests || !k.readsStatus {
 		return
@@ -158,8 +161,8 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 			continue
 		}
 		*results[i] = *firstStart
-		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role, so the loss is uncertain
-			results[i].kept = true
+		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role
+			results[i].kept = true // makes the loss uncertain
 		}
 	}
 }
@@ -189,16 +192,16 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 		}
 		return p.specUnknown, nil // says what is not known of the pod's spec; "" if enough is known
 	}
-	// The pod lost something in the simulation.
+	// The pod lost something in the simulation. The cases below are the reasons to doubt that loss.
 	hasPodLevelResources := p.specs[0].podLevel != nil
 	switch {
-	case p.specUnknown != "" && hasPodLevelResources:
+	case p.specUnknown != "" && hasPodLevelResources: // the pod-level requests in the simulation may be only a guess
 		return p.specUnknown, nil
 	case k.dependsOnHiddenPodLevel(p):
 		return "it may be rejected unless it has pod-level resources, which are not recorded on the node", nil
 	case p.dependsOnContainerOrder:
 		return "the order of its containers is not known", nil
-	case p.isKnownToExist():
+	case p.isKnownToExist(): // no doubt is left
 		return "", nil
 	case p.rejection != nil:
 		return "it may no longer be on the node", p.rejection
@@ -212,8 +215,10 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 // Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at
 // all. The pod may then lack entries either because they were lost, or because it never had any.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
-	byManager := p.rejection != nil && p.rejection.Cause != PluginLate && p.rejection.Cause != Overcommitted
-	return p.IsUnrecorded() && byManager && k.hasEmptyManager && k.mayBeSkipped(p.resident)
+	if p.rejection == nil || p.rejection.Cause == PluginLate || p.rejection.Cause == Overcommitted {
+		return false // the CPU and memory managers have not rejected the pod
+	}
+	return p.IsUnrecorded() && k.hasEmptyManager && k.mayBeSkipped(p.resident)
 }
 
 // readmitPod simulates the admission of one pod after a restart, and adds the outcomes to the pod's result. It admits
@@ -259,8 +264,10 @@ func (k *Kubelet) countCases(p *podResult) int {
 	return len(p.specs)
 }
 
-// addAttempt records how one finished admission of the pod has ended; rejection is nil if the pod was admitted. It
-// reports whether the pod kept its assignments in that admission.
+// addAttempt adds the outcome of one simulated admission to the pod's result. rejection is nil if the pod was admitted.
+//
+// It reports whether the pod kept its assignments. A pod that was admitted has not kept them if it got other ones
+// (p.moved), or if a container is left without the exclusive CPUs or the memory that it requests (also p.unpinned).
 func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	if a.madeNewAssignment {
 		p.needsNewAssignments = true
@@ -299,8 +306,9 @@ func (a *attempt) assignsToUnpinnedContainer(pod *resident) bool {
 	})
 }
 
-// movesContainers reports whether a new pod-level assignment gives an app container or a sidecar other
-// CPUs or NUMA nodes than before.
+// movesContainers reports whether this admission gave an app container or a sidecar other CPUs or NUMA nodes than it
+// had before. That can happen only if the managers assign to the pod as a whole, because a new pod-level assignment
+// replaces the entries of all containers. In any other pod, a container that has an entry keeps it.
 func (a *attempt) movesContainers(before assignments) bool {
 	if !a.managesPodLevel() || !a.podScope {
 		return false
@@ -379,8 +387,8 @@ func (r *resident) endedInitsWithoutMemory() (names []string, nodes mask) {
 }
 
 // simulateUnknownMemory checks whether the unknown memory requests of ended containers affect the outcome of a restart.
-// It simulates the restart with each such request at its maximum. If any pod then loses something, it marks the results
-// of all pods with an unknown request as depending on that request.
+// It repeats the restart with each such request at its maximum. If no pod loses anything even then, the requests do not
+// matter. Otherwise it sets dependsOnUnknownMemory in the result of each pod that has such a container.
 func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) {
 	worstCase := slices.Clone(pods)
 	anyUnknown := false
@@ -397,8 +405,9 @@ func (k *Kubelet) simulateUnknownMemory(pods []*resident, results []*podResult) 
 	}
 }
 
-// withLargestMemoryRequests returns a copy of the pod in which each unknown memory request is at its maximum. That is the
-// memory of the largest NUMA node, or of a group of nodes that the pod uses. The copy has only the likeliest spec.
+// withLargestMemoryRequests returns a copy of the pod for simulating the worst case. Each container whose memory request
+// is unknown requests all memory of the largest NUMA node. If the pod has memory on a group of nodes that is larger, the
+// container requests all memory of that group. The copy has only the likeliest spec.
 func (r *resident) withLargestMemoryRequests(allocatableByNode []int64) *resident {
 	largest := int64(1) // zero would mean that the request is unknown
 	for _, bytes := range allocatableByNode {

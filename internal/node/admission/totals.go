@@ -110,10 +110,10 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 			b.most[name] = max(b.most[name], n)
 		}
 	}
-	// If the roles of the containers are unknown, the pod requests the least if all are init containers, which run one
-	// after another. Lowering the bound to that amount avoids a false report that the pod is rejected. A pod that may be
-	// gone does not need this, because its rejection is reported only as unknown.
-	if r.Presence != inventory.PresenceUnknown && k.hasUnknownRoles(r) {
+	// Init containers run one after another, so their requests do not add up. If any container may be one, the lower
+	// bound assumes that all are. A higher bound could lead to a false report that the pod is rejected.
+	mayBeGone := r.Presence == inventory.PresenceUnknown // a rejection of such a pod is reported only as unknown anyway
+	if !mayBeGone && k.hasUnknownRoles(r) {
 		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
 		b.least = allInit.specs[0].totalRequests()
 	}
@@ -165,10 +165,11 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 	return !r.IsAllocated() || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
 }
 
-// showsHiddenPodLevel reports whether a pod seems to have pod-level requests that nothing records. One sign is that the
-// pod's cgroup is in the Guaranteed class, although the resources of its containers do not qualify. The other sign is that
-// the containers do qualify, but the static policies have assigned nothing to them. The managers skip a pod in this way if
-// it has pod-level resources.
+// showsHiddenPodLevel reports whether a pod seems to have pod-level requests (spec.resources) that nothing records.
+// There are two signs:
+//   - The pod's cgroup is in the QoS class Guaranteed, although the resources of its containers do not qualify for it.
+//   - The containers do qualify, but a static policy has assigned nothing to them. The managers skip a pod in this way if
+//     it has pod-level resources.
 func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	pod := r.specs[0]
 	if pod.podLevel != nil {
@@ -180,6 +181,7 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	if !pod.hasOnlyGuaranteedContainers() {
 		return r.InGuaranteedCgroup
 	}
+	// The pod has no assignments. That is a sign only if its containers would otherwise have got some.
 	asksWholeCPUs := slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
 	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
 }

@@ -43,9 +43,12 @@ type waitingContainer struct {
 	numaNodes              []int // the NUMA nodes of its memory, according to the runtime's record
 }
 
-// ReadsUnstartedAsZero reports whether the selected release reads a container's requests from its status, which is
-// empty until the container starts. If such a container has no entry, it gets no exclusive CPUs, and the memory manager
-// rejects its pod. The input must select exactly one release.
+// ReadsUnstartedAsZero reports whether the selected release sees requests of zero for a container that has not started.
+// The input must select exactly one release.
+//
+// With in-place resize on, releases before 1.35 read a container's requests from the pod's status, which has none until
+// the container starts. That does harm if the state files have no entry for the container: it then gets no exclusive
+// CPUs, and the memory manager rejects its pod.
 func ReadsUnstartedAsZero(in *startup.Input) bool {
 	return rulesOf(in.Releases[0], "").readsStatus && in.RecordsAllocations()
 }
@@ -59,7 +62,7 @@ func WaitingPods(in *startup.Input) (pods []WaitingPod) {
 	f := newWaitingFinder(in)
 	for _, p := range f.input.Inventory().Pods {
 		terminating := p.Spec != nil && p.Spec.Terminating
-		if !f.wasAdmitted(p) || terminating || !f.getsContainerEntries(p) {
+		if !f.dependsOnStoredEntries(p) || terminating || !f.getsContainerEntries(p) {
 			continue
 		}
 		if w := f.describePod(p); w.mayNeedEntries() {
@@ -76,13 +79,14 @@ func (w *WaitingPod) mayNeedEntries() bool {
 	return w.mayHaveUnlisted || w.mayHaveUnlistedInit || slices.ContainsFunc(w.containers, needsEntry)
 }
 
-// hasLostContainerList reports whether a pod that allocated_pods_state does not list must have been lost from that file.
-// That is so if the node seems to have had the file. A node that was just upgraded from 1.32 never had it.
-//
-// The node counts as having had the file if allocated_pods_state or actuated_pods_state exists. It also counts if
-// cpu_manager_state is missing too, which suggests that someone has deleted all state files.
-func hasLostContainerList(in *startup.Input) bool {
-	return !in.IsMissing(startup.AllocatedPods) || !in.IsMissing(startup.ActuatedPods) || in.IsMissing(startup.CPUManagerState)
+// hasHadAllocatedPods reports whether the node seems to have allocated_pods_state, or to have had it earlier. If so, a
+// pod that the file does not list has been lost from it. A node that was just upgraded from 1.32 never had the file.
+func hasHadAllocatedPods(in *startup.Input) bool {
+	if !in.IsMissing(startup.AllocatedPods) || !in.IsMissing(startup.ActuatedPods) {
+		return true // the kubelet writes both of these files
+	}
+	// If cpu_manager_state is missing too, someone has probably deleted all state files.
+	return in.IsMissing(startup.CPUManagerState)
 }
 
 // waitingFinder decides which entries the pods of a node need and lack.
@@ -112,7 +116,7 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 		input:                &intact,
 		readsUnstartedAsZero: ReadsUnstartedAsZero(in),
 		listsInitContainers:  !intact.Inventory().InitUnlisted,
-		containerListLost:    hasLostContainerList(in),
+		containerListLost:    hasHadAllocatedPods(in),
 	}
 	if st := intact.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		f.hasCPUFile = true
@@ -125,15 +129,17 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 	return f
 }
 
-// wasAdmitted reports whether an earlier kubelet admitted the pod, and the next kubelet will see it again with the same
-// containers. The CPU and memory state files must keep the entries of such a pod.
-func (f *waitingFinder) wasAdmitted(p *inventory.Pod) bool {
+// dependsOnStoredEntries reports whether the next kubelet must find the pod's entries in the CPU and memory state
+// files. Normally that is so for a pod that an earlier kubelet admitted, and that comes back under the same UID.
+//
+// A pod that waits to start, for example for the network, normally needs no stored entries, because the next kubelet
+// creates them. It does need them if that kubelet reads the pod's requests as zero, from a status that is still empty.
+func (f *waitingFinder) dependsOnStoredEntries(p *inventory.Pod) bool {
 	if !p.AwaitsStart {
-		return p.Presence == inventory.Exists && !p.LacksManifest && p.ManifestState() != inventory.Edited
+		losesUID := p.LacksManifest || p.ManifestState() == inventory.Edited // a static pod that is stopped or replaced
+		return p.Presence == inventory.Exists && !losesUID
 	}
-	// The pod waits to start, for example for the network, and has no cgroup. Normally the result is false, because the
-	// next kubelet creates the pod's entries itself. But that kubelet cannot create them if it reads all the pod's
-	// requests as zero, from a status that is still empty. The requests of a static pod are never read from a status.
+	// The requests of a static pod are never read from a status.
 	hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
 	return f.readsUnstartedAsZero && !p.IsStatic() && !slices.ContainsFunc(p.Containers, hasStarted)
 }
@@ -189,8 +195,8 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 		onlyInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
 		return false, onlyInit
 	}
-	// If the pod was lost from allocated_pods_state, an unstarted container may leave no trace. Assume the worst in a
-	// release that cannot create the entries of such a container by itself.
+	// If the pod was lost from allocated_pods_state, nothing on the node may name a container that has not started. A
+	// release that reads the requests of such a container as zero cannot create its entries, so assume that there is one.
 	if f.containerListLost && f.readsUnstartedAsZero {
 		return true, false
 	}
@@ -220,7 +226,8 @@ func isActive(c inventory.Container) bool {
 }
 
 // describeContainer returns what a container requests, and whether it needs a CPU or memory entry although it does not
-// run. A container that is not Guaranteed needs none.
+// run. That mostly applies to a container that has yet to start, because the kubelet creates the entries of all
+// containers when it admits a pod. A container that is not Guaranteed needs none.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
 	role := f.provenRole(p, c)
 	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes}
@@ -236,10 +243,10 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 		return w
 	}
 
-	// The kubelet creates the entries of all containers when it admits a pod. So if a state file is lost, the rebuilt file
-	// needs an entry for an unstarted container. If the file is intact and has such an entry, a repair must keep it. An
-	// intact file without the entry needs a new one only if the kubelet would never create it, because this release reads
-	// the container's requests as zero.
+	// The container has not started. It needs an entry in a state file in each of these cases:
+	//   - The file is lost, so the rebuilt file must have the entry.
+	//   - The file has the entry, so a repair must keep it.
+	//   - The file lacks the entry, and the kubelet would never create it, because it reads the requests as zero.
 	neverCreated := f.readsUnstartedAsZero && f.mustBeListed(p)
 	_, hasCPUEntry := f.cpuEntries[p.UID][c.Name]
 	_, hasMemoryEntry := f.memoryEntries[p.UID][c.Name]
@@ -276,8 +283,10 @@ func (f *waitingFinder) requestsOf(p *inventory.Pod, c inventory.Container) (cpu
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
 	mayHaveHiddenPodLevel := f.podLevelGate && !f.recordsPodLevel && p.Spec == nil
 	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
-	getsEntries := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile) // when the lost file is rebuilt
-	mayBeSkipped := f.skipsPodLevel && mayHaveHiddenPodLevel && !hasEntries && !getsEntries
+	isAnyFileLost := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile)
+	// A pod counts as not skipped if it has entries, or if it will get some when a lost file is rebuilt.
+	countsAsManaged := hasEntries || isAnyFileLost
+	mayBeSkipped := f.skipsPodLevel && mayHaveHiddenPodLevel && !countsAsManaged
 	return !mayBeSkipped && !f.input.Running.MayBeChanging()
 }
 
@@ -311,11 +320,11 @@ func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) 
 	})
 }
 
-// mustRunInTurn reports whether the two containers of a pod that have not completed must run one after the other. The one
-// that has started is then an init container.
+// mustRunInTurn reports whether a pod has exactly two containers left to complete, and these must run one after the
+// other. It is false if both have started. If it is true, the container that has started is an init container.
 //
-// The weight of the pod's cgroup shows the most CPU that its containers request at one time. So the result is true if
-// exactly two containers have not completed, one of them is unstarted, and their CPU requests together exceed that amount.
+// The evidence is the CPU weight of the pod's cgroup, which shows the most CPU that the containers request at one time.
+// For example, two containers that request 2 CPUs each cannot run together in a pod whose weight stands for 2 CPUs.
 func mustRunInTurn(p *inventory.Pod) bool {
 	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
 	if len(remaining) != 2 || !slices.ContainsFunc(remaining, isUnstarted) {
@@ -330,9 +339,9 @@ func mustRunInTurn(p *inventory.Pod) bool {
 	return together > p.Observed.MaxMilliCPU
 }
 
-// showsUnlistedContainers reports whether a pod seems to have more containers than are known. One sign is that no known
-// container is active. The other is that the weight of the pod's cgroup shows a larger CPU request than the known
-// containers have.
+// showsUnlistedContainers reports whether a pod seems to have more containers than are known. There are two signs:
+//   - No known container runs or waits to restart, so the pod is probably about to start another one.
+//   - The CPU weight of the pod's cgroup stands for a larger CPU request than the known containers have together.
 func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	if p.Observed.Unknown != "" { // the containers could not be read, which is reported separately
 		return false
@@ -350,9 +359,9 @@ func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	if !hasFractions {
 		return p.Observed.MinMilliCPU > knownMilliCPU
 	}
-	// Some requests are not whole CPUs, so their sum is not known, and the weight alone proves nothing. The pod then seems
-	// to have another container only if its weight leaves room for one, cpu_manager_state is lost, and the node has
-	// exclusive CPUs that no known container has.
+	// Some requests are not whole CPUs, so their sum is not known, and the weight alone proves nothing. More evidence is
+	// needed: cpu_manager_state is lost, and some CPUs are outside the shared pool although no known container has them.
+	// Those CPUs may belong to an unlisted container of this pod, if the pod's weight leaves room for one.
 	weightUnknown := p.Observed.MaxMilliCPU == 0
 	weightAllowsAnotherCPU := p.Observed.MaxMilliCPU >= knownMilliCPU+1000
 	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && knownMilliCPU == 0)

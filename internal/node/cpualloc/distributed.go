@@ -173,10 +173,10 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.haveEnoughFree(nodes) {
 		return choice{}, nil
 	}
-	// Each node gives an equal share. When the kubelet rates a combination, it caps that share at the free CPUs of the
-	// fullest node only with preferOneSocket. This holds even for releases that always cap the share when they take the
-	// CPUs.
-	share := d.sharePerNode(nodes, d.preferOneSocket)
+	// Each node gives an equal share. With preferOneSocket, the kubelet lowers the share to what the node with the fewest
+	// free CPUs can give. d.capShares plays no part here, because it applies only later, when the CPUs are really taken.
+	isShareCapped := d.preferOneSocket
+	share := d.sharePerNode(nodes, isShareCapped)
 	copy(d.freeAfterShares, d.free)
 	for _, node := range nodes {
 		if d.free[node] < share {

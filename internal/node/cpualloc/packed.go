@@ -196,9 +196,11 @@ func (a *accumulator) takeUncore() {
 	}
 }
 
-// takePartOfUncore takes all CPUs that are still needed from the cores that share one uncore (last-level) cache. It takes
-// nothing unless the lowest-numbered free cores have exactly that many free CPUs. Where the kubelet would divide by zero,
-// it records a crash.
+// takePartOfUncore tries to take all CPUs that are still needed from the cores that share one uncore (last-level) cache.
+//
+// Like the kubelet, it works out how many whole cores that takes, and looks only at that many cores, those with the
+// lowest IDs. If their free CPUs are not exactly the number needed, for example because one core is partly in use, it
+// takes nothing. Where the kubelet would divide by zero, it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	threadsPerCore := a.cpusPerCore()
 	if threadsPerCore == 0 {

@@ -99,8 +99,10 @@ func (rec Recorded) exclusiveCPUs(pod, container string) cpuset.CPUSet {
 	return set
 }
 
-// findOwners fills c.owners with the exclusive CPUs of running containers, on which no other container should run. It
-// leaves out CPUs that may have been assigned so recently that the kubelet has not yet moved other containers off them.
+// findOwners fills c.owners with the exclusive CPUs of running containers, on which no other container should run.
+//
+// After the kubelet has assigned CPUs, it takes some seconds to move other containers off them. So if the state files
+// have changed recently, a container's CPUs count only if the container is old enough and was created with these CPUs.
 func (c *comparison) findOwners() {
 	for _, pod := range c.Pods {
 		for _, ctr := range pod.Containers {
@@ -147,8 +149,8 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 	if !assigned.IsEmpty() {
 		return false
 	}
-	// The container has no entry. It never had one if it was created in the shared pool, and is old enough for its
-	// entry to have been written.
+	// The container has no entry now. If it was created with exclusive CPUs, its entry has been removed since. If it is
+	// very new, its entry may be about to appear. Otherwise it never had one.
 	createdExclusive := needsEntries && requested != 0 && ctr.InitialCPUs.Size() == requested
 	return !createdExclusive && c.hadTimeToReconcile(ctr.Created)
 }
@@ -168,7 +170,7 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
 		Requested: uint64(requested), Assigned: uint64(assigned.Size())}
 	if assigned.IsEmpty() { // the container belongs in the shared pool
-		// For an intruder, Recorded holds the exclusive CPUs of other containers on which it runs.
+		// If it runs on exclusive CPUs of other containers, Recorded gets those CPUs, and Victims the pods that own them.
 		mismatch.Recorded, mismatch.Victims = c.findIntrusion(mismatch)
 		if mismatch.Victims != nil {
 			c.addMismatch(Intruder, mismatch)
@@ -178,7 +180,8 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 		}
 		return
 	}
-	// If the configured cpuset is wrong, report that one rather than the effective one.
+	// So far, Observed is normally the cpuset that the kernel grants. If the container was configured with a wrong cpuset,
+	// report the configured one instead.
 	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(assigned) {
 		mismatch.Observed = ctr.CPUs
 	}
@@ -231,8 +234,8 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 	mismatch := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
 	needsEntry := needsEntries && mismatch.Requested > 0 // an ephemeral container requests nothing
 	if entries[ctr.Name] == nil {
-		// If the file has changed recently, the kubelet may be about to write the missing entry. That excuse does not
-		// hold for a container that has existed for some time and was never bound to NUMA nodes.
+		// If the file has changed recently, the kubelet may be about to write the missing entry, so it is not reported yet.
+		// But no entry is on its way for a container that has existed for some time and was never bound to NUMA nodes.
 		isOldAndUnbound := len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created)
 		if needsEntry && (c.isSettled() || isOldAndUnbound) {
 			c.addMismatch(NoMemoryEntry, mismatch)

@@ -73,11 +73,13 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 }
 
 // mayBeStrictSharedPool reports whether a cpuset that looks like an exclusive assignment may be the shared pool
-// instead. That can happen only with strict-cpu-reservation, because the shared pool otherwise includes the reserved
-// CPUs.
+// instead. For example, a container that requests 2 CPUs runs on CPUs 2-3, and so does a BestEffort container.
+//
+// That can happen only with strict-cpu-reservation. Without that option the shared pool includes the reserved CPUs, so
+// it never looks like an exclusive assignment.
 func (inf *Inferred) mayBeStrictSharedPool(ctr running.Container) bool {
-	isStrict := !inf.Reserved.IsSubsetOf(inf.CPUs)
-	isProvenExclusive := ctr.NoQuota // a kubelet removes the CPU quota of a container with exclusive CPUs
+	isStrict := !inf.Reserved.IsSubsetOf(inf.CPUs) // inf.CPUs is the shared pool of a node without pods
+	isProvenExclusive := ctr.NoQuota               // a kubelet removes the CPU quota of a container with exclusive CPUs
 	return isStrict && !isProvenExclusive && inf.isKnownSharedSet(ctr.CPUs)
 }
 
@@ -104,10 +106,11 @@ func (inf *Inferred) isWhollyAmbiguous(a Assignment) bool {
 const mayBePoolFormat = "runs on CPUs %s, which may be its exclusive CPUs or the shared pool"
 
 // resolveUnassignable handles a running container that requests whole CPUs, but has a cpuset that no kubelet would
-// assign to it now. There are three outcomes:
-//   - The CPUs are still exclusively the container's: they are stored in a.
-//   - They are the shared pool, perhaps an outdated one: nothing is recorded.
-//   - It is unclear: an ambiguity is recorded.
+// assign to it now, because the size is wrong or a CPU is reserved or offline. There are three outcomes:
+//   - The CPUs are still exclusively the container's, for example after a change of the reservation. They are stored in a.
+//   - The CPUs are the shared pool, perhaps an outdated one, for example because the CPU manager skipped the pod.
+//     Nothing is recorded.
+//   - The evidence does not decide between these two. An ambiguity is recorded.
 func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
@@ -151,8 +154,8 @@ func (inf *Inferred) mayBeUnseenSharedPool(ctr running.Container) bool {
 // looksLikeOutdatedSharedPool reports whether a container's cpuset seems to be the shared pool as it was earlier. The
 // sign is a reserved CPU in the set, because a kubelet never assigns a reserved CPU exclusively.
 //
-// The caller has checked that the container was not created with exclusive CPUs. That check needs the cpuset at
-// creation. If that cpuset is unknown, more evidence is required: no CPU of the set may be assigned to a container.
+// If the cpuset with which the container was created is known, the caller has checked that it was not exclusive. If it
+// is not known, more evidence is required: no CPU of the set may be assigned to a container.
 func (inf *Inferred) looksLikeOutdatedSharedPool(ctr running.Container) bool {
 	hasReservedCPU := !ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
 	initialSetIsKnown := !ctr.InitialCPUs.IsEmpty()
@@ -193,10 +196,12 @@ func (inf *Inferred) Stranded() cpuset.CPUSet {
 	return inf.unassigned.Difference(shared).Difference(inf.Reserved)
 }
 
-// addEnded adds assignments for the ended containers of Guaranteed pods: the CPUs that they had and, if they will run
-// again, their memory. Without an entry, a kubelet would allocate anew for such a container, and reject its pod if
-// nothing is free. CPUs that can no longer be used become an ambiguity. admitted is the content of
-// allocated_pods_state.
+// addEnded adds assignments for the ended containers of Guaranteed pods, such as completed init containers. Without an
+// entry, a kubelet would allocate anew for such a container, and reject its pod if nothing is free. admitted is the
+// content of allocated_pods_state.
+//
+// Each container gets the CPUs that it had and, if it will run again, its memory. If it cannot have those CPUs any more,
+// for example because another pod has them now, an ambiguity is recorded instead.
 func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	shared := inf.certainlyShared()
 	cpusByPod := map[string]cpuset.CPUSet{}
@@ -262,11 +267,13 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 		return a, false
 	}
 	// The runtime has no record, so the container's own CPUs are unknown. That does not matter for an init container,
-	// because later containers of its pod reuse its CPUs. Any other ended container would have left its CPUs
-	// unassigned. So a container that requests more CPUs than are unassigned must be an init container too.
+	// because later containers of its pod reuse its CPUs.
+	//
+	// The CPUs of an ended app container are not reused, so they would be among the unassigned ones. If there are too few
+	// of those for its request, the container must be an init container.
 	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
-	cpusWereReused := isInit || (!podCPUs.IsEmpty() && requested > unassigned)
-	if !cpusWereReused {
+	mustBeInit := !podCPUs.IsEmpty() && requested > unassigned
+	if !isInit && !mustBeInit {
 		inf.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
 		return a, false
 	}
@@ -275,9 +282,11 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	return a, true
 }
 
-// keepOrMoveEndedCPUs makes sure that a, the assignment of an ended container, has CPUs that a state file can still
-// give to it. It leaves a.CPUs alone if they are free, and replaces them if they have gone back to the shared pool. It
-// returns "" on success, and otherwise the reason why neither is possible.
+// keepOrMoveEndedCPUs checks that a rebuilt state file can still give an ended container the CPUs that it had, a.CPUs.
+// It returns "" if the container can have an entry, and otherwise the reason why not.
+//
+// The container keeps its CPUs if they are online and nothing outside its pod uses them. If they have gone back to the
+// shared pool and the container will not run again, a.CPUs is replaced with some CPUs of its own pod.
 //
 // podCPUs are the exclusive CPUs of the pod's other containers, and shared are CPUs that are known to be in the shared
 // pool.

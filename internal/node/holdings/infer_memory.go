@@ -9,9 +9,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// addHugePages adds hugepages to the assignments that have memory, since containerd by default keeps no record of them.
-// The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. It
-// records an ambiguity if those limits are unknown, or cannot be split among the pod's containers.
+// addHugePages adds hugepages to the assignments that have memory. They may be missing so far, because by default
+// containerd's record of a container leaves them out.
+//
+// The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. Those
+// limits are totals for the pod. If they are unknown, or if several containers may share them, an ambiguity is recorded.
 func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range inf.Assignments {
 		a := &inf.Assignments[i]
@@ -32,8 +34,8 @@ func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubele
 			continue
 		}
 		if limitsAreKnown {
-			// The pod has hugepages that cannot be split, so an entry would be incomplete. Without an entry, the
-			// kubelet makes its own.
+			// The pod has hugepages, but it is not known which containers have them. An entry without them would be
+			// incomplete, so give the container no entry. The kubelet then creates one itself.
 			a.Memory = nil
 		}
 		const why = "the node does not record how many hugepages each container has"

@@ -234,7 +234,7 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 			inFile = append(inFile, cpulist.Of(cpus)...)
 		}
 	}
-	switch s.config.Reserved {
+	switch s.config.Reserved { // how the vendor's kubelet treats reserved CPUs
 	case config.ReservedUnchecked: // this kubelet accepts a file with or without the reserved CPUs
 		expected = s.topology.CPUs
 		inFile = append(inFile, s.reservedCPUs...)

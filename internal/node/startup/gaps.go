@@ -83,14 +83,16 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 }
 
 // checkFileWithoutConfig records the failures that a state file causes under any configuration: damage, or
-// contradictions within it.
+// contradictions within it. It is used when too little is known for a full simulation.
 func (s *start) checkFileWithoutConfig(f StateFile) {
 	verdict := s.input.Verdict(f.Name)
-	if s.input.IsBroken(f.Name) || legacyHalfDamaged(verdict) {
+	// Some formats store a second copy of their data for older releases. Damage to that copy affects only those releases.
+	someReleaseMayRefuse := s.input.IsBroken(f.Name) || legacyHalfDamaged(verdict)
+	if someReleaseMayRefuse {
 		if f.Stage == StageDevices { // a bad device checkpoint is only a warning
 			s.checkDevices()
 		} else {
-			s.restoreFile(f.Stage, f.Name, anyPolicy, noDefaultState)
+			s.restoreFile(f.Stage, f.Name, anyPolicy, noDefaultState) // fails the start if this release refuses the file
 		}
 		return
 	}

@@ -34,8 +34,9 @@ func IsMidUpdate(file string, blob []byte, online func() string) bool {
 	return slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
 }
 
-// PodsWithoutContainers returns the pods that have pod-level memory, but no entry for any container. The kubelet writes
-// the pod's entry first, and removes it last.
+// PodsWithoutContainers returns the pods that have pod-level memory, but no entry for any container. Such a pod shows
+// that the kubelet was in the middle of an update, because it writes the pod's own entry before those of the containers,
+// and removes it after them.
 func PodsWithoutContainers(st *kubelet.MemoryState) (pods []Holder) {
 	for uid, held := range sorted.All(st.PodEntries) {
 		if len(held.MemoryBlocks) > 0 && len(st.Entries[uid]) == 0 {

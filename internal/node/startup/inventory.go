@@ -45,11 +45,12 @@ func (in *Input) Inventory() *inventory.Inventory {
 }
 
 // keyOfInventory returns the key under which the inventory of the node's pods is cached. It identifies all evidence
-// except the pods' specs.
+// except the pods' specs, which are a map and have to be compared separately.
 func (in *Input) keyOfInventory() inventoryKey {
 	releaseThatWroteFiles := cmp.Or(in.Previous, in.newestSelected())
-	filesListInitContainers := listsInit.Has(releaseThatWroteFiles) // in allocated_pods_state
-	key := inventoryKey{running: in.Running, specsListed: in.Specs.Listed, initUnlisted: !filesListInitContainers}
+	// Older releases leave init containers out of allocated_pods_state, which changes what the same bytes mean.
+	omitsInitContainers := !listsInit.Has(releaseThatWroteFiles)
+	key := inventoryKey{running: in.Running, specsListed: in.Specs.Listed, initUnlisted: omitsInitContainers}
 	for i, name := range []string{AllocatedPods, ActuatedPods, CPUManagerState, MemoryManagerState, DeviceCheckpoint} {
 		if _, found := in.Files[name]; found {
 			key.files[i] = in.openFile(name)

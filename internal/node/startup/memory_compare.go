@@ -79,7 +79,10 @@ func (replay *memoryReplay) comparePartition(p *partition, file kubelet.NUMANode
 }
 
 // mergeFaults adds to faults those members of more that have a new error text. If faults is empty, it returns all of
-// more. The differences of one outcome are enough to explain a failure, so further outcomes contribute only new errors.
+// more.
+//
+// The file is compared with each state that the kubelet can compute, and most differences repeat. The differences from
+// the first state are enough to explain a failure. Later states only add the other errors that the kubelet may print.
 func mergeFaults(faults, more []Step) []Step {
 	if len(faults) == 0 {
 		return more

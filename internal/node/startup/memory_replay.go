@@ -120,9 +120,10 @@ const smallMap = 8
 // readPods converts the memory assignments in st to the form in which they are replayed, and leaves out pods without
 // memory. If podLevel is set, a pod's own blocks replace those of its containers.
 //
-// hasSortedKeys says that the file has sorted keys, as a kubelet writes them. Go iterates over a small map in insertion
-// order, starting at a random entry. So if such a file has few pods, or a pod has few containers, only the first one that
-// the kubelet visits is random. readPods records where that applies.
+// readPods also records in which orders the kubelet can visit the pods and their containers, which it keeps in Go maps.
+// Go iterates over a small map in insertion order, but begins at a random entry and wraps around. For three pods, the
+// only possible orders are ABC, BCA and CAB. The insertion order is that of the file, so ckpt relies on this only if
+// hasSortedKeys says that the file's keys are sorted, as a kubelet writes them.
 func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, hasSortedKeys bool) (pods []pod) {
 	const wholePod = "" // in place of a container's name
 	replay.onlyFirstPodIsRandom = hasSortedKeys && len(st.Entries) <= smallMap

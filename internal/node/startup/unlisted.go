@@ -33,8 +33,9 @@ const (
 // IsHalfWritten reports whether an interrupted update can explain why cpu_manager_state does not account for some CPUs.
 // unassignedCPUs is their number. u has the pods that this file lacks.
 //
-// A kubelet that is killed during an update leaves out only one container. So u must have exactly one pod, and that pod
-// must have a container with this number of CPUs, or a single container of unknown size.
+// The kubelet moves CPUs between the shared pool and a container's entry with two writes. If it is killed between them,
+// the file lacks the CPUs of exactly one container. So u must have exactly one pod, and that pod must have a container
+// with this number of CPUs, or a single container of unknown size.
 func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	onlyOnePod := len(u.Pods) == 1 && !u.Unread // a state file that could not be read may name more pods
 	sizeFits := slices.Contains(u.containerCPUs, unassignedCPUs) || slices.Equal(u.containerCPUs, []int{countUnknown})
@@ -102,7 +103,7 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 		if file == AllocatedPods && in.RecordsAllocations() {
 			u.All = true // this file names every admitted pod
 		}
-		hasLimits := allocated.Lists == nil // up to 1.31, only requests are listed
+		hasLimits := allocated.Lists == nil // Lists is set only for the format up to 1.31, which records no limits
 		for pod, resources := range allocated.ByPod() {
 			hasRecordedRequests[pod] = true
 			if hasLimits && !holdings.IsGuaranteed(resources) {
