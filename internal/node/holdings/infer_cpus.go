@@ -170,15 +170,19 @@ func (inf *Inferred) addCPUAmbiguity(a Assignment, format string, args ...any) {
 }
 
 // certainlyShared returns the CPUs that are certainly in the shared pool: those that all containers without exclusive
-// CPUs have in common. The result is empty if no such container has a usable cpuset.
+// CPUs have in common. Their cpusets can differ, because the kubelet updates them one by one when the pool changes.
+//
+// The result is empty if the containers do not show where the pool is. That is so if none has a usable cpuset, or if
+// their cpusets have no CPU in common.
 func (inf *Inferred) certainlyShared() (common cpuset.CPUSet) {
+	isFirst := true
 	for _, set := range inf.sharedSets {
 		isOutdated := !set.IsSubsetOf(inf.unassigned) // it overlaps the exclusive CPUs of a container
 		if set.IsEmpty() || isOutdated {
 			continue
 		}
-		if common.IsEmpty() {
-			common = set
+		if isFirst {
+			common, isFirst = set, false
 		} else {
 			common = common.Intersection(set)
 		}
