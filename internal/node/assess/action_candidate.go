@@ -6,17 +6,20 @@ import "slices"
 // search simulates it.
 type candidate struct {
 	actions []Action
-	// note is printed if the candidate is the advised one. If offer is set, the candidate is printed as an alternative
-	// to the advised one, provided that it works too. offer is then the introduction, such as "or, without a drain: ".
-	note, offer string
+	// note is printed if the candidate is the advised one.
+	note string
+	// alternativeIntro, such as "or, without a drain: ", introduces the candidate as an alternative to the advised one.
+	// A candidate is printed as an alternative only if it has this text, and works too.
+	alternativeIntro string
 
 	overrides bool // it takes back a --set change
 	concedes  bool // it gives up what a setting was for
 	loses     bool // running pods lose something
-	endures   bool // the problem stays, and the actions make up for it afterwards
 	untested  bool // missing evidence keeps its ckpt fix from being simulated
 	unsolved  bool // the operator has to find the solution
 
+	// letsLossHappen is set if the actions do not prevent the loss, but make up for it afterwards by restarting the pods.
+	letsLossHappen bool
 	// needsKubelet is set if the actions need a running kubelet. The search then starts a stopped kubelet first, and
 	// drops the candidate if no kubelet can start.
 	needsKubelet bool

@@ -54,10 +54,11 @@ func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candid
 	anyCores := wholeCores(ed.Node, free, count)
 	oneCore := wholeCores(ed.Node, free, 1)
 	choices = append(choices, wantedCores, anyCores, wantedAndFree, oneCore)
-	if !free.IsEmpty() {
+	if !free.IsEmpty() { // the last choice is a single CPU
 		choices = append(choices, cpuset.New(free.List()[0]))
 	}
 	for i, choice := range choices {
+		// Pods without exclusive CPUs need a free CPU too, so all free CPUs are reserved only if there is just one.
 		starvesSharedPods := free.IsSubsetOf(choice) && free.Size() > 1
 		isRepeat := slices.ContainsFunc(choices[:i], choice.Equals)
 		if !choice.IsEmpty() && !starvesSharedPods && !isRepeat {

@@ -77,7 +77,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	case an.File != "":
 		return " will accept " + an.File + with + "."
 	case n.Only != "":
-		return an.starts(basis) + ". Nothing else was checked."
+		return an.startPhrase(basis) + ". Nothing else was checked."
 	}
 	starts := " will start" + with
 	if basis != ByRunningKubelet {
@@ -109,7 +109,7 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 	case gap.Machine, gap.Memory:
 		return " will accept these files" + with + ", but it is unknown whether they fit the machine."
 	case gap.Pods, gap.Runtime, gap.Admission:
-		return an.starts(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
+		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
 	case gap.Config:
 		return " cannot be judged" + with + ", because its configuration is unknown."
 	case gap.Cores:
@@ -128,13 +128,14 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	case a.Start.Undecided != "":
 		return " may " + an.startVerb() + an.withSettings() + ", but " + reason + "."
 	}
-	return an.starts(basis) + ", but " + reason + "."
+	return an.startPhrase(basis) + ", but " + reason + "."
 }
 
-// starts returns the words " will start" or " should start", with the --set changes, for a first line that continues
-// with ", but ...". Such a line has no room to say what the prediction rests on, so "should" marks a start of the whole
-// kubelet that only the simulation supports.
-func (an answerer) starts(basis Basis) string {
+// startPhrase returns " will start" or " should start", followed by the --set changes. It is for a first line that
+// continues with ", but ...", and so has no room to say what the prediction rests on. The verb says that instead. It is
+// "will" if the running kubelet shows that the start works, or if the question is about one manager only. It is
+// "should" if ckpt has only its simulation.
+func (an answerer) startPhrase(basis Basis) string {
 	if basis != ByRunningKubelet && an.Node.Only == "" {
 		return " should start" + an.withSettings()
 	}

@@ -58,15 +58,16 @@ func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem
 	pod, rejection := startup.Holder{Pod: loss.Pod}, loss.Rejection
 	known := ch.pods().Pod(loss.Pod)
 	switch {
-	case loss.Replaced && rejection == nil:
+	case loss.Replaced && rejection == nil: // a static pod restarts with a new UID, and gets other assignments
 		row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
-	case loss.Replaced:
+	case loss.Replaced: // a static pod restarts with a new UID, and is rejected
 		row, p.Cause = finding.StaticPodReplaced, replacedAndRejected
 		pod.Why = rejection.String()
 	case loss.Unpinned:
 		row, p.Cause = finding.PodUnpinned, unpinned
 	case rejection == nil: // the pod is admitted, but with other pod-level assignments
 		row, p.File = finding.PodLevelMoved, startup.CPUManagerState
+	// A static pod that has not started yet cannot be helped by recreating it, unless only its device plugin was late.
 	case known.IsStatic() && known.AwaitsStart && rejection.Cause != admission.PluginLate:
 		row, p.Cause = finding.PodRejected, lockedOut
 		pod.Why = rejection.String()
@@ -211,6 +212,6 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 // they are: evict the pods, relax the setting with the given edit, or accept the loss.
 func (ch readmissionCheck) candidatesForStrictSetting(p problem.Problem, edit Action) []candidate {
 	relax := givingUp(edit)
-	relax.offer = "or, without a drain: "
+	relax.alternativeIntro = "or, without a drain: "
 	return slices.Concat(ch.evict.candidates(p.Pods), []candidate{relax}, ch.lossCandidates(p))
 }

@@ -9,8 +9,10 @@ import (
 // lostAllocationsCheck is for a running kubelet whose files of allocated pods are gone. It only warns.
 type lostAllocationsCheck struct{ baseCheck }
 
-// find warns if allocated_pods_state and actuated_pods_state are both missing, although the running
-// kubelet must have written them, and some pods may be waiting for a resize.
+// find warns if allocated_pods_state and actuated_pods_state are both missing, although the running kubelet must have
+// written them. Without these files, the next kubelet admits each pod with the requests in its spec. That matters only
+// for a pod with a pending resize, whose spec differs from what it has now. So there is no warning unless a pod may
+// have such a resize.
 func (ch lostAllocationsCheck) find() []problem.Problem {
 	const file = startup.AllocatedPods
 	in := ch.startInput()

@@ -71,15 +71,15 @@ func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 // possibleDrivers returns the cgroup drivers that the kubelet may use, the likeliest first. A container runtime can
 // overrule the configuration, and only the cgroup of all pods shows whether it does. The list may have a driver twice.
 func (ch reservedCgroupCheck) possibleDrivers() []node.CgroupDriver {
-	name, isFinal := ch.settings().CgroupDriver()
+	name, ignoresRuntime := ch.settings().CgroupDriver()
 	configured, observed := node.CgroupDriver(name), ch.Node.ReservedCgroups.Driver
 	switch {
-	case isFinal || observed == configured:
+	case ignoresRuntime || observed == configured:
 		return []node.CgroupDriver{configured}
-	case observed != "":
+	case observed != "": // either the runtime overrules the configuration, or the configuration has changed
 		return []node.CgroupDriver{observed, configured}
 	}
-	return append([]node.CgroupDriver{configured}, node.CgroupDrivers...)
+	return append([]node.CgroupDriver{configured}, node.CgroupDrivers...) // nothing shows what the runtime chooses
 }
 
 // seesAllCgroups reports whether ckpt sees the node's whole cgroup tree, so that a cgroup which it does not find is

@@ -42,11 +42,12 @@ func (ch deletedFileCheck) find() (found []problem.Problem) {
 // deletes the file, or its deletion hurts no pod now or later.
 func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := deletionOf(ch.Node, file)
-	_, isCertain := ch.Node.Discarded[file]
+	_, isCertain := ch.Node.Discarded[file] // Discarded has the files that are certain to be deleted
 	if !isCertain && deletion.When != node.Maybe {
 		return p, false
 	}
-	// A deletion that happens only if the file no longer fits does not hurt at an ordinary restart.
+	// Even if the file is unused now, pods may get entries in it and lose them at a later restart. That cannot happen at
+	// an ordinary restart if the node deletes the file only when it no longer fits.
 	onlyIfUnfit := deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit
 	canHurtLater := ch.mayAssignIn(file) && !onlyIfUnfit
 	if !isCertain {
@@ -64,8 +65,8 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 }
 
 // podsLosingEntries returns the pods that lose their entries when the node deletes a state file. Those are normally the
-// pods that the file lists. If the simulated start reports the file as missing, they are the pods of that problem, and
-// startNeedsFile is true.
+// pods that the file lists. The simulated start, which runs without the file, may itself report that pods need it. The
+// result is then the pods of that problem, and startNeedsFile is true.
 func (ch deletedFileCheck) podsLosingEntries(file string) (pods []startup.Holder, startNeedsFile bool) {
 	pods, _ = ch.filesBeforeDeletion().Holders(file)
 	for _, p := range ch.startProblems() {
@@ -155,11 +156,13 @@ func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate
 // file of the CPU or memory manager with the configuration, and so deletes that file at every start. The returned
 // candidate also writes the policy into the configuration file. The result is nil in any other case.
 func (ch deletedFileCheck) editsShowingPolicyToTalos(file string) []candidate {
+	// An editor normally changes a field where it is set, which is the flag. One that sees no flags edits the file instead.
 	withoutFlags := *ch.Node
 	withoutFlags.Source.Line = config.Line{}
 	withoutFlags.Config = withoutFlags.Source.Config()
 	seenByTalos := editor{ch.derived(&withoutFlags)}
-	if !ch.isStatic(file) || seenByTalos.isStatic(file) {
+	isStaticOnlyByFlag := ch.isStatic(file) && !seenByTalos.isStatic(file)
+	if !isStaticOnlyByFlag {
 		return nil
 	}
 	policy := pinningPolicies[file]

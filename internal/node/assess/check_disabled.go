@@ -41,8 +41,11 @@ func (ch disabledManagerCheck) find() (found []problem.Problem) {
 }
 
 // mayBeStale is for a state file with entries that need a feature gate which is off. It reports whether those entries
-// may be left over from pods that ended long ago. That is so if no running pods are seen, and the gate may have been
-// off before the change that the user asks about.
+// may be left over from pods that ended long ago, because the gate may have been off for a long time.
+//
+// The result is false if the gate is only about to be turned off: by the user's question, or by a change from the
+// installed release, in which it is on. It is also false if running pods are seen, since ckpt then knows which pods
+// still run.
 func mayBeStale(n *node.Snapshot, gate string) bool {
 	_, userChangesGate := n.AskedGates[gate]
 	if userChangesGate || n.Running.HasRunningPods() {

@@ -83,10 +83,12 @@ func gatesCause(gates []problem.Problem) string {
 	if gates[0].Cause != problem.GateUnknown {
 		return ""
 	}
+	// Gates have the same cause if they resemble the same name, and were all removed or all added in the same release.
 	first, count := gates[0].Gate, len(gates)
+	wasRemoved := first.Always
 	for _, p := range gates {
-		addedInSameRelease := first.Always || p.Gate.From == first.From // From does not matter for a removed gate
-		hasSameCause := p.Gate.Nearest == first.Nearest && p.Gate.Always == first.Always && addedInSameRelease
+		sameHistory := p.Gate.Always == wasRemoved && (wasRemoved || p.Gate.From == first.From)
+		hasSameCause := p.Gate.Nearest == first.Nearest && sameHistory
 		if !hasSameCause {
 			return ""
 		}
@@ -94,7 +96,7 @@ func gatesCause(gates []problem.Problem) string {
 	switch {
 	case first.Nearest != "":
 		return "the name is probably a misspelling of " + first.Nearest
-	case first.Always:
+	case wasRemoved:
 		return words.Plural(count, "the gate was removed, and its feature is", "the gates were removed, and their features are") +
 			" now always on"
 	case first.From != "":

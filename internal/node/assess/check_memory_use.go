@@ -36,7 +36,8 @@ func evictionRuleOf(n *node.Snapshot, c config.Effective) evictionRule {
 	return rule
 }
 
-// heldBack returns how much of the machine's memory the rule keeps pods from using.
+// heldBack returns how much of the machine's memory pods cannot use without being evicted. That is the eviction
+// threshold, plus the reserved memory if the kubelet enforces the reservation as a limit on the cgroup of all pods.
 func (rule evictionRule) heldBack() uint64 {
 	if !rule.limitsPods {
 		return rule.threshold
@@ -153,9 +154,13 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	if knowsPodUse || !knowsNodeUse {
 		return nil
 	}
-	// The pods fit if the rule holds back only memory that they cannot be using, or no more than the previous rule did.
+	// The pods fit if they would do so even when all memory that is in use were theirs.
 	notUsedByPods := n.UnusedMemory + hugepageBytes(n)
-	if rule.heldBack() <= notUsedByPods || rule.heldBack() <= e.previousEvictionRule().heldBack() {
+	if rule.heldBack() <= notUsedByPods {
+		return nil
+	}
+	// They also fit if they have as much room as under the previous kubelet, which has not evicted them.
+	if rule.heldBack() <= e.previousEvictionRule().heldBack() {
 		return nil
 	}
 	return fmt.Errorf("the kubelet evicts pods if together they use more than %s, and their current use is not known",

@@ -57,7 +57,8 @@ func (ch unsupportedPodLevelCheck) find() []problem.Problem {
 	isGateOn := ch.settings().GateOn(gate)
 	// Even with the gate, an older memory manager wants a request from each Guaranteed container.
 	needsMemoryRequests := !admission.SkipsPodLevel(ch.Start.Release) && ch.isStatic(startup.MemoryManagerState) && memory != nil
-	if allocated == nil || (isGateOn && !needsMemoryRequests) {
+	isFullySupported := isGateOn && !needsMemoryRequests
+	if allocated == nil || isFullySupported {
 		return nil
 	}
 	var pods []startup.Holder

@@ -42,7 +42,8 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 	recorded := recordedReservations(ch.Node)
 	recordedTotal := recorded.total(p.Resource)
 	var restore []candidate
-	// If all reservations were lost together, a later step of the search raises the others to match the restored value.
+	// The recorded value is worth restoring if it has the required total. It is also if reservedMemory and the other
+	// reservations were removed together. A later step of the search then raises the others to match it.
 	allWereLost := total == 0 && recordedTotal > required
 	if recordedTotal == required || allWereLost {
 		restore = ch.edit.reservedMemoryEdits(recorded)
@@ -71,11 +72,13 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 
 // adjustOtherReservation returns a candidate that changes kubeReserved or systemReserved to match reservedMemory. total
 // is how many bytes of the resource reservedMemory has. required is what kubeReserved, systemReserved and evictionHard
-// add up to now, and the kubelet needs the two to be equal. The result is nil if total is 0, or if the changed field
-// would have to become negative.
+// add up to now. The kubelet needs the two to be equal, so if total is 1Gi more than required, the field is raised by
+// 1Gi.
+//
+// The result is nil if total is 0, or if the field is invalid or would have to become negative.
 func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
 	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
-	if amount == "" && !ch.asksAbout(field) {
+	if amount == "" && !ch.asksAbout(field) { // kubeReserved is not in use
 		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")
 	}
 	current, isValid := bytesOf(amount)

@@ -108,7 +108,7 @@ func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidat
 			Text: "stop their sandboxes with crictl stopp, or reboot; deleting them first would leave their devices prepared"}}
 	}
 	note := "once the kubelet runs, restart these pods: " + inOneLine(restart)
-	return candidate{actions: asAlternatives(restart...), note: note, endures: true}
+	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
 }
 
 // askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a

@@ -144,10 +144,15 @@ func (ch checker) stops() bool {
 // harmfulProblems returns the problems that make the outcome bad. After a simulated eviction, it leaves out losses that
 // affect only evicted pods, because state files can list pods long after they have left.
 func (ch checker) harmfulProblems() []problem.Problem {
-	return slices.DeleteFunc(decisiveProblems(ch.problems()), func(p problem.Problem) bool {
+	problems := decisiveProblems(ch.problems())
+	if !ch.evicted {
+		return problems
+	}
+	affectsOnlyEvictedPods := func(p problem.Problem) bool {
 		isLossInFile := !p.Stops && p.File != ""
-		return ch.evicted && isLossInFile && !slices.ContainsFunc(ch.podsConcerned(p), ch.mayRun)
-	})
+		return isLossInFile && !slices.ContainsFunc(ch.podsConcerned(p), ch.mayRun)
+	}
+	return slices.DeleteFunc(problems, affectsOnlyEvictedPods)
 }
 
 // podsConcerned returns the pods that a problem affects. If a problem of the device manager's file names no pods, it

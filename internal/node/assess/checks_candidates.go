@@ -24,7 +24,8 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 // standardCandidates returns the possible solutions that most problems share, the preferred one first: ckpt fix, the
 // given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
-	if p.File == "" && ch.plannedChange(p) == nil {
+	fixMayHelp := p.File != "" || ch.plannedChange(p) != nil
+	if !fixMayHelp {
 		return slices.Concat(edits, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
@@ -38,7 +39,8 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 		untestedFix.untested = true
 		return append(all, untestedFix)
 	}
-	// If ckpt fix cannot work without a loss, the search need not try it with every edit for the other problems.
+	// If ckpt fix cannot work without a loss, drop it here. The search would try it in vain with every edit for the
+	// other problems, and lossCandidates offers it with --allow-loss.
 	if ch.losesWhateverIsEdited(p) {
 		all = edits
 	}
@@ -67,10 +69,11 @@ func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	limitsHarm := change != nil && (change.Rebuilds() || remedy.Frees(change))
 	if p.Stops || limitsHarm {
 		lossyFix := ch.fixAction(p).allowingLoss()
-		all = append(all, candidate{actions: []Action{lossyFix}, loses: change == nil || ch.harmsPods(change)})
+		mayHarmPods := change == nil || ch.harmsPods(change) // without a planned change, assume the worst
+		all = append(all, candidate{actions: []Action{lossyFix}, loses: mayHarmPods})
 	}
 	if !p.Stops { // let the loss happen, and restart the pods afterwards
-		return append(all, candidate{actions: ch.evict.restart(p.Pods), loses: true, endures: true})
+		return append(all, candidate{actions: ch.evict.restart(p.Pods), loses: true, letsLossHappen: true})
 	}
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	if change == nil && isAboutStateFile {
@@ -109,7 +112,8 @@ func (ch checker) onlyRestores(p problem.Problem) bool {
 // problem p. It returns nil if nothing is lacking. It also returns nil if ckpt reads only a copy of the node's files,
 // because ckpt fix will run on the node itself and see more there.
 func (ch checker) gapActions(p problem.Problem) []Action {
-	if !ch.needsEvidence(p) || !ch.Node.Live || ch.lacksLiveEvidence() {
+	seesLiveNode := ch.Node.Live && !ch.lacksLiveEvidence()
+	if !ch.needsEvidence(p) || !seesLiveNode {
 		return nil
 	}
 	g := ch.blockingGap()
@@ -136,9 +140,8 @@ func (ch checker) plannedChange(p problem.Problem) *remedy.Change {
 		return nil
 	}
 	change := ch.Plan.Change(p.File)
-	makesRoom := func(c remedy.Change) bool { return remedy.Frees(&c) }
-	if freeing := findFirst(ch.Plan.Changes, makesRoom); freeing != nil && !hasFile {
-		change = freeing
+	if !hasFile { // look for a change that drops the entries of pods that are gone
+		change = findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) })
 	}
 	if change == nil {
 		return nil
@@ -205,9 +208,11 @@ func (ch checker) fixAction(p problem.Problem) Action {
 	return ch.command.fix(flag, needsNode)
 }
 
-// releaseFlagForFix returns the --kubelet flag that ckpt fix needs in order to solve a problem, with a space before it,
-// or "" if it needs none. The flag names the release that is asked about if the node has another one. It has the
-// placeholder RELEASE if the release is needed and unknown.
+// releaseFlagForFix returns the --kubelet flag that ckpt fix needs in order to solve a problem, with a space before it.
+// ckpt fix normally writes files for the installed kubelet, so the result is normally "".
+//
+// If the user asks about another release, as before an upgrade, the flag names that release. If the installed release
+// is unknown and the repair depends on it, the flag has the placeholder RELEASE.
 func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	installed := ch.Node.Kubelet.Minor()
 	isUnknown := installed == ""

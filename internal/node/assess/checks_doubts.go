@@ -32,26 +32,14 @@ func (e evidence) admissionGap() *gap.Gap {
 	}
 	doubts := e.simulateAdmission().Unknown
 	first := doubts[0]
-	podsLikeFirst := []string{first.Pod} // they risk the same rejection
-	var otherPods []string
-	for _, doubt := range doubts[1:] {
-		if doubt.Pod == "" { // a doubt about the node as a whole
-			continue
-		}
-		sameRejection := first.Rejection != nil && doubt.Rejection != nil && *doubt.Rejection == *first.Rejection
-		if sameRejection {
-			podsLikeFirst = append(podsLikeFirst, doubt.Pod)
-		} else {
-			otherPods = append(otherPods, doubt.Pod)
-		}
-	}
+	podsLikeFirst, otherPods := splitByFirstRejection(doubts)
 	aboutOthers := ""
 	if otherPods != nil {
 		aboutOthers = ". The admission of " + shortPodList(e.Node, otherPods) + " is also uncertain"
 	}
 	var err error
 	switch {
-	case first.Pod == "":
+	case first.Pod == "": // a doubt about the node as a whole
 		err = errors.New(first.Why + aboutOthers)
 	case first.Rejection != nil:
 		err = doubtAboutPods(possibleRejection(e.Node, podsLikeFirst, first.Rejection) + aboutOthers)
@@ -59,6 +47,25 @@ func (e evidence) admissionGap() *gap.Gap {
 		err = doubtAboutPods("the admission of " + podName(e.Node, first.Pod) + " is uncertain: " + first.Why + aboutOthers)
 	}
 	return &gap.Gap{Part: gap.Admission, Err: err}
+}
+
+// splitByFirstRejection divides the UIDs of the pods whose admission is in doubt into two lists. likeFirst has the pod
+// of the first doubt, and the pods that risk the same rejection. others has the rest. doubts must not be empty.
+func splitByFirstRejection(doubts []admission.UnknownOutcome) (likeFirst, others []string) {
+	first := doubts[0]
+	likeFirst = []string{first.Pod}
+	for _, doubt := range doubts[1:] {
+		if doubt.Pod == "" { // a doubt about the node as a whole
+			continue
+		}
+		sameRejection := first.Rejection != nil && doubt.Rejection != nil && *doubt.Rejection == *first.Rejection
+		if sameRejection {
+			likeFirst = append(likeFirst, doubt.Pod)
+		} else {
+			others = append(others, doubt.Pod)
+		}
+	}
+	return likeFirst, others
 }
 
 // possibleRejection says that the pods with these UIDs may be rejected, and why. The names of several pods come last,

@@ -87,7 +87,8 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 	}
 	podListGap := n.Gaps.Find(gap.Pods) // nil if the node's pods could be listed
 	if !e.hasStaticPolicy() {
-		// Pods can have assignments only from an earlier policy.
+		// Pods can have assignments only from an earlier static policy. The state files normally show that policy. If they
+		// do not, only the pods themselves can.
 		mayHaveBeenStatic := e.isPolicyUnrecorded(startup.CPUManagerState) || e.isPolicyUnrecorded(startup.MemoryManagerState)
 		if mayHaveBeenStatic {
 			return podListGap
@@ -137,6 +138,8 @@ func (e evidence) deviceFileGap() *gap.Gap {
 	if !mayHaveDevicePlugin || !in.Running.HasRunningPods() {
 		return nil
 	}
+	// Pods have devices if they request extended resources, and the node has the socket of a device plugin. Each case
+	// below knows only one of these two facts.
 	requesting, withUnknownRequests := in.PodsRequestingDevices()
 	switch {
 	case in.PluginSockets == startup.SocketsUnknown && len(requesting) > 0:
@@ -193,7 +196,8 @@ func (e evidence) specsMayAvoid(changes []remedy.Change) bool {
 		// A spec has the resources that the files of allocated and actuated pods record.
 		needsResources := change.File == startup.ActuatedPods || (change.File == startup.AllocatedPods && change.Rebuilds())
 		for _, loser := range change.Loses {
-			// A spec also names the containers that do not run yet.
+			// A waiting pod lacks only the entries of containers that have not started, and its spec names those containers.
+			// That does not help if the change drops entries on purpose, to make room for other pods.
 			needsContainers := slices.Contains(change.Waiting, loser.Pod) && !remedy.Frees(&change)
 			if (needsResources || needsContainers) && lacksSpec(e.pods().Pod(loser.Pod)) {
 				return true
@@ -213,19 +217,22 @@ func lacksSpec(p *inventory.Pod) bool {
 	return existsWithoutSpec || mayBeGone
 }
 
-// sparesRunningPods reports whether running pods are safe: no evidence is missing, and every problem or doubt is about
-// the admission of pods that have yet to start.
+// sparesRunningPods reports whether the kubelet's start is safe for the pods that run now. For example, after a reboot
+// the kubelet may reject a pod that has yet to start, but that harms no running pod. The start is safe if no evidence
+// is missing, and every problem or doubt is about the admission of such pods.
 func (e evidence) sparesRunningPods() bool {
 	// A doubt without a UID may be about any pod, so it counts as one about a running pod.
 	runs := func(uid string) bool { return uid == "" || !e.pods().Pod(uid).AwaitsStart }
+	isRunningPod := func(h startup.Holder) bool { return runs(h.Pod) }
+	isAboutRunningPod := func(doubt admission.UnknownOutcome) bool { return runs(doubt.Pod) }
 	for _, p := range decisiveProblems(e.problems()) {
-		if !isReadmission(p) || slices.ContainsFunc(p.Pods, func(h startup.Holder) bool { return runs(h.Pod) }) {
+		if !isReadmission(p) || slices.ContainsFunc(p.Pods, isRunningPod) {
 			return false
 		}
 	}
 	doubts := e.simulateAdmission().Unknown
 	hasGap := e.missingEvidence() != nil || e.evictionGap() != nil
-	return !hasGap && !slices.ContainsFunc(doubts, func(u admission.UnknownOutcome) bool { return runs(u.Pod) })
+	return !hasGap && !slices.ContainsFunc(doubts, isAboutRunningPod)
 }
 
 // startEndangersPods reports whether the kubelet will start, and may then take CPUs, memory or devices from running

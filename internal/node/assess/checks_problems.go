@@ -40,11 +40,12 @@ func (p *Problem) Message() string {
 	return strings.Join(parts, "; ")
 }
 
-// lossOnceStarted returns a sentence such as "once it starts, the kubelet HEADLINE: CAUSES". It is for a loss that pods
-// will suffer only after another problem is solved and the kubelet starts.
+// lossOnceStarted words the problem as a loss that pods will suffer only after another problem is solved and the
+// kubelet starts. An example is "once it starts, the kubelet may move pods to other CPUs: cpu_manager_state is
+// missing".
 func (p *Problem) lossOnceStarted() string {
 	loss := "once it starts, the kubelet " + p.headline
-	if p.aboutPods {
+	if p.aboutPods { // the headline has its own subject
 		loss = "once the kubelet starts, " + p.headline
 	}
 	causes := addOnce(nil, p.cause)

@@ -109,8 +109,8 @@ func (r *Result) reportProblem(o *occurrence, severityOfStop kubelet.Severity) {
 	if advice.Do != "" {
 		f.Hint = advice.Do
 	}
-	// A problem may have left the outcome unknown, as when only some releases have it. --strict then counts it among the
-	// warnings, which make the outcome bad.
+	// With --strict, any problem has to make the outcome bad. A problem that only some releases have may have left the
+	// outcome unknown, so it is then added to the warnings, for which --strict fails.
 	countsAsWarning := o.Warning || (r.Options.Strict && r.Outcome != Bad)
 	r.addFinding(f, countsAsWarning)
 }
@@ -183,7 +183,9 @@ func (r *Result) reportSnapshot() {
 	if r.IsPartialSOSReport() {
 		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}
-	if g := snap.Gaps.Find(gap.Release); g != nil && r.AnyRelease && !snap.Gaps.Has(gap.Model) {
+	// Naming the release does not help if ckpt cannot simulate this kind of kubelet.
+	namingReleaseHelps := r.AnyRelease && !snap.Gaps.Has(gap.Model)
+	if g := snap.Gaps.Find(gap.Release); g != nil && namingReleaseHelps {
 		r.Notes = append(r.Notes, g.Err.Error()+"; name the kubelet's release with --kubelet")
 	}
 }

@@ -23,8 +23,9 @@ func deletionAsChange(n *node.Snapshot, file string) *remedy.Change {
 	return &remedy.Change{File: file, Loses: held, Unread: !readable || n.Directories[file], Idle: n.Running.Idle()}
 }
 
-// harmsPods reports whether a change of a state file takes something from a pod. After a simulated eviction, only those
-// pods count that the change names, and that may still run.
+// harmsPods reports whether a change of a state file takes something from a pod. A file can still list pods that a
+// simulated drain has removed. So after an eviction, the change is harmful only if one of the pods that lose by it may
+// still run.
 func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	if s.evicted {
 		return c.Lossy() && slices.ContainsFunc(c.Loses, s.mayRun)
@@ -32,9 +33,13 @@ func (s *Scenario) harmsPods(c *remedy.Change) bool {
 	return c.Lossy()
 }
 
-// withoutEvicted returns a copy of pods without those that actions have taken off the node.
+// withoutEvicted returns a copy of pods. If the scenario is the result of a simulated eviction, such as a drain, the
+// copy has only the pods that may still be on the node.
 func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
-	return filter(pods, func(h startup.Holder) bool { return !s.evicted || s.mayRun(h) })
+	if !s.evicted {
+		return slices.Clone(pods)
+	}
+	return filter(pods, s.mayRun)
 }
 
 // costsOf returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a

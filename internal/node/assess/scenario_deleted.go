@@ -31,11 +31,7 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 			continue
 		}
 		if willDelete(snap, deletion) {
-			// nil stands for a file that does not exist, so the copy of an empty file must not be nil.
-			atStart.Discarded[file] = nil
-			if blob, exists := snap.Files[file]; exists {
-				atStart.Discarded[file] = append([]byte{}, blob...)
-			}
+			atStart.Discarded[file] = copyOfFile(snap.Files, file)
 			delete(atStart.Files, file)
 		} else if g := uncertainDeletionGap(snap, deletion); g != nil {
 			atStart.Gaps = append(atStart.Gaps, *g)
@@ -43,6 +39,16 @@ func withoutDeletedFiles(snap *node.Snapshot) *node.Snapshot {
 		}
 	}
 	return &atStart
+}
+
+// copyOfFile returns a copy of the content of the named file. The result is nil only if the file does not exist, and
+// not for an empty file.
+func copyOfFile(files startup.Files, name string) []byte {
+	blob, exists := files[name]
+	if !exists {
+		return nil
+	}
+	return append([]byte{}, blob...)
 }
 
 // willDelete reports whether the deletion of a state file is certain to happen before the kubelet's next start.

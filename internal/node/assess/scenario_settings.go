@@ -41,17 +41,22 @@ func (s *Scenario) hasStaticPolicy() bool {
 	return s.isStatic(startup.CPUManagerState) || s.isStatic(startup.MemoryManagerState)
 }
 
-// isPolicyUnrecorded reports whether a manager's policy is off now, while nothing records whether it was on before.
-// file is the state file of the CPU or memory manager. It would record the earlier policy, but is missing or does not
-// decode, so only the containers can tell.
+// isPolicyUnrecorded reports whether a manager's policy is off now, while nothing records whether it was on before. For
+// example, an operator has set cpuManagerPolicy to none and deleted cpu_manager_state. Only the containers can then
+// tell whether they have exclusive CPUs. file is the state file of the CPU or memory manager, and records nothing if it
+// is missing or does not decode.
 //
-// It is false if ckpt could not read the configuration or the file, or if the node deletes the file before each start.
+// The result is false if ckpt could not read the configuration or the file, or if the node deletes the file before each
+// start.
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
-	_, discarded := n.Discarded[file] // the check of deleted files covers such a file
-	isOff := s.policyOf(file) == pinningPolicies[file].off
+	_, isDeletedByNode := n.Discarded[file] // the check of deleted files covers such a file
 	hasEvidence := n.Only == "" && n.FilesOnlyGap() == nil && n.Gaps.File(file) == nil
-	return isOff && hasEvidence && !discarded && s.Start.Reads(file) && n.Content(file) == nil
+	if isDeletedByNode || !hasEvidence {
+		return false
+	}
+	isOff := s.policyOf(file) == pinningPolicies[file].off
+	return isOff && s.Start.Reads(file) && n.Content(file) == nil
 }
 
 // hasReservedCgroup reports whether kubeReservedCgroup or systemReservedCgroup is set. With either, the kubelet refuses

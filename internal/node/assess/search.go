@@ -50,7 +50,9 @@ type trial struct {
 	costsOnReturn []string
 }
 
-// price returns the price of the plan, plus one concession for each paused pod that cannot come back.
+// price returns what the plan costs. A pod that the plan stops for a while, such as a static pod, may no longer fit on
+// the node when it comes back. Each such pod counts like a setting that is given up, so that the search prefers plans
+// without that risk.
 func (t *trial) price() price {
 	total := t.plan.price()
 	total.concessions += len(t.costsOnReturn)
@@ -69,10 +71,11 @@ func newSearch(s *Scenario) *search {
 // isExhausted reports whether the search has reached its limit, and may simulate no more plans.
 func (x *search) isExhausted() bool { return x.effort >= maxPlans }
 
-// effortOf returns how much simulating p counts against the search's limit, maxPlans: 1 for an ordinary plan. Each plan
-// loads the configuration again, so it counts more if that is huge, or has hundreds of faults to correct.
+// effortOf returns how much simulating the plan p counts against the search's limit, maxPlans. An ordinary plan counts
+// 1. Each simulation loads the configuration again, which is slow if it is huge or has hundreds of faults. A plan then
+// counts more, so that the search gives up sooner.
 func (x *search) effortOf(p plan) int {
-	const ordinarySize = 16 << 10
+	const ordinarySize = 16 << 10 // bytes of flags and configuration files
 	size := 0
 	for _, arg := range x.node.Node.Args {
 		size += len(arg.Text)
@@ -88,7 +91,7 @@ func (x *search) effortOf(p plan) int {
 	}
 	const quarterOfLimit = maxPlans / 4
 	effortForSize := min(size/ordinarySize, quarterOfLimit)
-	fullBatches := corrections / startup.MaxFaults // a simulated start reports such faults in batches
+	fullBatches := corrections / startup.MaxFaults // one simulated start reports at most MaxFaults faults
 	return 1 + effortForSize + fullBatches*quarterOfLimit
 }
 
@@ -103,8 +106,9 @@ func (x *search) cheapestFrom(p plan) *trial {
 // best is the cheapest complete plan known so far, or nil. It is returned if no cheaper one is found before the search
 // reaches its limit of effort.
 func (x *search) cheapest(p plan, best *trial) *trial {
-	mayBeatBest := best == nil || p.price().isBelow(best.price())
-	isAffordable := !x.onlyFree || p.price() == price{}
+	priceSoFar := p.price() // more steps can only raise it
+	mayBeatBest := best == nil || priceSoFar.isBelow(best.price())
+	isAffordable := !x.onlyFree || priceSoFar == price{}
 	if x.isExhausted() || !mayBeatBest || !isAffordable {
 		return best
 	}
@@ -112,17 +116,17 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 	x.effort += x.effortOf(p)
 	t := x.simulate(p)
 	switch {
-	case t == nil:
+	case t == nil: // the plan does not work
 		return best
-	case len(t.open) == 0:
+	case len(t.open) == 0: // the plan is complete
 		t.costsOnReturn = t.rejectionsOnReturn()
 		if best != nil && !t.price().isBelow(best.price()) {
 			return best
 		}
 		return t
 	}
-	// Once an edit has led to a plan that harms no pod, other values for the same fields are not worth trying, because
-	// the preferred value comes first.
+	// Several choices may set the same fields, such as reservedSystemCPUs, to different values. The preferred value
+	// comes first. Once a value has led to a plan that harms no pod, those fields are settled, and other values are skipped.
 	var settledFields []string
 	for _, steps := range t.nextSteps() {
 		fields := steps[0].editedFields()
@@ -142,7 +146,7 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 // first open obstacle, and then leaving that obstacle to the operator. A choice is a list of steps, usually of one.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
-	if first.hasOneCorrection() && !t.hasTaken(first.candidates[0]) {
+	if first.hasOneCorrection() && !t.hasActionsOf(first.candidates[0]) {
 		// A release can drop dozens of feature gates. Correcting them one by one would exhaust the search.
 		if corrections, lastResorts := t.stepsForSimpleFaults(); len(corrections) > 1 {
 			return [][]step{corrections, lastResorts}
@@ -150,7 +154,7 @@ func (t *trial) nextSteps() (choices [][]step) {
 	}
 	for _, c := range first.candidates {
 		changesNode := c.proof() == byChange || c.proof() == byEviction
-		if changesNode && t.hasTaken(c) { // making the same change again cannot help
+		if changesNode && t.hasActionsOf(c) { // making the same change again cannot help
 			continue
 		}
 		choices = append(choices, []step{{obstacle: first, candidate: c}})
@@ -171,9 +175,11 @@ func (t *trial) stepsForSimpleFaults() (corrections, lastResorts []step) {
 	return corrections, lastResorts
 }
 
-// simulate takes the actions of a plan on a copy of the node, and returns the result with the obstacles that are still
-// open. The plan's ckpt fix is simulated last, once no obstacle is open. It returns nil if a step does not help, or if
-// the start cannot be simulated.
+// simulate applies the actions of a plan to a copy of the node. The result has the obstacles that are still open, which
+// means that the plan needs more steps for them. ckpt fix runs after all other changes, so it is simulated only once no
+// obstacle is open.
+//
+// The result is nil if the plan does not work, or if the start cannot be simulated.
 func (x *search) simulate(p plan) *trial {
 	prepared := x.prepare(p.actions())
 	if prepared == nil {
@@ -184,16 +190,16 @@ func (x *search) simulate(p plan) *trial {
 		return nil
 	}
 	t.fixed = t.prepared
-	// An obstacle that is still there is open, unless the plan leaves it to ckpt fix or to a step that cannot be
-	// verified.
-	t.open = t.withoutStep(x.obstacles(t.prepared), byTrust, byFix)
+	// An obstacle is expected to be still there if its step is ckpt fix (byFix) or cannot be simulated (byTrust).
+	t.open = t.stillOpen(x.obstacles(t.prepared), byTrust, byFix)
 	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
-		return t // it is too early to say what ckpt fix will do
+		return t // a later step may edit the node, so it is too early to say what ckpt fix will do
 	}
 	if !t.chooseFix() {
 		return nil
 	}
-	if len(t.open) == 0 && t.fix != nil && !t.runFix() {
+	onlyFixIsLeft := len(t.open) == 0 && t.fix != nil
+	if onlyFixIsLeft && !t.runFix() {
 		return nil
 	}
 	return t
@@ -229,10 +235,11 @@ func (t *trial) changesHelp() bool {
 	return true
 }
 
-// withoutStep returns those obstacles in all that still need a step in the plan. proofs selects the steps that count as
-// dealing with an obstacle although it is still there, such as byFix while ckpt fix has not been simulated yet. An
-// obstacle also needs no step if the simulation cannot tell whether it is real.
-func (t *trial) withoutStep(all []obstacle, proofs ...proof) []obstacle {
+// stillOpen returns those obstacles in all for which the plan needs another step. An obstacle needs none if the plan
+// has a step for it that is verified in one of the ways in proofs. For example, a caller that has not simulated ckpt
+// fix yet passes byFix, so that the obstacles which are left to ckpt fix do not count as open. An obstacle also needs
+// no step if the simulation cannot tell whether it is real.
+func (t *trial) stillOpen(all []obstacle, proofs ...proof) []obstacle {
 	return filter(all, func(o obstacle) bool {
 		return !t.isUnknowable(o) && !t.hasStepFor(o.Problem, proofs...)
 	})
@@ -249,8 +256,9 @@ func (t *trial) isUnknowable(o obstacle) bool {
 	return slices.ContainsFunc(t.actions(), Action.bringsCPUsOnline)
 }
 
-// chooseFix picks the one ckpt fix command that the plan needs, and stores it in t.fix. It prefers a command with
-// --allow-loss. t.fix stays nil if other steps have already solved the problems that were left to ckpt fix.
+// chooseFix picks the ckpt fix command that the plan needs, and stores it in t.fix. Several steps may ask for ckpt fix,
+// but one run repairs all files. If any of those steps has --allow-loss, the chosen command has it too. t.fix stays nil
+// if other steps have already solved the problems that were left to ckpt fix.
 //
 // It returns false if the plan does not work: ckpt fix cannot solve one of those problems, or only with a loss that the
 // problem's step does not allow.
@@ -266,11 +274,12 @@ func (t *trial) chooseFix() bool {
 		if t.fix == nil || fix.AllowLoss {
 			t.fix = fix
 		}
-		if st.untested {
+		if st.untested { // this fix cannot be simulated, so it is assumed to work
 			continue
 		}
 		change := t.prepared.plannedChange(st.Problem)
-		if change == nil || (change.Lossy() && !fix.AllowLoss) {
+		fixWorks := change != nil && (!change.Lossy() || fix.AllowLoss)
+		if !fixWorks {
 			return false
 		}
 	}
@@ -286,7 +295,7 @@ func (t *trial) runFix() bool {
 		return true // ckpt fix cannot be planned, so the steps that need it are marked as untested
 	}
 	written := *before.Plan
-	if !t.fix.AllowLoss {
+	if !t.fix.AllowLoss { // leave out the changes that ckpt fix makes only with that flag, as PlanFix does
 		dropHarmlessToo := before.Node.Running.Idle()
 		if err := written.DropOptionalChanges(dropHarmlessToo); err != nil {
 			return false
@@ -295,13 +304,15 @@ func (t *trial) runFix() bool {
 	t.written = &written
 	t.fixed = newChecker(before.afterFix(&written))
 	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
-	for _, o := range t.withoutStep(remaining, byTrust) {
-		// An obstacle from another scenario showed only in a restored file. It is void if the fix replaces that file.
-		isVoid := o.at != t.fixed && t.written.Change(o.File) != nil
+	for _, o := range t.stillOpen(remaining, byTrust) {
+		// Some obstacles were found by trying out a restored copy of a damaged file. They do not count if the fix writes
+		// its own version of that file.
+		isFromRestoredCopy := o.at != t.fixed
+		isVoid := isFromRestoredCopy && t.written.Change(o.File) != nil
 		if isVoid || isAcceptedLoss(o.Problem, t.written) {
 			continue
 		}
-		if t.hasStepFor(o.Problem, byFix) {
+		if wasLeftToFix := t.hasStepFor(o.Problem, byFix); wasLeftToFix {
 			return false
 		}
 		t.open = append(t.open, o)
@@ -314,9 +325,10 @@ func (t *trial) runFix() bool {
 	return true
 }
 
-// rejectionsBehindLoss returns obstacles for the pods that the kubelet rejects or moves after the trial's lossy ckpt
-// fix, although the fix itself takes nothing from them. The checks leave such rejections out, because they take them
-// for consequences of the loss. But a user who accepts the loss has not accepted harm to other pods.
+// rejectionsBehindLoss returns obstacles for pods that a lossy ckpt fix harms only indirectly. For example, the fix
+// drops the entry of pod A, and the started kubelet then rejects or moves pod B. The checks do not report B, because
+// they treat its rejection as a consequence of A's loss. But a user who accepts the loss for A has not accepted harm to
+// B.
 func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 	var losers []startup.Holder
 	for _, change := range t.lossyChanges() {

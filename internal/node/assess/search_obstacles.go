@@ -101,9 +101,12 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 }
 
 // accessThroughInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
-// using the kubelet and the settings that it has now. If that kubelet cannot start, a drain is possible only if a
-// simulation finds a repair that costs nothing. needs are then the actions of that repair, followed by starting the
-// kubelet.
+// although no kubelet is seen running. A drain needs a kubelet, and only the installed one with its present settings is
+// available before the change.
+//
+// If that kubelet cannot start, for example because of a corrupt state file, it has to be repaired first. The drain is
+// then possible only if a simulation finds a repair that costs nothing. needs are the actions of that repair, followed
+// by starting the kubelet.
 func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
@@ -119,7 +122,8 @@ func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool)
 	if slices.ContainsFunc(needs, x.node.edit.editsAskedField) {
 		return nil, false // the repair and --set would give one field two values, which cannot be simulated
 	}
-	if repair.written != nil { // this ckpt fix precedes other actions, so the simulation has to write its files
+	// The search normally simulates ckpt fix last. This run comes before the drain, so its action has to write the files.
+	if runsFix := repair.written != nil; runsFix {
 		fix := *repair.fix
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }
 		needs = append(needs, fix)

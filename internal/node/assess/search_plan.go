@@ -61,12 +61,13 @@ func (p plan) actions() (all []Action) {
 			all = append(all, a)
 		}
 	}
+	// An edit may already have been made to bring up a stopped kubelet for the drain, which is the phase reviving.
 	doneBeforeDrain := func(a Action) bool { return a.phase() == editing && seen[actionID{phase: reviving, text: a.Text}] }
 	return inOrder(slices.DeleteFunc(all, doneBeforeDrain))
 }
 
-// hasTaken reports whether the plan already has all actions of a candidate.
-func (p plan) hasTaken(c candidate) bool {
+// hasActionsOf reports whether the plan already has all actions of a candidate.
+func (p plan) hasActionsOf(c candidate) bool {
 	for _, a := range c.actions {
 		if !p.hasAction(a) {
 			return false
@@ -91,8 +92,8 @@ func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 // repairs the harm afterwards, such as by restarting the pods, needs no verifying.
 func (p plan) isSimulated() bool {
 	for _, st := range p.steps {
-		isUnverified, repairsAfterwards := st.proof() == byTrust, st.endures
-		if isUnverified && !repairsAfterwards {
+		isUnverified := st.proof() == byTrust
+		if isUnverified && !st.letsLossHappen {
 			return false
 		}
 	}

@@ -36,9 +36,11 @@ func (x *search) solve() solution {
 	if out, blamed := x.adviceOnBadSettings(best); blamed {
 		return out
 	}
-	// The advice counts as simulated only if nothing is unknown about the node as the plan leaves it.
+	// The advice counts as simulated only if nothing is unknown about the node as the plan leaves it, and if every pod
+	// that the plan stops for a while can come back.
 	endIsKnown := best.fixed.evidence().gap() == nil && !slices.ContainsFunc(x.obstacles(best.fixed), best.isUnknowable)
-	out := solution{simulated: best.isSimulated() && endIsKnown && best.costsOnReturn == nil}
+	allPodsCanReturn := best.costsOnReturn == nil
+	out := solution{simulated: best.isSimulated() && endIsKnown && allPodsCanReturn}
 	fix := out.addFixCosts(best)
 	closing := out.addActions(best, fix)
 	out.addProblems(best, fix, closing)
@@ -134,17 +136,18 @@ func (out *solution) problemOf(st step) *Problem {
 	return findFirst(out.problems, func(d Problem) bool { return idOf(d.Problem) == idOf(st.Problem) })
 }
 
-// addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. d is the
-// problem that this step solves. An alternative that a simulation has found also becomes the note of d.
+// addAlternatives adds the actions that an operator can take instead of step i of the advised plan, best. For example,
+// instead of a drain, the operator may relax the setting for which pods are rejected. d is the problem that the step
+// solves. An alternative that a simulation has found also becomes the note of d.
 func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) {
 	st := best.steps[i]
 	ownAlternatives := filter(st.actions, func(a Action) bool { return a.Instead })
 	out.actions = append(out.actions, ownAlternatives...)
-	// Another candidate is offered only if it has an introduction for that, such as "or, without a drain: ".
 	for _, c := range st.candidates {
-		// Candidates cannot be compared as a whole, so the step's own candidate is recognised by its introduction.
-		if isChosen := c.offer == st.offer; c.offer != "" && !isChosen {
-			out.offer(d, c.offer, x.alternativeTo(best, i, c))
+		mayBeOffered := c.alternativeIntro != ""
+		isAdvised := c.alternativeIntro == st.alternativeIntro // candidates cannot be compared with ==
+		if mayBeOffered && !isAdvised {
+			out.offer(d, c.alternativeIntro, x.alternativeTo(best, i, c))
 		}
 	}
 	if slices.ContainsFunc(st.actions, Action.bringsCPUsOnline) {
@@ -200,15 +203,8 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
 		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
 	}
-	// Even without a lossy change, ckpt fix needs --allow-loss to start a kubelet that may harm running pods.
 	if t.isSimulated() && !needsConsent {
-		doubt := t.fixed.evidence().gap()
-		isRisky := t.fixRisksRunningPods()
-		needsConsent = isRisky && (doubt != nil || len(t.fixed.harmfulProblems()) > 0)
-		// A doubt about admission is worth naming even if it needs no consent.
-		if doubt != nil && (isRisky || doubt.Part == gap.Admission) {
-			out.costs = append(out.costs, possibleImpact(doubt))
-		}
+		needsConsent = out.addRiskOfStart(t)
 	}
 	if needsConsent && !fix.AllowLoss {
 		fix = fix.allowingLoss()
@@ -218,6 +214,21 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		return out.preferEvidence(fix, t.prepared.Node)
 	}
 	return []Action{fix}
+}
+
+// addRiskOfStart is for a ckpt fix whose changes take nothing from pods. The kubelet that it starts may still harm
+// running pods, for example by rejecting them. If that is in doubt, addRiskOfStart adds the doubt to the costs. It
+// reports whether ckpt fix needs --allow-loss to start this kubelet.
+func (out *solution) addRiskOfStart(t *trial) (needsConsent bool) {
+	doubt := t.fixed.evidence().gap()
+	isRisky := t.fixRisksRunningPods()
+	if doubt == nil {
+		return isRisky && len(t.fixed.harmfulProblems()) > 0
+	}
+	if isRisky || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
+		out.costs = append(out.costs, possibleImpact(doubt))
+	}
+	return isRisky
 }
 
 // fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
@@ -256,13 +267,12 @@ func (t *trial) lossyChanges() []remedy.Change {
 	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
 }
 
-// addCosts adds to the solution's costs what the step st takes from pods, other than by ckpt fix. d is the problem that
-// the step deals with, as the answer presents it.
+// addCosts adds to the solution's costs what pods lose by the step st, other than by ckpt fix. The step may let a loss
+// happen and restart the pods afterwards, or it may delete a state file. d is the step's problem as the answer presents
+// it. If the cost repeats the cause of d, that cause is cleared.
 func (out *solution) addCosts(st step, d *Problem) {
-	// The step may let a loss happen, and make up for it afterwards. That loss is listed as a cost, unless the answer's
-	// first line names it already. The first line has the problem's headline only if the kubelet starts on the node as
-	// it is.
-	if st.endures {
+	if st.letsLossHappen {
+		// If the kubelet starts on the node as it is, the answer's first line names the loss, so no cost has to repeat it.
 		stopsNow := newChecker(st.at.original()).stops()
 		if isInFirstLine := d.headline != "" && !stopsNow; !isInFirstLine {
 			loss := st.at.describe(st.Problem)
@@ -303,8 +313,10 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	return d
 }
 
-// wordAsHidden rewords a problem d that shows only after other repairs, so that the answer's first line does not
-// present it as the node's present state. stopsNow says whether the kubelet fails on the node as it is.
+// wordAsHidden rewords a problem d that shows only after another one is solved. For example, once a corrupt
+// cpu_manager_state is restored, it may turn out to be for another policy. The answer's first line is made of
+// headlines, and must describe the node as it is now, so d may lose its headline. stopsNow says whether the kubelet
+// fails on the node as it is.
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	if !d.Stops {
 		// If the kubelet starts now, the first line would claim a harm that pods do not face yet. A rejection at admission
@@ -314,6 +326,7 @@ func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 		}
 		return d
 	}
+	// t.met are all problems that the plan has come across.
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
 	switch {
 	case d.File == "" || followsFromOther: // drop all wording, so that only the finding remains
