@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/containerd"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
@@ -116,14 +117,17 @@ func (r runningReader) isWorthRepeating(observed running.Observation) bool {
 // mayUseStaticPolicy reports whether a static CPU or memory policy may matter for this node. That is so if the simulated
 // configuration has such a policy, if the node has used one so far, or if the configuration is not known.
 func mayUseStaticPolicy(snap *node.Snapshot) bool {
-	simulated := &snap.Input.Config
+	simulated, own := &snap.Input.Config, &snap.Configured // with and without --set
 	willBeStatic := simulated.StaticCPU() || simulated.StaticMemory()
 	configIsUnknown := simulated.Unreadable || snap.Gaps.Has(gap.Config)
 	if willBeStatic || configIsUnknown {
 		return true
 	}
-	// The node's own memory policy is taken from its configuration, and its CPU policy from cpu_manager_state.
-	return snap.Configured.StaticMemory() || staticCPUState(snap) != nil
+	// Either source alone can miss the policy that the node has used. A state file may be lost or empty, and the
+	// configuration may have been edited since the pods started.
+	isConfigured := own.StaticCPU() || own.StaticMemory()
+	isRecorded := staticCPUState(snap) != nil || recordedMemoryPolicy(snap) == config.MemoryPolicyStatic
+	return isConfigured || isRecorded
 }
 
 // containerdDirs returns the state directory of the containerd that the kubelet uses. If that is unknown, it returns

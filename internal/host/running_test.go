@@ -75,6 +75,50 @@ func TestRuntimeSocketStaysInRoot(t *testing.T) {
 	}
 }
 
+// The pods of a node were started under its earlier policy, even if the next start will have none.
+func TestEarlierStaticPolicy(t *testing.T) {
+	const cpuFile, memoryFile = "var/lib/kubelet/cpu_manager_state", "var/lib/kubelet/memory_manager_state"
+	const noPolicy = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+	const pinned = `{"annotations":{"io.kubernetes.cri.container-name":"app"},"linux":{"resources":{"cpu":{"shares":1024,"cpus":"2"}}}}`
+	const staticCPU, staticMemory = `{"policyName":"static","checksum":1}`, `{"policyName":"Static","checksum":1}`
+	record := "run/containerd/io.containerd.runtime.v2.task/k8s.io/" + strings.Repeat("a", 64) + "/config.json"
+	for name, tc := range map[string]struct {
+		files     map[string]string
+		wasStatic bool
+	}{
+		"configured, with the file lost":  {nil, true},
+		"configured, with the file empty": {map[string]string{cpuFile: ""}, true},
+		"only in the CPU file":            {map[string]string{"etc/kubelet.yaml": noPolicy, cpuFile: staticCPU}, true},
+		"only in the memory file":         {map[string]string{"etc/kubelet.yaml": noPolicy, memoryFile: staticMemory}, true},
+		"nowhere":                         {map[string]string{"etc/kubelet.yaml": noPolicy}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := withPod(tc.files)
+			files[record] = pinned
+			readWithPolicyOff := func() *node.Snapshot {
+				n, err := Read(t.Context(), Options{Root: plant(t, files), Settings: []string{"cpuManagerPolicy=none"}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				return n
+			}
+
+			// Only containerd knows an ended container. This node has no socket, so asking leaves a gap.
+			files["var/lib/kubelet/pods/p/containers/init/0"] = ""
+			if asked := readWithPolicyOff().Gaps.Has(gap.Runtime); asked != tc.wasStatic {
+				t.Errorf("containerd was asked: %v, want %v", asked, tc.wasStatic)
+			}
+
+			// In a copy without the pod's directory, only pinning that no policy explains suggests another --root-dir.
+			maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasPrefix(name, "var/lib/kubelet/pods/") })
+			files["var/lib/kubelet/pods/other/etc-hosts"] = ""
+			if got, want := readWithPolicyOff().StrayPods, !tc.wasStatic; got != want {
+				t.Errorf("StrayPods is %v, want %v", got, want)
+			}
+		})
+	}
+}
+
 func TestReconcilePeriod(t *testing.T) {
 	for file, text := range map[string]string{
 		"etc/default/kubelet": "KUBELET_EXTRA_ARGS=--cpu-manager-reconcile-period=2m\n",
