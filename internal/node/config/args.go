@@ -63,16 +63,13 @@ func FlagFor(field string) string {
 	return ""
 }
 
-// FlagValue converts a field's YAML value to the syntax of its flag: key=value pairs for a map, items with commas for a list,
-// and NODE:pairs;… for reserved memory. Other values are returned unchanged.
+// FlagValue converts the YAML value of a field to the syntax of the flag that sets the field. For example:
+//   - The map {cpu: 1, memory: 1Gi} becomes cpu=1,memory=1Gi.
+//   - The list [pods, kube-reserved] becomes pods,kube-reserved.
+//   - The reserved memory [{numaNode: 0, limits: {memory: 1Gi}}] becomes 0:memory=1Gi.
+//
+// Other values are returned unchanged.
 func FlagValue(flag, value string) string {
-	pairs := func(m map[string]json.RawMessage) string {
-		var all []string
-		for key, raw := range sorted.All(m) {
-			all = append(all, FlagPair(flag, key, strings.Trim(string(raw), `"`)))
-		}
-		return strings.Join(all, ",")
-	}
 	fields, _ := Fields([]byte("value: " + value)) // parse the value as YAML, as the only field of a document
 	var mapping map[string]json.RawMessage
 	var list []string
@@ -82,17 +79,26 @@ func FlagValue(flag, value string) string {
 	}
 	switch {
 	case json.Unmarshal(fields["value"], &mapping) == nil:
-		return pairs(mapping)
+		return flagPairs(flag, mapping)
 	case json.Unmarshal(fields["value"], &list) == nil:
 		return strings.Join(list, ",")
 	case json.Unmarshal(fields["value"], &reservations) == nil:
 		var all []string
 		for _, r := range reservations {
-			all = append(all, fmt.Sprintf("%d:%s", r.NUMANode, pairs(r.Limits)))
+			all = append(all, fmt.Sprintf("%d:%s", r.NUMANode, flagPairs(flag, r.Limits)))
 		}
 		return strings.Join(all, ";")
 	}
 	return value
+}
+
+// flagPairs formats a map as a flag takes it, such as "cpu=1,memory=1Gi". The keys are sorted.
+func flagPairs(flag string, values map[string]json.RawMessage) string {
+	var pairs []string
+	for key, raw := range sorted.All(values) {
+		pairs = append(pairs, FlagPair(flag, key, strings.Trim(string(raw), `"`)))
+	}
+	return strings.Join(pairs, ",")
 }
 
 // FlagPair returns "key=value", or "key<value" for a flag that takes eviction thresholds.
@@ -144,8 +150,9 @@ type Position struct {
 	After int
 }
 
-// Positions returns each position at which the line has a word. A position is given relative to the last flag up to
-// there, so that a message can point to the word without quoting it.
+// Positions returns each position at which the line has a word. A position is relative to the last flag up to there,
+// such as "the first word after the second --node-labels". That lets a message point to a word without quoting it,
+// since the word may be secret.
 func (l Line) Positions(word string) (all []Position) {
 	remaining := l.Flags()
 	total, seen := map[string]int{}, map[string]int{} // how often each flag occurs: in the whole line, and so far

@@ -89,13 +89,13 @@ func (d trialDecoder) errorOf(path []string, value any) string {
 var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 
 // retyped returns value with its quoting corrected for the field at path, so that an error can suggest the correction.
-// A number or a boolean gets quotes if the field takes a string, and otherwise loses them. retyped returns nil for any
-// other value, and for a field whose value may be secret.
+// For example, "110" becomes 110 for maxPods, and 1 becomes "1" for systemReserved.cpu. It returns nil for a value that
+// is neither a number nor a boolean, and for a field whose value may be secret.
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	groups := numberOrBool.FindSubmatch(value)
-	// The value of any other field, such as free text, may be secret. ckpt may see only a masked form of such a value,
-	// and must not suggest that form as a correction.
+	// Only these sorts of values are sure not to be secret. Any other, such as free text, may have been masked before it
+	// got here, and the masked form must not be suggested as a correction.
 	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || FieldContent(path[0]) == Settings
 	if groups == nil || !isUnmasked {
 		return nil

@@ -123,7 +123,8 @@ func (*Source) Literal(name, value string) string {
 	if !takesString || err != nil {
 		return value
 	}
-	if isStringListOrObject := strings.Contains(`"[{`, string(doc[:1])); isStringListOrObject {
+	// doc is the bare value as YAML reads it, converted to JSON. Its first character shows its type.
+	if isStringListOrObject := doc[0] == '"' || doc[0] == '[' || doc[0] == '{'; isStringListOrObject {
 		return value
 	}
 	return strconv.Quote(value)
@@ -188,13 +189,15 @@ func (c change) applyTo(tree map[string]any) {
 }
 
 // splitChanges divides the source's changes by where an operator would make them. ofMain are those that belong in the
-// main file, and are applied before its defaults are filled in. others are the rest, such as changes of fields that a
-// drop-in or a flag sets.
+// main file. The loader applies them before it fills in that file's defaults, as if the file had been edited. others are
+// the rest, which the loader applies last. For example, a change of a field that a drop-in sets is among others, since
+// the drop-in would override an edit of the main file.
 func (s *Source) splitChanges() (ofMain, others []change) {
 	for _, c := range s.changes {
-		mainDecidesField := s.Main != nil && s.Place(c.path[0]) == (Place{File: s.Main.Name})
-		// A flag may set just one key or subfield of that field.
-		if mainDecidesField && s.Place(strings.Join(c.path, ".")).Flag == "" {
+		topLevelField, wholePath := c.path[0], strings.Join(c.path, ".")
+		mainDecidesField := s.Main != nil && s.Place(topLevelField) == (Place{File: s.Main.Name})
+		// Even then, a flag may set just the key or subfield that the change is about.
+		if mainDecidesField && s.Place(wholePath).Flag == "" {
 			ofMain = append(ofMain, c)
 		} else {
 			others = append(others, c)

@@ -109,14 +109,14 @@ func (c Config) In(release string) Config {
 	return l.config
 }
 
-// PodLimit returns maxPods, or its default if it is not set. The result is 0 only if a flag says so, because a 0 in a
-// file stands for the default.
+// PodLimit returns maxPods, or its default if it is not set. A kubelet treats maxPods: 0 in a file as not set, so the
+// result is 0 only with the flag --max-pods=0.
 func (c *Config) PodLimit() int32 {
 	const byDefault = 110
-	if isSet := c.fields["maxPods"] != nil; isSet { // a 0 from a file was removed from fields during loading
+	if isSet := c.fields["maxPods"] != nil; isSet { // the loader removes a file's 0 from c.fields, and keeps a flag's
 		return c.MaxPods
 	}
-	return cmp.Or(c.MaxPods, byDefault)
+	return cmp.Or(c.MaxPods, byDefault) // a Config that was built in code may have MaxPods without c.fields
 }
 
 // dropZeros unsets each of the named fields that has a zero value, so that its default applies. It does so only for the

@@ -95,21 +95,23 @@ func kubeletStructName(field string) string {
 	return structName
 }
 
-// kubeletTypeName returns the kubelet's name for ownType, the Go type into which ckpt failed to decode a value of a field.
-func kubeletTypeName(field string, ownType reflect.Type) string {
-	name := ownType.String()
+// kubeletTypeName returns the name by which a kubelet's error calls the Go type of a field, such as
+// "v1beta1.KubeletAuthentication". ckptType is the type into which ckpt failed to decode the field's value, or an item
+// of it. A built-in type such as int32 normally has the same name in both programs.
+func kubeletTypeName(field string, ckptType reflect.Type) string {
+	name := ckptType.String()
 	for _, f := range fieldTable() {
 		if f.name != field {
 			continue
 		}
-		// The table has either TYPE, or TYPE:NAME if the kubelet gives a basic type a name of its own.
-		tableType, ownName, hasOwnName := strings.Cut(f.kind, ":")
+		// The table has TYPE:NAME if the kubelet defines a named type for a basic one, as in string:v1.TaintEffect.
+		tableType, definedName, hasDefinedName := strings.Cut(f.kind, ":")
 		switch {
-		case hasOwnName:
-			name = ownName
-		case ownType.Kind() == reflect.Struct: // the field may be a list of such structs
+		case hasDefinedName:
+			name = definedName
+		case ckptType.Kind() == reflect.Struct: // if the field is a list of structs, the error is about one item
 			name = strings.TrimPrefix(tableType, "[]")
-		case strings.ContainsAny(name, ".{"): // not a built-in type, so the name is ckpt's and not the kubelet's
+		case strings.ContainsAny(name, ".{"): // the name mentions a package or a struct of ckpt, which the kubelet lacks
 			name = tableType
 		}
 	}

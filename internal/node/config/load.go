@@ -249,7 +249,9 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 		l.setDefaults()
 	}
 	if changesGates {
-		l.config.Refusals = nil // the change may have corrected the file's gates
+		// The change may have corrected the gates of a file, so forget what was refused so far. The flag's gates are checked
+		// again here, and the caller checks the gates of the final configuration.
+		l.config.Refusals = nil
 		l.checkGates(badGates, l.flagGates)
 	}
 	return nil

@@ -81,22 +81,30 @@ func (e *Effective) Violations(moment Moment, cgroupV1 bool) (faults []Fault) {
 	for i := range rules[moment] {
 		r := &rules[moment][i]
 		blamed := e.fieldToBlame(r)
-		if blamed == "" { // the rule concerns only defaults
+		if blamed == "" { // the configuration sets none of the rule's fields, so they have their defaults
 			continue
 		}
-		// sibling looks up the value of the rule's field, or its default.
-		value := setting{Effective: e, cgroupV1: cgroupV1}.sibling(r.field)
-		if r.ofItems == nil && r.isBrokenBy(value) {
+		value := e.setting(r.field)
+		value.cgroupV1 = cgroupV1
+		if r.ofItems != nil {
+			faults = append(faults, r.itemFaults(value, blamed)...)
+		} else if r.isBrokenBy(value) {
 			faults = append(faults, r.faultOf(value, r.text, blamed))
 		}
-		// If the field is a list, the rule may instead have rules for each item.
-		items := value.items()
-		for index, item := range items[:min(len(items), maxItems)] {
-			itemValue := setting{Effective: e, cgroupV1: cgroupV1, field: r.field, value: item, index: index}
-			for j := range r.ofItems {
-				if itemRule := &r.ofItems[j]; itemRule.isBrokenBy(itemValue) {
-					faults = append(faults, r.faultOf(itemValue, itemRule.text, blamed))
-				}
+	}
+	return faults
+}
+
+// itemFaults checks each item of list, a setting such as registerWithTaints, against the rules in r.ofItems. The faults
+// are reported against the field blamed. Only the first maxItems items are checked.
+func (r *rule) itemFaults(list setting, blamed string) (faults []Fault) {
+	items := list.items()
+	for index, value := range items[:min(len(items), maxItems)] {
+		item := list
+		item.value, item.index = value, index
+		for i := range r.ofItems {
+			if itemRule := &r.ofItems[i]; itemRule.isBrokenBy(item) {
+				faults = append(faults, r.faultOf(item, itemRule.text, blamed))
 			}
 		}
 	}

@@ -102,8 +102,8 @@ func (src *Sources) completePod(p *Pod) {
 	}
 }
 
-// presenceOf decides whether the next kubelet will see a pod. byDirectory has the likely presence of each pod that has
-// a directory in the kubelet's root but no cgroup.
+// presenceOf decides whether the next kubelet will admit a pod, or the pod has finished or left the node. byDirectory
+// has the likely presence of each pod that has a directory in the kubelet's root but no cgroup.
 func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence {
 	if p.Spec != nil && p.Spec.Finished {
 		return Finished
@@ -117,19 +117,19 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 	if !src.Observed.ListsAllPods() {
 		return PresenceUnknown
 	}
-	// The pod was not found above in the API server's list or among the manifests. That proves its removal only if the
-	// source that it came from could be read.
-	isWithdrawn := src.Specs.Listed
+	// A kubelet gets its pods from the API server, and its static pods from manifests. The pod was found in neither. That
+	// proves that it was deleted only if ckpt could read the source of this kind of pod.
+	isDeleted := src.Specs.Listed
 	if p.IsStatic() {
-		isWithdrawn = src.Specs.ManifestDir != DirUnknown
+		isDeleted = src.Specs.ManifestDir != DirUnknown
 	}
 	likely, hasDirectory := byDirectory[p.UID]
 	switch {
-	case hasDirectory && isWithdrawn:
+	case hasDirectory && isDeleted: // the kubelet has yet to clean up after the pod
 		return Finished
 	case hasDirectory:
 		return likely
-	case !isWithdrawn && src.Observed.NoNetwork: // the kubelet creates the directory only once the network is ready
+	case !isDeleted && src.Observed.NoNetwork: // the kubelet creates the directory only once the network is ready
 		return PresenceUnknown
 	}
 	return Gone
@@ -153,9 +153,8 @@ func podLevelOf(p *Pod) *kubelet.Requirements {
 	return nil
 }
 
-// containerNames returns the names of a pod's containers. If the pod has a spec, they are those of the spec, which has no debug
-// containers. Otherwise they are all the names in the state files and on the node, sorted. A name that only the device checkpoint
-// has is left out if another file is sure to list all containers.
+// containerNames returns the names of a pod's containers. If the pod has a spec, they are those of the spec, which has no
+// debug containers. Otherwise they are all the names in the state files and on the node, sorted.
 func (src *Sources) containerNames(p *Pod) (names []string) {
 	if p.Spec != nil {
 		for _, c := range p.Spec.Containers {
@@ -166,6 +165,7 @@ func (src *Sources) containerNames(p *Pod) (names []string) {
 	names = slices.Collect(maps.Keys(p.Allocated.ContainerResources))
 	allListed := src.listsAllContainers(p)
 	for name, assigned := range src.Assigned[p.UID] {
+		// If another file is sure to list all containers, a name that only the device checkpoint has is not one of them.
 		hasOnlyDevices := assigned.Devices != nil && assigned.Memory == nil && assigned.CPUs.IsEmpty()
 		if allListed && hasOnlyDevices {
 			continue
@@ -257,17 +257,18 @@ func stateOf(p *Pod, observed running.Container, spec *ContainerSpec) State {
 		return byStatus
 	}
 	hasEnded := observed.Name != "" // the runtime knows the container, but it does not run
+	statusSaysIfItRestarts := byStatus == Completed || byStatus == BetweenRestarts
+	seesAllEndedContainers := p.InGuaranteedCgroup || p.Observed.EndedListed
 	switch {
-	case hasEnded && (byStatus == Completed || byStatus == BetweenRestarts):
+	case hasEnded && statusSaysIfItRestarts:
 		return byStatus
-	case observed.Crashes:
+	case observed.Crashes: // it has ended, and seems due to run again
 		return BetweenRestarts
 	case hasEnded:
 		return Completed
 	case byStatus.IsStopped():
 		return byStatus
-	// For such a pod, ckpt sees every container that has ended. This container is not among them, so it never started.
-	case p.InGuaranteedCgroup || p.Observed.EndedListed:
+	case seesAllEndedContainers: // this container is not among them, so it has never started
 		return NotStarted
 	}
 	return NotRunning

@@ -106,8 +106,9 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 	return spec
 }
 
-// withoutStaleStatus returns spec if the pod's status in it can be trusted. Otherwise it returns a copy in which the
-// state of every container is unknown.
+// withoutStaleStatus returns spec if the node confirms the pod's status in it. The status comes from the API server, and
+// may be out of date, for example if the kubelet has been down for a while. If it is not confirmed, the result is a copy
+// in which the state of every container is unknown.
 //
 // observed is the pod's cgroup. cgroupsKnown says whether the node's cgroups could be read; if so, a nil observed means
 // that the pod has no cgroup.
@@ -118,11 +119,12 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 			runs[c.Name] = c.Runs
 		}
 	}
-	isContradicted := slices.ContainsFunc(spec.Containers, func(c ContainerSpec) bool {
+	contradictsNode := func(c ContainerSpec) bool {
 		isRunning, hasStarted := runs[c.Name]
-		listedAsRunning := c.State == Running
-		return isRunning != listedAsRunning || (hasStarted && c.State == NotStarted)
-	})
+		listedAsRunning, listedAsNotStarted := c.State == Running, c.State == NotStarted
+		return isRunning != listedAsRunning || (hasStarted && listedAsNotStarted)
+	}
+	isContradicted := slices.ContainsFunc(spec.Containers, contradictsNode)
 	cgroupShowsContainers := observed != nil && observed.Unknown == ""
 	confirmedNotStarted := observed == nil && cgroupsKnown && !spec.hasStarted()
 	// The status of a finished pod does not change any more, so it needs no confirmation.
@@ -132,7 +134,7 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 	spec = spec.clone()
 	for i, c := range spec.Containers {
 		spec.Containers[i].State = StateUnknown
-		if runs[c.Name] {
+		if runs[c.Name] { // a pod with a running container has not finished, whatever its status says
 			spec.Finished = false
 		}
 	}

@@ -42,7 +42,9 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 		return true
 	}
 	_, isListed := p.Allocated.ContainerResources[c.Name]
-	isOmitted := !isListed && p.IsAllocated() && c.MemoryKnown() // an ephemeral container is omitted too, but has no memory
+	// Older releases leave init containers out of a pod's entry in allocated_pods_state. An ephemeral container is not in
+	// that entry either, but it requests no memory.
+	isOmitted := !isListed && p.IsAllocated() && c.MemoryKnown()
 	switch {
 	// While an init container runs, the app containers of its pod do not. So a running container is an init container
 	// only if allocated_pods_state omits it and another container is stopped.
@@ -60,8 +62,9 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	return c.State == Completed || stoppedWhileOthersRun || p.hasReleasedMemoryOf(c)
 }
 
-// isReusedByLaterContainer reports whether a container that may start after c has some of the same CPUs or devices. A
-// kubelet hands those on only from init containers.
+// isReusedByLaterContainer reports whether a container that may start after c is assigned some of the same CPUs or
+// devices. That is a sign that c is an init container: since it ends before the later containers of its pod start, the
+// kubelet gives its CPUs and devices to them as well.
 func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
 	if _, hasPodLevelEntry := src.Assigned[p.UID][holdings.WholePod]; hasPodLevelEntry {
 		return false // the containers of such a pod share CPUs anyway
@@ -73,9 +76,9 @@ func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
 	})
 }
 
-// hasReleasedMemoryOf reports whether the memory manager seems to have released the memory of the pod's container c, as
-// it does only for init containers. The sign is that c should have an entry and has none, while another container has
-// one.
+// hasReleasedMemoryOf reports whether the memory manager seems to have released the memory of c, a container of the pod.
+// While a pod runs, the manager does that only for its init containers. The sign is that c should have an entry in
+// memory_manager_state and has none, while another container of the pod has one.
 func (p *Pod) hasReleasedMemoryOf(c *Container) bool {
 	shouldHaveEntry := c.MemoryKnown() && c.mayHaveGuaranteedMemory()
 	othersHaveEntries := p.hasContainer(func(other Container) bool { return other.Assigned.Memory != nil })

@@ -50,6 +50,7 @@ func (r *record) isGenuine(m match, all []match, who speaker, isFatal bool) bool
 	}
 	// Other programs print the words of a Common message too, so such a message needs more evidence.
 	if isAboutKubelet {
+		// A message that stops the kubelet must be its fatal error. A message about ignored input need not be.
 		effectFits := isFatal || m.effect == message.Ignores
 		// These messages blame the configuration. A state file can cause the same errors, so they do not count in a
 		// record that is about restoring a state file.
@@ -102,11 +103,12 @@ func (r *record) isSpeltRight(m match) bool {
 // kubectl prints a status.
 func (r *record) isUsedAsStatus(m match) bool {
 	from, to := r.span(m, 0)
-	// Some statuses end in a value: in OutOfmemory, the resource follows the literal "OutOf". For such a status, more
-	// letters must follow the literal. For any other status, the word must end there.
-	wordGoesOn := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
-	valueFollows := m.gaps[1].names != nil
-	if wordGoesOn != valueFollows {
+	// The match must not be just the start of another word, so normally no letter may follow it. But some statuses end
+	// in a value: in OutOfmemory, the resource follows the literal "OutOf". For those, a letter must follow.
+	letterFollows := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
+	gapAfterLiteral := m.gaps[1] // gaps[0] comes before it
+	endsInValue := gapAfterLiteral.names != nil
+	if letterFollows != endsInValue {
 		return false
 	}
 	return r.isPastedAlone(m) || beforeStatus.Match(r.text[:from])

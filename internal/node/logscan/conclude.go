@@ -98,8 +98,8 @@ func (f *Finding) isSupersededBy(other *Finding) bool {
 }
 
 // keepUndecidedPods narrows f, a message that may mean either that a pod was rejected or that its resize has to wait.
-// It removes each pod from f.Pods for which another finding in all settles that question. It returns false if it has
-// removed every pod, so that f can be dropped.
+// Another finding in all may say which of the two happened to a pod, and that pod is then removed from f.Pods. The
+// result reports whether f is still worth reporting, which it is unless every pod was removed.
 func (f *Finding) keepUndecidedPods(all []*Finding) bool {
 	if len(f.Pods) == 0 || f.MorePods { // f does not list all the pods that it is about
 		return true
@@ -150,7 +150,9 @@ func (f *Finding) isSameFailureAs(other *Finding) bool {
 func (f *Finding) precision() int {
 	// A wrapper is a message that says which step failed, but not why.
 	const (
-		bareWrapper = iota
+		failureWithoutReason = iota // it only says that the kubelet has exited
+		unknownError                // it has an error that the catalogue lacks
+		bareWrapper
 		wrapperWithError
 		wrapperWithCodes // it narrows down what ckpt verify will find
 		causeWithMissingValues
@@ -163,9 +165,9 @@ func (f *Finding) precision() int {
 	case f.Entry.Rank == message.Specific, f.Entry.Rank == message.Common:
 		return causeWithMissingValues
 	case f.Entry.Rank == message.Unknown:
-		return bareWrapper - 1
+		return unknownError
 	case f.Entry.Rank == message.Reasonless:
-		return bareWrapper - 2
+		return failureWithoutReason
 	case f.Entry.Codes != nil && f.Effect == message.Stops:
 		return wrapperWithCodes
 	case hasError:

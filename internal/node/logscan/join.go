@@ -72,12 +72,11 @@ func (j *joiner) add(line []byte, number int) {
 	j.afterEmptyLine = isBlank(text)
 }
 
-// continueRecord appends the text of a line to the record being read. It puts a line break between them, unless a
-// terminal seems to have wrapped one long entry of a log there.
+// continueRecord appends the text of a line to the record being read. Normally it puts a line break between them. It
+// leaves that out if a terminal seems to have wrapped one long log entry here, so that a split word is whole again.
 func (j *joiner) continueRecord(prefix, text []byte) {
-	// A terminal wraps at a fixed width, even within a word, so all the lines that it breaks have the same length.
-	// j.lastLength is the length of the line before this break, and j.wrapWidth that of the line before the previous
-	// break.
+	// A terminal wraps at a fixed width, so all the lines that it breaks have the same length. Compare the length of the
+	// previous line (j.lastLength) with that of the last line that was continued before it (j.wrapWidth).
 	brokeAtSameWidth := j.lastLength == j.wrapWidth
 	isLogEntry := j.record.severity != noSeverity
 	isWrapped := isLogEntry && len(prefix) == 0 && brokeAtSameWidth && !j.hasLongValue()

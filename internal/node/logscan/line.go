@@ -29,8 +29,9 @@ func readLines(in io.Reader, visit func(line []byte, number int)) (number int, e
 	unpacker := unpacker{visit: func(line []byte) { visit(line, splitter.lineNumber) }}
 	for pieces.Scan() {
 		piece := pieces.Bytes()
-		isLast := splitter.atLineStart || len(piece) < maxLine // false only within a very long line
-		unpacker.add(bytes.TrimRight(piece, "\r\n"), isLast)
+		// The splitter cuts a very long line into pieces of maxLine bytes, which lack the line break.
+		lineGoesOn := len(piece) >= maxLine && !splitter.atLineStart
+		unpacker.add(bytes.TrimRight(piece, "\r\n"), !lineGoesOn)
 	}
 	unpacker.flush()
 	return splitter.lineNumber, pieces.Err()
@@ -43,8 +44,9 @@ type lineSplitter struct {
 	inArray     bool // the current line is a JSON array of objects
 }
 
-// nextPiece is a [bufio.SplitFunc]. A piece is a line with its line break, one object of a line that is a JSON array,
-// or maxLine bytes of a longer line.
+// nextPiece is a [bufio.SplitFunc] that also counts the lines. Normally a piece is one line with its line break. A line
+// that is longer than maxLine comes in pieces of that length. A line that is a JSON array, as some log collectors export
+// it, gives one piece for each object.
 func (s *lineSplitter) nextPiece(data []byte, atEOF bool) (advance int, piece []byte, err error) {
 	piece = data[:min(len(data), maxLine)]
 	mayGrow := !atEOF && len(piece) < maxLine

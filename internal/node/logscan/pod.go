@@ -70,8 +70,9 @@ func (s *subject) podOf(r *record) string {
 	return ""
 }
 
-// endsAt reports whether kubectl's output about the current pod is over at this record. It ends at the next typed
-// command, at "Events: <none>", or at an empty line after or before events.
+// endsAt reports whether kubectl's output about the current pod is over at this record. A pod's description ends with
+// its events: at "Events: <none>", or at the first empty line after they have begun. The next typed command ends it too.
+// So does an event that follows an empty line, since it was probably pasted from other output.
 func (s *subject) endsAt(r *record) bool {
 	start := head(r.text)
 	hasNoEvents := firstGroup(eventsHeading, start) != "" // the group is "<none>"
@@ -84,8 +85,9 @@ func (s *subject) endsAt(r *record) bool {
 // nameField leaves out the suffix that the name of an event adds to that of its pod.
 var nameField = regexp.MustCompile(`^(\s*)"?([Nn]ame|[Nn]amespace)"?: +"?(` + dnsName + `?)(?:\.[0-9a-f]{16})?(?:["\s]|$)`)
 
-// follow keeps track of which pod kubectl is printing, given the next record of its output. A name or namespace field
-// sets the pod, and the end of the pod's description clears it.
+// follow keeps track of which pod kubectl is printing, so that an error further down can be attributed to that pod. r
+// is the next record of the output. "Name: web" sets s.pod to "web", and "Namespace: lab" in the next record makes that
+// "lab/web". The end of the pod's description clears s.
 func (s *subject) follow(r *record) {
 	if s.endsAt(r) {
 		*s = subject{}

@@ -79,15 +79,18 @@ func (r *record) speaker() (who speaker, isFatal bool) {
 	}
 	isFatal, hasKubeletWords := r.isFatalError()
 	_, program := r.process()
-	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out. The kubelet's own name is
-	// handled by the first case below.
+	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out. namesOtherProgram is also true
+	// for the kubelet's own name, but the first case below takes care of that.
 	namesOtherProgram := program != "" && !sharedProgram.MatchString(program)
 	switch {
 	case kubeletProgram.MatchString(program):
 		return kubelet, isFatal
 	case !namesOtherProgram && kubeletSource.Match(head(r.text)): // klog's header names a source file of the kubelet
 		return kubelet, isFatal
-	case hasKubeletWords && (!namesOtherProgram || r.severity != noSeverity): // the journal may name a script that runs the kubelet
+	case hasKubeletWords && !namesOtherProgram:
+		return kubelet, isFatal
+	// If a script runs the kubelet, the journal names that script. So a log entry with the kubelet's words outweighs the name.
+	case hasKubeletWords && r.severity != noSeverity:
 		return kubelet, isFatal
 	case namesOtherProgram:
 		return otherProgram, isFatal
@@ -95,14 +98,15 @@ func (r *record) speaker() (who speaker, isFatal bool) {
 	return unknownSpeaker, isFatal
 }
 
-// isFatalError reports whether the record is the error with which a program ended. hasKubeletWords is set too if only a
-// kubelet ends with these words.
+// isFatalError reports whether the record is the error with which a program ended, such as a panic. hasKubeletWords
+// reports whether its words also prove that the program is a kubelet, as "failed to run Kubelet:" does.
 func (r *record) isFatalError() (isFatal, hasKubeletWords bool) {
 	if r.isRoutine() {
 		return false, false
 	}
-	withoutBlanks := slices.Concat(bytes.Fields(r.text)...)         // as both patterns expect it, since a line may be wrapped
-	mayBeKubelet := r.hasWords("kubelet") || r.hasWords("failedto") // cheaper than the pattern
+	// A terminal may have wrapped the line anywhere, so both patterns match the text without its white space.
+	withoutBlanks := slices.Concat(bytes.Fields(r.text)...)
+	mayBeKubelet := r.hasWords("kubelet") || r.hasWords("failedto") // a cheap test, which saves most runs of the pattern
 	if mayBeKubelet && kubeletFatal.Match(withoutBlanks) {
 		return true, true
 	}

@@ -40,9 +40,12 @@ func (r *record) read(m match) Finding {
 	return f
 }
 
-// readValues stores the values of a matched message in values. They are in the gaps around the message's literal
-// phrases. It returns the message as the record has it, and whether any value is missing. Text that is truncated or may
-// be secret is left out of both the values and the quotation.
+// readValues stores the values of a matched message in values. A message alternates between gaps, which have its values,
+// and literal phrases. For example, "requested {requested} cpus" has two phrases with one value in the gap between them.
+// There is also a gap before the first phrase and after the last.
+//
+// It returns the message as the record has it, and whether any value is missing. Text that is truncated or may be secret
+// is left out of both the values and the quotation.
 func (r *record) readValues(m match, values message.Values) (quote string, lacksValue bool) {
 	phraseEnd := 0 // where the previous phrase ends in r.text
 	for i, g := range m.gaps {
@@ -102,17 +105,18 @@ var fileSigns = []struct{ letters, file string }{
 	{"dramanagerstate", "dra_manager_state"},
 }
 
-// leadingPart cuts off what a record has before a message, such as a log header. g is the message's first gap, and text
-// is everything that precedes the message's first literal phrase. The result is the end of text that belongs to the
-// message.
+// leadingPart cuts off what a record has before a message, such as a log header. text is everything that precedes the
+// message's first literal phrase. g, the message's first gap, says what of that belongs to the message: a value, or
+// only punctuation such as the "[" of "[memorymanager] failed". The result is that part of text.
 func (g gap) leadingPart(text string) string {
-	withoutPunctuation := strings.TrimRight(text, blanks+g.after)
+	punctuation := g.after // what the catalogue's text has directly before the first phrase
+	withoutPunctuation := strings.TrimRight(text, blanks+punctuation)
 	if g.names != nil { // the message begins with a value, which is the last word
 		wordStart := strings.LastIndexAny(withoutPunctuation, " \t"+quotes+"[") + 1
 		return text[wordStart:]
 	}
 	// Keep the punctuation at the end of text, but no more of it than the message begins with.
-	length := min(len(text)-len(withoutPunctuation), len(g.after))
+	length := min(len(text)-len(withoutPunctuation), len(punctuation))
 	return text[len(text)-length:]
 }
 
@@ -148,11 +152,15 @@ var (
 	endOfQuotedError = regexp.MustCompile(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
 )
 
-// readTrailing stores the values that a message ends with in values. text is the rest of the record r after the
-// message's last literal phrase. It returns the part of text that has those values, for the quotation. It stops at a
-// value that may be truncated.
+// readTrailing reads the values that a message ends with, as in "unknown flag: {flag}", and stores them in values. g has
+// their names, and text is the rest of the record r after the message's last literal phrase. No phrase marks where the
+// message ends, so each value is one word, unless it is quoted, a list or free text.
+//
+// It returns the part of text that has the values, for the quotation. It stops at a value that may be truncated.
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
-	separators := blanks + quotes + ":,=" + strings.Trim(g.before, "-") // a value may begin with a dash
+	// These characters are skipped before each value. They include the message's own punctuation, except for a dash,
+	// with which a value may begin.
+	separators := blanks + quotes + ":,=" + strings.Trim(g.before, "-")
 	unread := text
 	for _, name := range g.names {
 		fromValue := strings.TrimLeft(unread, separators)
@@ -167,7 +175,7 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 				values[name] = errorText
 			}
 			return strings.TrimSuffix(text, fromValue) + errorText
-		case emptyValue.MatchString(unread):
+		case emptyValue.MatchString(unread): // the value is "", and the quotation ends with those two quotes
 			values[name] = ""
 			return text[:strings.Index(text, `""`)+len(`""`)]
 		}
@@ -211,6 +219,8 @@ func setValue(values message.Values, name, value string) {
 // lines that continue it.
 func (r *record) freeText(rest string) string {
 	before := r.text[:len(r.text)-len(rest)]
+	// If a quote precedes the error, as in err="…", a quote at the end of a line closes it. That does not apply to klog's
+	// values of several lines, which are not quoted.
 	mayBeQuoted := bytes.ContainsRune(before, '"') && !bytes.Contains(before, []byte(longValueStart))
 	ending := endOfError
 	if mayBeQuoted {

@@ -84,7 +84,9 @@ func (f *finder) addPolicyDetails(p *Problem) {
 func (f *finder) addReservedCPUDetails(p *Problem, shared, reserved cpulist.List) {
 	if f.input.Settings().ReservedSystemCPUs != "" {
 		p.Field = "reservedSystemCPUs"
-	} else { // the kubelet picks the CPUs itself, and releases differ in what they pick
+	} else {
+		// The kubelet picks the CPUs itself, and may pick other ones after an upgrade. Suggest the CPUs of a release
+		// that accepts the file as a value for reservedSystemCPUs.
 		p.Better = f.reservedByOtherRelease()
 	}
 	p.CPUs = reserved.Minus(shared)
@@ -100,25 +102,27 @@ func (f *finder) addConfigDetails(p *Problem) {
 	version := cmp.Or(settings.Version, settings.Release)
 	fault := loadingFaultAt(settings, p.Path)
 	p.Arg = fault.Arg
+	fileDoesNotLoad := fault.File != ""
+	oneFieldIsAtFault := p.Field != "" && p.Code == finding.ConfigRefused.Code
 	switch {
-	case fault.File != "" && p.Field != "" && p.Code == finding.ConfigRefused.Code:
+	case fileDoesNotLoad && oneFieldIsAtFault:
 		p.Cause = BadValue
 		p.File, p.Text, p.Better = fault.File, fault.Reason, fault.Better
-	case fault.File != "":
+	case fileDoesNotLoad:
 		p.Cause, p.File, p.Text = FileCorrupt, fault.File, fault.Reason
 	case p.Arg != "", strings.HasPrefix(p.Field, "--"):
 		p.Cause = BadArgument
 	case isGate && !config.KnowsGate(version, gate):
 		p.Cause, p.Gate = GateUnknown, config.StatusOfGate(version, gate)
-	case isGate && p.Was != "": // the kubelet refuses the value itself
+	case isGate && p.Was != "": // the fault names the gate's value (p.Was), so the kubelet refuses that value
 		p.Cause = GateLocked
-	case isGate:
+	case isGate: // the gate is on, but depends on another gate that is off
 		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(settings.Release, gate, settings.FeatureGates)
 	case p.Field == "reservedSystemCPUs" && p.Is != "": // the reserved CPUs do not fit the online ones, p.Is
 		f.addAbsentCPUDetails(p)
-	default:
-		if gate := startup.OptionGate(settings.Release, p.Field); gate != "" && !settings.GateOn(gate) {
-			p.Gate.Needs = []string{gate}
+	default: // the field may be a policy option that is allowed only with a feature gate
+		if optionGate := startup.OptionGate(settings.Release, p.Field); optionGate != "" && !settings.GateOn(optionGate) {
+			p.Gate.Needs = []string{optionGate}
 		}
 	}
 }
@@ -160,7 +164,8 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 // that the kubelet finds in the file. expected are the CPUs that it expects there: the online CPUs, usually without the
 // reserved ones if strict-cpu-reservation is on.
 func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
-	gone, added := inFile.Minus(expected), expected.Minus(inFile)
+	gone := inFile.Minus(expected)  // the file has them, but the kubelet does not expect them
+	added := expected.Minus(inFile) // the kubelet expects them, but does not find them in the file
 	// CPUs that are new to the machine have higher numbers than all earlier ones. If either list is empty, there are no
 	// numbers to compare, so nothing rules that out.
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
@@ -180,7 +185,7 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	case f.areCPUsHalfWritten(len(added), mayBeNew):
 		p.Code, p.Cause, p.CPUs = finding.Interrupted.Code, HalfWritten, added
 		p.Pods = f.podsInTransition(startup.CPUManagerState)
-	case !mayBeNew:
+	case !mayBeNew: // the machine probably had these CPUs before, so the file has lost them
 		p.Cause, p.CPUs = CPUsLost, added
 	default:
 		p.Cause, p.CPUs = CPUsNew, added

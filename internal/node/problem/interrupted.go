@@ -11,8 +11,12 @@ func (f *finder) isMemoryHalfWritten() bool {
 	if state == nil {
 		return false
 	}
-	var onlineCPUs func() string // needed only for cpu_manager_state
-	return startup.IsMidUpdate(file, f.input.Files[file], onlineCPUs) && f.input.PodsUnlistedInMemory(state) == nil
+	var noOnlineCPUs func() string // IsMidUpdate asks for the online CPUs only if the file is cpu_manager_state
+	if !startup.IsMidUpdate(file, f.input.Files[file], noOnlineCPUs) {
+		return false
+	}
+	podsWithLostEntries := f.input.PodsUnlistedInMemory(state)
+	return podsWithLostEntries == nil
 }
 
 // areCPUsHalfWritten reports whether cpu_manager_state looks as if the kubelet was killed between the two writes that
@@ -31,21 +35,24 @@ func (f *finder) areCPUsHalfWritten(count int, mayBeNew bool) bool {
 	if len(unlisted.Pods) > 0 {
 		return unlisted.IsHalfWritten(count)
 	}
-	// If it is certain that no pod lacks CPUs, the missing CPUs were probably meant for a container that had not
-	// started yet. That conclusion is not drawn for CPUs that may be new to the machine.
-	isListComplete := unlisted.All
-	return isListComplete && !mayBeNew
+	// No pod is known to lack CPUs. If the other files name every pod, the missing CPUs were probably meant for a container
+	// that had not started yet. But CPUs with high IDs are more likely to be new to the machine.
+	otherFilesNameAllPods := unlisted.All
+	return otherFilesNameAllPods && !mayBeNew
 }
 
-// podsInTransition returns the pods that a killed kubelet had begun to start or to remove. name is cpu_manager_state or
-// memory_manager_state, and the result is the pods that only the other of these two files lists.
-func (f *finder) podsInTransition(name string) (pods []startup.Holder) {
-	listed := f.holdersIn(name)
-	for _, other := range []string{startup.CPUManagerState, startup.MemoryManagerState} {
-		for _, h := range f.holdersIn(other) {
-			if !HasPod(listed, h.Pod) && !HasPod(pods, h.Pod) {
-				pods = append(pods, h)
-			}
+// podsInTransition returns the pods that a killed kubelet had begun to start or to remove. The kubelet updates
+// cpu_manager_state and memory_manager_state one after the other, so such a pod is in only one of them. halfWritten is
+// the file that the kubelet was writing, and the result is the pods that only the other file lists.
+func (f *finder) podsInTransition(halfWritten string) (pods []startup.Holder) {
+	otherFile := startup.CPUManagerState
+	if halfWritten == startup.CPUManagerState {
+		otherFile = startup.MemoryManagerState
+	}
+	listed := f.holdersIn(halfWritten)
+	for _, h := range f.holdersIn(otherFile) {
+		if !HasPod(listed, h.Pod) && !HasPod(pods, h.Pod) {
+			pods = append(pods, h)
 		}
 	}
 	return pods

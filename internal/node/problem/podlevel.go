@@ -11,9 +11,10 @@ import (
 // allocated_pods_state lists none, although earlier releases never recorded them.
 var trustsAllocatedPodLevel = kubelet.Span{From: "1.36", To: "1.37"}
 
-// podLevelIgnored looks for running pods whose pod-level resources the kubelet ignores, because an older kubelet did not
-// record them in allocated_pods_state. It returns one problem for all such pods, or nil if there are none. Their
-// containers would move from shared to exclusive CPUs, or be rejected for lack of a memory request.
+// podLevelIgnored looks for running pods whose pod-level resources the kubelet ignores. That happens after an upgrade:
+// the older kubelet did not record those resources in allocated_pods_state, and the newer one concludes that there are
+// none. The pods' containers would then move from shared to exclusive CPUs, or be rejected for lack of a memory request.
+// It returns one problem for all such pods, or nil if there are none.
 func (f *finder) podLevelIgnored() []Problem {
 	settings := f.input.Settings()
 	reliesOnRecord := trustsAllocatedPodLevel.Has(settings.Release) && settings.GateOn(startup.GatePodLevelResize)
@@ -25,21 +26,22 @@ func (f *finder) podLevelIgnored() []Problem {
 	if allocated == nil || cpuState == nil || !hasStaticPolicy {
 		return nil
 	}
-	pinnedPods := f.runningPodsWith(func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil })
-	// runningPodsWith sees only Guaranteed pods. If the recorded requests of such a pod should have got it exclusive
-	// CPUs, or do not make it Guaranteed, and yet it is not pinned, then it must have pod-level resources that were not
-	// recorded.
-	pods := f.runningPodsWith(func(c startup.Assignment) bool {
+	isPinned := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil }
+	pinnedPods := f.runningPodsWith(isPinned)
+	// No file shows the unrecorded resources, so they are inferred. c is a container of a Guaranteed pod. If that pod is
+	// not pinned to CPUs or memory, and its recorded requests do not explain why, it must have pod-level resources.
+	hasUnrecordedPodLevel := func(c startup.Assignment) bool {
 		resources, isListed := allocated.Pods[c.Pod]
 		lacksPodLevelRecord := isListed && resources.PodLevelResources == nil
 		if !lacksPodLevelRecord || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod) {
 			return false
 		}
 		const needsLimit = false
-		getsExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
-		lacksMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(resources)
-		return getsExclusiveCPUs || lacksMemoryRequest
-	})
+		wouldGetExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
+		wouldLackMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(resources)
+		return wouldGetExclusiveCPUs || wouldLackMemoryRequest
+	}
+	pods := f.runningPodsWith(hasUnrecordedPodLevel)
 	if len(pods) == 0 {
 		return nil
 	}

@@ -137,11 +137,11 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
 	case finding.ReservedMemory.Code: // a reservedMemory with the wrong total has to be changed in any case
 		return other.Code == finding.ReservedSum.Code
-	case finding.ReservedCPUs.Code:
+	case finding.ReservedCPUs.Code: // the shared pool lacks reserved CPUs, which a change of the machine's CPUs can explain
 		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
-		kubeletPicksCPUs := p.Field == "" // its pick depends on which CPUs there are
-		areOnlyMissingFromFile := len(p.Pods) == 0
-		return cpusChanged && (kubeletPicksCPUs || areOnlyMissingFromFile)
+		kubeletPicksCPUs := p.Field == ""        // without reservedSystemCPUs, it picks from the CPUs that there are now
+		noPodHasReservedCPUs := len(p.Pods) == 0 // so the file does not mention them at all
+		return cpusChanged && (kubeletPicksCPUs || noPodHasReservedCPUs)
 	}
 	// If the configuration does not fit the machine in another way, that also explains why too much is reserved.
 	configDoesNotFitMachine := other.Code == finding.ConfigUnfit.Code || other.Code == finding.NoCPUs.Code

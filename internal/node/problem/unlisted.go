@@ -54,29 +54,23 @@ func (f *finder) acceptedLosses() (all []Problem) {
 // are those that have assignments which the file does not list. If there are none, the problem is still returned, so
 // that the caller can add pods that have yet to start.
 func (f *finder) missingFilesAndEntries() (all []Problem) {
-	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
-	// Missing entries are looked for only in a file that the kubelet accepts, and that has no accepted loss.
-	isTrusted := func(file string) bool { return f.acceptedCleanly(file) && f.input.Accepted[file] == nil }
 	add := func(row finding.Row, file string, pods []startup.Holder) {
 		all = append(all, Problem{Code: row.Code, Path: file, File: file, Pods: pods})
 	}
+	const cpuFile, memoryFile = startup.CPUManagerState, startup.MemoryManagerState
 	settings := f.input.Settings()
 	if settings.StaticCPU() {
 		if f.input.IsMissing(cpuFile) {
-			hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
-			fromFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
-			add(finding.FileMissing, cpuFile, f.podsLosingState(cpuFile, hasCPUs, fromFiles))
-		} else if st := f.input.IntactCPUState(); st != nil && isTrusted(cpuFile) {
+			add(finding.FileMissing, cpuFile, f.podsLosingCPUFile())
+		} else if st := f.input.IntactCPUState(); st != nil && f.shouldListAllPods(cpuFile) {
 			add(finding.EntryMissing, cpuFile, f.podsMissingCPUs(st))
 		}
 	}
 	if settings.StaticMemory() {
 		if f.input.IsMissing(memoryFile) {
-			hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
-			add(finding.FileMissing, memoryFile, f.podsLosingState(memoryFile, hasMemory, f.guaranteedPods))
-		} else if st := f.input.IntactMemoryState(); st != nil && f.input.Running.HasRunningPods() && isTrusted(memoryFile) {
-			lacksEntry := func(c startup.Assignment) bool { return c.Memory != nil && st.Entries[c.Pod][c.Container] == nil }
-			add(finding.EntryMissing, memoryFile, f.runningPodsWith(lacksEntry))
+			add(finding.FileMissing, memoryFile, f.podsLosingMemoryFile())
+		} else if st := f.input.IntactMemoryState(); st != nil && f.input.Running.HasRunningPods() && f.shouldListAllPods(memoryFile) {
+			add(finding.EntryMissing, memoryFile, f.podsMissingMemory(st))
 		}
 	}
 	if f.input.IsMissing(startup.DRAManagerState) {
@@ -93,9 +87,37 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	return all
 }
 
-// waitingPods returns the pods with a container that has not started yet, and whose entries in the CPU and memory files
-// have to be checked. It returns nil if no policy is static. It also returns nil for releases that admit such a
-// container like a new one: package admission simulates what happens to it there.
+// shouldListAllPods reports whether a state file has to be checked for missing entries. A file that the kubelet refuses
+// or warns about is reported for that reason instead. So is a file from which ckpt fix has dropped entries with the
+// user's consent.
+func (f *finder) shouldListAllPods(file string) bool {
+	return f.acceptedCleanly(file) && f.input.Accepted[file] == nil
+}
+
+// podsLosingCPUFile returns the pods that lose their exclusive CPUs because cpu_manager_state is missing.
+func (f *finder) podsLosingCPUFile() []startup.Holder {
+	hasCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() }
+	fromOtherFiles := func() []startup.Holder { return f.podsMissingCPUs(&kubelet.CPUState{}) }
+	return f.podsLosingState(startup.CPUManagerState, hasCPUs, fromOtherFiles)
+}
+
+// podsLosingMemoryFile returns the pods that lose their guaranteed memory because memory_manager_state is missing.
+func (f *finder) podsLosingMemoryFile() []startup.Holder {
+	hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
+	return f.podsLosingState(startup.MemoryManagerState, hasMemory, f.guaranteedPods)
+}
+
+// podsMissingMemory returns the pods with a running container that has guaranteed memory, but no entry in state.
+func (f *finder) podsMissingMemory(state *kubelet.MemoryState) []startup.Holder {
+	lacksEntry := func(c startup.Assignment) bool { return c.Memory != nil && state.Entries[c.Pod][c.Container] == nil }
+	return f.runningPodsWith(lacksEntry)
+}
+
+// waitingPods returns the pods that need an entry in the CPU or memory file for a container that is not running.
+//
+// Some releases read the requests of a container that has not started as zero. Without an entry, such a container gets
+// no exclusive CPUs, or its pod is rejected. Other releases simply make a new entry, which package admission simulates.
+// For those, and if no policy is static, waitingPods returns nil.
 func (f *finder) waitingPods() []admission.WaitingPod {
 	settings := f.input.Settings()
 	hasStaticPolicy := settings.StaticCPU() || settings.StaticMemory()
@@ -123,26 +145,28 @@ func (f *finder) contentOrEmpty(file string) any {
 // state stands for a missing file. The evidence is the running containers where they are conclusive, and otherwise the
 // node's other state files.
 func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder) {
-	// suspects are the pods that the other files suggest, each with the number of CPUs that it lacks. That number is 0 if
-	// it is unknown, and negative if the pod may have no exclusive CPUs at all.
+	// A suspect is a pod that may have exclusive CPUs according to the other files, while state lists fewer or none.
 	unlisted := f.input.UnlistedPods(state)
 	suspects := unlisted.Pods
-	for _, uid := range unlisted.PodLevelOnly {
+	for _, uid := range unlisted.PodLevelOnly { // no container runs on the CPUs that these pods lack
 		delete(suspects, uid)
 	}
-	asksContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
-	if asksContainers && f.input.InferAssignments() != nil {
+	// Look at the containers to check the suspects, or if the kubelet is down, which makes them the better evidence.
+	needsContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
+	if needsContainers && f.input.InferAssignments() != nil {
 		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
 		pods = f.runningPodsWith(hasUnlistedCPUs)
-		// The containers have settled the matter for most pods. Only pods whose containers are ambiguous remain
-		// suspects.
+		// A pod remains a suspect only if its containers do not show which CPUs they have.
 		maps.DeleteFunc(suspects, func(uid string, _ int) bool { return !f.hasAmbiguousCPUs(uid) })
 	}
-	// A suspect that an existing file does not list at all may just have ended, and so does not count.
+	// If the file exists, a suspect counts only if the file lists some of its CPUs. A pod that the file does not list at
+	// all may just have ended.
 	isFileMissing := state.PolicyName == ""
-	for uid, count := range sorted.All(suspects) {
-		lostWithFile := isFileMissing && count >= 0
-		partlyListed := count > 0 && holdings.PodCPUs(state, uid).Size() > 0
+	for uid, cpuCount := range sorted.All(suspects) {
+		mayHaveNone := cpuCount < 0  // the pod is only known to have devices or claims
+		isCountKnown := cpuCount > 0 // 0 stands for a Guaranteed pod with an unknown number of CPUs
+		lostWithFile := isFileMissing && !mayHaveNone
+		partlyListed := isCountKnown && holdings.PodCPUs(state, uid).Size() > 0
 		if lostWithFile || partlyListed {
 			pods = addPod(pods, uid)
 		}
@@ -230,9 +254,9 @@ func hasClaims(r kubelet.PodResources) bool {
 	return false
 }
 
-// SuspectedPods is for a cpu_manager_state or memory_manager_state that lists no pods. It returns the pods that probably
-// have exclusive CPUs or guaranteed memory all the same, judging by the node's other files. It returns nil unless the
-// file was written under the static policy.
+// SuspectedPods returns the pods that probably have exclusive CPUs or guaranteed memory, judging by the node's other
+// files. Callers use it if file, which is cpu_manager_state or memory_manager_state, lists no pods itself. It returns
+// nil unless that file was written under the static policy.
 func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	f := &finder{input: in}
 	switch st := in.Content(file).(type) {

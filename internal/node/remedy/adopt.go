@@ -92,14 +92,15 @@ func (p *planner) checkAdoptable(a *Adoption, verdict *kubelet.Verdict) error {
 
 // adopt adapts a.File to the node, and stores in a the new bytes, the kind of change and the simulated start with them.
 // If the file has to stay as it is, the error says why.
-func (p *planner) adopt(a *Adoption) (refusal error) {
+func (p *planner) adopt(a *Adoption) error {
 	old := p.input.Files[a.File]
 	verdict := p.verdictOf(a.File, old)
 	if err := p.checkAdoptable(a, &verdict); err != nil {
 		return err
 	}
 	step := p.adaptToNode(a.File)
-	// A file of the policy none (None for memory) cannot be adapted. The static policy starts with a new one.
+	// If the file was written under the policy none (None for memory), the operator has since turned on the static
+	// policy. Such a file cannot be adapted, so it is replaced by the one that the static policy starts with.
 	policyTurnedOn := strings.EqualFold(verdict.Policy, "none")
 	if policyTurnedOn {
 		step = p.replaceWithEmpty(a.File)
@@ -113,17 +114,18 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	}
 	files := maps.Clone(p.input.Files)
 	files[a.File] = step.newBytes
-	a.After, refusal = p.simulateWith(files)
-	if refusal != nil {
-		return refusal
+	var err error
+	a.After, err = p.simulateWith(files)
+	if err != nil {
+		return err
 	}
 	if !a.After.Starts {
 		return fmt.Errorf("kubelet %s would refuse the new file as well: %s", a.Release, cmp.Or(a.After.Error, a.After.Undecided))
 	}
 	if !policyTurnedOn {
-		a.Change, refusal = p.classifyChange(&verdict, &a.After)
-		if refusal != nil {
-			return refusal
+		a.Change, err = p.classifyChange(&verdict, &a.After)
+		if err != nil {
+			return err
 		}
 	}
 	a.Bytes = step.newBytes
@@ -131,21 +133,23 @@ func (p *planner) adopt(a *Adoption) (refusal error) {
 	return nil
 }
 
-// classifyChange returns which change of the node, such as AdoptCPUs, explains the difference between the old CPU or
-// memory file and the state after a start with the adapted file. It returns an error for a change that Adopt does not
-// follow.
+// classifyChange returns how the node has changed since a CPU or memory file was written, such as AdoptCPUs. It compares
+// old, the verdict on that file, with after, the simulated start with the adapted file. It returns an error for a
+// change that Adopt does not handle.
 func (p *planner) classifyChange(old *kubelet.Verdict, after *startup.Result) (string, error) {
 	if old.Kind != kubelet.CPU {
 		return AdoptMemory, checkOnlyTotalsDrifted(old.Content.(*kubelet.MemoryState), after.Memory)
 	}
-	oldState := old.Kubelets[0].State().(*kubelet.CPUState)
+	oldState := old.Kubelets[0].State().(*kubelet.CPUState) // what the one selected release reads of the file
 	shared, reserved := cpulist.Set(after.CPU.DefaultCPUSet), cpulist.Set(after.ReservedCPUs)
 	return p.classifyCPUChange(oldState, shared, reserved)
 }
 
 // classifyCPUChange says why the shared pool of the old state has to become newShared: CPUs were added (AdoptCPUs), or
-// the reservation has moved (AdoptReserved). Any other change is an error, and so is an added CPU that a pod may have
-// or share a core with.
+// the reservation has moved (AdoptReserved). reserved are the CPUs that are reserved now.
+//
+// Any other change is an error. It is also an error if an added CPU may belong to a pod, or is on the same core as a
+// pod's exclusive CPU.
 func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved cpuset.CPUSet) (string, error) {
 	oldShared := cpulist.Set(old.DefaultCPUSet)
 	added, removed := newShared.Difference(oldShared), oldShared.Difference(newShared)
@@ -159,7 +163,8 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 			}
 		}
 	}
-	// The option strict-cpu-reservation takes the reserved CPUs out of the shared pool.
+	// Turning on the option strict-cpu-reservation takes the reserved CPUs out of the shared pool, and turning it off
+	// puts them back. Adopt follows neither change.
 	strictTurnedOn := added.IsEmpty() && reserved.IsSubsetOf(oldShared)
 	strictTurnedOff := reserved.IsSubsetOf(added)
 	switch {
@@ -167,7 +172,8 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
 	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
-	case !added.IsEmpty() && len(p.input.UnlistedPods(old).Pods) > 0: // Adopt does not mend an interrupted write
+	// CPUs also look added if the file has lost the entry of the pod that has them, as after an interrupted write.
+	case !added.IsEmpty() && len(p.input.UnlistedPods(old).Pods) > 0:
 		return "", errors.New("the node has traces of pods that may have these CPUs")
 	case removed.IsEmpty():
 		return AdoptCPUs, nil

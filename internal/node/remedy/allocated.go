@@ -52,8 +52,9 @@ func (p *planner) rebuildAllocated() *Step {
 	return p.proposeWithEvidence(step, rebuilt)
 }
 
-// mayRebuildAllocated reports whether content of allocated_pods_state is lost, and actuated_pods_state can stand in for
-// it. That takes running pods, and a release that stores only requests and limits in the file rather than whole specs.
+// mayRebuildAllocated reports whether allocated_pods_state is missing or damaged, and can be rebuilt from
+// actuated_pods_state. That file must be intact, and pods must be running. The release must also store only requests and
+// limits in allocated_pods_state. Later releases store whole pod specs there, which actuated_pods_state cannot supply.
 func (p *planner) mayRebuildAllocated() bool {
 	const file = startup.AllocatedPods
 	hasEvidence := p.input.Running.HasRunningPods() && p.input.IntactContent(startup.ActuatedPods) != nil

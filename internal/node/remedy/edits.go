@@ -14,17 +14,18 @@ type Edit struct {
 	Original, Damaged string
 }
 
-// Edits returns the values that a Restore step sets back. It returns none if the damage hit a name, whole entries or a
-// secret, since a list of values cannot show those. [kubelet.Explanation.Text] describes such damage instead.
+// Edits returns the values that a Restore step sets back, each as it is now and as it was before the damage. It returns
+// none if the damage is in the name of a key, in a whole entry or in a secret, since a list of values cannot show
+// those. [kubelet.Explanation.Text] describes such damage instead.
 func (s *Step) Edits() (edits []Edit) {
 	damage := s.Undone
 	if damage.Kind == kubelet.KindKey {
 		return nil
 	}
-	// A change leads from the damaged file to the restored one, which is the opposite direction to the damage.
 	changes := s.Changes
 	if damage.Kind == kubelet.KindValue && len(changes) == 0 {
-		// The file has its state in two formats, and the damage is in the one that Changes does not compare.
+		// Some files store their state in two formats, and s.Changes compares only one. The damage is in the other, so
+		// take the value from the diagnosis. Old and New are swapped, because the step reverses the damage.
 		changes = []kubelet.Change{{Path: strings.TrimPrefix(damage.Path, "data."), Old: damage.New, New: damage.Old}}
 	}
 	for _, c := range changes {

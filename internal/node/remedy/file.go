@@ -11,16 +11,17 @@ import (
 // if it also fits the machine.
 const maxChance = 1e-3
 
-// restore proposes the file as it was before the damage, or returns nil if that cannot be determined. The candidates
-// are the undamaged contents that match the stored checksum.
+// restore proposes the file as it was before the damage, or returns nil if that cannot be determined. It starts from
+// the candidates that the diagnosis finds: contents that differ slightly from the damaged file, and match its checksum.
 //
 // If there is only one candidate and its diagnosis is certain, restore takes it. Otherwise a candidate may match the
 // checksum by accident. restore then drops each candidate for which an accident is too likely, or which is itself
-// faulty, and exactly one candidate must remain.
+// faulty. It succeeds only if exactly one candidate remains.
 func (p *planner) restore(file string) *Step {
 	damaged := p.input.Files[file]
 	candidates := p.input.Diagnose(p.ctx, file)
-	candidates = slices.DeleteFunc(candidates, func(c kubelet.Explanation) bool { return c.Was == nil }) // Was is the undamaged file
+	lacksUndamagedFile := func(c kubelet.Explanation) bool { return c.Was == nil } // Was is the file before the damage
+	candidates = slices.DeleteFunc(candidates, lacksUndamagedFile)
 	checksumMatches := len(candidates)
 	if checksumMatches == 1 {
 		only := &candidates[0]

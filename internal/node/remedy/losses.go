@@ -95,9 +95,10 @@ func (c *Change) amendBasis(omitted []string) {
 	if step.Does == Assign && len(c.Steps) > 1 {
 		step = &c.Steps[len(c.Steps)-2]
 	}
-	onlyWaitingPodsLose := len(c.Loses) == len(c.Waiting)
-	basisListsSources := step.Evidence != nil // such a basis says more, so it is kept
-	if onlyWaitingPodsLose && !basisListsSources {
+	// c.Waiting are those pods of c.Loses that lose only the entry of a container that does not run.
+	affectsRunningContainer := len(c.Loses) != len(c.Waiting)
+	basisListsSources := step.Evidence != nil // as in "the assignments are read from 3 cgroups", which is worth keeping
+	if !affectsRunningContainer && !basisListsSources {
 		step.Basis = "no running container is affected"
 	}
 	if omitted != nil {
@@ -112,13 +113,16 @@ func (c *Change) amendBasis(omitted []string) {
 // unknown. Otherwise the value is "".
 func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kubelet.Verdict, newContent any) map[string]string {
 	losers := map[string]string{}
-	cpus, _ := newContent.(*kubelet.CPUState) // nil for the memory file, and the other way round
+	// newContent is either a CPU state or a memory state, so one of these two is nil.
+	cpus, _ := newContent.(*kubelet.CPUState)
 	memory, _ := newContent.(*kubelet.MemoryState)
 	for _, a := range inferred.Assignments {
 		if losesCPUs(a, cpus) || losesMemory(a, memory) {
 			losers[a.Pod] = ""
 		}
 	}
+	// An ambiguity is a container or a whole pod whose real assignment could not be inferred. Only its entry in the file
+	// can keep that assignment.
 	for _, doubt := range inferred.Ambiguities {
 		if !doubt.Concerns(file) {
 			continue
@@ -143,7 +147,9 @@ func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
 		return false
 	}
 	entry := newState.Entries[a.Pod][a.Container]
-	return (a.Restarts && entry == "") || (a.Runs && !cpulist.Set(entry).Equals(a.CPUs))
+	restartsWithoutCPUs := a.Restarts && entry == ""
+	runsOnOtherCPUs := a.Runs && !cpulist.Set(entry).Equals(a.CPUs)
+	return restartsWithoutCPUs || runsOnOtherCPUs
 }
 
 // losesMemory reports whether a container loses its memory if memory_manager_state becomes newState; a is what the
@@ -156,14 +162,18 @@ func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	// A container that seems about to restart may really be a completed init container, which needs no memory. So it
 	// counts as a loss only if the whole pod is left without memory.
 	entries := newState.Entries[a.Pod]
-	return (a.Restarts && !holdsMemory(entries)) || (a.Runs && entries[a.Container] == nil)
+	restartsWithoutMemory := a.Restarts && !holdsMemory(entries)
+	runsWithoutEntry := a.Runs && entries[a.Container] == nil
+	return restartsWithoutMemory || runsWithoutEntry
 }
 
-// omittedFinishedPods returns the UIDs of the pods without a cgroup that have entries in a file's content before a
-// change but not after it.
+// omittedFinishedPods returns the UIDs of the pods that have no cgroup, and whose entries a change drops from a CPU or
+// memory file. before and after are the file's content without and with the change.
 func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
-	for _, uid := range slices.Concat(p.input.Running.Finished, p.input.Running.Waiting) {
-		if hasEntryFor(before, uid, holdings.WholePod) && !hasEntryFor(after, uid, holdings.WholePod) {
+	const anyContainer = holdings.WholePod
+	podsWithoutCgroup := slices.Concat(p.input.Running.Finished, p.input.Running.Waiting)
+	for _, uid := range podsWithoutCgroup {
+		if hasEntryFor(before, uid, anyContainer) && !hasEntryFor(after, uid, anyContainer) {
 			omitted = append(omitted, uid)
 		}
 	}

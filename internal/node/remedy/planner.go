@@ -35,8 +35,8 @@ func (p *planner) planChange(file string) *Change {
 	old, exists := p.input.Files[file]
 	change := &Change{File: file, Old: old, Loses: []startup.Holder{}}
 	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
-	// p.restored becomes Plan.Restored, the node without its damage. A faulty file starts there as the part that can
-	// still be read. A remedy below replaces that part if it restores or rebuilds the file.
+	// The plan also shows the node with only its damage undone (Plan.Restored), and p.restored collects the files for
+	// that. Store what can still be read of a faulty file there, in case no remedy below restores or rebuilds it.
 	if exists && p.restored != nil && p.isFaulty(file, old) {
 		if readable, _ := p.encodeReadablePart(file, old); readable != nil {
 			p.restored[file] = readable
@@ -44,7 +44,8 @@ func (p *planner) planChange(file string) *Change {
 	}
 	p.tryWhileFaulty(change, p.restore, p.convert)
 	if p.mayAdapt {
-		p.acceptStep(change, p.rebuild(file)) // always tried, since a kubelet finds no fault with a file that lacks a pod
+		// A rebuild is tried even if the file is not faulty, because a kubelet accepts a file that lacks a pod's entry.
+		p.acceptStep(change, p.rebuild(file))
 		p.tryWhileFaulty(change, p.adaptToNode, p.salvage, p.replaceWithEmpty)
 	}
 	return change

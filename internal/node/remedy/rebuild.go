@@ -52,9 +52,9 @@ func (p *planner) cpuStateMayLackPods() bool {
 	return len(namedOnlyByOtherFiles) > 0
 }
 
-// rebuildCPUs proposes a cpu_manager_state that gives each container the CPUs it really has. Old entries are kept where
-// they do not conflict with those. It returns nil if the containers were not observed, or if none would lose its CPUs
-// without a rebuild.
+// rebuildCPUs proposes a cpu_manager_state that gives each container the CPUs it really has, as its cgroup or the
+// runtime shows. Entries of the old file are kept unless they conflict with those CPUs. It returns nil if the containers
+// were not observed, or if no container would lose its CPUs without a rebuild.
 func (p *planner) rebuildCPUs() *Step {
 	inferred := p.input.InferAssignments()
 	if inferred == nil {

@@ -166,7 +166,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 		if change == nil || change.Steps == nil {
 			continue
 		}
-		// The steps may lead back to the file that the last ckpt fix wrote, whose loss has been accepted already.
+		// An earlier ckpt fix may have written this file with a loss that the user accepted. If the steps only lead back to
+		// the same bytes, there is nothing to write, and the user must not be asked again.
 		endsUnchanged := in.Files[f.Name] != nil && bytes.Equal(p.input.Files[f.Name], in.Files[f.Name])
 		if endsUnchanged && in.Accepted[f.Name] != nil {
 			continue

@@ -35,7 +35,8 @@ func (p *planner) salvage(file string) *Step {
 		}
 	}
 	step.Does = Salvage
-	// Only for a truncated CPU state has adaptToNode worked out from the node's other files which pods are missing.
+	// For a truncated CPU state, adaptToNode has worked out from the node's other files which pods were cut off. For any
+	// other damage, it is not known whose entries were in the unreadable part.
 	if !isTruncatedCPUState {
 		step.lossUnknown = true
 	}
