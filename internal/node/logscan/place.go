@@ -19,7 +19,21 @@ type Place struct {
 	// The origin is the host or, if that is unknown, the line's prefix without its times.
 	at     time.Time
 	origin string
+	// source says which part of the line at was read from. prefixAt is the time in the line's prefix, or zero if it has none.
+	source   timeSource
+	prefixAt time.Time
 }
+
+// A timeSource is a part of a line that has a time. Two sources may use different time zones without saying so.
+type timeSource int
+
+const (
+	fromPrefix timeSource = iota // the prefix that the journal or an export has added
+	fromKlogHeader
+	fromJSONField
+	fromEventAge
+	fromText // any other time near the start of the program's text
+)
 
 // timePattern matches the times of journalctl's formats, of syslog and of most other logs.
 const timePattern = `\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d[\d.:Z+-]*|\pL{3,4}\.? +\d\d? \d\d:\d\d:\d\d|\d\d?月 +\d\d? \d\d:\d\d:\d\d`
@@ -38,8 +52,8 @@ var (
 
 // place returns where and when a record was logged.
 func (r *record) place() Place {
-	p := Place{Line: r.line}
-	p.Time, p.at = r.loggedAt()
+	p := r.loggedAt()
+	p.Line = r.line
 	p.Host, _ = r.process()
 	// The origin says whose times can be compared with each other.
 	switch {
@@ -56,34 +70,45 @@ func (r *record) place() Place {
 	return p
 }
 
-// loggedAt returns the time of a record twice: shown is for people, and at is for comparisons. Either is zero if it is
-// unknown. For at, the program's own klog header or JSON is preferred, because the prefix of an export may be less
-// precise.
-func (r *record) loggedAt() (shown string, at time.Time) {
-	shown = string(anyTime.Find(r.prefix))
+// loggedAt returns a Place in which only the times of the record are set. Its Time is for people, and is normally that
+// of the prefix. Its at is for comparisons. For at, the program's own klog header or JSON is preferred, because the prefix
+// of an export may be less precise.
+func (r *record) loggedAt() (p Place) {
+	if inPrefix := anyTime.Find(r.prefix); inPrefix != nil {
+		p.Time = string(inPrefix)
+		p.prefixAt = parseTime(p.Time)
+	}
 	if byKlog, err := time.Parse("0102 15:04:05", firstGroup(klogTime, r.text)); err == nil {
-		if shown == "" {
-			shown = byKlog.Format("Jan 02 15:04:05")
+		if p.Time == "" {
+			p.Time = byKlog.Format("Jan 02 15:04:05")
 		}
-		if byPrefix := parseTime(shown); !byPrefix.IsZero() { // klog prints no year, so take that of the prefix
-			byKlog = byKlog.AddDate(byPrefix.Year(), 0, 0)
+		if !p.prefixAt.IsZero() { // klog prints no year, so take that of the prefix
+			byKlog = byKlog.AddDate(p.prefixAt.Year(), 0, 0)
 		}
-		return shown, byKlog
+		p.at, p.source = byKlog, fromKlogHeader
+		return p
 	}
 	if digits := firstGroup(jsonTime, head(r.text)); digits != "" {
 		const digitsOfMillis = 13 // a time in seconds has 10
 		millis, _ := strconv.ParseInt((digits + "000")[:digitsOfMillis], 10, 64)
-		at = time.UnixMilli(millis).UTC()
-		return at.Format(time.RFC3339), at
+		p.at, p.source = time.UnixMilli(millis).UTC(), fromJSONField
+		p.Time = p.at.Format(time.RFC3339)
+		return p
 	}
-	if groups := eventAge.FindStringSubmatch(string(head(r.text))); groups != nil { // kubectl prints only an age
+	// kubectl prints only the age of an event. Counting back from an invented moment makes two ages comparable.
+	if groups := eventAge.FindStringSubmatch(string(head(r.text))); groups != nil {
 		age := groups[1] + groups[2] // as kubectl get or kubectl describe places it; only one is set
-		return age + " ago", listingTime.Add(-parseAge(age))
+		p.at, p.source = listingTime.Add(-parseAge(age)), fromEventAge
+		p.Time = age + " ago"
+		return p
 	}
-	if shown == "" {
-		shown = string(anyTime.Find(head(r.text)))
+	if p.Time != "" {
+		p.at, p.source = p.prefixAt, fromPrefix
+		return p
 	}
-	return shown, parseTime(shown)
+	p.Time = string(anyTime.Find(head(r.text)))
+	p.at, p.source = parseTime(p.Time), fromText
+	return p
 }
 
 // parseTime parses a time in any of the layouts that logs use. It returns the zero time if none fits.
@@ -110,19 +135,24 @@ func parseAge(text string) time.Duration {
 	return time.Duration(days)*day + withinDay
 }
 
-// since returns how much later p is in time than other, and whether that is known. Times without a year can be compared
-// only if they are within a month of each other.
+// since returns how much later p is in time than other, and whether that is known.
 func (p Place) since(other Place) (elapsed time.Duration, known bool) {
-	if p.at.IsZero() || other.at.IsZero() {
+	return timeBetween(other.at, p.at)
+}
+
+// timeBetween returns how much later end is than start, and whether that is known. It is not known if either time is
+// zero. Times without a year can be compared only if they are within a month of each other.
+func timeBetween(start, end time.Time) (elapsed time.Duration, known bool) {
+	if start.IsZero() || end.IsZero() {
 		return 0, false
 	}
-	if p.at.Year() != 0 && other.at.Year() != 0 {
-		return p.at.Sub(other.at), true
+	if start.Year() != 0 && end.Year() != 0 {
+		return end.Sub(start), true
 	}
 	// Move both times to the year 0, which is a leap year.
 	const year = 366 * day
 	inYearZero := func(t time.Time) time.Time { return t.AddDate(-t.Year(), 0, 0) }
-	elapsed = inYearZero(p.at).Sub(inYearZero(other.at))
+	elapsed = inYearZero(end).Sub(inYearZero(start))
 	elapsed -= elapsed.Round(year) // take the shorter way round, so that 1 January is just after 31 December
 	return elapsed, elapsed.Abs() <= 31*day
 }
@@ -158,9 +188,21 @@ func (p Place) isNear(other Place) bool {
 	if lineDistance := max(p.Line-other.Line, other.Line-p.Line); lineDistance > maxLines {
 		return known && elapsed.Abs() <= maxTime
 	}
-	// The kubelet and the journal may use different time zones, which differ by a multiple of 15 minutes.
-	elapsed -= elapsed.Round(15 * time.Minute)
-	return elapsed.Abs() <= maxTime
+	return (elapsed - p.zoneDifference(other)).Abs() <= maxTime
+}
+
+// zoneDifference returns how much of the time from other to p may be only a difference in time zone. For example, the
+// journal may show UTC for a line of systemd, while klog's header in the next line has the kubelet's local time. The
+// result is 0 if both times are from the same source, such as two klog headers.
+func (p Place) zoneDifference(other Place) time.Duration {
+	elapsed, _ := p.since(other) // 0 if a time is missing
+	if p.source == other.source || elapsed == 0 {
+		return 0
+	}
+	// The prefixes of two lines share a time zone, so the time between them has really passed.
+	reallyElapsed, _ := timeBetween(other.prefixAt, p.prefixAt) // 0 if either line has no time in a prefix
+	const zoneStep = 15 * time.Minute                           // time zones differ by multiples of this
+	return (elapsed - reallyElapsed).Round(zoneStep)
 }
 
 // mayShareHost reports whether two places have the same host, or the host of either is unknown.
