@@ -211,9 +211,11 @@ func (a *archiveEntry) ownCost(name string) int {
 	return entryCost + len(name) + len(a.Bytes) + len(a.link)
 }
 
-// Take moves the existing directory name into a new archive, where it has the same path, and returns that archive. A mark
-// stays in the directory's place, so that adding a file below it later fails with ErrTaken. If name is "/", everything is
-// moved, and the old archive is left empty and without a mark.
+// Take moves the existing directory name into a new archive, where it has the same path, and returns that archive. It is for an
+// archive of several nodes, which are handed out one at a time so that they need not all be in memory.
+//
+// A mark stays in the directory's place. If a file of that directory still turns up later, adding it fails with ErrTaken. If name
+// is "/", everything is moved, and the old archive is left empty and without a mark.
 func (a *Archive) Take(name string) *Archive {
 	dirPath := cleanRelative(name)
 	if dirPath == "" {
@@ -222,6 +224,7 @@ func (a *Archive) Take(name string) *Archive {
 		return &everything
 	}
 	taken := NewArchive()
+	// Walk down to the directory in the old archive, and create the same path in the new one.
 	source, destination := a.top, taken.top
 	for part := range strings.SplitSeq(dirPath, "/") {
 		source = source.files[part]

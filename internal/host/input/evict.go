@@ -72,9 +72,12 @@ type shedChoice struct {
 	mustStay bool   // the entry is or contains an entry of a higher priority
 }
 
-// findDirToShed chooses the directory, at or below a, from which Shed should remove the entries of this priority or lower.
-// At each level it goes into the subdirectory in which the most memory can be freed. It stops where no subdirectory can
-// free minBytes.
+// findDirToShed chooses the directory, at or below a, from which Shed should remove the entries of this priority or lower. The aim
+// is to free at least minBytes while harming as small a part of the archive as possible. So at each level it goes into the
+// subdirectory in which the most memory can be freed, and it stops where no subdirectory can free minBytes.
+//
+// The result has that directory's path relative to a. For the recursion, it also says how much can be freed below a in all, and
+// whether a itself must stay.
 func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) shedChoice {
 	choice := shedChoice{mustStay: a.Priority > priority}
 	mostFreeable := minBytes
@@ -89,9 +92,10 @@ func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) shedChoice
 		if inChild.freeable < mostFreeable {
 			continue
 		}
-		// The path decides a tie, so that the order of the map does not matter.
 		dirPath := "/" + name + inChild.dirPath
-		if inChild.freeable > mostFreeable || dirPath > choice.dirPath {
+		freesMore := inChild.freeable > mostFreeable
+		winsTie := dirPath > choice.dirPath // so that the result does not depend on the order of the map
+		if freesMore || winsTie {
 			mostFreeable, choice.dirPath = inChild.freeable, dirPath
 		}
 	}

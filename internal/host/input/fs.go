@@ -34,7 +34,7 @@ func refuseSpecial(path string, mode fs.FileMode) error {
 func (d *FS) Open(name string) (fs.File, error) {
 	path := joinUncleaned(d.dir, name)
 	f, err := d.r.open(path, refuseSpecial)
-	if archived, ok := f.(*archivedFile); ok && archived.member.Gap != "" {
+	if archived, ok := f.(*archivedFile); ok && archived.member.Gap != "" { // Gap says why only an excerpt was kept
 		err = archived.member.Gap
 	}
 	if err != nil {

@@ -149,7 +149,8 @@ func (r *Recording) recordParents(name string) {
 func (e *recorded) setFound(name string, p place) {
 	e.exists = true
 	if p.mode()&fs.ModeSymlink != 0 {
-		// Only Lstat finds a link itself. The link's target is recorded under the same path, and its metadata takes precedence.
+		// p is a link only if it comes from Lstat. Other lookups of the same path follow the link, and record its target in e. If
+		// the target was already read or is a directory, its metadata must not be replaced by that of the link.
 		targetRecorded := e.wasRead || e.mode.IsDir()
 		if !targetRecorded {
 			e.status, _ = p.stat()

@@ -40,7 +40,7 @@ func (w *walk) followPath(path string) error {
 	if path == "" {
 		return syscall.ENOENT
 	}
-	rest := remainingPath{text: path, ownBytes: len(path)}
+	rest := remainingPath{text: path, originalBytes: len(path)}
 	for rest.text != "" {
 		name := rest.next()
 		switch name {
@@ -82,8 +82,8 @@ func (w *walk) stepInto(name string, rest *remainingPath) error {
 	return nil
 }
 
-// expandLink puts the target of a symbolic link in front of rest, the part of the path that is still to be walked. If the
-// target is absolute, the walk goes back to its root.
+// expandLink puts the target of a symbolic link in front of rest, the part of the path that is still to be walked. For example,
+// if the walk of a/b finds that a links to x/y, it goes on with x/y/b. If the target is absolute, the walk goes back to its root.
 func (w *walk) expandLink(link step, rest *remainingPath) error {
 	target, err := link.linkTarget()
 	if err != nil {
@@ -96,8 +96,9 @@ func (w *walk) expandLink(link step, rest *remainingPath) error {
 	if target == "" {
 		return syscall.ENOENT // Linux gives the same error for an empty target
 	}
-	if !rest.inLink {
-		rest.outerTarget, rest.ownBytes = target, len(rest.text)
+	if !rest.inLink { // the original path names this link, and not the target of another link
+		rest.outerTarget = target // for the error message, in case the link leads nowhere
+		rest.originalBytes = len(rest.text)
 	}
 	target = filepath.ToSlash(target[len(filepath.VolumeName(target)):]) // on Windows, this drops the drive
 	if strings.HasPrefix(target, "/") {
@@ -113,7 +114,7 @@ func (w *walk) expandLink(link step, rest *remainingPath) error {
 // remainingPath is the part of a path that a walk has not followed yet. The target of each link is put in front of it.
 type remainingPath struct {
 	text          string
-	ownBytes      int    // this many bytes at the end of text come from the original path, and not from a link
+	originalBytes int    // this many bytes at the end of text come from the original path, and not from a link
 	outerTarget   string // the target of the latest link that the original path itself names
 	linksFollowed int
 
@@ -122,9 +123,10 @@ type remainingPath struct {
 	slashFollows bool // so it must be a directory
 }
 
-// next removes the first component from the path and returns it. It also sets p.inLink and p.slashFollows for that component.
+// next removes the first component from the path and returns it. It also records whether that component comes from the target of
+// a link (p.inLink), and whether a slash follows it (p.slashFollows).
 func (p *remainingPath) next() (name string) {
-	p.inLink = len(p.text) > p.ownBytes
+	p.inLink = len(p.text) > p.originalBytes // the targets of links come first in text, and the rest of the original path last
 	name, p.text, p.slashFollows = strings.Cut(p.text, "/")
 	return name
 }

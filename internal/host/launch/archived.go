@@ -100,8 +100,9 @@ func (r *Result) restoreDistributionTexts() {
 		r.GeneratedFrom = k0sProfiles
 	case r.Distribution == "k3s" || r.Distribution == "RKE2":
 		r.FlagList = rancherFlagList
-		beforePath := flagListAdvice("") // this advice ends with the path of a file
-		if file, hasPath := strings.CutPrefix(stored, beforePath); hasPath {
+		// Older releases have the advice "kubelet-arg in FILE", and newer ones an advice that names the directory of drop-ins.
+		adviceBeforeFile := flagListAdvice("")
+		if file, namesFile := strings.CutPrefix(stored, adviceBeforeFile); namesFile {
 			r.GeneratedFrom = flagListAdvice(secret.Path(file))
 		} else if r.GatedDropIns != nil {
 			r.GeneratedFrom = dropInAdvice(secret.Path(r.GatedDropIns.Dir))

@@ -169,9 +169,11 @@ const maxSteps = 32
 // maxWrapperWords bounds the words that a wrapper may have before the command that it runs.
 const maxWrapperWords = 200
 
-// unwrapCommand returns the commands that c finally runs, looking through wrappers such as env or nice and through shell
-// scripts. It returns c itself if c is neither a wrapper nor a script. To bound the work, it also returns c unchanged once
-// more than maxSteps wrappers and scripts of this service have been unwrapped.
+// unwrapCommand returns the commands that c finally runs, looking through wrappers and shell scripts. For "nice -n 5 kubelet"
+// that is "kubelet", and for a script it is every command in the script. If c is neither, the result is c itself.
+//
+// A script may call itself, so the work is limited. Once more than maxSteps wrappers and scripts of this service have been
+// unwrapped, c is returned as it is.
 func (l *launch) unwrapCommand(c command) []command {
 	if l.unwrapSteps > maxSteps {
 		return []command{c}
@@ -196,15 +198,16 @@ func (l *launch) unwrapCommand(c command) []command {
 	var all []command
 	env := sh.Vars()
 	for _, inner := range sh.Commands {
-		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: c.conditional || inner.Conditional, scripted: true}
+		mayNotRun := c.conditional || inner.Conditional
+		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: mayNotRun, scripted: true}
 		all = append(all, l.unwrapCommand(scripted)...)
 	}
 	return append(all, skippedCommands(sh, c.setting)...)
 }
 
-// skippedCommands turns each piece of script text that the shell did not evaluate into a command ": TEXT". The program ":"
-// does nothing, but in this form the text is searched for deletions like the arguments of any other command. setting names
-// where the script is run, such as ExecStartPre.
+// skippedCommands returns the parts of a script that sh has not evaluated, such as here-documents and $(...), in the form of
+// commands. Those parts may still delete state files, and ckpt searches only commands for deletions. So each part becomes the
+// argument of ":", the shell's command that does nothing. setting names where the script is run, such as ExecStartPre.
 func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 	for _, text := range sh.Skipped {
 		all = append(all, command{argv: []word{{Text: ":", File: text.File}, text}, setting: setting})
@@ -212,14 +215,17 @@ func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 	return all
 }
 
-// isWrappedCommand reports whether c, the remaining words of a wrapper such as "nice -n 5 kubelet", starts with the program
-// that the wrapper runs. It is false if c still starts with the wrapper's own options.
+// isWrappedCommand reports whether c starts with the program that a wrapper runs, and not with an option of the wrapper. c is
+// the end of the wrapper's command line. For "nice -n 5 kubelet", it is false for "5 kubelet" and true for "kubelet".
+//
+// ckpt does not know the options of each wrapper, so it goes by what the first word looks like. It accepts an absolute path, a
+// shell, rm, or a program that starts a kubelet.
 func isWrappedCommand(c command) bool {
 	isWellKnownProgram := c.baseName() == "rm" || slices.Contains(shells, c.baseName())
 	if path.IsAbs(c.program()) || isWellKnownProgram {
 		return true
 	}
-	isAssignment := strings.Contains(c.program(), "=")
+	isAssignment := strings.Contains(c.program(), "=") // as in "env DIR=/var/lib/kubelet", whose base name is "kubelet" too
 	// A bare "kubelet" before a path is an option's value, as in systemd-cat -t kubelet /usr/bin/kubelet.
 	beforePath := len(c.argv) > 1 && path.IsAbs(c.argv[1].Text)
 	return launcherOf(c) != nil && !isAssignment && !beforePath

@@ -15,8 +15,9 @@ import (
 // findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are those of
 // one setting of a service, such as ExecStartPre.
 //
-// If ckpt cannot tell which state files a command may delete, it adds the single entry node.AnyStateFile instead. It leaves
-// that entry out if the command most likely serves another purpose, and none of the commands mentions the state files.
+// Sometimes ckpt cannot tell which files a command deletes, as for a Python script that removes files. It then adds the single
+// entry node.AnyStateFile. To avoid false alarms, that entry is left out if the command most likely serves another purpose, as
+// "docker rm" does, and none of the commands mentions the state files.
 func (l *launch) findDeletions(commands []command) {
 	dir, stateFiles := StateDir(l.Args.Strings()), kubelet.Files()
 	anyMentionsState := mentionsState(commands, dir)
@@ -37,7 +38,8 @@ func (l *launch) findDeletions(commands []command) {
 		if deletesIndirectly {
 			writtenIn = script
 		}
-		if targetUnknown := deletesIndirectly || len(maybeDeleted) == len(stateFiles); targetUnknown {
+		mayDeleteAnyFile := deletesIndirectly || len(maybeDeleted) == len(stateFiles)
+		if mayDeleteAnyFile {
 			if !anyMentionsState && l.isGeneralPurpose(c, writtenIn) {
 				continue
 			}

@@ -79,31 +79,35 @@ type launch struct {
 	versionErr         error    // why Version is empty
 }
 
-// Find works out how the node launches its kubelet. It prefers a service, then a running kubelet process, and otherwise
-// presumes the files of kubeadm.
+// Find works out how the node launches its kubelet: the binary, its version and its arguments at the next start. The best
+// evidence is a service that starts the kubelet, and the next best is a running kubelet process. If the node has neither,
+// Find presumes that kubeadm has set it up. What cannot be worked out is listed in the result's Gaps.
 func Find(h Host) Result {
 	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
 	base.Hostname = readHostname(h)
 	running := findKubeletProcesses(h)
 	l, kubeletProcess := base.chooseService(running)
 	l.applyDistribution()
-	switch {
-	case l.Origin != node.Presumed: // a service was found
-	case kubeletProcess != nil:
-		l.fromProcess(kubeletProcess)
-	default:
-		l.presumeKubeadm()
+	if foundService := l.Origin != node.Presumed; !foundService {
+		if kubeletProcess != nil {
+			l.fromProcess(kubeletProcess)
+		} else {
+			l.presumeKubeadm()
+		}
 	}
-	// Even if no command could be followed to a kubelet, the arguments of the running one show where the state files are.
+	// The service may start the kubelet in a way that ckpt does not understand. The arguments of the running kubelet then
+	// still show where the state files are.
 	if kubeletProcess != nil && !l.startsKubelet {
 		l.setArgs(kubeletProcess.kubeletArgs())
 	}
 	l.Dir = StateDir(l.Args.Strings())
 	l.findVersion(kubeletProcess)
 	l.compareWithProcess(kubeletProcess)
+
+	// These paths come from units and scripts, and may contain a secret. They are masked before anything can print them.
 	l.Dir = l.printablePath(l.Dir)
-	for i, file := range l.Omitted { // these are paths or descriptions of files that a copy of the node may have left out
-		if path.IsAbs(file) {
+	for i, file := range l.Omitted {
+		if path.IsAbs(file) { // the other entries are descriptions, such as "a drop-in of kubelet.service"
 			l.Omitted[i] = l.printablePath(file)
 		}
 	}
@@ -139,8 +143,10 @@ func (l *launch) readRequired(file string) string {
 }
 
 // readOptional returns the text of a file that need not exist, or "" if it is missing. If the file exists but cannot be
-// read, it adds a gap. If it is missing from a copy of a node without /proc, it is listed in l.Omitted, as the copy may
-// have left it out.
+// read, the kubelet's flags are not known, and readOptional records that as a gap.
+//
+// If ckpt reads a partial copy of a node, a missing file may still exist on the node itself. Such a file is listed in
+// l.Omitted, so that the answer can say that it was not checked.
 func (l *launch) readOptional(file string) string {
 	_, err := l.host.Read(file)
 	isAbsent := errors.Is(err, systemd.ErrMissing) && !l.host.Exists(file) // a dangling link is not absent, but unreadable
@@ -209,16 +215,20 @@ func flagValue(args []string, name string) string {
 // errNoService is the gap for a node that should have a service for its kubelet, but on which none was found.
 var errNoService = errors.New("no service that starts a kubelet was found")
 
-// presumeKubeadm is the fallback for a node without a kubelet's service or process: it takes the arguments from
-// kubeadm's environment files. It adds a gap if the node is complete enough that its unit file should have been found.
+// presumeKubeadm is the fallback for a node on which neither a kubelet's service nor its process was found. It takes the
+// kubelet's arguments from the environment files that kubeadm's unit would read.
+//
+// Some copies of a node are not expected to contain units, and then the missing service is no fault. But a running system, or
+// a copy of its system directories, should have a service if it has a kubelet directory. In that case something unknown starts
+// the kubelet, and presumeKubeadm adds a gap, which marks the kubelet's flags as unknown.
 func (l *launch) presumeKubeadm() {
 	var args []word
-	hasFlags := false
+	hasEnvFile := false
 	for _, file := range []string{node.KubeadmFlags, "/etc/default/kubelet", "/etc/sysconfig/kubelet"} {
 		if !l.host.Exists(file) {
 			continue
 		}
-		hasFlags = true
+		hasEnvFile = true
 		vars, err := systemd.ParseEnvFile(l.readRequired(file))
 		if err != nil {
 			l.addGap(file, &systemd.Error{File: file, Err: err})
@@ -227,17 +237,23 @@ func (l *launch) presumeKubeadm() {
 		args = append(args, flags.Fields()...)
 	}
 	l.setArgs(args)
-	if hasFlags { // these files are meant for a unit, which may set more flags
+	if hasEnvFile { // the unit that reads these files was not found, and may set more flags
 		l.Omitted = append(l.Omitted, kubeletService)
 	}
 	// An sos report and a copy of the kubelet's directory alone are not expected to have units.
-	isCopiedSystem := hasFlags && !l.host.Exists("/sos_commands") && (l.host.Exists("/etc") || l.host.Exists("/usr"))
+	isCopiedSystem := hasEnvFile && !isSOSReport(l.host) && hasSystemDirectories(l.host)
 	isRunningSystem := l.host.Exists("/proc/1")
 	expectsUnit := isRunningSystem || isCopiedSystem
 	if expectsUnit && l.host.Exists(node.StateDir) {
 		l.addNotUnderstoodGap("", errNoService)
 	}
 }
+
+// isSOSReport reports whether h is a copy of a node that the support tool sos has made.
+func isSOSReport(h Host) bool { return h.Exists("/sos_commands") }
+
+// hasSystemDirectories reports whether h has one of the directories in which units are installed.
+func hasSystemDirectories(h Host) bool { return h.Exists("/etc") || h.Exists("/usr") }
 
 // readHostname returns the name in /etc/hostname, or else the kernel's; "" if neither can be read.
 func readHostname(h Host) string {

@@ -32,8 +32,11 @@ func (p *process) belongsToOtherNode(h Host) bool {
 	return p.hasOtherDirectory(h, StateDir(p.argv))
 }
 
-// hasOtherDirectory reports whether the process p sees a different directory at the path dir than the node does. It compares
-// the mount table of p with that of ckpt's own process, and returns false if they do not settle the question.
+// hasOtherDirectory reports whether the process p sees a different directory at the path dir than the node does. For example,
+// a kubelet in a container may have a volume of its own mounted at /var/lib/kubelet.
+//
+// It looks dir up in the mount table of p and in that of ckpt's own process, and compares the file systems and paths that it
+// leads to. The result is false if the tables do not settle the question.
 func (p *process) hasOtherDirectory(h Host, dir string) bool {
 	namespace := h.Link(p.dir + "/ns/mnt")
 	sharesOurMounts := namespace != "" && namespace == h.Link("/proc/self/ns/mnt")

@@ -99,8 +99,10 @@ func (p *process) kubeletArgs() (words []word) {
 // fromProcess takes the kubelet's arguments from its running process p, on a node where no service for the kubelet was found.
 //
 // Those are the flags of the last start, and the next start may have others. So fromProcess normally adds a gap, which marks
-// the command line as not known. It adds none if the kubelet runs directly on the host, and takes all the settings that ckpt
-// simulates from configuration files.
+// the command line as not known.
+//
+// The gap is left out for a kubelet such as "kubelet --config FILE" that runs directly on the host, and has no flag for a
+// setting that ckpt simulates. All the settings that matter then come from configuration files, which ckpt can read.
 func (l *launch) fromProcess(p *process) {
 	l.Origin = node.FromProcess
 	l.ManualStop = manualStop
@@ -118,11 +120,14 @@ func (l *launch) fromProcess(p *process) {
 	}
 }
 
-// compareWithProcess compares the running kubelet p, which may be nil, with the one that would start next. It records in
-// l.Process when p started, and whether p has the same binary and flags. If p has got past its startup with the same
-// binary, that binary evidently accepts p's flags, so those that upstream lacks are added to l.Vendor.Flags.
+// compareWithProcess compares the running kubelet p, which may be nil, with the kubelet that would start next. It records in
+// l.Process when p started, and whether p has the same binary and flags.
 //
-// If p runs outside the service with another --config or --root-dir, compareWithProcess only adds a gap.
+// It also learns from p which flags the binary accepts. A vendor's kubelet may have flags that upstream lacks. If p runs the
+// same binary and has got past its startup, such flags are evidently valid, and are added to l.Vendor.Flags.
+//
+// p may have been started outside the service, for example by hand, with another --config or --root-dir. It is then unclear
+// which of the two setups counts. In that case compareWithProcess only adds a gap, and leaves it to the operator to stop p.
 func (l *launch) compareWithProcess(p *process) {
 	if p == nil || p.embedded {
 		return
@@ -155,12 +160,15 @@ func (l *launch) compareWithProcess(p *process) {
 	}
 }
 
-// runningVersion returns the Kubernetes version in the binary of the process p, or "" if that cannot be read. It also
-// returns "" if p runs in a container whose files ckpt cannot reach, unless a service is known to start the kubelet.
+// runningVersion returns the Kubernetes version in the binary of the process p, or "" if ckpt cannot find or read that binary.
+//
+// A process with a root directory of its own has its binary below that root. For any other process, ckpt looks on the host. If
+// p has its own mounts, as in a container, the host may have a different binary at the same path. So the host's file is then
+// trusted only if a service of the host is known to start the kubelet.
 func (l *launch) runningVersion(p *process) string {
-	hasUnreachableFiles := p.inContainer && !p.hasOwnRoot(l.host)
-	if hasUnreachableFiles && !l.startsKubelet {
-		return "" // the host may have another binary at that path
+	maySeeOtherFiles := p.inContainer && !p.hasOwnRoot(l.host)
+	if maySeeOtherFiles && !l.startsKubelet {
+		return ""
 	}
 	file := p.exe
 	if p.hasOwnRoot(l.host) {
@@ -172,13 +180,16 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readStartTimes records in l.Process when the kubelet p started and when it became ready. It reports whether p has got
-// past its startup, which is so if it listens at its socket or has run for a minute. That the process exists is not enough:
-// a kubelet that rejects its flags also exists for a moment at each restart.
+// readStartTimes records in l.Process when the kubelet p started and when it became ready. The kubelet counts as ready from the
+// creation of the socket at which it listens. Both times stay zero if it does not listen.
+//
+// The result reports whether p has got past its startup, which is so if it listens or has run for a minute. It is not enough
+// that the process exists, because a kubelet that rejects its flags also exists for a moment at each restart.
 func (l *launch) readStartTimes(p *process) (pastStartup bool) {
 	socketCreated := l.host.Listening(l.Dir)
 	listens := !socketCreated.IsZero()
-	l.Process.Started, l.Process.Ready = socketCreated, socketCreated // unless /proc has the exact start
+	l.Process.Ready = socketCreated
+	l.Process.Started = socketCreated // an estimate, which is replaced below if /proc shows the exact time
 	startedAfterBoot, known := p.readStartAfterBoot(l.host)
 	if !known {
 		return listens
@@ -189,11 +200,16 @@ func (l *launch) readStartTimes(p *process) (pastStartup bool) {
 			l.Process.Ready = time.Time{} // the socket is that of an earlier kubelet
 		}
 	}
-	var uptimeSeconds float64
-	text, _ := l.host.Read("/proc/uptime")
-	_, err := fmt.Sscan(string(text), &uptimeSeconds)
-	ranForAMinute := err == nil && uptimeSeconds > (startedAfterBoot+time.Minute).Seconds()
+	ranForAMinute := uptimeExceeds(l.host, startedAfterBoot+time.Minute)
 	return listens || ranForAMinute
+}
+
+// uptimeExceeds reports whether the node was booted more than d ago. It is false if /proc/uptime cannot be read.
+func uptimeExceeds(h Host, d time.Duration) bool {
+	var uptimeSeconds float64
+	text, _ := h.Read("/proc/uptime")
+	_, err := fmt.Sscan(string(text), &uptimeSeconds)
+	return err == nil && uptimeSeconds > d.Seconds()
 }
 
 // readStartAfterBoot returns how long after the boot the process p started, according to /proc/PID/stat. known is false if that

@@ -127,8 +127,12 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 	userItems := options.values("kubelet-arg")
 	l.GatedDropIns = &node.GatedDropIns{Dir: dropInDir, From: rancherDropIns.From}
 	defaultsFile := dropInDir + "/" + rancherDefaults(program)
-	usesDropIns := rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaultsFile))
+	usesDropIns := rancherDropIns.Has(l.Version)
+	if !usesDropIns && l.Version == "" { // without a version, the file itself shows that the release is a newer one
+		usesDropIns = l.host.Exists(defaultsFile)
+	}
 	if usesDropIns {
+		// The program rewrites the file at each start, so advice has to point to a drop-in of the operator's own.
 		l.Generated, l.GeneratedFrom = []string{defaultsFile}, dropInAdvice(dropInDir)
 		l.checkDefaultsUnedited(defaultsFile, l.readRequired(defaultsFile))
 		l.checkBareArgs(userItems)
@@ -148,7 +152,8 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 // releases of those programs take the next item for the missing value, so the next item never reaches the kubelet.
 func (l *launch) checkBareArgs(items []word) {
 	i := slices.IndexFunc(items, func(w word) bool { return !strings.Contains(w.Text, "=") })
-	if i >= 0 && i < len(items)-1 {
+	isLastItem := i == len(items)-1
+	if i >= 0 && !isLastItem {
 		file := items[i].File
 		err := fmt.Errorf("item %d of kubelet-arg in %s is not NAME=VALUE, so %s may drop the next item", i+1, file, l.Distribution)
 		l.addNotUnderstoodGap(file, err)
@@ -167,10 +172,12 @@ func isKlogFlag(w word) bool {
 }
 
 // rancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with the user's items of kubelet-arg.
-// An item NAME=VALUE replaces a built-in flag, NAME+=VALUE goes after the built-in flags, and NAME-=VALUE before them.
+// An item NAME=VALUE replaces the built-in flag of that name. NAME+=VALUE and NAME-=VALUE keep the built-in flag; the first
+// is placed after the built-in flags, and the second before them.
 //
-// dropInDir is "" for a release without drop-ins. Other releases do not pass the items config and config-dir to the kubelet,
-// but copy the files that they name into dropInDir. rancherArgs records those copies in l.Copied.
+// dropInDir is the kubelet's directory of drop-ins, or "" for an older release that has none. A release with drop-ins does not
+// pass the items config=FILE and config-dir=DIR to the kubelet. It copies FILE or DIR into dropInDir instead, and rancherArgs
+// records those copies in l.Copied.
 func (l *launch) rancherArgs(builtIn, userItems []word, dropInDir string) []word {
 	var before, after []word
 	l.Copied = map[string]string{}
@@ -251,14 +258,14 @@ func (l *launch) mergeRancherFile(settings map[string][]word, file, text string)
 }
 
 // stringOrList decodes JSON that is a string or a list of strings, and reports whether raw is either. A single string
-// becomes a list of one item. If raw is nil, that item is "".
+// becomes a list of one item. A nil raw stands for a key that is not set, and gives an empty list.
 func stringOrList(raw json.RawMessage) (list []string, ok bool) {
-	list = []string{""}
 	if raw == nil {
-		return list, true
+		return nil, true
 	}
-	if json.Unmarshal(raw, &list[0]) == nil {
-		return list, true
+	var single string
+	if json.Unmarshal(raw, &single) == nil {
+		return []string{single}, true
 	}
 	err := json.Unmarshal(raw, &list)
 	return list, err == nil

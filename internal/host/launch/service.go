@@ -44,12 +44,14 @@ type candidate struct {
 	rank rank
 }
 
-// chooseService finds the service that starts the kubelet, and returns a copy of l that describes it. It prefers a running
-// service, then an enabled one, and adds a gap if two services rank the same. If there is no service, the result's Origin
-// stays node.Presumed.
+// chooseService finds the service that starts the kubelet, and returns a copy of l that describes it. If there is no such
+// service, the result's Origin stays node.Presumed.
 //
-// The second result is one of the running kubelet processes: the one in that service, or else the first. It is nil if none
-// runs.
+// A node may have several candidates, for example a leftover kubelet.service next to k3s.service. A running service is
+// preferred, and then an enabled one. If the best two rank the same, chooseService adds a gap, which marks the kubelet's flags
+// as unknown.
+//
+// The second result is the running kubelet process that goes with the service; see processOf.
 func (l launch) chooseService(running []process) (*launch, *process) {
 	units := systemd.Index(l.host, l.Hostname)
 	for _, err := range units.Errors {
@@ -63,24 +65,31 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	if len(candidates) == 0 {
 		candidates = l.openRCServices()
 	}
-	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.rank, a.rank) })
-	best := &l
-	if len(candidates) > 0 {
-		best = candidates[0].launch
+	if len(candidates) == 0 {
+		return &l, processOf(l.Service, running)
 	}
+	highestRankFirst := func(a, b candidate) int { return cmp.Compare(b.rank, a.rank) }
+	slices.SortStableFunc(candidates, highestRankFirst)
+	best := candidates[0].launch
 	if len(candidates) > 1 && candidates[0].rank == candidates[1].rank {
 		best.addNotUnderstoodGap("", fmt.Errorf("both %s and %s start a kubelet", candidates[0].name, candidates[1].name))
 		best.ManualStop = fmt.Sprintf("stop %s and %s", candidates[0].name, candidates[1].name)
 	}
+	return best, processOf(best.Service, running)
+}
+
+// processOf returns the kubelet process that runs in the named service. If none of the running kubelets is in that service, it
+// returns the first of them. It returns nil if no kubelet runs.
+func processOf(service string, running []process) *process {
 	if len(running) == 0 {
-		return best, nil
+		return nil
 	}
 	for i := range running {
-		if running[i].service == best.Service {
-			return best, &running[i]
+		if running[i].service == service {
+			return &running[i]
 		}
 	}
-	return best, &running[0]
+	return &running[0]
 }
 
 // systemdServices returns the systemd services that may start the kubelet, each with a rank for its state: active, enabled,
@@ -137,7 +146,7 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 	l.Origin = node.FromService
 	l.Service, l.Mask = service.Name, service.Mask
 	l.env, l.workDir = service.Env, service.WorkingDirectory
-	for name, err := range service.Uncertain {
+	for name, err := range service.Uncertain { // variables whose value ckpt could not work out
 		l.env[name] = word{Text: shell.Unknown, File: err.File}
 	}
 	for _, err := range service.Errors {
@@ -154,6 +163,7 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 	if len(service.Start) == 0 {
 		return &l
 	}
+	// Several ExecStart commands are a fault, which is recorded above. The last one still gives a hint where the state files are.
 	start := service.Start[len(service.Start)-1]
 	l.followMainCommand(l.unitCommand(start))
 	l.checkEnvFiles(service, start)
@@ -165,8 +175,10 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 }
 
 // examineHook looks at a command that systemd runs when it restarts the kubelet, such as an ExecStartPre; start is the
-// service's ExecStart. It records the state files that the hook deletes. It adds a gap if the hook may set the variables that
-// start uses and no file defines.
+// service's ExecStart. It records in l.Deleted the state files that the hook deletes.
+//
+// A hook can also supply the kubelet's flags, with "systemctl set-environment". If the hook runs that command and start uses a
+// variable that no file sets, the flags cannot be known, and examineHook adds a gap.
 func (l *launch) examineHook(hook, start systemd.Command) {
 	commands := l.unwrapCommand(l.unitCommand(hook))
 	l.findDeletions(commands)
@@ -175,7 +187,8 @@ func (l *launch) examineHook(hook, start systemd.Command) {
 	if l.partialCopy && isCustomProgram && !l.host.Exists(hook.Program) {
 		l.Omitted = append(l.Omitted, hook.Program)
 	}
-	if len(start.Unset) > 0 && slices.ContainsFunc(commands, setsManagerEnvironment) {
+	usesUnsetVariables := len(start.Unset) > 0
+	if usesUnsetVariables && slices.ContainsFunc(commands, setsManagerEnvironment) {
 		l.addNotUnderstoodGap(hook.File, fmt.Errorf("%s in %s sets variables at each start", hook.Setting, hook.File))
 	}
 }
@@ -191,19 +204,23 @@ func (l *launch) unitCommand(c systemd.Command) command {
 	return command{argv: append([]word{{Text: c.Program, File: c.File}}, c.Args...), env: l.env, setting: c.Setting}
 }
 
-// checkEnvFiles judges the environment files that the service names but the node lacks; start is the service's ExecStart. If
-// such a file is certainly or likely needed, it adds a gap, which marks the kubelet's flags as unknown. If the file only might be
-// needed, it lists it in l.Omitted, among the files that a copy of the node may have left out.
+// checkEnvFiles decides, for each environment file that the service names but the node lacks, whether the kubelet's flags are
+// still known. start is the service's ExecStart.
 //
-// Most nodes lack some optional file, such as /etc/default/kubelet. Such a file might be needed only if ckpt reads a partial
-// copy of a node, and start uses variables that no file sets. kubeadm's file of flags is an exception, because kubeadm always
-// writes it. Although the unit marks it as optional, it is likely needed in a partial copy, and might be needed elsewhere.
+// Most nodes lack some optional file, such as /etc/default/kubelet, and that is normally ignored. A missing file that is needed
+// adds a gap, which marks the flags as unknown. A file that only may be needed is listed in l.Omitted, so that the answer can
+// say that it was not checked.
 func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) {
 	usesUnsetVariables := len(start.Unset) > 0
 	for _, file := range service.Absent {
+		// kubeadm always writes its file of flags, although the unit marks it as optional. A copy without it has likely left it out.
 		isKubeadmFlags := file.Path == node.KubeadmFlags
-		isNeeded := !file.Optional || (isKubeadmFlags && l.partialCopy)
-		mayBeNeeded := isKubeadmFlags || (l.partialCopy && usesUnsetVariables)
+		likelyLeftOut := isKubeadmFlags && l.partialCopy
+		// A copy may have left out any other file too. That matters only if start uses a variable that no file sets.
+		maySetMissingVariables := l.partialCopy && usesUnsetVariables
+
+		isNeeded := !file.Optional || likelyLeftOut
+		mayBeNeeded := isKubeadmFlags || maySetMissingVariables
 		if isNeeded {
 			l.addGap(file.Path, fmt.Errorf("%s is missing, and %s reads variables from it", file.Path, service.Name))
 		} else if mayBeNeeded {
@@ -213,23 +230,26 @@ func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) 
 }
 
 // checkMissingDropIn looks for signs that a systemd drop-in with the kubelet's flags is missing; start is the service's
-// ExecStart. If that is likely, it adds a gap, which marks the kubelet's flags as unknown. If it is only possible, it lists the
-// drop-in in l.Omitted, among the files that a copy of the node may have left out.
+// ExecStart. With kubeadm, the unit itself runs the kubelet without flags, and the drop-in 10-kubeadm.conf adds them. Without
+// that drop-in, ckpt would wrongly simulate a kubelet with default settings.
+//
+// If the drop-in is likely missing, checkMissingDropIn adds a gap, which marks the kubelet's flags as unknown. If that is only
+// possible, it lists the drop-in in l.Omitted, so that the answer can say that it was not checked.
 func (l *launch) checkMissingDropIn(service *systemd.Service, start systemd.Command) {
 	isPlainKubelet := l.startsKubelet && l.Distribution == ""
 	if !isPlainKubelet || l.kubeletFlag("config") != "" { // kubeadm's drop-in is what passes --config
 		return
 	}
 	usesUnsetVariables := len(start.Unset) > 0
-	// kubeadm's unit gives the kubelet no flags if its drop-in is missing. Any one further sign makes that the likely reason.
+	// A kubelet may really be run without flags, so a second sign is required.
 	hasNoFlags := len(l.Args) == 0
 	if hasNoFlags && (usesUnsetVariables || l.partialCopy || configMentionsPolicy(l.host)) {
 		err := fmt.Errorf("%s gives the kubelet no flags, so a drop-in or an environment file is likely missing", service.Name)
 		l.addGap(start.File, err)
 		return
 	}
-	otherFileMaySetThem := len(l.Omitted) > 0
-	if l.partialCopy && usesUnsetVariables && !otherFileMaySetThem {
+	// If another file is already listed as omitted, that file may be the one that sets the variables.
+	if l.partialCopy && usesUnsetVariables && len(l.Omitted) == 0 {
 		l.Omitted = append(l.Omitted, "a drop-in of "+service.Name)
 	}
 }
@@ -261,9 +281,12 @@ func (l launch) openRCServices() (all []candidate) {
 
 var customStartFunction = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
 
-// fromOpenRC returns a copy of l that describes an OpenRC service. It evaluates the service's settings and init script,
-// and follows the variables command and command_args. A script with its own start function, or one that is not for
-// openrc-run, is not understood and becomes a gap.
+// fromOpenRC returns a copy of l that describes the OpenRC service with this name. An OpenRC service is a shell script that
+// sets the variable "command" to its program, and "command_args" to the arguments. fromOpenRC evaluates the service's settings
+// and that script, without running them, and takes the kubelet's command from the two variables.
+//
+// ckpt does not understand a script that has its own start function, or that is not for openrc-run. Such a script adds a gap,
+// which marks the kubelet's flags as unknown.
 func (l launch) fromOpenRC(name string) *launch {
 	scriptFile, settingsFile := "/etc/init.d/"+name, "/etc/conf.d/"+name
 	l.Origin, l.ManualStop = node.FromService, manualStop
@@ -279,7 +302,8 @@ func (l launch) fromOpenRC(name string) *launch {
 	sh.Run(script, scriptFile)
 	l.workDir = sh.Var("directory").Text
 	beforeKubelet := sh.Commands
-	// OpenRC evaluates the command and its arguments once more, as one line. That must add exactly one command.
+	// OpenRC passes the command and its arguments through the shell once more, as one line, which splits them and removes
+	// quotes. The same is done here. If the line turns into several commands, or none, it is not understood.
 	args := sh.Var("command_args")
 	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, scriptFile))
 	added := sh.Commands[len(beforeKubelet):]

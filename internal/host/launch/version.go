@@ -121,34 +121,41 @@ var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt
 // instructions put the package on hold.
 var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
-// findVersion sets l.Version if reading the service has not revealed the kubelet's version. It looks in the binary of the
-// running process p, or in a binary at a usual path if p is nil. Failing that, it looks in the package lists of an sos
-// report. It adds a gap if the version stays unknown.
+// findVersion sets l.Version if reading the service has not revealed the kubelet's version. p is the running kubelet, or nil.
+//
+// It looks in the binary of p, or, if no kubelet runs, in a binary at a usual path such as /usr/bin/kubelet. A report of the
+// support tool sos has no binaries, so its lists of installed packages are the last resort. If the version stays unknown,
+// findVersion adds a gap with the reason.
 func (l *launch) findVersion(p *process) {
 	switch {
 	case l.startsKubelet: // the version was already looked for when the service was read
 	case p != nil:
 		l.Version = l.runningVersion(p)
-	case !l.mayStartAnyKubelet: // an unknown command of the service need not use a binary at a usual path
+	case l.mayStartAnyKubelet: // the service's command is not understood, so a binary at a usual path may be the wrong one
+	default:
 		l.findUsualBinary()
 		l.Guessed = l.Version != "" && l.host.Exists("/proc/1") // on a running system, nothing confirms that the binary is in use
 	}
 	if l.Origin != node.Presumed { // a service or a process was found, so the node does have a kubelet
 		l.versionErr = cmp.Or(l.versionErr, errors.New("the kubelet's binary was not found"))
 	}
-	// sos leaves out binaries, but lists the packages.
-	for _, list := range []string{"/installed-debs", "/installed-rpms"} {
-		if l.Version != "" {
-			return
-		}
-		blob, _ := l.host.Read(list)
-		if m := packagedKubelet.FindSubmatch(blob); m != nil {
-			l.Version = "v" + string(m[1])
-		}
+	if l.Version == "" {
+		l.Version = packagedVersion(l.host)
 	}
 	if l.Version == "" {
 		l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, errors.New("no kubelet was found on this node")))
 	}
+}
+
+// packagedVersion returns the version of the kubelet's package in the package lists of an sos report, or "" if there is none.
+func packagedVersion(h Host) string {
+	for _, list := range []string{"/installed-debs", "/installed-rpms"} {
+		blob, _ := h.Read(list)
+		if m := packagedKubelet.FindSubmatch(blob); m != nil {
+			return "v" + string(m[1])
+		}
+	}
+	return ""
 }
 
 // findUsualBinary sets l.Binary and l.Version from usualBinaries. If two of them differ in version, it leaves both

@@ -27,9 +27,11 @@ func RunWithTimeout(limit time.Duration, work func() error) error {
 	}
 }
 
-// checkUntouchedSinceBoot returns an error unless ckpt fix --boot may write the plan's files unattended. It may do so if no
-// pod can be running, and if each file dates from before the boot or was written by an earlier ckpt fix --boot.
-// reverts are the writes that would undo those earlier fixes.
+// checkUntouchedSinceBoot returns an error unless ckpt fix --boot may write the plan's files without asking anyone. That is safe
+// only while the files describe pods from before the boot, which no longer run. So no pod may be running, and each file must
+// date from before the boot. A file that an earlier ckpt fix --boot has written since then is accepted too.
+//
+// reverts are the writes that would undo those earlier fixes; see Revert.
 func (j *Job) checkUntouchedSinceBoot() (reverts []rewrite.File, err error) {
 	if len(j.Plan.Files) == 0 {
 		return nil, nil

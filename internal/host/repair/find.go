@@ -22,8 +22,10 @@ var OwnRoot = "/"
 // FindService works out whether the plan concerns the kubelet of this machine, and sets j.OwnNode. If so, it sets j.Service
 // to the systemd unit that runs that kubelet, if there is one.
 //
-// Of the user's options it uses only the root, so that flags which describe a copy can never make ckpt stop the real
-// kubelet. It fails only if there are files to write and a running systemd does not answer.
+// Of the user's options it uses only the root, so that flags which describe a copy can never make ckpt stop the real kubelet.
+//
+// It fails only if there are files to write and a running systemd does not answer. ckpt then cannot tell whether systemd is
+// about to start a kubelet that would overwrite the files.
 func (j *Job) FindService(ctx context.Context) error {
 	root := j.Root
 	if root == "" {

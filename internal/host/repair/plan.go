@@ -32,6 +32,9 @@ const (
 	WillHarm
 )
 
+// isWorseThan reports whether o is a worse result of the kubelet's start than other.
+func (o Outlook) isWorseThan(other Outlook) bool { return o > other }
+
 // Plan is what a job writes, and what that means for the kubelet.
 type Plan struct {
 	Scope Scope
@@ -79,12 +82,12 @@ var errUnchecked = errors.New("ckpt could not check whether pods keep their assi
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 
-// isConfirmedBy reports whether newer, a plan made from a later reading of the node, is still the plan p that the user agreed
-// to. newer must not be refused, and must change the same files, for the same reasons and with the same losses. It must not
-// expect a worse result of the kubelet's start (its Outlook) either.
+// isConfirmedBy reports whether newer, a plan made after reading the node again, is still the plan p that the user agreed to.
+// newer must not be refused, and must change the same files, for the same reasons and with the same losses. It must not expect
+// the kubelet's start to fail or to harm pods either, unless p expected as much.
 func (p *Plan) isConfirmedBy(newer Plan) bool {
-	// Unsure is always tolerated, because ckpt can observe less once the kubelet has been stopped.
-	outlookIsWorse := newer.Outlook > p.Outlook && newer.Outlook > Unsure
+	// A change from WillRun to Unsure is tolerated, because ckpt can observe less once the kubelet has been stopped.
+	outlookIsWorse := newer.Outlook.isWorseThan(p.Outlook) && newer.Outlook != Unsure
 	if newer.Refused() || outlookIsWorse {
 		return false
 	}

@@ -79,9 +79,11 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	return plan, nil
 }
 
-// setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now. p.Harm
-// stays nil if they lose nothing, or if there is nothing to write and the user has allowed losses. The returned error means
-// that the node could not be assessed.
+// setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now, without the
+// fix. A job uses this to decide whether it may start the kubelet when it has written nothing.
+//
+// p.Harm stays nil if the pods lose nothing. It also stays nil if there is nothing to write and the user has allowed losses,
+// because the start is then all that the user asks for. The returned error means that the node could not be assessed.
 func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOptions) (err error) {
 	installed := p.Assessment.Before
 	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet

@@ -16,7 +16,7 @@ func (j *Job) Prepare(ctx context.Context) error {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
-	if j.Needed() {
+	if j.Needed() { // the steps were just reset, so this asks whether there are files to write
 		if err := j.openDir().CheckAttributes(j.Plan.Files); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
@@ -31,8 +31,11 @@ func (j *Job) Prepare(ctx context.Context) error {
 // j.Steps alone, if those steps are impossible or might harm running pods.
 func (j *Job) prepareServiceSteps(ctx context.Context) error {
 	state, err := j.serviceState(ctx)
-	if err != nil || state.Phase == Waiting { // a waiting service is down, and starts by itself when ckpt has ended
+	if err != nil {
 		return err
+	}
+	if state.Phase == Waiting { // the service is down, and starts by itself when ckpt has ended, so no steps are needed
+		return nil
 	}
 	var constraints Constraints
 	err = retry(func() (err error) {
@@ -53,12 +56,12 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 		}
 	}
 	if state.Phase.isDown() {
-		// If the service cannot be started, the files are still written, and the operator is told what is in the way. Files for
-		// another release are not meant to be followed by a start.
+		// If the service cannot be started, for example because it is masked, the files are still written, and the operator is
+		// told what is in the way. That is not reported for files that are converted for another release, which need no start.
 		if constraints.NoStart != nil && !j.Plan.OtherRelease {
 			steps.Start, steps.Obstacle = false, constraints.NoStart
 		}
-		steps.Down = !steps.Start
+		steps.Down = !steps.Start // the service stays stopped
 	}
 	j.Steps = steps
 	return nil

@@ -25,9 +25,11 @@ const (
 	NotConfirmed         // nobody has agreed to it
 )
 
-// refusalOf returns why the fix of a whole node may not be written, or NotRefused. The reason is Loss if pods would lose
-// something, either through the new files or when the kubelet starts with them. It is OtherAdvice if ckpt verify advises
-// something other than a fix. At boot, it is OtherAdvice only if the kubelet would not start even with the fix.
+// refusalOf returns why the fix of a whole node may not be written, or NotRefused. There are two reasons:
+//
+//   - Loss: pods would lose something, either through the new files or when the kubelet starts with them.
+//   - OtherAdvice: ckpt verify advises something other than a fix, such as a change of the configuration. At boot, this
+//     reason applies only if the kubelet would not start even with the fix.
 //
 // A fix without changes is never refused, and neither is one for which the user has allowed losses. The state of the service
 // is considered later, by Prepare.

@@ -104,9 +104,12 @@ func HoldSignals() (release func()) {
 	return func() { signal.Stop(held) }
 }
 
-// Apply carries out a prepared job. It locks the directory and calls Prepare again, in case the service has changed. If it
-// has to stop the service, it first tries the writes under other names. Then it stops the service, writes the files and
-// starts the service, as far as j.Steps say. The caller should use HoldSignals until it has reported the result.
+// Apply carries out a prepared job: it stops the service, writes the files and starts the service, as far as j.Steps ask for
+// each. The caller should use HoldSignals until it has reported the result.
+//
+// Apply first locks the directory against another ckpt fix. It calls Prepare again, because the service may have changed while
+// the user was asked for confirmation. Before it stops a kubelet, it tries the writes under other names, so that a fault such
+// as a full disk shows while the kubelet still runs.
 func (j *Job) Apply(ctx context.Context) error {
 	if !j.Needed() {
 		return nil
@@ -119,7 +122,7 @@ func (j *Job) Apply(ctx context.Context) error {
 	if !tryLock(dir) {
 		return fmt.Errorf("nothing was changed: another ckpt fix is running in %q", j.Plan.Dir)
 	}
-	promisedToStayDown := j.Steps.Down // what the operator was shown, and has agreed to
+	promisedToStayDown := j.Steps.Down // the operator was told that the service is stopped and will stay so
 	err = j.Prepare(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -138,8 +141,10 @@ func (j *Job) Apply(ctx context.Context) error {
 	return j.runSteps(ctx)
 }
 
-// runSteps stops the service, writes the files and starts the service, as far as the Steps say. From the stop on it
-// ignores the end of ctx, and tries the start even if the stop or the write has failed.
+// runSteps stops the service, writes the files and starts the service, as far as j.Steps ask for each.
+//
+// A job must not leave the kubelet down halfway. So a job that stops or starts the service ignores the cancellation of ctx, and
+// tries the start even if the stop or the write has failed.
 func (j *Job) runSteps(ctx context.Context) (err error) {
 	// The pending file tells the next run of ckpt fix to start the kubelet, in case this process is killed.
 	if j.Steps.Start {
@@ -147,6 +152,8 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 			return err
 		}
 	} else if j.Service != nil && !j.writeOnly {
+		// This job plans no start, so a start that an earlier run has left pending is dropped. A job of Write makes no decision
+		// about the service, and leaves the file alone.
 		j.clearPending()
 	}
 	j.Applied.Begun = j.Steps.Stop || j.Steps.Start
@@ -156,7 +163,7 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 	if j.Steps.Stop {
 		var stillRuns bool
 		stillRuns, err = j.stopService(ctx)
-		if stillRuns {
+		if stillRuns { // the stop has failed, so there is nothing to start again
 			j.clearPending()
 			return err
 		}
@@ -250,9 +257,12 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 		j.Service.Name(), state.Detail)
 }
 
-// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then, and stores the new
-// plan in j.Plan. If the new plan differs from the one that the user agreed to, it is accepted only if it is harmless.
-// Otherwise refreshPlan returns ErrChanged.
+// refreshPlan plans again after the kubelet has stopped, because containers can start and exit until then. It normally stores
+// the new plan in j.Plan.
+//
+// The new plan may differ from the one that the user agreed to. It is still accepted if it is harmless and for the same directory,
+// and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged. A plan is harmless if it is not refused, takes
+// nothing from any pod, and expects no worse start of the kubelet.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	newPlan, err := j.replanGuarded(ctx)
 	if err != nil {
@@ -265,8 +275,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 		return nil
 	}
 	if !j.Plan.isConfirmedBy(newPlan) {
-		outlookIsWorse := newPlan.Outlook > j.Plan.Outlook
-		mayHarm := newPlan.Refused() || newPlan.isLossy() || outlookIsWorse
+		mayHarm := newPlan.Refused() || newPlan.isLossy() || newPlan.Outlook.isWorseThan(j.Plan.Outlook)
 		if mayHarm || newPlan.Dir != j.Plan.Dir {
 			return ErrChanged
 		}

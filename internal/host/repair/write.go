@@ -10,13 +10,16 @@ import (
 )
 
 // Write replaces state files of one kubelet, or any single file, without stopping or starting anything. It fails if that
-// kubelet runs or is about to start. The paths in files are paths on the node at root. Write changes them in place to the
-// paths at which this process reaches the files.
+// kubelet runs or is about to start.
+//
+// Each Path in files is given as a path on the node at root. Write overwrites it with the path at which this process reaches the
+// file: with the root /host, /var/lib/kubelet/x becomes /host/var/lib/kubelet/x.
 func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	if len(files) == 0 {
 		return nil
 	}
-	// Links are resolved only in the parent, because a kubelet owns a file by its name even if the file is a link to elsewhere.
+	// The first file shows which kubelet is concerned. For that, links are resolved only in its directory: a state file that is
+	// a link to elsewhere still belongs to the kubelet in whose directory the link is.
 	parent, name := filepath.Split(files[0].Path)
 	parent, err = resolvePath(root, parent+".") // the "." is for a bare file name, whose parent is ""
 	if err != nil {

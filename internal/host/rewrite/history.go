@@ -12,9 +12,11 @@ import (
 	"github.com/kubeckpt/ckpt/filestore"
 )
 
-// UnloggedBackups finds backups that the log does not list, because the first release of ckpt kept no log. It maps the path
-// of each state file to the path of its newest backup. A file is left out if that backup is logged, or has the same content
-// as the file. If onlyPath is not "", just the file at that path is considered.
+// UnloggedBackups finds backups that the log does not list. The first release of ckpt made backups but kept no log, so its fixes
+// cannot be undone from the log, and the operator has to be pointed to the backup instead.
+//
+// The result maps the path of each state file to the path of its newest backup. A file is left out if that backup is in the log,
+// or has the same content as the file. If onlyPath is not "", just the file at that path is considered.
 func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 	entries, err := d.readLog()
 	if err != nil {
@@ -72,8 +74,10 @@ func logsReplacementOf(entries []Entry, content []byte) bool {
 	return false
 }
 
-// FixedAtBoot reports whether the file at path was last changed by ckpt fix --boot, and still has the content that this
-// change wrote; current is the file's content now. If so, revert is the write that takes the change back. revert is nil if
+// FixedAtBoot reports whether the present content of the file at path, which is current, was written by ckpt fix --boot. It goes
+// by the last change of that file in the log.
+//
+// If fixed is true, revert is the write that would restore the content from before that change. revert is nil all the same if
 // the change was itself an undo, or if its backup is gone.
 func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File) {
 	entries, _ := d.readLog() // without a log, no change is known to be ckpt's
@@ -90,10 +94,11 @@ func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File
 			if !entry.Boot || currentHash != newHash {
 				return false, nil
 			}
-			if old, err := d.readBackup(path, oldHash); err == nil && change.Why != reasonUndo {
-				revert = &File{Path: path, Old: current, New: old, Why: reasonUndo}
+			backup, err := d.readBackup(path, oldHash)
+			if err != nil || change.Why == reasonUndo {
+				return true, nil
 			}
-			return true, revert
+			return true, &File{Path: path, Old: current, New: backup, Why: reasonUndo}
 		}
 	}
 	return false, nil

@@ -41,7 +41,8 @@ func (d *Dir) Rehearse(files []File) error {
 	if err != nil {
 		return err
 	}
-	// The log is the first trial. Going backwards, a fault that affects all of them is reported for a state file instead.
+	// A fault such as a read-only directory affects every write, and the error should then name a state file and not the log.
+	// The log is the first in trials, so the loop goes backwards.
 	for _, trial := range slices.Backward(trials) {
 		defer os.Remove(trial.path()) // only at the end, because the disk needs room for all of them at once
 		if err := trial.write(); err != nil {

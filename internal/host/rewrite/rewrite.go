@@ -149,7 +149,8 @@ func (d *Dir) Replace(files []File) error {
 			written = files[:i+1]
 		}
 		rollbackErr := d.rollBack(written)
-		if rollbackErr == nil { // after a failed rollback the entry stays, so that the change can be undone later
+		// Once all files are put back, the entry is removed from the log. Otherwise it stays, so that the rest can be undone later.
+		if rollbackErr == nil {
 			_ = d.writeLog(oldLog) // if this fails, the extra entry does no harm
 		}
 		return errors.Join(explainError(files[i].Path, err), rollbackErr)

@@ -321,26 +321,35 @@ func (s *scanner) skipUnknownExpansion() {
 	s.appendToWord(Unknown)
 }
 
-// lookUp returns the value of the shell variable name, or of the argument $1 to $9. For the name "@" it returns all
-// arguments, and marks the script as unsupported if that happens in an assignment. In a function or a trap, what is not set
-// yet is Unknown, because it may be set by the time that code runs.
+// lookUp returns the value of the shell variable name, or of the argument $1 to $9, as a list of one word. For the name "@" it
+// returns all arguments.
+//
+// In a function or a trap, a variable or argument that is not set yet is Unknown, because it may be set by the time that code
+// runs. After an unsupported construct, such as shift, all arguments are Unknown.
 func (s *scanner) lookUp(name string) []Word {
-	if !s.unsupported { // after an unsupported construct, such as shift, the arguments are not known either
-		if name == "@" {
-			if len(s.args) == 0 && s.mayRunLater() {
-				return []Word{{Text: Unknown}}
-			}
-			s.unsupported = s.inAssignment() // there a shell joins the arguments into one word, which the scanner does not do
-			return s.args
-		}
-		if isArgument := '1' <= name[0] && name[0] <= '9'; isArgument {
-			if index := int(name[0] - '1'); index < len(s.args) {
-				return []Word{s.args[index]}
-			}
+	argsAreKnown := !s.unsupported
+	if argsAreKnown && name == "@" {
+		return s.allArgs()
+	}
+	if isArgument := '1' <= name[0] && name[0] <= '9'; argsAreKnown && isArgument {
+		if index := int(name[0] - '1'); index < len(s.args) {
+			return []Word{s.args[index]}
 		}
 	}
 	if _, isSet := s.env[name]; !isSet && s.mayRunLater() {
 		return []Word{{Text: Unknown}}
 	}
 	return []Word{s.Var(name)}
+}
+
+// allArgs returns the value of $@, with one word for each argument of the script. In an assignment such as A="$@", a shell
+// joins the arguments into one word. The scanner cannot do that, so it then marks the script as unsupported.
+func (s *scanner) allArgs() []Word {
+	if len(s.args) == 0 && s.mayRunLater() { // a function may be called with arguments of its own
+		return []Word{{Text: Unknown}}
+	}
+	if s.inAssignment() {
+		s.unsupported = true
+	}
+	return s.args
 }

@@ -152,9 +152,11 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 			return
 		}
 		conditional := chained || s.depth != 0
-		// Before a command, an assignment is for that command alone, so the variable becomes Unknown.
+		// In "A=1 command", A has that value for the command alone. This shell has no such scopes, so A becomes Unknown, as it
+		// does after an assignment that may not run.
 		endsWithCommand := !assignment.MatchString(argv[len(argv)-1].Text)
-		if s.tryAssign(word, conditional || endsWithCommand) {
+		valueIsUncertain := conditional || endsWithCommand
+		if s.tryAssign(word, valueIsUncertain) {
 			continue
 		}
 		s.addCommand(argv[i:], conditional)
@@ -260,8 +262,8 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 	if appends {
 		value = s.Var(name).Text + value
 	}
-	// If the variable can only be empty or a path from mktemp, it does not matter whether the assignment runs: in neither
-	// case does the variable name a state file.
+	// A script may run tmp=$(mktemp) under a condition, and later rm "$tmp". With an Unknown tmp, that rm might delete a state
+	// file. But tmp can only be empty or a temporary path, so it keeps its value whether or not the assignment runs.
 	old := s.env[name].Text
 	onlyHoldsTemporaryPath := isTemporary(value) && (old == "" || isTemporary(old))
 	isUncertain := conditional && !onlyHoldsTemporaryPath

@@ -14,8 +14,9 @@ type cache struct {
 	cpus      int // how many CPUs share the cache
 }
 
-// assignUncoreCaches sets the Uncore field, the ID of the last-level cache, in the cores of one NUMA node. Like cadvisor,
-// which does this for the kubelet, it takes the first cache above level 2 that is not shared by all CPUs of the node.
+// assignUncoreCaches sets the Uncore field in the cores of one NUMA node. An uncore cache is a last-level cache that only some
+// cores of the node share, such as the L3 cache of one chiplet. Like cadvisor, which does this for the kubelet, it takes the ID of
+// the first cache above level 2 that is not shared by all CPUs of the node.
 //
 // It stops at the first core whose caches cannot be read, as in many virtual machines. A core that gets no cache keeps the
 // ID of its socket in that field.

@@ -35,7 +35,7 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	defer r.close()
 	partial := &partialReader{reader: r}
 	cpus, err := partial.onlineCPUs()
-	if partial.garbled {
+	if partial.hasInvalidFile { // the list of online CPUs
 		return Read(sys, proc)
 	}
 	if err != nil {
@@ -49,7 +49,7 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	for _, id := range sorted.Keys(cpusOfNode) {
 		partial.Machine.Nodes = append(partial.Machine.Nodes, partial.readPartialNode(id, cpusOfNode[id]))
 	}
-	if partial.garbled {
+	if partial.hasInvalidFile { // the meminfo of a NUMA node
 		return Read(sys, proc)
 	}
 	if partial.withoutTopology > 0 {
@@ -73,9 +73,9 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 type partialReader struct {
 	*reader
 	withoutTopology int // CPUs without a topology
-	// garbled is set if the list of online CPUs or a node's meminfo was copied, but is invalid. The kubelet would see
+	// hasInvalidFile is set if the list of online CPUs or a node's meminfo was copied, but is invalid. The kubelet would see
 	// the same content, so the copy is then read with Read.
-	garbled bool
+	hasInvalidFile bool
 }
 
 // hasRealContent reports whether a copied file of the kernel has its real content. Some programs copy such a file as
@@ -125,8 +125,11 @@ func (s *partialReader) numberedEntries(dir, prefix string) (ids []int) {
 
 var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 
-// onlineCPUs returns the online CPUs from /sys, or else from /proc/cpuinfo, and sets s.online. It sets s.garbled if
-// the list in /sys was copied but is invalid.
+// onlineCPUs returns the online CPUs, and also stores them in s.online. It takes them from the list in /sys. If that list is
+// missing or unusable, it takes them from /proc/cpuinfo.
+//
+// If the list was copied properly and is invalid all the same, the kubelet sees the same fault. onlineCPUs then sets
+// s.hasInvalidFile, which tells the caller to read /sys as the kubelet does.
 func (s *partialReader) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
 	list := strings.TrimSpace(string(blob))
@@ -136,9 +139,10 @@ func (s *partialReader) onlineCPUs() ([]int, error) {
 			ids = append(ids, string(m[1]))
 		}
 		list = strings.Join(ids, ",")
-		// An empty list normally comes from the way in which /sys was copied. It counts as real if cpuinfo has no CPU either.
-		namesNoCPU := err == nil && len(blob) == 0 && len(ids) == 0
-		s.garbled = hasRealContent(blob) || namesNoCPU
+		// Some programs copy the files of /sys as empty. So an empty list is believed only if cpuinfo has no CPU either.
+		isEmptyFile := err == nil && len(blob) == 0
+		isReallyEmpty := isEmptyFile && len(ids) == 0
+		s.hasInvalidFile = hasRealContent(blob) || isReallyEmpty
 	}
 	cpus := parseIDList(list)
 	if cpus == nil {
@@ -153,24 +157,17 @@ func (s *partialReader) onlineCPUs() ([]int, error) {
 func nodePath(id int) string { return fmt.Sprintf("%s/node%d", nodeDir, id) }
 func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 
-// cpusByNode groups the online CPUs by the ID of their NUMA node. A copy of /sys may lack files, so it uses whichever of
-// these exist: the links from nodes to CPUs, each node's cpulist, and the links from CPUs to nodes.
+// cpusByNode groups the online CPUs by the ID of their NUMA node. A copy of /sys may lack files, so it looks for each CPU first in
+// the directories of the nodes, and then for a link to a node in the CPU's own directory.
 //
 // If the node of a CPU stays unknown, it uses the ID of the CPU's package instead, and marks the cores and the memory as
 // unknown.
 func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	cpusOfNode := map[int][]int{}
-	nodeOf := map[int]int{}
 	for _, nodeID := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
 		cpusOfNode[nodeID] = nil // a node without CPUs is in the result too
 	}
-	for _, nodeID := range sorted.Keys(cpusOfNode) {
-		linked := s.numberedEntries(nodePath(nodeID), "cpu")
-		listed := s.readIDList(nodePath(nodeID) + "/cpulist")
-		for _, cpu := range append(linked, listed...) {
-			nodeOf[cpu] = nodeID
-		}
-	}
+	nodeOf := s.nodesByCPU(sorted.Keys(cpusOfNode))
 	var unplaced []int
 	for _, cpu := range cpus {
 		if nodeID, ok := nodeOf[cpu]; ok {
@@ -195,6 +192,20 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 		cpusOfNode[core.pkg] = append(cpusOfNode[core.pkg], cpu)
 	}
 	return cpusOfNode
+}
+
+// nodesByCPU maps each CPU that one of these NUMA nodes names to the ID of that node. A node's directory names its CPUs twice,
+// as links cpuN and in the file cpulist. A copy of /sys may have only one of the two, so both are read.
+func (s *partialReader) nodesByCPU(nodeIDs []int) map[int]int {
+	nodeOf := map[int]int{}
+	for _, nodeID := range nodeIDs {
+		linked := s.numberedEntries(nodePath(nodeID), "cpu")
+		listed := s.readIDList(nodePath(nodeID) + "/cpulist")
+		for _, cpu := range append(linked, listed...) {
+			nodeOf[cpu] = nodeID
+		}
+	}
+	return nodeOf
 }
 
 // readPartialNode reads what a copy of /sys has of the NUMA node with this ID and these CPUs, and records in s.Unknown what
@@ -232,14 +243,14 @@ func (s *partialReader) readPartialCores(cpus []int) []machine.Core {
 }
 
 // readPartialMemory returns the bytes of memory of the NUMA node with this ID. If the copy of /sys does not show them, it returns
-// 0, and s.Unknown.Memory records the reason. It also sets s.garbled if the node's meminfo was copied properly but is invalid.
+// 0, and s.Unknown.Memory records the reason. It also sets s.hasInvalidFile if the node's meminfo was copied properly but is invalid.
 func (s *partialReader) readPartialMemory(id int) (total uint64) {
 	dir := nodePath(id)
 	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
 	if err == nil {
 		total, err = memTotal(meminfo)
 		if err != nil && hasRealContent(meminfo) {
-			s.garbled = true
+			s.hasInvalidFile = true
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
@@ -268,23 +279,28 @@ func (s *partialReader) checkNodes() {
 
 var defaultPageLine = regexp.MustCompile(`Hugepagesize:\s*(\d+) kB`)
 
-// checkHugepages marks the memory as unknown if a NUMA node lacks a page size that appears elsewhere, since the kernel
-// lists every size for every node with memory. It sets s.Unknown.PageSizes if the copy lacks the machine's own list of
-// sizes.
+// checkHugepages marks the memory as unknown if this copy of /sys lacks a size of hugepages for some NUMA node. The kernel lists
+// every size for every node with memory. So if one node shows 2 MiB and 1 GiB pages and another only 2 MiB, the copy is incomplete.
+//
+// It sets s.Unknown.PageSizes if the copy lacks the machine's own list of sizes, because a size may then be missing everywhere.
 func (s *partialReader) checkHugepages() {
-	all, _ := s.readHugepages("kernel/mm/hugepages")
-	s.Unknown.PageSizes = all == nil
+	machinePools, _ := s.readHugepages("kernel/mm/hugepages")
+	s.Unknown.PageSizes = machinePools == nil
+
+	sizes := map[uint64]bool{} // every page size, in KiB, that appears anywhere
+	for _, pool := range machinePools {
+		sizes[pool.PageSizeKiB] = true
+	}
 	if m := defaultPageLine.FindSubmatch(s.meminfo); m != nil { // /proc/meminfo names the default size
 		size, _ := strconv.ParseUint(string(m[1]), 10, 64)
-		all = append(all, machine.Hugepages{PageSizeKiB: size})
+		sizes[size] = true
 	}
 	for _, n := range s.Machine.Nodes {
-		all = append(all, n.Hugepages...)
+		for _, pool := range n.Hugepages {
+			sizes[pool.PageSizeKiB] = true
+		}
 	}
-	sizes := map[uint64]bool{}
-	for _, pages := range all {
-		sizes[pages.PageSizeKiB] = true
-	}
+
 	for _, n := range s.Machine.Nodes {
 		shouldListAllSizes := n.Memory > 0 || len(n.Hugepages) > 0
 		if shouldListAllSizes && len(n.Hugepages) < len(sizes) {

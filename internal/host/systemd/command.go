@@ -10,11 +10,12 @@ import (
 type Word struct{ Text, File string }
 
 // Fields splits the value of a variable into arguments at unquoted white space, as systemd does for $NAME in a command. Each
-// argument keeps the file of w.
+// argument has the same File as w.
 func (w Word) Fields() (fields []Word) {
 	for rest := strings.TrimLeft(w.Text, space); rest != ""; {
-		w.Text, rest, _ = cutWord(rest, inVariable)
-		fields = append(fields, w)
+		var text string
+		text, rest, _ = cutWord(rest, inVariable) // this never fails for the value of a variable
+		fields = append(fields, Word{Text: text, File: w.File})
 	}
 	return fields
 }
@@ -93,7 +94,8 @@ func (l *loader) cutCommand(text string) (words []string, rest string, err error
 		if err != nil {
 			return nil, "", err
 		}
-		// Only a bare semicolon ends the command, so look at the word with its quotes and escapes.
+		// A bare semicolon ends the command, but a quoted or escaped one is an argument. cutWord has removed quotes, so look at
+		// the piece of text that it has consumed.
 		asWritten := strings.TrimRight(strings.TrimSuffix(text, rest), space)
 		switch asWritten {
 		case ";":
@@ -134,7 +136,10 @@ func (l *loader) appendExpandedWord(c *Command, word string) *Error {
 }
 
 // expandBracedVariables returns a word of the command c with each ${X} replaced by its value, and each $$ by $. Any other use of $
-// stays as it is. The result is attributed to the file that sets its last non-empty variable, or else to the command's file.
+// stays as it is.
+//
+// The result's File tells an operator where to edit the word. It is the file that sets the word's last non-empty variable, or
+// the command's own file if there is no such variable.
 func (l *loader) expandBracedVariables(c *Command, word string) (Word, *Error) {
 	var out strings.Builder
 	file := c.File
@@ -159,7 +164,7 @@ func (l *loader) expandBracedVariables(c *Command, word string) (Word, *Error) {
 			out.WriteString("$" + afterDollar[:end+1])
 			continue
 		}
-		name := afterDollar[1:end]
+		name := afterDollar[len("{"):end]
 		value, err := l.lookupVariable(c, name)
 		if err != nil {
 			return Word{}, err

@@ -25,11 +25,12 @@ func parseEnvFile(text string, continueComments bool) (map[string]string, error)
 			text = skipComment(text, continueComments)
 			continue
 		}
-		i := strings.IndexAny(text[1:], "=\r\n") // the first byte always belongs to the name
-		if i < 0 {
+		// The name ends at "=" or at the end of the line. Its first byte is not searched: systemd takes even "=" there as the name.
+		moreNameBytes := strings.IndexAny(text[1:], "=\r\n")
+		if moreNameBytes < 0 { // the last line has no assignment
 			return vars, nil
 		}
-		nameEnd := 1 + i
+		nameEnd := 1 + moreNameBytes
 		if text[nameEnd] != '=' { // a line without an assignment
 			text = text[nameEnd:]
 			continue

@@ -38,8 +38,10 @@ func (l *loader) loadEnvironment() {
 
 var assignment = regexp.MustCompile(`\w+=`)
 
-// applyEnvironment sets the variables of one Environment= line. If ckpt cannot work out a variable's value, it lists the variable
-// in l.Uncertain instead. That happens if the value has an unknown specifier, or if the line has a quoting error at or before it.
+// applyEnvironment sets the variables of one Environment= line, such as A=1 "B=2 3".
+//
+// A variable whose value ckpt cannot work out is listed in l.Uncertain instead. That happens if the value has a specifier (%x)
+// that ckpt does not know. It also happens to all variables in the rest of the line after an invalid quote or escape.
 func (l *loader) applyEnvironment(s setting) {
 	for text := s.value; text != ""; {
 		word, rest, err := cutWord(text, inEnvironment)
@@ -77,8 +79,10 @@ func (l *loader) setVariable(name string, value Word) {
 var errContinuedComment = errors.New("a comment ends with a backslash, which hides the next line from systemd before version 254")
 
 // readEnvFiles sets the variables from all files that one EnvironmentFile= setting matches. If no such file exists, it adds the
-// setting to l.Absent. If systemd before version 254 would read another value for a variable, that variable is also listed in
-// l.Uncertain.
+// setting to l.Absent.
+//
+// Before version 254, systemd continued a comment that ends in a backslash on the next line. ckpt does not know the node's version
+// of systemd, so it parses each file in both ways. A variable for which the results differ is also listed in l.Uncertain.
 func (l *loader) readEnvFiles(s setting) {
 	pattern, err := l.specifiers.expand(s.value)
 	if err != nil {

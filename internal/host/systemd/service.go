@@ -225,9 +225,11 @@ func (u *Units) dropInDirs(service string) (dirs []string) {
 	return append(dirs, u.paths["service.d"]...)
 }
 
-// applyFile adds the settings of a unit file or drop-in, whose content is text, to l.settings. An empty value resets all
-// earlier values of its key. The file was listed in a directory, so if exists is false it must be a dangling link, which is
-// recorded as an error.
+// applyFile adds the settings of a unit file or drop-in to l.settings. As in systemd, an empty value, such as "ExecStart=",
+// removes all earlier values of its key.
+//
+// text and exists are the results of reading file. The caller has seen the file's name in a directory, so a file that does not
+// exist must be a dangling link. That is recorded as an error.
 func (l *loader) applyFile(file, text string, exists bool) {
 	if !exists {
 		l.addError(&Error{File: file, Err: errors.New("it links to a file that does not exist")})
@@ -235,9 +237,10 @@ func (l *loader) applyFile(file, text string, exists bool) {
 	settings, err := parseUnit(file, text)
 	l.addError(err)
 	for _, s := range settings {
-		l.settings[s.key] = append(l.settings[s.key], s)
 		if s.value == "" {
 			delete(l.settings, s.key)
+		} else {
+			l.settings[s.key] = append(l.settings[s.key], s)
 		}
 	}
 }
