@@ -142,11 +142,12 @@ func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File,
 	return changes, nil
 }
 
-// recordWrites records in the summary what happened to each of changes, which planChanges has returned: whether the
-// file was written, backed up or rolled back. writeErr is the error from writing them, or nil.
+// recordWrites records in the summary whether each of changes was written, backed up or rolled back. changes come from
+// planChanges, and writeErr is the error from writing them, or nil.
 //
-// It returns a copy of files, the node's state files by name, with the changes applied. After a failed write, only the
-// changes that remain on disk are applied.
+// files has the content of the node's state files, by name. The result is a copy with the changes applied, from which
+// the caller simulates the kubelet's next start. After a failed write, only the changes that remain on disk are
+// applied.
 func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.File, writeErr error) map[string][]byte {
 	files = maps.Clone(files)
 	var adopted []*adoptedFile // adopted[i] is the summary of changes[i]
@@ -164,7 +165,7 @@ func (s *adoptSummary) recordWrites(files map[string][]byte, changes []rewrite.F
 			files[file.File] = change.New
 		case writeErr == nil: // no write was tried, as in a dry run
 			files[file.File] = change.New
-		case !change.Restored:
+		case !change.Restored: // the write failed at this file, or before it got there
 			file.Error = writeErr.Error()
 		}
 	}

@@ -112,7 +112,7 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	for _, f := range files {
 		f.prepareForOutput(o.showSecrets)
 	}
-	code, faultsCode, cause := o.exitCodes(files)
+	code, cause := o.checkCanWrite(files)
 	switch {
 	case cmd.Context().Err() != nil:
 		return cmd.Context().Err()
@@ -125,8 +125,9 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 			code = exitUndecided
 		}
 	}
-	if code == exitGood { // a new error in a converted file does not prevent the write, but still fails the command
-		code = faultsCode
+	// A new error in a converted file does not prevent the write, but still fails the command.
+	if code == exitGood && slices.ContainsFunc(files, (*migratedFile).hasNewError) {
+		code = exitBad
 	}
 	return o.printSummary(cmd, &migrateSummary{SchemaVersion: 1, DryRun: o.dryRun, Files: files}, code, cause)
 }
@@ -157,12 +158,10 @@ func (f *migratedFile) prepareForOutput(showSecrets bool) {
 	f.Differences = output.MaskChanges(f.Differences, showSecrets)
 }
 
-// exitCodes decides whether the converted files may be written. code is exitGood, which allows the write, if every
-// conversion succeeded and either nothing is lost or --allow-loss is given. cause is the error to print if a loss
-// forbids the write. faultsCode is exitBad if a converted file has an error that its source did not have. Such an error
-// does not prevent the write.
-func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode exitCode, cause error) {
-	isError := func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError }
+// checkCanWrite decides whether the converted files may be written. They may if every conversion has succeeded, and
+// either nothing is lost or --allow-loss is given. code is exitGood in that case, and otherwise the exit code of the
+// command. cause is the error to print if a loss forbids the write.
+func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, cause error) {
 	for _, f := range files {
 		code = assess.Worse(code, f.code)
 		if f.code != exitGood {
@@ -172,11 +171,13 @@ func (o *migrateOptions) exitCodes(files []*migratedFile) (code, faultsCode exit
 		if losesData && !o.allowLoss {
 			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
 		}
-		if hasNewError := slices.ContainsFunc(f.Then, isError); hasNewError {
-			faultsCode = exitBad
-		}
 	}
-	return code, faultsCode, cause
+	return code, cause
+}
+
+// hasNewError reports whether the converted file has an error that its source did not have.
+func (f *migratedFile) hasNewError() bool {
+	return slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError })
 }
 
 // writeMigrated writes the converted files, and records the outcome in each. It skips those that the target release
@@ -238,8 +239,11 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 	return f
 }
 
-// recordFailure records in f why kubelet.Migrate failed, and the exit code for that. One case is not a failure: a state
-// file is migrated in place, and the target release has no format for it. That file is skipped, and counts as lost.
+// recordFailure records in f the error err from kubelet.Migrate, and the exit code for it. The code is 1 if the file is
+// broken or does not suit the target, and 3 for any other error.
+//
+// One case is not a failure: the target release does not have this kind of state file at all. In a migration in place,
+// such a file is left as it is, and its content counts as lost.
 func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	f.Error, f.code = err.Error(), exitUndecided
 	//lint:ignore SA1019 This is an error of Migrate.
@@ -252,8 +256,9 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	_, needsContainers := errors.AsType[*kubelet.ContainersError](err)
 	_, isStateFile := stateFileAt(f.File)
 	targetIsRelease := o.to.Format == ""
+	releaseHasNoSuchFile := targetHasNoFormat && targetIsRelease && isStateFile
 	switch {
-	case targetHasNoFormat && targetIsRelease && isStateFile && o.inPlace:
+	case releaseHasNoSuchFile && o.inPlace:
 		f.Kind = f.source.Kind
 		f.skipAsLost(f.Error)
 	case targetHasNoFormat, sourceIsBroken, isRefused:

@@ -34,7 +34,10 @@ func stateFileAt(path string) (kubelet.File, bool) {
 }
 
 // followRename adjusts the in-place migration of f if the target release reads that file under another name, or not at
-// all. stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
+// all. For example, kubelet 1.33 renamed pod_status_manager_state to allocated_pods_state, so a migration across that
+// release must write the file under the other name.
+//
+// stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
 	isSkipped := f.Unused != ""
@@ -44,7 +47,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	targetReadsIt := stateFile.Span.Has(release)
 	isConverted := f.code == exitGood
 	otherName, wasRenamed := otherFileName[stateFile.Name]
-	if !wasRenamed {
+	if !wasRenamed { // this file has only ever had one name
 		if isConverted && !targetReadsIt {
 			f.skipAsLost("kubelet " + release + " keeps no such file")
 			f.keepOnlyResizeLosses(earlier)
@@ -67,10 +70,13 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	}
 }
 
-// checkOtherFileIsOlder protects a state file that exists under both its old and its new name: as f, and at otherPath.
-// Only their modification times show which of the two is stale, and rewriting f would make f look newer. So if the
-// other file is not older, it records a loss in f, which prevents the write unless --allow-loss is given. The migration
-// of a directory is exempt, because it compares the two files.
+// checkOtherFileIsOlder guards the migration of a state file that exists under two names, as it does after an upgrade
+// to the release that renamed it. f is the file that the target release reads, and otherPath is the file with the other
+// name.
+//
+// Only the modification times show which of the two is stale, and rewriting f would make f look like the current one.
+// So unless the other file is older, this records a loss in f, which prevents the write without --allow-loss. The
+// migration of a whole directory needs no such guard, because it compares the two files.
 func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, otherName string) {
 	order, err := compareModTimes(f.File, otherPath)
 	otherMayBeCurrent := err == nil && order <= 0
@@ -81,18 +87,21 @@ func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, other
 	}
 }
 
-// deferToOtherFile marks f as skipped, because the target release reads the file at otherPath instead. Nothing is lost
-// if both convert to the same bytes, or if the other file is good and newer. Otherwise f's content counts as lost; if f
-// could not be converted, it keeps that error. reasonPrefix starts the sentence that tells the user why f is skipped.
+// deferToOtherFile handles a state file that exists under two names, of which the target release reads only the one at
+// otherPath. It marks f, the file that is not read, as skipped, and decides whether that loses anything.
+//
+// Nothing is lost if both files convert to the same bytes, or if the other file is good and newer. Otherwise f's
+// content counts as lost, unless f could not be converted and so already has an error. reasonPrefix starts the sentence
+// that tells the user why f is skipped.
 func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, otherPath, reasonPrefix string) {
-	order, err := compareModTimes(f.File, otherPath)
+	order, statErr := compareModTimes(f.File, otherPath)
 	content, readErr := r.ReadFile(otherPath, nil)
 	other := o.convertFile(otherPath, content.Bytes, readErr)
 	otherIsNewer := order < 0
 	isConverted := f.code == exitGood
 	switch {
-	case err != nil:
-		f.Error, f.code = err.Error(), exitUndecided
+	case statErr != nil:
+		f.Error, f.code = statErr.Error(), exitUndecided
 	case isConverted && bytes.Equal(f.new, other.new):
 		f.skipWithoutLoss(reasonPrefix + "says the same, as far as its format can")
 	case otherIsNewer && other.source.State == kubelet.StateOK:
@@ -146,10 +155,12 @@ func (f *migratedFile) skipAsLost(why string) {
 	}
 }
 
-// keepOnlyResizeLosses shortens f.Losses for an actuated_pods_state that the target release does not read. That file
-// mostly repeats allocated_pods_state, which the target does read. So only the differences between the two files are
-// lost, and those are the pod resizes that are under way. f stays unchanged unless earlier, the files that were
-// converted before f, has a successfully converted allocated_pods_state.
+// keepOnlyResizeLosses corrects the losses of f, an actuated_pods_state that the target release does not read. At first
+// its whole content counts as lost. But the file mostly repeats allocated_pods_state, which the target does read. The
+// two differ only while a pod is being resized, so only those differences are really lost.
+//
+// earlier are the files that were converted before f. f stays unchanged unless a successfully converted
+// allocated_pods_state is among them.
 func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 	for _, other := range earlier {
 		isAllocatedFile := other.Kind == f.Kind && filepath.Base(other.File) == startup.AllocatedPods

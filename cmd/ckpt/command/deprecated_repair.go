@@ -121,12 +121,15 @@ func (o *repairOptions) writeRepaired(cmd *cobra.Command, path string, old, repa
 	return cmp.Or(o.out, files[0].Path), files[0].Backup, nil
 }
 
-// exitCodeFor returns the exit code for a repair of file. The code is good if the file was repaired and no fault
-// remains. If there was no damage to undo, the file's own outcome decides. With --output, having nothing to undo is a
-// failure instead, because the output file was not written.
+// exitCodeFor returns the exit code for a repair of file. It is 0 if the file was repaired and no fault remains, and
+// normally 1 otherwise.
+//
+// If there was no damage to undo, the code is the one that ckpt verify gives for the file. With --output it is 1 even
+// then, because the output file that the user expects was not written.
 func (o *repairOptions) exitCodeFor(file report.File, result *repairSummary) exitCode {
+	hadNoDamage := result.Reason == undo.Nothing
 	switch {
-	case result.Reason == undo.Nothing && o.out == "":
+	case hadNoDamage && o.out == "":
 		return file.Outcome(false /* strict */)
 	case !result.Repaired || len(result.Faults) > 0:
 		return exitBad
@@ -204,13 +207,15 @@ func (s *repairSummary) writeText(p *page.Page) {
 	case s.DryRun:
 		sentence = " can be repaired"
 	}
-	if faultsRemain := s.Half || len(s.Faults) > 0; s.Repaired && faultsRemain {
+	// Some files contain the state twice. Half says that only the copy for older kubelets was left, which may lack data.
+	faultsRemain := s.Half || len(s.Faults) > 0
+	if s.Repaired && faultsRemain {
 		sentence += " only in part"
 	}
 	if s.Undone != nil {
 		rows.Add("undone", fmt.Sprintf("%s (%s)", s.Undone.Text, s.Undone.Confidence))
 	}
-	for _, c := range s.Certified {
+	for _, c := range s.Certified { // the checksums that were computed anew
 		rows.Add("resealed", fmt.Sprintf("%s is now %d: a kubelet believes whatever the file says", c.Field, c.Stored))
 	}
 	addChanges(&rows, s.Changes)

@@ -91,8 +91,9 @@ func fileDescriptorName(path string) string {
 	return ""
 }
 
-// writeFiles writes the results of a deprecated command. With --in-place, it replaces each of the files. Otherwise there
-// is at most one file, and it goes to --output. The elements of files are updated to say what was written and backed up.
+// writeFiles writes the results of a deprecated command. With --in-place, it replaces each of the files. Otherwise
+// there is at most one file, and it goes to --output, which may be standard output, a kubelet's state file or any other
+// file. The elements of files are updated to say what was written and backed up.
 func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error {
 	if o.inPlace || len(files) == 0 {
 		return repair.Write(cmd.Context(), "" /* root */, files)
@@ -104,12 +105,12 @@ func (o *destination) writeFiles(cmd *cobra.Command, files []rewrite.File) error
 		file.Written = err == nil
 		return err
 	}
-	if _, err := os.Lstat(o.out); err == nil {
+	if _, err := os.Lstat(o.out); err == nil { // the output exists, so Old must be the content that is replaced
 		existing, err := new(input.Reader).ReadFile(o.out, nil)
 		if err != nil {
 			return err
 		}
-		file.Old = orEmpty(existing.Bytes)
+		file.Old = orEmpty(existing.Bytes) // not nil, even for an empty file
 	}
 	if _, isStateFile := rewrite.KubeletDir(o.out); isStateFile { // repair.Write refuses to write while the kubelet runs
 		return repair.Write(cmd.Context(), "" /* root */, files)

@@ -28,10 +28,10 @@ func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 // diagnoser searches for what damaged blob, the content of the named file.
 type diagnoser func(name string, blob []byte) []kubelet.Explanation
 
-// newDiagnoser returns a function that searches for what has damaged a file. Each search ends after the duration
-// patience, unless --deep is given. With --with, r reads the node's other state files from that directory, and the
-// search uses them to recognise pods.
-func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, patience time.Duration, r *input.Reader, opts kubelet.Options) (diagnoser, error) {
+// newDiagnoser returns a function that searches for what has damaged a file, such as a flipped bit or an edit by hand.
+// limit is the time that each search may take; with --deep there is no limit. With --with, r reads the node's other
+// state files from that directory, and the search uses them to recognise pods.
+func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, limit time.Duration, r *input.Reader, opts kubelet.Options) (diagnoser, error) {
 	var otherFiles []any
 	if o.with != "" {
 		for item := range r.Expand([]string{o.with}) {
@@ -44,7 +44,7 @@ func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, patience time.Duration
 	}
 	hints := kubelet.HintsOf(otherFiles...)
 	return func(name string, blob []byte) []kubelet.Explanation {
-		ctx, cancel := context.WithTimeout(cmd.Context(), patience)
+		ctx, cancel := context.WithTimeout(cmd.Context(), limit)
 		defer cancel()
 		d := kubelet.DiagnoseOptions{Options: withFileName(opts, name), Hints: hints}
 		if o.deep {

@@ -55,8 +55,8 @@ Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none;
 	return cmd
 }
 
-// run runs ckpt debug dump: it prints the texts that a file's checksum covers, and ends with exit code 1 if none
-// matches the stored checksum.
+// run runs ckpt debug dump: it prints the texts that the kubelet hashes for a file's checksum. There can be several,
+// because releases name their Go types differently. The exit code is 1 if no text gives the stored checksum.
 func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	path := args[0]
 	switch {
@@ -82,19 +82,24 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	if err := o.printTexts(cmd.OutOrStdout(), texts); err != nil {
 		return asUndecided(err)
 	}
-	// A file can have two checksums. The first text belongs to the one that the newest kubelet checks.
+	// A file can have two checksums, in different JSON fields. Only the one that the newest kubelet checks decides.
+	decidingField := texts[0].Field
 	for _, t := range texts {
-		if t.Field == texts[0].Field && t.Sum == t.Stored {
+		if t.Field == decidingField && t.Sum == t.Stored {
 			return nil
 		}
 	}
 	return exitWith(exitBad)
 }
 
-// maskTexts masks the secrets in texts, which are what the checksums of the file blob cover. It masks the file and
-// derives the texts again; if that fails, it hides each text entirely. The checksums stay those of the unmasked file.
+// maskTexts masks the secrets in texts, in place. Each text is what the kubelet hashes for a checksum of the state file
+// blob: a dump of Go values, which can include the environment variables of pods.
+//
+// Secrets are masked in the file, and not in the dump. So maskTexts masks blob, dumps it again, and uses those texts.
+// If that fails, it hides each text entirely. The checksums in texts stay those of the unmasked file.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
-	masked, _ := kubelet.Texts(secret.Unsigned(opts.FileName, blob), o.as, opts) // empty if the masked file does not decode
+	maskedFile := secret.Unsigned(opts.FileName, blob)
+	masked, _ := kubelet.Texts(maskedFile, o.as, opts) // empty if the masked file does not decode
 	for i := range texts {
 		texts[i].Text = secret.Hidden
 		if len(masked) == len(texts) { // masked[i] then belongs to texts[i]

@@ -32,9 +32,11 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-// isUsageError reports whether err stands for a wrong command line. Commands return such errors without an exit code,
-// and attach a code to other errors. The exception is the context's error after an interrupt, which also counts as a
-// usage error here. A caller that must tell the two apart checks its context.
+// isUsageError reports whether err stands for a wrong command line. By convention, commands return usage errors as
+// plain errors, and wrap all other errors in an exitError.
+//
+// The context's error after Ctrl-C is a plain error too, so isUsageError is also true for it. A caller that must tell
+// the two apart checks its context.
 func isUsageError(err error) bool {
 	_, hasExitCode := errors.AsType[*exitError](err)
 	return err != nil && !hasExitCode

@@ -78,10 +78,12 @@ A log gives exit code 0 only if a node was checked too.`,
 	return cmd
 }
 
-// run runs ckpt explain: it checks the flags, and then answers --fits, or explains a log, one node or single files.
+// run runs ckpt explain. After checking the flags, it does the first of these that applies: it answers --fits, explains
+// logs, explains one node, or explains single files.
 func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	byCPU, byNUMA, byPod := o.who.CPU >= 0, o.who.NUMA >= 0, o.who.Pod != ""
-	if (byCPU && byNUMA) || (byPod && (byCPU || byNUMA)) {
+	asksSeveralQuestions := (byCPU && byNUMA) || (byCPU && byPod) || (byNUMA && byPod)
+	if asksSeveralQuestions {
 		return errors.New("use only one of --cpu, --numa and --pod")
 	}
 	if o.who.Asked() && o.output == "json" {
@@ -95,7 +97,7 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	if len(o.set) > 0 {
 		return errors.New("explain takes --set only with --fits; to see how a change affects running pods, use ckpt verify --set")
 	}
-	if isLog, err := o.explainIfLog(cmd, paths); isLog {
+	if handled, err := o.explainIfLog(cmd, paths); handled {
 		return err
 	}
 	place, err := o.oneNodeIn(cmd, paths)
@@ -152,9 +154,9 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) err
 	return exitAfterWrite(outcome, write(cmd.OutOrStdout(), explained, show))
 }
 
-// nodeHoldings returns the assignments in a node's state files. If a file is pasted text around one state
-// file, that state file is used. The reserved CPUs are taken from the last of the simulated starts, if the machine is
-// known.
+// nodeHoldings returns which containers have which CPUs, memory and devices, according to the state files of node n.
+// starts are the simulated starts of its kubelet, one for each release. They are needed for the CPUs that the kubelet
+// reserves for the system; the last start supplies those, if the machine is known.
 func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	var machine *machine.Machine
 	reserved := ""
@@ -166,6 +168,7 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	for _, f := range kubelet.Files() {
 		if blob, ok := n.Input.Files[path.Base(f.Name)]; ok {
 			v := judgeBytes(f.Name, blob, kubelet.Options{})
+			// A file that was copied from a terminal can have other text around it, such as a prompt. Use what is inside.
 			if files := pastedIn(v, blob); len(files) == 1 {
 				v = judgeBytes(f.Name, files[0], kubelet.Options{})
 			}
@@ -227,14 +230,15 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 	return &pagePrinter{w: out, show: show}, nil
 }
 
-// podNamesForFile returns a function that gives the name of a pod by its UID, or "" if the name is unknown. If file
-// lies in a kubelet's directory, the names are read from that node. They are also read from where.Pods and
-// where.Containers, the files of --pods and --containers.
+// podNamesForFile returns a function that gives the name of a pod by its UID, or "" if the name is unknown. Most state
+// files have only UIDs, so the names must come from elsewhere: from the node, if file is in a kubelet's directory, and
+// from the files of --pods and --containers, which are where.Pods and where.Containers.
 func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
 	nodeRoot, _, inKubeletDir := strings.Cut(file, node.StateDir+"/")
 	if !inKubeletDir && where.Pods == "" && where.Containers == "" {
-		return podNames(), nil
+		return podNames(), nil // there is no source of names
 	}
+	// Outside a kubelet's directory, nodeRoot is the whole path. A file has no node below it, so only the two lists have names.
 	where.Root = path.Join(where.Root, nodeRoot)
 	n, err := host.Read(ctx, where)
 	if err != nil {
@@ -279,10 +283,11 @@ type whoPrinter struct {
 }
 
 // File takes one input file of explain --cpu, --numa or --pod. It prints the file's verdict if that is not good, and
-// keeps the decoded content, from which Close answers the question.
+// keeps the decoded content. Close later answers the question from the contents of all files together.
 //
-// If f is pasted text around one state file, that state file is handled in the same way. If the text has several state
-// files, the verdict and the answer for each are printed immediately.
+// f may also be other text with state files in it, such as a copy of a terminal session. A single state file in that
+// text is treated like an input file. Several may come from different nodes or times, so they must not be combined:
+// each gets its own verdict and answer immediately.
 func (p *whoPrinter) File(f report.File) error {
 	if f.Outcome(false /* strict */) != assess.Good {
 		p.faulty = true
@@ -296,7 +301,7 @@ func (p *whoPrinter) File(f report.File) error {
 	if len(f.Pasted) == 1 {
 		return p.File(f.Pasted[0])
 	}
-	for _, inner := range f.Pasted { // they may be of other nodes or times, so they are not combined
+	for _, inner := range f.Pasted {
 		if err := errors.Join(p.printVerdict(inner), p.printHolders(inner.Verdict.Content)); err != nil {
 			return err
 		}

@@ -42,9 +42,11 @@ func scanLog(blob []byte) *logscan.Report {
 	return found
 }
 
-// readLog reads the log at path to its end, compressed or not, and returns the known messages in it. It returns nil if
-// the input is not just a log, as for a state file that was pasted with lines of a log. Any bytes that it took from
-// standard input are then put back, so that the caller can read them again.
+// readLog reads the log at path to its end, compressed or not, and returns the messages in it that ckpt knows.
+//
+// It returns nil and no error if the input is anything but a pure log, such as a state file, with or without lines of a
+// log around it. The caller then reads the input again in another way. To allow that for standard input, readLog puts
+// back the bytes that it has read.
 func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Report, error) {
 	var in io.Reader
 	if path == input.Stdin {
@@ -95,14 +97,15 @@ func (r untilInterrupt) Read(p []byte) (int, error) {
 }
 
 // openLog opens the file at path below --root. If it is missing there, path is tried without --root, because people
-// save a log beside the copy of a node.
+// save a log beside the copy of a node, as in: ckpt explain --root node-07 kubelet.log.
 //
-// If the file cannot be opened, openLog normally returns nil and no error: the caller then reads path as a state file,
-// which reports the failure. The exception is a denied permission outside --root, which that later read would not see.
+// If the file cannot be opened, openLog normally returns nil and no error. The caller then tries path as a state file
+// below --root, and reports the failure there. But if the file outside --root may not be read, that later attempt would
+// call it missing. So openLog returns this one error itself.
 func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, error) {
 	file, err := o.newReader(cmd).Open(path)
 	if o.root != "" && input.ReasonOf(err) == input.Missing {
-		file, err = host.NewFileReader("", nil).Open(path)
+		file, err = host.NewFileReader("" /* root */, nil /* stdin */).Open(path)
 		if input.ReasonOf(err) == input.Permission {
 			return nil, err
 		}
@@ -176,8 +179,10 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 	return false, nil
 }
 
-// explainLogs prints what the messages of logs mean, followed by the answer for the node at place. If that node cannot
-// be read, the logs are explained alone, with a note unless this machine simply has no kubelet.
+// explainLogs prints what the messages of logs mean, followed by the answer for the node at place.
+//
+// If that node cannot be read, the logs are explained alone, and a note says why. There is no note if this machine has
+// no kubelet at all, because it is normal to look at a log on a laptop.
 func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, place host.Options) error {
 	if o.who.Asked() {
 		return errors.New("--cpu, --numa and --pod need a node or a state file, not a log")
@@ -191,7 +196,7 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 		logs[len(logs)-1].LogNode = &explained
 	case isUsageError(err), cmd.Context().Err() != nil:
 		return err
-	case !noKubeletHere: // the note follows the explanations
+	case !noKubeletHere: // the note is deferred, so that it follows the explanations
 		defer printNote(cmd, "the node was not checked: "+err.Error())
 	}
 	show := o.fileOptions(cmd, nil /* releases */)

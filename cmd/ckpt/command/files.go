@@ -82,7 +82,8 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	}
 	if err != nil {
 		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.opts)
-		// A file that is too large still has its start read. That is enough to recognise a log, but not to judge it.
+		// If the file is too large, content still has its start. That is enough for ckpt verify to say that the file is a
+		// log. ckpt explain, which sets judgeLogs, must not draw conclusions from a part of a log.
 		if !how.judgeLogs {
 			f.Log = scanLog(content.Bytes)
 		}
@@ -92,11 +93,13 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) report.File {
 	return f
 }
 
-// judgeContent sets f.Verdict from blob, the content of f. A file that is not the kubelet's is also tried as the file of
-// another program, and as a log. If the options ask for it, judgeContent adds a diagnosis and any pasted state files.
+// judgeContent judges blob, the content of f, and stores all results in f. It first reads blob as a state file of the
+// kubelet. If it is not one, it tries blob as the file of another program, and then as a log. If the options ask for
+// it, judgeContent also searches for the cause of any damage, and for state files within pasted text.
 func (how judgeOptions) judgeContent(f *report.File, blob []byte) {
 	f.Verdict = judgeBytes(f.Name, blob, how.opts)
-	// Which policy of --set applies depends on the kind of file, so the file is judged again now that its kind is known.
+	// --set can give one policy for the CPU manager and another for the memory manager. Only now is it known which of
+	// them applies, so the file is judged again. For a file on its node, the node's assessment applies --set instead.
 	if policy := how.settings.policies[f.Verdict.Kind]; policy != "" && f.OnNode == nil {
 		how.opts.Policy = policy
 		f.Verdict = judgeBytes(f.Name, blob, how.opts)
@@ -149,17 +152,22 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 	f.CheckState(blob)
 }
 
-// mayBeProgramState reports whether f, which looks like a kubelet's file, may really have been written by another
-// program with the library type checkpoint.State. The two kinds of file can have the same JSON fields. f is in doubt
-// only if it has findings as a kubelet's file, and neither --kind, its node nor its name confirms its kind.
+// mayBeProgramState reports whether f, which looks like a kubelet's file, may really belong to another program.
+// Programs can store their own state with this module's type checkpoint.State, and such a file can have the same JSON
+// fields as a kubelet's. It must not be reported as a broken kubelet's file.
+//
+// There is doubt only if f has findings, and its kind was guessed from the content alone, without --kind, a node or a
+// well-known file name.
 func (how judgeOptions) mayBeProgramState(f report.File) bool {
 	kindWasGuessed := how.opts.Kind == "" && f.OnNode == nil && kubelet.KindOfName(f.Name) == ""
 	return kindWasGuessed && len(f.Verdict.Findings) > 0
 }
 
-// addLog checks whether blob, the content of f, is a log. If so, it stores the known messages in f.Log, and makes the
-// hint of f's first finding suggest ckpt explain. It scans all of blob only if how.judgeLogs is set. Otherwise it scans
-// the start, which is enough to recognise a log.
+// addLog checks whether blob, the content of f, is a log. If so, it stores the messages that ckpt knows in f.Log, and
+// changes the hint of f's first finding to suggest ckpt explain.
+//
+// ckpt explain sets how.judgeLogs, and needs all messages. ckpt verify only has to recognise a log, so for it only the
+// start of blob is scanned.
 func (how judgeOptions) addLog(f *report.File, blob []byte) {
 	if !how.judgeLogs {
 		blob = blob[:min(len(blob), input.HeadSize)]
@@ -208,11 +216,11 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 }
 
 // fractionDone returns a function for a progress line, which turns a number of finished items into a fraction of all
-// items. Listing the items is slow, so the first call starts counting them in the background, and the fraction is 0
-// until that is done.
+// items. That needs the total, and counting all items is slow. So the first call of the function starts a goroutine
+// that counts them, and the function returns 0 until the count is ready.
 func fractionDone(all iter.Seq[input.Item]) func(done int) float64 {
 	var total atomic.Int64
-	count := sync.OnceFunc(func() {
+	startCounting := sync.OnceFunc(func() {
 		go func() {
 			n := int64(0)
 			for range all {
@@ -222,7 +230,7 @@ func fractionDone(all iter.Seq[input.Item]) func(done int) float64 {
 		}()
 	})
 	return func(done int) float64 {
-		count()
+		startCounting()
 		if n := total.Load(); n > 0 {
 			return float64(done) / float64(n)
 		}

@@ -74,8 +74,10 @@ restored.`,
 	return cmd
 }
 
-// run checks the flags and runs ckpt fix. With --boot it does not ask and has a time limit. It then prints any error
-// instead of returning it, so that the kubelet is always started.
+// run checks the flags and runs ckpt fix.
+//
+// --boot is meant to run just before the kubelet starts, where a failure or a hang would keep the kubelet down. So with
+// --boot, the fix does not ask, has a time limit, and prints its error instead of returning it.
 func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if len(o.releases) > 1 {
 		return fmt.Errorf("fix prepares the files for one release, but --kubelet names %d", len(o.releases))
@@ -97,15 +99,14 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil && !lacksMessage {
 		printNote(cmd, err.Error())
 	}
-	return nil // a failed repair must not keep the kubelet from starting
+	return nil
 }
 
 // bootLimit is how long a kubelet waits for ckpt fix --boot. Only a test changes it.
 var bootLimit = 30 * time.Second
 
 // planAndApply plans an undo, a fix of single files or a fix of the whole node. It then shows the plan, and applies it
-// if the user agrees. With --boot, a file may need a second fix during one boot, because the machine was still being
-// set up at the first. The first fix may then have dropped assignments without need, so it is reverted beforehand.
+// if the user agrees.
 func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	o.readAllFiles = true
 	where, err := o.hostOptions(cmd, nil /* settings */)
@@ -144,6 +145,8 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	if err := job.FindService(cmd.Context()); err != nil {
 		return asUndecided(err)
 	}
+	// --boot runs before each start of the kubelet, so it can run twice during one boot. If the machine was still being
+	// set up the first time, that fix may have dropped assignments without need. So start again from the original files.
 	if o.boot && !o.dryRun {
 		reverted, err := job.Revert(cmd.Context())
 		for _, f := range reverted {
@@ -187,8 +190,11 @@ func (o *fixOptions) newPlanner(where host.Options) func(context.Context) (repai
 	}
 }
 
-// planFiles plans the repair of single files without their node, and their conversion if --kubelet is given. It
-// refuses archives and standard input.
+// planFiles plans the repair of the files at paths, each by itself and without its node. With --kubelet, the plan also
+// converts them for that release. It refuses archives and standard input.
+//
+// A file may be intact and still not fit its node. So if a file in a kubelet's directory needs no change, a note says
+// how to check it against the node.
 func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan, error) {
 	plan := repair.ForFiles()
 	releases, err := parseSimulatedReleases(o.releases)
@@ -207,8 +213,9 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 			return plan, asUndecided(err)
 		}
 		_, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path)
-		unchanged := plan.Items[len(plan.Items)-1].Steps == nil
-		if onNode && unchanged {
+		added := plan.Items[len(plan.Items)-1]
+		needsNoChange := added.Steps == nil
+		if onNode && needsNoChange {
 			printNote(cmd, path+" was checked without its node; to adapt it to the node too, run fix without PATH")
 		}
 	}

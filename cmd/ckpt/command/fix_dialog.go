@@ -25,8 +25,8 @@ import (
 )
 
 // confirmAndApply shows the plan, asks for confirmation unless --yes is given, applies the job, and shows the result.
-// Where it cannot ask, with JSON output or without a terminal, the job is refused as not confirmed. A dry run neither
-// asks nor applies.
+// With JSON output or without a terminal, it cannot ask, and so applies the job only with --yes. A dry run neither asks
+// nor applies.
 func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	asText := o.output == "text"
@@ -40,11 +40,12 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 	}
 	keyboard, closeKeyboard := o.openKeyboard(cmd)
 	defer closeKeyboard()
+	wouldChangeNode := jobErr == nil && job.Needed() && !o.dryRun
 	switch {
-	case jobErr != nil || !job.Needed() || o.dryRun || o.yes: // nothing to ask
-	case !asText:
+	case !wouldChangeNode || o.yes: // nothing to ask
+	case !asText: // a question would break the JSON
 		job.Plan.Refusal = repair.NotConfirmed
-	case keyboard == nil:
+	case keyboard == nil: // there is nobody to ask, as in a script
 		job.Plan.Refusal = repair.NotConfirmed
 		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", termtext.Sanitize(o.commandWithYes(cmd, job.Plan)))
 	default:
@@ -154,7 +155,8 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 		Undo:       o.undo,
 		DryRun:     o.dryRun,
 		Unlogged:   plan.Unlogged,
-		// A refused plan is not printed. If only the restart is too risky, the plan is still shown, and jobErr says what to do.
+		// Refused hides the plan from the output. A plan that is refused only because restarting the kubelet is too risky
+		// is still shown, and jobErr then says what to do.
 		Refused: plan.Refused() && plan.Refusal != repair.RiskyRestart,
 
 		// What the plan does with the kubelet's service.
@@ -227,14 +229,14 @@ func logToJournal(env Env, f report.Fix) {
 	}
 }
 
-// commandWithYes returns a shell line that repeats the current command with sudo and --yes. If --pods was given, the
-// line supplies the list of pods again, for the node of plan.
+// commandWithYes returns the shell line that carries out plan without asking: the current command, with sudo and --yes.
+// If the command read a list of pods from standard input, the line starts with a kubectl pipe that supplies it again.
 func (o *fixOptions) commandWithYes(cmd *cobra.Command, plan repair.Plan) string {
 	var snap *node.Snapshot
 	if plan.Assessment != nil {
 		snap = plan.Assessment.Before.Snapshot
 	}
-	runsOnNode := snap != nil && !snap.IsBelowRoot()
+	runsOnNode := snap != nil && !snap.IsBelowRoot() // kubectl can then use the kubelet's credentials
 	return assess.RepeatPodList(commandWithSudo(cmd, o.paths...), o.pods, snap, runsOnNode) + " --yes"
 }
 

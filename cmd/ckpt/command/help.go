@@ -98,14 +98,15 @@ func writeFlags(help *strings.Builder, title string, flags []*pflag.Flag) {
 	set := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	set.SortFlags = false
 	for _, f := range flags {
-		set.AddFlag(asListed(f))
+		set.AddFlag(flagForHelp(f))
 	}
 	fmt.Fprintf(help, "\n%s:\n%s", title, set.FlagUsagesWrapped(helpWidth))
 }
 
-// asListed returns the flag to show in the help. From v1.1 on, pflag prints "[=true|false]" after each boolean flag. A
-// copy that hides its type keeps the help short, and the same with every version of pflag.
-func asListed(f *pflag.Flag) *pflag.Flag {
+// flagForHelp returns f as it is to be listed in the help. From v1.1 on, pflag prints "[=true|false]" after each
+// boolean flag. So for a boolean flag, the result is a copy that does not tell pflag its type. That keeps the help
+// short, and the same with every version of pflag.
+func flagForHelp(f *pflag.Flag) *pflag.Flag {
 	if f.Value.Type() != "bool" {
 		return f
 	}

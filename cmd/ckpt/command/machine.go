@@ -63,8 +63,10 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 	if read.Lost != nil { // the kubelet would fail to read the CPU topology
 		m.Lost = read.Lost.Error()
 	}
-	// On a machine with NUMA nodes, a description without their cores or memory would be wrong.
-	if unreadErr := cmp.Or(read.Unknown.Cores, read.Unknown.Memory); unreadErr != nil && !read.NoNUMA {
+	// A copy of /sys may lack the cores or the memory of the NUMA nodes. Fail then, instead of describing them as empty.
+	unreadErr := cmp.Or(read.Unknown.Cores, read.Unknown.Memory)
+	hasNUMANodes := !read.NoNUMA
+	if unreadErr != nil && hasNUMANodes {
 		return asUndecided(unreadErr)
 	}
 	if err := o.printMachine(cmd, m); err != nil {

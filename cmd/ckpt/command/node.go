@@ -58,9 +58,12 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 		"read the names, specs and statuses of pods from `FILE`, the output of \"kubectl get pods -A -o json\" (or yaml); - for standard input")
 }
 
-// hostOptions validates the flags, and returns the options for reading the node, with the FIELD=VALUE settings of
-// --set. It also remembers whether --config or --kubelet-flags was given an empty value, so that suggested commands can
-// repeat that.
+// hostOptions validates the flags, and converts them to the options with which package host reads the node. settings
+// are the FIELD=VALUE pairs of --set.
+//
+// An empty value has a meaning for two flags: --config "" says that the kubelet has no configuration file, and
+// --kubelet-flags "" that it has no flags. ckpt then does not look for them on the node. hostOptions records this in
+// o.noConfig and o.noFlags, so that suggested commands repeat the empty value.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
 	opts = host.Options{
 		Root: o.root, Stdin: cmd.InOrStdin(),
@@ -88,7 +91,6 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts hos
 	if opts.Only != "" && opts.Only != kubelet.CPU && opts.Only != kubelet.Memory {
 		return opts, unknownValueError("--only", o.only, []string{"cpu", "memory"})
 	}
-	// An empty --kubelet-flags or --config says that the kubelet has none, so ckpt must not look for them on the node.
 	if o.kubeletFlags != "" || cmd.Flags().Changed("kubelet-flags") {
 		line, err := config.ParseLine(o.kubeletFlags)
 		if err != nil {
@@ -102,8 +104,9 @@ func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts hos
 	return opts, o.machineFlags.checkConflicts()
 }
 
-// stdinIsTaken reports whether standard input is read for one of paths, or for a flag other than --pods.
-func stdinIsTaken(cmd *cobra.Command, paths []string) bool {
+// usesStdinBesidesPods reports whether the command reads standard input for one of paths, or for a flag other than
+// --pods. If so, a list of pods cannot be piped into the same command.
+func usesStdinBesidesPods(cmd *cobra.Command, paths []string) bool {
 	taken := slices.Contains(paths, input.Stdin)
 	for _, name := range []string{"config", "containers", "fits", "machine"} {
 		value, _ := cmd.Flags().GetString(name) // "" for a command without that flag
@@ -114,7 +117,7 @@ func stdinIsTaken(cmd *cobra.Command, paths []string) bool {
 
 // usesStdin reports whether standard input is read for one of paths, or for a flag, --pods included.
 func usesStdin(cmd *cobra.Command, paths []string) bool {
-	return stdinIsTaken(cmd, paths) || cmd.Flag("pods").Value.String() == input.Stdin
+	return usesStdinBesidesPods(cmd, paths) || cmd.Flag("pods").Value.String() == input.Stdin
 }
 
 // readNode reads the snapshot of a node, and fails if it has no kubelet. The error carries its exit code.
@@ -196,9 +199,11 @@ func checkNodeGate(name string) error {
 	return nil
 }
 
-// oneNodeIn returns the options for reading the one node that paths stand for. Without paths, that is this machine's
-// node, below --root. It returns nil if there are several paths, or if the only path has no node. A path with several
-// nodes is an error.
+// oneNodeIn finds out whether the PATH arguments of a command stand for exactly one node, and returns the options for
+// reading that node. If paths is empty, the node is this machine's, below --root. A single path stands for the node in
+// that directory or archive, and is an error if it has several nodes.
+//
+// The result is nil, without an error, if there are several paths, or one path without a node, such as a state file.
 func (o *rootFlag) oneNodeIn(cmd *cobra.Command, paths []string) (*host.Options, error) {
 	switch len(paths) {
 	case 0:

@@ -39,9 +39,12 @@ func readablePart(blob []byte) *kubelet.Verdict {
 	return nil
 }
 
-// addPasted looks for state files within blob, the content of f, which may be text that a user has pasted. It stores
-// whole state files in f.Pasted, and diagnoses the first few. If there is none and blob could not be decoded, it stores
-// the readable part of a truncated file in f.Readable. In both cases, the log messages in the text go into f.Log.
+// addPasted looks for state files within blob, the content of f. Users often copy a file from a terminal or a ticket,
+// together with a prompt or lines of a log, and sometimes without its end.
+//
+// Whole state files go into f.Pasted, and the first few are diagnosed. If there is none and blob could not be decoded,
+// the readable start of a truncated file goes into f.Readable. In both cases, any log messages in the text go into
+// f.Log.
 func (how judgeOptions) addPasted(f *report.File, blob []byte) {
 	const maxDiagnosed = 5 // each search may take seconds
 	files := pastedIn(f.Verdict, blob)

@@ -19,10 +19,13 @@ func workerCount() int { return min(runtime.GOMAXPROCS(0), maxWorkers) }
 // inOrder calls judge for each item on several goroutines, and yields the results in the order of the items. With one
 // worker, it starts on an item only after the previous result has been yielded. If ctx ends first, it yields ctx's
 // error and stops, without waiting for a call that hangs.
+//
+// Each item travels in a task. One goroutine (feed) puts the task into two queues: toJudge for the workers, and toYield
+// for the loop below. That loop waits for the result of the oldest task, yields it, and hands the task back for reuse.
 func inOrder[T, R any](ctx context.Context, items iter.Seq[T], workers int, judge func(*worker, T) R) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
-		// workerCtx only stops the workers. Results are checked against ctx itself, because a derived context ends a
-		// moment later than its parent, and by then an interrupt may already have cut a read short.
+		// workerCtx only stops the workers. The loop below checks ctx instead, because workerCtx ends a moment later.
+		// In that moment, the result of a read that an interrupt has cut short would pass for a complete one.
 		workerCtx, stopWorkers := context.WithCancel(ctx)
 		defer stopWorkers()
 		queues := newTaskQueues[T, R](workers)
@@ -61,8 +64,9 @@ type taskQueues[T, R any] struct {
 	toYield chan *task[T, R] // all tasks with an item, in the order of the items
 }
 
-// newTaskQueues returns the queues for the given number of workers, with all tasks idle. A single worker gets one task,
-// so that it never runs ahead of the output. Each queue has room for all tasks, so no send waits.
+// newTaskQueues returns the queues of inOrder for the given number of workers, with all tasks idle. A task carries one
+// item, so the number of tasks limits how far the workers can run ahead of the output. A single worker gets one task,
+// and so never runs ahead. Each queue has room for all tasks, so sending to a queue never blocks.
 func newTaskQueues[T, R any](workers int) taskQueues[T, R] {
 	const tasksPerExtraWorker = 3
 	tasks := 1 + tasksPerExtraWorker*(workers-1)
@@ -77,8 +81,9 @@ func newTaskQueues[T, R any](workers int) taskQueues[T, R] {
 	return q
 }
 
-// feed puts each item into an idle task, and queues that task both for a worker and for the output. It stops early if
-// q.idle is closed, which means that no more results are wanted.
+// feed hands the items to the workers of inOrder. For each item it waits for an idle task, puts the item into it, and
+// queues that task twice: for a worker, and for the loop that yields the results in order. It stops early if q.idle is
+// closed, which means that no more results are wanted.
 func (q taskQueues[T, R]) feed(items iter.Seq[T]) {
 	defer close(q.toJudge)
 	for item := range items {
@@ -104,21 +109,26 @@ func (q taskQueues[T, R]) work(ctx context.Context, judge func(*worker, T) R) {
 	}
 }
 
-// receiveOrCancel waits for a value from c, or for ctx to end. more is false only if c is closed, and err is then nil.
-// In all other cases err is ctx.Err(). So a value that is received after ctx has ended comes with an error, because the
-// work that produced the value may have been cut short.
+// receiveOrCancel waits for a value from c, or for ctx to end. There are three cases.
+//
+// If c is closed, more is false and err is nil. That holds even if ctx has ended, because the work is complete.
+//
+// If a value arrives while ctx is active, more is true and err is nil.
+//
+// If ctx has ended, more is true and err is ctx's error. The caller must not use v then, because an interrupt may have
+// cut short the work that produced it.
 func receiveOrCancel[T any](ctx context.Context, c <-chan T) (v T, more bool, err error) {
 	select {
-	case v, more = <-c: // c comes first if both are ready
+	case v, more = <-c: // try c alone first, because select chooses at random if c and ctx are both ready
 	default:
 		select {
 		case v, more = <-c:
 		case <-ctx.Done():
-			more = true
+			return v, true, ctx.Err()
 		}
 	}
-	if more {
-		err = ctx.Err()
+	if !more {
+		return v, false, nil
 	}
-	return v, more, err
+	return v, true, ctx.Err()
 }

@@ -29,10 +29,13 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *host.Pla
 	return host.FindPlaces(where, stdin, paths)
 }
 
-// markMultiple yields the elements of all in order, and sets their field several if the input has more than one node.
-// An element is a node, or an error from searching for nodes. The first node, and any errors after it, are held back
-// until a second node comes or the sequence ends, because only then is the value of several known.
-func markMultiple(all iter.Seq[host.Place]) iter.Seq[place] {
+// markIfSeveralNodes passes on the places in all, and marks each with whether the input has several nodes. A place is a
+// node, or an error from searching for nodes. The mark is needed because a single node gets a full answer, while
+// several nodes get a summary.
+//
+// The nodes are found one by one, so it is not known at the first node whether a second will follow. The first node,
+// and any errors after it, therefore wait until a second node is found or the input ends.
+func markIfSeveralNodes(all iter.Seq[host.Place]) iter.Seq[place] {
 	return func(yield func(place) bool) {
 		nodes := 0
 		var pending []host.Place

@@ -13,9 +13,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// relabelForeignFile corrects a verdict of "damaged" if blob is of another file type altogether, such as an archive
-// that a person meant to unpack. The findings then name that type, and a file of no known kind no longer counts as
-// damaged.
+// relabelForeignFile corrects the verdict v if blob is not a damaged state file, but another type of file, such as an
+// archive that the user meant to unpack. The findings that say "not JSON" or "NUL bytes" then name that type instead.
+//
+// If nothing, not even its name, says that blob should be a state file, it also no longer counts as damaged.
 func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
 	if v.Damage == nil {
 		return

@@ -90,7 +90,7 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	env.Stdin = &cancellableReader{ctx: ctx, r: env.Stdin}
 	root := New(env)
 	root.SetArgs(args)
-	noteMasks := explainMasks(root)
+	noteMasks := watchForMasks(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	defer noteMasks(cmd) // after the error, which may have masked text too
 	var exit *exitError
@@ -98,8 +98,8 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	case err == nil:
 		return exitGood
 	case errors.Is(err, context.Canceled):
-		// A command finishes a write that it has begun, and may then succeed despite an interrupt.
-		// So its error decides, not ctx.
+		// This case tests err and not ctx, because ckpt fix finishes a write that it has begun, even after Ctrl-C, and
+		// may then succeed.
 		text := errors.New("interrupted; the output is incomplete")
 		if err != ctx.Err() { // the error says more than "context canceled"
 			text = fmt.Errorf("%w\n%w", err, text)

@@ -34,33 +34,35 @@ func maskKubeletFlags(cmd *cobra.Command, _ []string) error {
 // maskWatcher passes output on unchanged, and notes whether it has a mask that it does not explain.
 type maskWatcher struct {
 	io.Writer
-	hasMask, namesFlag *atomic.Bool
+	hasMask, mentionsShowSecrets *atomic.Bool
 }
 
-// Write passes p on unchanged. It records whether p has masked text, and whether p mentions --show-secrets.
+// Write passes p on unchanged. It records whether p has masked text, and whether p mentions --show-secrets. From these
+// two facts, watchForMasks decides whether the user needs a note about that flag.
 func (w maskWatcher) Write(p []byte) (int, error) {
 	text := string(p)
 	if secret.HasMask(text) {
 		w.hasMask.Store(true)
 	}
 	if strings.Contains(text, "--show-secrets") {
-		w.namesFlag.Store(true)
+		w.mentionsShowSecrets.Store(true)
 	}
 	return w.Writer.Write(p)
 }
 
-// explainMasks wraps the output streams of root to notice when masked text is printed. The caller calls the returned
-// function with the command that has run. That function prints a note about --show-secrets if the output is for people,
-// has masked text, and does not already mention the flag.
-func explainMasks(root *cobra.Command) func(*cobra.Command) {
-	var hasMask, namesFlag atomic.Bool
-	root.SetOut(maskWatcher{root.OutOrStdout(), &hasMask, &namesFlag})
-	root.SetErr(maskWatcher{root.ErrOrStderr(), &hasMask, &namesFlag})
+// watchForMasks makes sure that a user who sees masked text learns how to unmask it. It wraps the output streams of
+// root to notice such text, and returns a function to call after the command has run. That function prints a note about
+// --show-secrets, unless the output is for programs or already mentions the flag.
+func watchForMasks(root *cobra.Command) (noteMasks func(ran *cobra.Command)) {
+	var hasMask, mentionsShowSecrets atomic.Bool
+	root.SetOut(maskWatcher{root.OutOrStdout(), &hasMask, &mentionsShowSecrets})
+	root.SetErr(maskWatcher{root.ErrOrStderr(), &hasMask, &mentionsShowSecrets})
 	return func(cmd *cobra.Command) {
 		form, _ := cmd.Flags().GetString("output")
 		isJSON, _ := cmd.Flags().GetBool("json")
-		isForPeople := (form == "" || form == "text") && !isJSON && cmd.Name() != "collect"
-		hasUnexplainedMask := hasMask.Load() && !namesFlag.Load()
+		isText := (form == "" || form == "text") && !isJSON
+		isForPeople := isText && cmd.Name() != "collect" // collect writes an archive
+		hasUnexplainedMask := hasMask.Load() && !mentionsShowSecrets.Load()
 		if !isForPeople || !hasUnexplainedMask || showsSecrets(cmd) {
 			return
 		}

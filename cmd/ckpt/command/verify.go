@@ -168,21 +168,23 @@ func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format r
 	return o.judgeAll(cmd, reader, paths, verdicts, how)
 }
 
-// fileOptions returns the options for printing single files, including the user's flags that suggested commands repeat.
-// releases are the kubelet releases that the user asked about.
+// fileOptions returns the options for printing the answers for single files. An answer may suggest a command, which
+// must repeat some of the user's flags, and those are put into the field Asked. releases are the kubelet releases that
+// the user asked about.
 func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) report.Options {
 	show := o.reportOptions()
 	show.Root = o.root
-	// Sudo repeats this command as root, for a file that the user may not read.
+	// For a file that the user may not read, the answer suggests the same command with sudo.
 	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil /* node */, false /* runsOnNode */)
-	// Flags locate the node in a suggested ckpt fix. Package report adds --root itself.
+	// A suggested ckpt fix needs the flags that describe the node. Package report adds --root itself.
 	withoutRoot := o.nodeFlags
 	withoutRoot.root = ""
 	show.Asked.Flags = withoutRoot.sameNodeArgs()
-	if o.pods != input.Stdin { // --pods - needs a pipe, which a list of flags cannot express
+	if o.pods != input.Stdin { // --pods FILE is repeated too, but --pods - would need a pipe before the command
 		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil /* node */, false /* runsOnNode */)
 	}
-	if known, _ := parseSimulatedReleases(releases); len(known) == 1 { // ckpt fix takes only one simulated release
+	// ckpt fix accepts --kubelet only with one release, whose start ckpt can simulate.
+	if known, _ := parseSimulatedReleases(releases); len(known) == 1 {
 		show.Asked.Release = known[0]
 	}
 	return show

@@ -38,9 +38,12 @@ func (o *verifyOptions) flagsRuleOutNode() bool {
 	})
 }
 
-// readNodeOf returns the snapshot of the node in whose kubelet directory the named file lies, and keeps it for the next
-// file. The snapshot is nil if there is no such node, or if the flags say to judge files alone. judgeOnNode reports
-// whether the node's assessment covers this file.
+// readNodeOf reads the node that a state file belongs to. For example, /host/var/lib/kubelet/cpu_manager_state belongs
+// to the node below /host. The snapshot is kept in n.snap, because the next file is usually from the same node. snap is
+// nil if the file is not in a kubelet's directory, or if the flags say to judge files alone.
+//
+// judgeOnNode is true if the file can be judged as part of that node. It is false, for example, if the kubelet does not
+// use the file, or if the node's configuration and release are both unknown.
 func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
 	at, file, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, name)
 	if !inKubeletDir {
@@ -50,7 +53,7 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 		n.skippedNode = true // the user gets a note about this at the end
 		return nil, false, nil
 	}
-	if n.snap == nil { // the flags are the same for all nodes
+	if n.snap == nil { // parse the flags for the first node; later nodes differ only in their root
 		n.where, err = n.o.nodeOptions(n.cmd)
 		if err != nil {
 			return nil, false, err
@@ -80,9 +83,11 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	return n.o.assessInTime(n.cmd, snap, how)
 }
 
-// flagsForFiles returns the flags for judging the content of each file at paths, and sets n.settings. Normally these
-// are the user's flags, with the feature gates of --set added. If all files are judged as part of one node, the
-// releases are taken from that node.
+// flagsForFiles returns the flags with which the bytes of each file at paths are judged. Normally these are the user's
+// flags, plus the feature gates of --set. If all files belong to one node and are judged as part of it, the kubelet
+// releases come from that node instead.
+//
+// As side effects, it reads the node of the first file into n.snap, and sets n.settings.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	o := n.o
 	flags := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
@@ -95,7 +100,7 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 		return nil, err
 	}
 	if judgeOnNode && n.allOnLastNode(paths) {
-		flags.releases = snap.Releases       // a keyword such as "next" has become a number there
+		flags.releases = snap.Releases       // the snapshot has resolved keywords such as "next" to releases
 		flags.gates = onlyFileGates(o.gates) // the assessment of the node covers the other gates
 	} else {
 		flags.gates = slices.Concat(o.gates, n.settings.gates)

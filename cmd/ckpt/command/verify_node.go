@@ -64,7 +64,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions())
 	code := assess.Good
 	var unread unreadError
-	for result, interrupted := range inOrder(cmd.Context(), markMultiple(places), workerCount(), assessOne) {
+	for result, interrupted := range inOrder(cmd.Context(), markIfSeveralNodes(places), workerCount(), assessOne) {
 		status.clearLine()
 		if interrupted != nil {
 			return interrupted
@@ -97,9 +97,11 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	return exitWith(code)
 }
 
-// checkCanContinue returns the error that ends ckpt verify after the result for one node, or nil to carry on. A node
-// that cannot be assessed ends the command only if it is the only node, or if the command line is wrong. Several nodes
-// are an error if the output can show only one.
+// checkCanContinue returns the error that ends ckpt verify after the result for one node, or nil to carry on.
+//
+// If one of several nodes cannot be assessed, the command carries on with the others. It ends if that node is the only
+// one, or if the cause is a wrong command line. It also ends if the input has several nodes, but the chosen output can
+// show only one.
 func (o *verifyOptions) checkCanContinue(cmd *cobra.Command, result nodeResult, format report.Format) error {
 	if result.assessErr != nil {
 		if !result.several || isUsageError(result.assessErr) {
@@ -156,8 +158,8 @@ type unreadError struct {
 	parts int
 }
 
-// add records err, the error for one more part of the input that cannot be read. Only the last such error is kept for
-// the end of the command, so add prints the previous one now.
+// add records that one more part of the input cannot be read, such as a broken archive among several. The command ends
+// with the last such error, and keeps no others. So add prints the previous error, which err replaces, as a note.
 func (e *unreadError) add(cmd *cobra.Command, err error) {
 	if e.last != nil {
 		printNote(cmd, e.last.Error())
@@ -212,9 +214,10 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 	how := o.assessOptions(options, snap, oneOfSeveral)
 	// The answer may suggest running this command again with a list of pods piped in. That needs the flag --pods,
 	// which deprecated commands lack, and a standard input that nothing else reads.
-	if cmd.Flag("pods") != nil && !stdinIsTaken(cmd, cmd.Flags().Args()) {
+	canPipeInPods := cmd.Flag("pods") != nil && !usesStdinBesidesPods(cmd, cmd.Flags().Args())
+	if canPipeInPods {
 		how.Question = o.commandLine
-		if !how.Copied && !oneOfSeveral {
+		if isLiveNode := !how.Copied && !oneOfSeveral; isLiveNode { // only root can read the files of a live node
 			how.Question = "sudo " + o.commandLine
 		}
 	}
@@ -252,20 +255,21 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 	return how
 }
 
-// nodeAnswer converts the assessment of a node to the form that package report prints. If access was denied, it adds
-// the command to repeat with sudo. For JSON, it adds each file's own verdict. For the deprecated preflight command, it
-// says why the answer is unknown if the machine could not be read.
+// nodeAnswer converts the assessment of a node to the form that package report prints, and adds what depends on the
+// command line, such as the command to repeat with sudo.
 func (o *verifyOptions) nodeAnswer(cmd *cobra.Command, result *assess.Result) report.NodeAnswer {
 	answer := report.AnswerOf(result)
-	if answer.Denied != "" { // Denied is the command that the user should run instead
+	if answer.Denied != "" { // the user may not read the files, so suggest the same command with sudo
 		runsOnNode := !result.Options.Copied && !result.Snapshot.IsBelowRoot()
 		answer.Denied = assess.RepeatPodList(commandWithSudo(cmd, cmd.Flags().Args()...), o.pods, result.Snapshot, runsOnNode)
 	}
 	answer.Steps = o.steps
+	// The deprecated preflight command has a field of its own for why the machine could not be read.
 	unreadMachine := result.Snapshot.Gaps.Find(gap.Machine)
 	if o.asPreflight && result.Outcome == assess.Unknown && unreadMachine != nil {
 		answer.Undecided = unreadMachine.Err.Error()
 	}
+	// JSON also has the verdict on each state file by itself, without the node.
 	if o.output == string(report.JSON) || o.output == string(report.JSONL) {
 		for _, name := range answer.Files {
 			verdict := judgeBytes(name, result.Snapshot.Files[name], kubelet.Options{Releases: result.Releases})

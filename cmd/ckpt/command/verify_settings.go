@@ -84,8 +84,11 @@ func (s *fileSettings) add(name, value string) {
 	}
 }
 
-// reportUnchecked adds a finding to f that names the flags that could not be applied to it, such as --machine or the
-// policy of another manager. It does nothing if f was judged on its node, where all flags apply, or was not recognised.
+// reportUnchecked adds a finding to f that names the flags that had no effect on its verdict. For example, --machine
+// means nothing for a file without its node, and a memory manager policy means nothing for a CPU state file. Without
+// the finding, the user would think that those flags had been checked.
+//
+// It does nothing for a file that was judged on its node, where all flags apply, or for a file that was not recognised.
 func (s *fileSettings) reportUnchecked(f *report.File) {
 	kind := f.Verdict.Kind
 	isRecognised := kind != kubelet.Unknown || f.Driver != nil || f.StateFile != nil
@@ -93,7 +96,7 @@ func (s *fileSettings) reportUnchecked(f *report.File) {
 		return
 	}
 	unchecked := slices.Clone(s.needNode)
-	for kindOfFlag, flag := range sorted.All(s.policyFlags) {
+	for kindOfFlag, flag := range sorted.All(s.policyFlags) { // the policies that were given with --set
 		if kindOfFlag != kind {
 			unchecked = append(unchecked, flag)
 		}

@@ -45,13 +45,15 @@ type Told struct {
 	startIsUnknown bool     // it is not known whether the kubelet starts
 }
 
-// isLike reports whether the answers for two releases can be printed as one.
+// isLike reports whether the answers for two kubelet releases say the same, so that they can be printed as one, as in
+// "kubelets 1.34–1.36 will start".
 func (t Told) isLike(other Told) bool {
 	if t.group != other.group || t.Outcome != other.Outcome || t.Sentence != other.Sentence {
 		return false
 	}
-	// AnswerOf gives the same group number to answers that differ only in the release that their rows name. A Told that
-	// a caller has built has no group number, so its rows must be compared.
+	// AnswerOf has already compared its answers, and given the same group number to those that are alike. Their rows may
+	// still differ, by naming different releases. A Told that another program has built has no group number, so its rows
+	// must be equal.
 	hasGroup := t.group > 0
 	return hasGroup || slices.Equal(t.Rows, other.Rows)
 }
@@ -166,9 +168,12 @@ func (a *NodeAnswer) warningHints() (hints []string) {
 	return hints
 }
 
-// mainAnswer returns the answer that decides the node's outcome, among the answers for each release. The assessment
-// normally chooses it. Without one, it is the answer with the worst outcome, and the later answer wins a tie. If there
-// are no answers, as when access was denied, the result has only the outcome Unknown.
+// mainAnswer returns the answer that decides the node's outcome. A node has one answer for each kubelet release that
+// was checked, and the assessment normally says which is the main one.
+//
+// A NodeAnswer that another program has built has no assessment. The main answer is then the one with the worst
+// outcome, and the last of them if several are equally bad. If there are no answers, as when access was denied, the
+// result has only the outcome Unknown.
 func (a *NodeAnswer) mainAnswer() Told {
 	if a.result != nil && a.Denied == "" {
 		return toldOf(a.result.Main)
@@ -198,8 +203,8 @@ func (a *NodeAnswer) overallOutcome() assess.Outcome {
 	return outcome
 }
 
-// onlyWarns reports whether the outcome is bad only because warnings count, as with --strict: the overall outcome is
-// bad although the main answer is not.
-func (a *NodeAnswer) onlyWarns() bool {
+// isBadOnlyByWarnings reports whether the node counts as bad only because it has warnings. With --strict, for example,
+// a warning makes the overall outcome bad, although the answer for the kubelet's start is not.
+func (a *NodeAnswer) isBadOnlyByWarnings() bool {
 	return a.overallOutcome() == assess.Bad && a.mainAnswer().Outcome != Bad
 }

@@ -20,7 +20,10 @@ type Driver struct {
 	Missing  []string `json:"missing"`
 }
 
-// DriverOf compares c, the checkpoint that a DRA driver keeps in file, with the resource claims in the kubelet's state.
+// DriverOf compares the resource claims that a DRA driver has prepared with those that the kubelet knows. The two keep
+// separate files, which can disagree. c is the driver's checkpoint, file is its path, and claims are from the kubelet's
+// state.
+//
 // In the result, OnlyHere has the UIDs of the claims that only the driver has. Missing has those that only the kubelet
 // has for this driver. Claims has the claims of both sides, with the names that the kubelet knows; a missing claim has
 // an empty State.

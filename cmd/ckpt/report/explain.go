@@ -133,9 +133,9 @@ func (f File) causeIsKnown() bool {
 // maxAlike is the number of findings with one code that a page shows.
 const maxAlike = 5
 
-// addFindings adds a row for each of the file's findings, the worst first, followed by its hint. Consecutive findings
-// share a hint that is the same. Findings that the answer has already put into words are left out. Of many findings
-// with one code, only the first few are listed, and the rest are counted.
+// addFindings adds a row for each of the file's findings, the worst first, followed by its hint. If consecutive
+// findings have the same hint, it is printed once, after the last of them. Findings that the file's answer already
+// mentions are left out. Of many findings with one code, only the first few are listed, and the rest are counted.
 func (f File) addFindings(rows *output.Rows) {
 	inAnswer := []string{finding.Mismatch.Code, finding.LegacyMismatch.Code, finding.NoChecksum.Code, finding.Unverifiable.Code,
 		finding.Refused.Code, finding.NeedsContainers.Code, finding.NeedsNode.Code, finding.StartsEmpty.Code}

@@ -33,15 +33,17 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 	return writePage(w, p)
 }
 
-// write writes the node's answer and, unless access was denied, the assignments and the status of claims. If only one
-// release was asked about and it does not start, the answer gets a "log" row with that kubelet's error.
+// write writes the node's answer and, unless access was denied, the assignments and the status of claims.
+//
+// If one kubelet release was checked and it does not start, the answer gets a "log" row with the error that this
+// kubelet would log. The user can then match the answer with the kubelet's real log.
 func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the error is quoted only if ckpt simulates this very release.
 	releaseIsSimulated := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
 	if onlyReleaseFails && releaseIsSimulated {
 		start, told := &e.Answers[0], &e.Told[0]
-		beforeNotes := len(told.Rows) - told.noteRows
+		beforeNotes := len(told.Rows) - told.noteRows // the notes are the last rows, and stay last
 		told.Rows = slices.Insert(told.Rows, beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})
 	}
 	e.NodeAnswer.writeText(p)

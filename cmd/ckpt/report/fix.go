@@ -77,7 +77,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		return f.writeWithoutPlan(w, node, o)
 	}
 	p := o.newPage()
-	var answer releaseGroup
+	var answer releaseGroup // the node's answer before the fix, which is the first line of the plan
 	var rows output.Rows
 	if node != nil {
 		answer = decidingGroupOf(node.Before)
@@ -107,9 +107,10 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	return writePage(w, p)
 }
 
-// earlierFailure returns a note that explains why the plan starts the kubelet: an earlier ckpt fix did not get it
-// running, or its last start failed although no file needs a change. It returns "" in all other cases, and for a failed
-// start that the node's answer already mentions.
+// earlierFailure returns a note that explains why the plan starts the kubelet, if the user could not tell otherwise.
+// There are two such cases: an earlier ckpt fix left the kubelet down, or no file needs a change but the kubelet's last
+// start failed. In the second case, there is no note if the node's answer already mentions that failure. The result is
+// "" if no note is needed.
 func (f *Fix) earlierFailure(node *assess.Fix) string {
 	onlyStartsKubelet := f.Start && len(f.Files) == 0
 	answerNamesOutage := node != nil && node.Before.Snapshot.Kubelet.Outage != ""
@@ -193,12 +194,15 @@ func (c *Fixed) basisLabel() string {
 	return "safe"
 }
 
-// addImpact adds an "impact" row for each loss to running pods that the plan does not prevent, or that the next start
-// of the kubelet causes. Notes follow that say how to avoid the losses, or that ckpt cannot tell whether there are any.
+// addImpact adds an "impact" row for each loss that running pods still suffer when the kubelet starts with the fixed
+// files. Some losses come from problems that the plan does not solve. Others arise because a starting kubelet admits
+// all running pods again, and may reject or move some.
+//
+// Notes follow that say how to avoid the losses, or that ckpt cannot tell whether there are any.
 func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
-	losses, prevention := node.Readmission()
-	for _, text := range append(node.UnsolvedLosses(), losses...) {
-		// The loss may be listed as a cause of the fix. Since the plan does not prevent it, it moves to the impact.
+	readmissionLosses, prevention := node.Readmission()
+	for _, text := range append(node.UnsolvedLosses(), readmissionLosses...) {
+		// An earlier "cause" row may have the same text. Remove it, so that the loss is listed only once, as an impact.
 		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text })
 		rows.Add("impact", text)
 	}
@@ -242,9 +246,12 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint returns the advice to start the kubelet by hand, or "" if there is none. If somebody else has stopped the
-// kubelet and it can now start safely, the advice is the start command. If files were written, but the start is both
-// blocked and unsafe, the advice is to start the kubelet only after ckpt verify finds no more problems.
+// startHint returns the advice to start the kubelet by hand, for a fix that does not start it. It returns "" if there
+// is no such advice.
+//
+// ckpt fix does not start a kubelet that somebody else has stopped. If that kubelet can now start safely, the advice is
+// the start command. If files were written, but the service cannot start and a start would not be safe yet either, the
+// advice is to wait until ckpt verify finds no more problems.
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
 	if node == nil {
@@ -253,7 +260,7 @@ func (f *Fix) startHint() string {
 	isSafeToStart := node.After.SparesRunningPods()
 	isBlocked := f.Obstacle != "" // something keeps the kubelet's service from starting
 	stoppedByOthers := f.Down
-	isForInstalledKubelet := !node.Planned // and not for another release than the node has
+	isForInstalledKubelet := !node.Planned // Planned: the files are prepared for another release
 	switch {
 	case stoppedByOthers && isSafeToStart && !isBlocked && isForInstalledKubelet:
 		return f.startCommand()

@@ -96,9 +96,11 @@ func withNamesFromFiles(contents []any, fallback func(uid string) string) func(u
 	return func(uid string) string { return cmp.Or(stored[uid], fallback(uid)) }
 }
 
-// HoldingsOf collects the assignments in some state files by container and by NUMA node. contents are the decoded files,
-// as in the field Content of kubelet.Verdict. name gives the name of a pod by its UID, or "". machine is nil if it is
-// not known. reserved is the cpuset that the kubelet keeps for the system.
+// HoldingsOf merges what several state files assign, and arranges it in two ways: by container in the field Holders,
+// and by NUMA node in the field NUMA.
+//
+// contents are the decoded files, as in the field Content of kubelet.Verdict. name gives the name of a pod by its UID,
+// or "". machine is nil if it is not known. reserved is the cpuset that the kubelet keeps for the system.
 func HoldingsOf(contents []any, name func(uid string) string, machine *machine.Machine, reserved string) Holdings {
 	h := Holdings{Holders: []*Holder{}, Reserved: reserved, NUMA: []NUMANode{}, Plugins: []Plugin{}, machine: machine}
 	name = withNamesFromFiles(contents, name)
@@ -122,7 +124,7 @@ func HoldingsOf(contents []any, name func(uid string) string, machine *machine.M
 		for e := range holdings.Entries(content) {
 			addEntry(findOrAddHolder(e.Pod, e.Container), e)
 		}
-		switch c := content.(type) {
+		switch c := content.(type) { // the parts of each file that belong to no container
 		case *kubelet.CPUState:
 			h.Shared, h.cpusKnown = c.DefaultCPUSet, true
 		case *kubelet.MemoryState:

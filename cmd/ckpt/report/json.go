@@ -54,11 +54,13 @@ type fileObject struct {
 
 const schemaVersion = 1
 
-// fileObjectOf converts a file and its answer to their JSON form.
+// fileObjectOf converts a file and its answer to their JSON form. If the file was checked on its node, the answer is
+// the node's.
 func fileObjectOf(f File, o Options) fileObject {
 	obj := verdictObjectOf(f, o)
-	// ckpt explain (o.Content) answers each message of a log in the field "log", so the log as a file gets no answer.
-	if f.isOnlyALog() && o.Content {
+	// For a log, ckpt explain has an answer for each message in the field "log". The file as a whole then needs none.
+	isExplainedLog := f.isOnlyALog() && o.Content // only ckpt explain sets Content
+	if isExplainedLog {
 		return obj
 	}
 	var answer *assess.Answer // stays nil for a node that has no main answer

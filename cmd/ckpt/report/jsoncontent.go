@@ -80,7 +80,8 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	return out
 }
 
-// draContent returns a copy of s without null lists of resource handles. Their data is masked, unless o shows secrets.
+// draContent returns a copy of the DRA manager's state for JSON output. A claim without resource handles gets []
+// instead of null. The data that drivers store in the handles is masked, unless o shows secrets.
 func draContent(s *kubelet.DRAState, o Options) any {
 	out := *s
 	out.Claims = nil

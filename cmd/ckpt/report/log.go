@@ -24,15 +24,18 @@ func LogOutcome(log *logscan.Report) assess.Outcome {
 	return assess.Unknown
 }
 
-// LogOutcomeOn returns the outcome for a log that was checked together with its node. The parameter node is the node's
-// outcome, and normally decides alone. But a good node does not settle a log that is empty, has an unknown error, or
-// has a message that may be a fault. The result is then the worse of the node's outcome and the log's own.
+// LogOutcomeOn returns the outcome for a log that was checked together with its node, whose outcome is node.
+//
+// If every fault in the log is resolved or harmless, the node's outcome decides. Otherwise a good node is not enough to
+// say that all is well, and the result is the worse of the node's outcome and the log's own. That is the case if a
+// message may still show a fault, if the log has an error that ckpt does not know, or if the log is empty.
 func LogOutcomeOn(log *logscan.Report, node assess.Outcome) assess.Outcome {
 	showsNothing := log.Lines == 0 || log.NoEntries
-	if log.Unknown == nil && !showsNothing && !slices.ContainsFunc(log.Findings, mayBeFault) {
-		return node
+	mayShowFault := log.Unknown != nil || slices.ContainsFunc(log.Findings, mayBeFault)
+	if showsNothing || mayShowFault {
+		return assess.Worse(LogOutcome(log), node)
 	}
-	return assess.Worse(LogOutcome(log), node)
+	return node
 }
 
 // mayBeFault reports whether a log message may show a fault that still exists. That is not so if a later line shows the
@@ -122,10 +125,11 @@ func answerSentence(f *logscan.Finding, values message.Values) string {
 	return strings.TrimSuffix(sentenceStart(f)+f.Entry.Say(values), ".") + "."
 }
 
-// splitAnswer splits m.Answer, the sentence that explains the log message f. Some of these sentences end with an error
-// that is quoted from the log. headline is the sentence without that error, and errorText is the error, or "" if there
-// is none. An error can be long and have many colons, so it is printed in a row of its own.
+// splitAnswer splits m.Answer, the sentence that explains the log message f, into a headline and an error. Some of
+// these sentences end with an error that is quoted from the log. Such an error can be long, so it is printed in a row
+// of its own. errorText is "" if the sentence quotes no error.
 func splitAnswer(f *logscan.Finding, m messageObject) (headline, errorText string) {
+	// Build the sentence again without the quoted error, which is the value FreeText.
 	values := maps.Clone(m.Values)
 	delete(values, message.FreeText)
 	headline = answerSentence(f, values)
@@ -156,9 +160,11 @@ func (o Options) maskValues(f *logscan.Finding) message.Values {
 	return values
 }
 
-// maskQuote returns the original text of the log message f for printing. masked are the variable parts of the message,
-// such as paths and amounts, after masking. If masking changed none of them, the text is returned as it is. Otherwise
-// possible secrets in the text are masked too.
+// maskQuote returns the original text of the log message f, with possible secrets masked. masked are the variable parts
+// of the message, such as paths and amounts, after masking.
+//
+// The rest of a known message is the kubelet's fixed wording. So if no variable part needed a mask, the text has no
+// secret and is returned as it is.
 func (o Options) maskQuote(f *logscan.Finding, masked message.Values) string {
 	if maps.Equal(masked, f.Values) {
 		return f.Quote
@@ -284,11 +290,12 @@ func (f File) writeLog(p *page.Page, o Options) {
 // ownCommand matches the start of a command of ckpt in the catalogue.
 var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 
-// commandForLogNode adapts a suggested ckpt command to the node that the log f is from. Commands of other programs are
-// returned unchanged.
+// commandForLogNode adapts a suggested ckpt command, such as "sudo ckpt verify", to the node that the log f is from.
+// Commands of other programs are returned unchanged.
 //
-// If the node was not checked, the command gets the comment "# on the node". If it was checked, the command gets the
-// flags that locate the node. A command without arguments then becomes "", because the node's answer is printed anyway.
+// If that node was not checked, the user may be reading the log elsewhere, so the command gets the comment "# on the
+// node". If the node was checked, the command gets the flags that locate it. But a command without arguments of its own
+// is then dropped, and the result is "", because the node's answer follows anyway.
 func (f File) commandForLogNode(command string, o Options) string {
 	ckptPrefix := ownCommand.FindString(command)
 	switch {

@@ -12,8 +12,10 @@ import (
 )
 
 // writeNodeOfLog writes the current answer for the node that the log f is from. If the log is about pods, the node's
-// assignments follow. A note is added if ckpt does not find the logged fault on the node, or cannot check whether an
-// unknown error will recur.
+// assignments follow.
+//
+// The log and that answer can seem to contradict each other, and a note then explains why: either ckpt does not find
+// the logged fault on the node, or the log has an error that ckpt does not know and so cannot check.
 func (f File) writeNodeOfLog(p *page.Page) {
 	node := f.nodeOfLog()
 	p.Heading("On " + cmp.Or(node.Name, "the node") + ", now:")
@@ -49,16 +51,16 @@ func (f File) nodeOfLog() *Explained {
 // isUnresolvedStop reports whether a message says that the kubelet failed to start, and no later line shows a start.
 func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stops && !m.Resolved }
 
-// nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node: the
-// kubelet there starts, or fails for another cause. Only the newest unresolved failure counts. It is false if the
-// node's outcome is unknown.
+// nodeLacksLoggedFailure reports whether the log shows a failed start that ckpt cannot reproduce on the node. That is
+// so if the node's kubelet would start now, or would fail for another cause than the logged one. Only the newest
+// failure that no later start resolves is compared. The result is false if the node's outcome is unknown.
 func (f File) nodeLacksLoggedFailure() bool {
 	result := f.LogNode.result
 	i := slices.IndexFunc(f.Log.Findings, isUnresolvedStop)
 	if i < 0 || result.Outcome == assess.Unknown {
 		return false
 	}
-	if !result.Main.Stops {
+	if kubeletStarts := !result.Main.Stops; kubeletStarts {
 		return true
 	}
 	loggedFaults := f.Log.Findings[i].Entry.Codes // the findings that can cause the logged message

@@ -83,7 +83,7 @@ func (m *nodeMap) draw(p *page.Page) {
 	p.Line(page.Faint.Say("Each column is a core. After a CPU's number, a mark shows who uses the CPU:"))
 	p.Line(m.legend()...)
 	m.drawNodes(p)
-	if m.hasUnplacedFreeDevices() {
+	if m.omitsFreeDevices() {
 		p.Line()
 		p.Line(page.Faint.Say("Free devices are not drawn: only a running kubelet knows their NUMA nodes."))
 	}
@@ -215,8 +215,9 @@ func (m *nodeMap) drawThread(p *page.Page, cores []machine.Core, thread, coresPe
 	p.Line(line...)
 }
 
-// cpuMark returns a CPU's mark on the map: its pod's letter, or the sign for two pods, reserved, shared or
-// unassigned.
+// cpuMark returns the character that stands for a CPU on the map. An exclusive CPU has the letter of its pod, or
+// markConflict if the state file gives it to two pods. Any other CPU is marked as reserved, as shared, or as not listed
+// in the state file.
 func (m *nodeMap) cpuMark(cpu int) page.Span {
 	var holder *Holder
 	for _, c := range m.Holders {
@@ -227,12 +228,13 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 			holder = c
 		}
 	}
+	allCPUsAreShared := m.cpusKnown && m.Shared == "" // with the CPU manager policy none, the file lists no CPUs
 	switch {
 	case holder != nil:
 		return m.marks[holder.UID]
 	case cpulist.Contains(m.Reserved, cpu):
 		return markReserved
-	case cpulist.Contains(m.Shared, cpu), m.cpusKnown && m.Shared == "": // policy none lists no CPUs
+	case cpulist.Contains(m.Shared, cpu), allCPUsAreShared:
 		return markFree
 	}
 	return markUnassigned

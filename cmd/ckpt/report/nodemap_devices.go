@@ -108,12 +108,15 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 	return all
 }
 
-// hasUnplacedFreeDevices reports whether the map shows assigned devices of a resource, but cannot show its free ones.
-func (h Holdings) hasUnplacedFreeDevices() bool {
+// omitsFreeDevices reports whether the map shows the assigned devices of a resource, but not its free ones. The state
+// file records the NUMA node of a device only while it is assigned. So unless a running kubelet was asked, a free
+// device cannot be drawn under any NUMA node.
+func (h Holdings) omitsFreeDevices() bool {
 	if h.reportedNodes != nil { // a running kubelet has told the NUMA nodes of all devices
 		return false
 	}
-	drawn := h.devicesWhere(func([]int) bool { return true })
+	onAnyNode := func([]int) bool { return true }
+	drawn := h.devicesWhere(onAnyNode)
 	return slices.ContainsFunc(h.Plugins, func(p Plugin) bool {
 		return p.Free > 0 && slices.ContainsFunc(drawn, func(d NUMADevices) bool { return d.Resource == p.Resource })
 	})

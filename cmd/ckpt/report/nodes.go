@@ -28,7 +28,7 @@ type Nodes struct {
 	withoutSys        int    // the number of nodes for which only /sys is missing
 	nextWithoutSys    string // the next step for those nodes
 	withoutStateFiles int    // the number of good nodes without state files
-	unlikePodList     int    // the number of nodes that do not match the list of pods
+	podListMismatches int    // the number of nodes that do not match the list of pods
 	onlySimulated     bool   // for some good node, only the simulation shows that its kubelet starts
 	hasSOSReport      bool   // some nodes are sos reports, which lack some state files
 	namesOnly         bool   // the list of pods was too large to read their specs
@@ -64,7 +64,8 @@ func (n *Nodes) uniqueName(r nodeRow) string {
 	return r.host + " (" + strings.TrimSuffix(n.uniquePath(r), "/"+r.host) + ")"
 }
 
-// uniquePath returns the node's path and, if other nodes share that path, the node's number within it.
+// uniquePath returns a path that identifies the node. Several nodes can have the same path, as in archives that were
+// concatenated. Each of those gets a number, as in "PATH #2".
 func (n *Nodes) uniquePath(r nodeRow) string {
 	if n.paths[r.path] == 1 {
 		return r.path
@@ -100,7 +101,7 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	row := n.newRow(a, told, path)
 	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
 	switch {
-	case a.onlyWarns(), told.Outcome == Good && hasMismatches:
+	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
 		n.warned = append(n.warned, a.withWarnings(row))
 	case told.Outcome == Good:
 		if len(a.Files) == 0 {
@@ -121,13 +122,14 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	}
 }
 
-// recordInputNotes remembers what the input lacked for one node, such as the specs of its pods. The summary mentions
-// each such thing once for all nodes. told is the node's main answer.
+// recordInputNotes records what was missing from the input for one node, such as the specs of its pods. Many nodes tend
+// to lack the same thing, so the summary mentions it once, instead of in the row of each node. told is the node's main
+// answer.
 func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
 	if a.result != nil && a.result.IsPartialSOSReport() {
 		n.hasSOSReport = true
 	}
-	if told.podListCommand != "" {
+	if told.podListCommand != "" { // a list of pods could settle this node's answer
 		n.podListCommand = told.podListCommand
 	}
 	if a.Node == nil {
@@ -136,7 +138,7 @@ func (n *Nodes) recordInputNotes(a *NodeAnswer, told Told) {
 	if a.Node.Specs.NamesOnly { // the list of pods was too large to read their specs
 		n.namesOnly = true
 	} else if a.Node.Specs.ListFault != "" { // the list does not fully match the node
-		n.unlikePodList++
+		n.podListMismatches++
 	}
 }
 
@@ -326,7 +328,7 @@ func (n *Nodes) summary(unread error) string {
 	if len(n.notStarting) > 0 { // otherwise the first sentence has counted the good nodes
 		count(n.goodNodes(unknown), "node passed the check", "nodes passed the check")
 	}
-	count(n.unlikePodList, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
+	count(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
 	if n.hasSOSReport {
 		sentences = append(sentences, assess.PartialSOSReportNote)
 	}

@@ -71,8 +71,8 @@ const (
 	noUrgency // the file needs no attention
 )
 
-// urgencyRank says how urgently a file needs attention. A lower rank is more urgent. A file whose node is good needs no
-// attention, whatever its own verdict.
+// urgencyRank says how urgently a file needs attention, so that the one line of -o npd can name the most urgent file. A
+// lower rank is more urgent. A file whose node is good needs no attention, whatever its own verdict.
 func urgencyRank(f File) int {
 	switch {
 	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:
@@ -81,9 +81,9 @@ func urgencyRank(f File) int {
 		return rankDamaged
 	case f.isBad():
 		return rankBad
-	case f.isUnreadable(), f.OnNode != nil: // the node's outcome is neither good nor bad
+	case f.isUnreadable(), f.OnNode != nil: // good and bad nodes are handled above, so this node's outcome is unknown
 		return rankUnchecked
-	case f.Verdict.State == kubelet.StateOther && f.StateFile == nil:
+	case f.Verdict.State == kubelet.StateOther && f.StateFile == nil: // neither the kubelet's nor a checkpoint.State's
 		return rankOtherKind
 	case f.Verdict.State == kubelet.StateUnsigned:
 		return rankNoChecksum

@@ -63,16 +63,16 @@ func (h Holdings) writeObserved(p *page.Page, q Who) {
 	for _, m := range h.observed.Mismatches {
 		// The victims are the pods on whose exclusive CPUs the container runs.
 		aboutPod := isAskedPod(m.Pod) || slices.ContainsFunc(m.Victims, isAskedPod)
-		if aboutPod || q.namesPlaceOf(m) {
+		if aboutPod || q.asksAboutCPUOrNodeOf(m) {
 			p.Prose("warning: " + m.Finding.Message)
 		}
 	}
 }
 
-// namesPlaceOf reports whether the CPU or NUMA node that q asks about is involved in m, a difference between a
-// container and its assignment. A CPU or NUMA node is involved if the state file assigns it to the container, or if the
-// container uses it instead of the assigned ones.
-func (q Who) namesPlaceOf(m assess.Mismatch) bool {
+// asksAboutCPUOrNodeOf reports whether the CPU or NUMA node that q asks about is involved in m, a difference between a
+// running container and its assignment. For example, if a container is assigned CPU 2 but runs on CPU 5, the mismatch
+// matters for both --cpu 2 and --cpu 5.
+func (q Who) asksAboutCPUOrNodeOf(m assess.Mismatch) bool {
 	asked := q.NUMA // a mismatch lists CPUs if it is about the CPU manager, and NUMA nodes otherwise
 	if m.File == startup.CPUManagerState {
 		asked = q.CPU

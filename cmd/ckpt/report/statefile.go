@@ -49,8 +49,9 @@ func (f *File) CheckState(blob []byte) {
 	}
 }
 
-// summary returns the facts about s that package fileanswer puts into words: the format, whether the file is corrupt,
-// and the names of the versions from the last write. It returns nil if s is nil.
+// summary converts s, the file of a program that uses checkpoint.State, to the form from which package fileanswer
+// writes an answer. Such a file stores its value in several versions, and the stale ones, which an earlier write has
+// left, are omitted. It returns nil if s is nil.
 func (s *StateFile) summary() *fileanswer.ProgramState {
 	if s == nil {
 		return nil

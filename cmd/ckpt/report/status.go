@@ -44,8 +44,12 @@ func (c *Holder) setStatus(pods *inventory.Inventory, observed *holdings.Observe
 	}
 }
 
-// statusOfUnseenPod returns the status of a pod that was not seen on the node. pod is nil if only a state file names it.
-// The pod counts as gone only if observed lists all pods, and the kubelet cannot be admitting the pod just now.
+// statusOfUnseenPod returns "gone" or "not running" for a pod that is in a state file, but of which no cgroup was seen
+// on the node. pod is nil if nothing else is known about it.
+//
+// A pod that seems to have left counts as gone only if that is certain. So observed must list all pods of the node,
+// which an incomplete copy does not. And the kubelet must not have written its state just now, because a new pod gets
+// its assignments before it has a cgroup.
 func statusOfUnseenPod(pod *inventory.Pod, observed *holdings.Observed) string {
 	hasLeft := pod == nil || pod.Presence == inventory.Gone
 	if hasLeft && observed.ListsAllPods() && !observed.MayBeAdmitting() {
@@ -54,9 +58,11 @@ func statusOfUnseenPod(pod *inventory.Pod, observed *holdings.Observed) string {
 	return statusNotRunning
 }
 
-// containerState returns the state of the named container in a pod that was seen on the node. A container that the pod
-// does not list counts as not running. If the pod's spec is known, its state is unknown instead, because a container
-// that is missing there could be a debug container.
+// containerState returns the state of the named container, for a pod that was seen on the node.
+//
+// A state file may name a container that pod does not list. If the pod's spec is unknown, pod lists every container
+// that was seen on the node, so this one is not running. If the spec is known, pod lists only the containers of the
+// spec. This one could then be an ephemeral debug container, so its state is unknown.
 func containerState(pod *inventory.Pod, name string) inventory.State {
 	if container := pod.Container(name); container != nil {
 		return container.State

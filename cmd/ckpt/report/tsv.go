@@ -50,7 +50,7 @@ func (a *NodeAnswer) tsvLines() string {
 	first := tsvRowOf(a.Name, main) // it also stands for the whole node
 	first.outcome = a.overallOutcome()
 	first.problem = cmp.Or(first.problem, a.Undecided)
-	if a.onlyWarns() {
+	if a.isBadOnlyByWarnings() {
 		first.effect, first.problem = "warns", strings.Join(a.warningMessages(), "; ")
 	}
 	if a.OwnUnknown {

@@ -118,8 +118,9 @@ type releaseGroup struct {
 	releases []string
 }
 
-// groupReleases groups the kubelet releases that have the same answer. The group with the newest release comes first.
-// If the node's own release is unknown, the group that decides the node's outcome is moved to the front.
+// groupReleases groups the kubelet releases that have the same answer, so that each answer is printed only once. The
+// group with the newest release normally comes first. If the node's own release is unknown, all releases were checked,
+// and the group that decides the node's outcome comes first.
 func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 	for _, t := range slices.Backward(a.Told) {
 		i := slices.IndexFunc(all, func(group releaseGroup) bool { return group.isLike(t) })
@@ -139,8 +140,9 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 	return append([]releaseGroup{first}, others...)
 }
 
-// decidingGroup returns the group that has the release whose answer decides the node's outcome. If no group has that
-// release, it returns a new group with only that answer, and with "this node" as the subject of its sentence.
+// decidingGroup returns the group that has the main answer, which is the one that decides the node's outcome. A group
+// is a set of kubelet releases with the same answer. If no group has the main answer's release, the result is a new
+// group with only that answer, whose sentence starts with "this node" instead of a release.
 func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 	main := a.mainAnswer()
 	for _, group := range groups {
@@ -151,8 +153,8 @@ func (a *NodeAnswer) decidingGroup(groups []releaseGroup) releaseGroup {
 	return releaseGroup{Told: main, subject: "this node"}
 }
 
-// Line returns the answer that decides the node's outcome, in one line. The problems normally come first, as in
-// "cpu_manager_state is corrupt: kubelet 1.36 will not start".
+// Line returns the answer that decides the node's outcome in one line, for output such as -o npd. The problems normally
+// come first, as in "cpu_manager_state is corrupt: kubelet 1.36 will not start".
 func (a *NodeAnswer) Line() string {
 	if a.Denied != "" {
 		return "the kubelet's files cannot be read: permission denied"
@@ -162,14 +164,15 @@ func (a *NodeAnswer) Line() string {
 	}
 	group := a.decidingGroup(a.groupReleases())
 	problems := group.Problems
-	if a.onlyWarns() { // the first warning stands in for a problem
+	if a.isBadOnlyByWarnings() { // the first warning stands in for a problem
 		problems = a.warningMessages()[:1]
 	}
 	if len(problems) == 0 {
 		return group.subject + strings.TrimSuffix(group.Sentence, ".")
 	}
-	startsButPodsLose := group.Outcome != Unknown && !group.Stops && !a.onlyWarns()
-	if startsButPodsLose { // with the loss first, it would read as the reason why the kubelet starts
+	startsButPodsLose := group.Outcome != Unknown && !group.Stops && !a.isBadOnlyByWarnings()
+	if startsButPodsLose {
+		// Keep the order of the normal sentence. "A pod loses its CPUs: kubelet 1.36 will start" would read as a cause.
 		return group.subject + strings.TrimSuffix(cmp.Or(group.fullSentence, group.Sentence), ".")
 	}
 	return strings.Join(problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)

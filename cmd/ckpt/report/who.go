@@ -51,19 +51,19 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 // unknown.
 func (h Holdings) describeCPU(n int) string {
 	subject := fmt.Sprint("CPU ", n)
-	online := true
-	if i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) }); i >= 0 {
+	i := slices.IndexFunc(h.NUMA, func(node NUMANode) bool { return cpulist.Contains(node.CPUs, n) })
+	isOnMachine := i >= 0
+	if isOnMachine {
 		subject += fmt.Sprintf(" (NUMA node %d)", h.NUMA[i].ID)
-	} else {
-		machineKnown := slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
-		online = !machineKnown // without the machine, any CPU may exist
 	}
+	machineIsKnown := slices.ContainsFunc(h.NUMA, func(node NUMANode) bool { return node.CPUs != "" })
+	isOffline := machineIsKnown && !isOnMachine // if the machine is unknown, any CPU may exist
 	owners := h.ownersOfCPU(n)
 	reserved, shared := cpulist.Contains(h.Reserved, n), cpulist.Contains(h.Shared, n)
 	switch {
-	case !online && len(owners) > 0:
+	case isOffline && len(owners) > 0:
 		return subject + " is offline or does not exist; it is assigned to " + strings.Join(owners, "; ")
-	case !online:
+	case isOffline:
 		return subject + " is offline or does not exist"
 	case len(owners) > 0:
 		return subject + ": " + strings.Join(owners, "; ")
@@ -166,8 +166,11 @@ func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
 	return parts
 }
 
-// writePod writes the assignments of the pods that q asks about. If the node is known, it first says why any of their
-// containers has only shared CPUs or memory, or that there is no such pod.
+// writePod answers --pod: it writes the assignments of the pods that q asks about. There can be several, because a name
+// without a namespace is not unique.
+//
+// If the whole node was read, and not only its state files, sentences come first that say why a container has only
+// shared CPUs or memory, or that there is no such pod.
 func (h Holdings) writePod(p *page.Page, q Who) {
 	var selected Holdings
 	uids := map[string]bool{}
