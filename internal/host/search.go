@@ -157,8 +157,12 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 		}
 	}
 	for _, ancestor := range ancestors {
-		if found, ok := s.nodeOfStateFiles(ancestor); ok || s.looksLikeSystemRoot(ancestor) {
-			return found, ok
+		found, ok := s.nodeOfStateFiles(ancestor)
+		if ok {
+			return found, true
+		}
+		if s.looksLikeSystemRoot(ancestor) { // what is below it belongs to that system
+			return found, false
 		}
 	}
 	return Options{}, false

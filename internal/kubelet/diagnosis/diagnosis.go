@@ -166,6 +166,7 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 	case versions[0].Sums[legacySumIndex].Stored != 0: // a checksum of 0 is absent, and needs no explanation
 		e.explainLegacyMismatch(versions)
 	}
+	// Chance is the probability that an explanation matches the checksum by accident. It grows with each candidate that was tried.
 	const possibleChecksums = 1 << 32
 	for i := range e.found {
 		e.found[i].Chance = float64(e.found[i].Tried) / possibleChecksums

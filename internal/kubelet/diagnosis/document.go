@@ -105,8 +105,8 @@ func (d *document) addChildren(n *node, v reflect.Value, parts []*checksum.Part)
 	}
 }
 
-// addGroups adds a node below n for each group of three bytes of data. The checksummed text has such a group as decimal
-// numbers, as in [1 2 3 4], and the file has it as four base64 characters.
+// addGroups adds a node below n for each group of three bytes of data. In the file, such a group is four base64 characters.
+// In the checksummed text, it is three decimal numbers. For example, [1 2 3 4 5 6] has the groups "1 2 3" and "4 5 6".
 func (d *document) addGroups(n *node, data []byte) {
 	from := n.From + len("[")
 	for group := range slices.Chunk(data, 3) {

@@ -157,7 +157,8 @@ func (d *document) undo(changes []change) []byte {
 		if e.From < end {
 			return nil
 		}
-		unchanged, moved := d.Text[end:e.From], d.Text[e.Copy[0]:e.Copy[1]]
+		unchanged := d.Text[end:e.From]
+		moved := d.Text[e.Copy[0]:e.Copy[1]] // empty, unless the edit brings a value here from elsewhere in the text
 		out = append(out, unchanged...)
 		out = append(out, e.New...)
 		out = append(out, moved...)

@@ -155,13 +155,13 @@ func (out *solution) addAlternatives(x *search, best *trial, i int, d *Problem) 
 	}
 }
 
-// offer adds the actions to the solution as an alternative. It also sets the note of the problem d to lead, followed by
-// the instructions of those actions. It does nothing if actions is nil.
-func (out *solution) offer(d *Problem, lead string, actions []Action) {
+// offer adds the actions to the solution as an alternative. It also gives the problem d a note, which consists of
+// the text introduction and the instructions of those actions. It does nothing if actions is nil.
+func (out *solution) offer(d *Problem, introduction string, actions []Action) {
 	if actions == nil {
 		return
 	}
-	d.note = lead + inOneLine(actions)
+	d.note = introduction + inOneLine(actions)
 	out.notesOnActions = append(out.notesOnActions, d.note)
 	out.actions = append(out.actions, asAlternatives(actions...)...)
 }
@@ -184,7 +184,9 @@ func (out *solution) addCostsOfActions() {
 func (x *search) leftToOperator() *trial {
 	t := &trial{search: x, prepared: x.node, fixed: x.node}
 	for _, o := range x.obstacles(x.node) {
-		t.plan = t.with([]obstacle{o}, step{o, x.node.lastResort(o.Problem)})
+		manualStep := step{o, x.node.lastResort(o.Problem)}
+		toList := []obstacle{o} // the answer lists these as the node's problems
+		t.plan = t.plan.with(toList, manualStep)
 	}
 	return t
 }

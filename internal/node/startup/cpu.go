@@ -65,13 +65,14 @@ func (s *start) newStaticPolicy() {
 	mustChooseCPUs := len(s.reservedCPUs) == 0 // reservedSystemCPUs does not name them
 	missingTopology := s.input.Gaps.Find(gap.Cores)
 	switch {
-	case mustChooseCPUs && s.input.Gaps.Has(gap.Machine): // a choice among the CPUs of an invented machine would mean nothing
+	case mustChooseCPUs && s.input.Gaps.Has(gap.Machine): // the machine's real CPUs are unknown, so none can be chosen
 		s.markNotReached(StageCPUNew)
 	case missingTopology != nil:
 		s.stopAtGap(StageCPUNew, missingTopology)
 	case options == nil || !s.cpuReservationKnown: // the options or the reservation are invalid
 		s.markNotReached(StageCPUNew)
-	case s.topology.Err == "" && isReserved:
+	case s.topology.Err != "" || !isReserved: // each of these has already been recorded as a failure
+	default:
 		s.reserveCPUs(amount)
 	}
 }
