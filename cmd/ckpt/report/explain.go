@@ -40,7 +40,7 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 	faultOnlyOnNode := f.OnNode != nil && f.OnNode.Outcome != assess.Good && !f.hasErrors()
 	if faultOnlyOnNode {
 		f.writeNodeAnswer(p)
-		rows := f.formatRows()
+		rows := f.formatRows(&a)
 		rows.Add("checksum", a.Checksums...)
 		p.Line()
 		p.Rows(rows...)
@@ -77,7 +77,7 @@ func (o Options) podName(uid string) string {
 // explanationRows returns the rows that explain shows below a file's first line: the facts about the file, the rows
 // of its answer, and what kubelets do with it.
 func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
-	rows := f.formatRows()
+	rows := f.formatRows(a)
 	rows = append(rows, f.StateFile.versionRows()...)
 	rows = append(rows, answerRows(a)...)
 	if f.Verdict.Kind == kubelet.Unknown { // the answer has said all that is known
@@ -98,8 +98,10 @@ func (f File) explanationRows(a *fileanswer.Answer, o Options) output.Rows {
 	return rows
 }
 
-func (f File) formatRows() (rows output.Rows) {
+// formatRows returns the rows that say what kind of file this is. a is the file's answer.
+func (f File) formatRows(a *fileanswer.Answer) (rows output.Rows) {
 	rows.Add("format", fileanswer.Format(&f.Verdict))
+	rows.Add("type", a.OldTypeNames...)
 	rows.Add("policy", f.Verdict.Policy)
 	return rows
 }

@@ -66,7 +66,7 @@ func nextAfterRejection(cause admission.Cause) string {
 	case admission.Overcommitted: // the map of ckpt explain does not show the requests of pods on shared CPUs
 		return "request less, or move other pods away; kubectl describe node lists what every pod requests"
 	case admission.Shortage, admission.Misaligned, admission.WholeCores:
-		return "to see what is free on each NUMA node, run ckpt explain without --fits"
+		return "change the pod's request, move other pods away, or choose another node; ckpt explain without --fits shows what is free"
 	}
 	return "change the pod's resources, or choose another node"
 }

@@ -157,7 +157,7 @@ const (
 	noGPUSays   = "the pod requests 4 of example.com/gpu, and the node has 3 free"
 	nilPointer  = "panic: runtime error: invalid memory address or nil pointer dereference"
 	oddCPUs     = "SMT Alignment Error: requested 3 cpus not multiple cpus per core = 2"
-	oddCPUsSays = "the pod requests 3 CPUs, which is not a whole number of cores with 2 CPUs each"
+	oddCPUsSays = "the pod's CPU request, 3, is not a whole number of cores with 2 CPUs each"
 )
 
 func TestWrappedAnywhere(t *testing.T) {

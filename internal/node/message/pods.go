@@ -30,7 +30,7 @@ var rejectedForCPUsOrMemory = []Entry{{
 }, {
 	ID:    "part-of-a-core",
 	Texts: []Text{"SMT Alignment Error: requested {requested} cpus not multiple cpus per core = {threads}"},
-	Says:  "the pod requests {requested} CPUs, which is not a whole number of cores with {threads} CPUs each",
+	Says:  "the pod's CPU request, {requested}, is not a whole number of cores with {threads} CPUs each",
 	Cause: "the policy option full-pcpus-only assigns only whole cores; change the pod's request",
 	Next:  fitsPod,
 }, {

@@ -66,6 +66,9 @@ type Answer struct {
 	Valid bool
 	// Checksums describe the file's checksums. Unless the question is detailed, the sentence covers those that match.
 	Checksums []string
+	// OldTypeNames describe the old Go type names under which checksums are computed. They are kept apart from Checksums,
+	// because beside a checksum that does not match, such a name would be taken for the cause.
+	OldTypeNames []string
 	// Warnings are faults that do not stop a kubelet.
 	Warnings []string
 	// Choices are set if there are two ways to solve the problem. Fix then has both in one step.

@@ -51,18 +51,17 @@ func (b *builder) addChecksums() {
 		}
 		b.answer.Checksums = append(b.answer.Checksums, text)
 		if b.Detailed && b.hasOldTypeName(c) {
-			b.addNote(noteOnOldTypeName(c))
+			b.answer.OldTypeNames = append(b.answer.OldTypeNames, describeOldTypeName(c))
 		}
 	}
 }
 
-// noteOnOldTypeName says that the checksum c is computed under an old type name, and why. It is a note of its own, because
-// beside a checksum that does not match, the name would be taken for the cause.
-func noteOnOldTypeName(c kubelet.Checksum) string {
+// describeOldTypeName gives the old type name under which the checksum c is computed, and says what it is for.
+func describeOldTypeName(c kubelet.Checksum) string {
 	if isForOlderKubelets := !c.Authoritative; isForOlderKubelets {
-		return "the checksum for older kubelets is computed under the old Go type name " + c.TypeName + ", which makes a rollback possible"
+		return c.TypeName + " (the old Go type name in the checksum for older kubelets, which makes a rollback possible)"
 	}
-	return "every file of this format has its checksum computed under the old Go type name " + c.TypeName + "; this is normal"
+	return c.TypeName + " (the old Go type name that this format always uses in its checksum)"
 }
 
 func checksumValue(c kubelet.Checksum) string {

@@ -46,7 +46,7 @@ func (b *builder) describePartlyCorrupt() {
 // adviseOnOlderCopy adds the impact and the fix for a file in which only the copy for older kubelets is broken.
 func (b *builder) adviseOnOlderCopy() {
 	if b.answer.Outcome == assess.Good {
-		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so the file passes the check"}
+		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so you do not need to act until then"}
 	}
 	release := newestFixable(b.readers.cannotDecode)
 	switch {

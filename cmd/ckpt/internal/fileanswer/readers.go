@@ -214,7 +214,7 @@ func (r *Readers) LoggedError() string {
 // gate, a last note says what stops the newest kubelet without that gate.
 func (r *Readers) Losses() (notes []string) {
 	for part, releases := range sorted.All(r.ignore) {
-		notes = append(notes, Kubelets(releases)+words.Plural(len(releases), " ignores ", " ignore ")+part)
+		notes = append(notes, Kubelets(releases)+words.Plural(len(releases), " ignores ", " ignore ")+part+" in this file")
 	}
 	if len(r.accept) == 0 && len(r.acceptWithGates) > 0 && r.newest.Stops != "" {
 		notes = append(notes, "without the feature gate, "+r.newest.Stops)

@@ -285,14 +285,14 @@ func (b *builder) adviseConversion(gates string) {
 // IDs, and the user has not said with --containers which of them exist.
 func (b *builder) listsContainerIDs() bool { return b.finding(finding.NeedsContainers) != nil }
 
-// adviseOnContainers adds a note and a next step for a file that names containers by their IDs. A newer kubelet can
+// adviseOnContainers adds a warning and a next step for a file that names containers by their IDs. A newer kubelet can
 // convert such a file only if it finds all of those containers.
 func (b *builder) adviseOnContainers() {
 	containers := b.finding(finding.NeedsContainers)
 	if containers == nil {
 		return
 	}
-	b.addNote(containers.Message)
+	b.answer.Warnings = append(b.answer.Warnings, containers.Message)
 	if laterStep := b.answer.Next; laterStep != "" { // an answer has only one next step
 		b.addNote(laterStep)
 	}
