@@ -175,6 +175,7 @@ func (a Action) completedBy(addPodList func(command string) string) Action {
 // copy does not have --allow-loss.
 func (a Action) withPodList(n *node.Snapshot) Action {
 	a.AllowLoss = false
+	// completedBy builds the command again from a.fixLine, which never has --allow-loss.
 	return a.completedBy(func(command string) string { return WithPodList(command, n, a.runsOnNode) })
 }
 

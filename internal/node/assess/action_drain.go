@@ -56,6 +56,7 @@ func (ev evictor) podBeforeActions(uid string) *inventory.Pod {
 
 // drainEffect says what a drain does to a pod.
 func (ev evictor) drainEffect(uid string) inventory.DrainEffect {
+	// If the pod's controller is unknown, DrainEffect guesses from the pod's name whether it may belong to a DaemonSet.
 	return ev.podBeforeActions(uid).DrainEffect(ev.Node.Pods[uid].Name)
 }
 
@@ -76,6 +77,7 @@ func (ev evictor) drain() Action {
 	drain := commandAction(Drain, command, func(n *node.Snapshot) {
 		ev.removePods(n, func(uid string) bool { return ev.drainEffect(uid) == inventory.Evicts })
 	})
+	// The action lists only the pods that the drain deletes for good, and not all that it evicts.
 	drain.Pods = ev.podsOf(withoutController)
 	drain.cost = costOfDeleting(ev.Node, withoutController)
 	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeArgument(ev.Node), nil))
@@ -180,12 +182,14 @@ func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) 
 // every pod runs that may still run, and that nothing is known of its containers.
 func presumedRunning(inv *inventory.Inventory) *holdings.Observed {
 	isPinned := func(c inventory.Container) bool { return !c.Assigned.CPUs.IsEmpty() || c.Assigned.Memory != nil }
-	observed := &holdings.Observed{Alive: true}
+	observed := &holdings.Observed{Alive: true} // Alive says that pods run on the node
 	for _, pod := range inv.Pods {
 		if !inv.MayRun(pod.UID) {
 			continue
 		}
 		presumed := running.Pod{UID: pod.UID, Unknown: "its containers are not known"}
+		// observed.Pods is for Guaranteed pods, and observed.Shared for all others. A pod with pinned CPUs or memory is
+		// taken to be Guaranteed.
 		if slices.ContainsFunc(pod.Containers, isPinned) {
 			observed.Pods = append(observed.Pods, presumed)
 		} else {

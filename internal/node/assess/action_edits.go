@@ -252,6 +252,7 @@ func positionPhrase(at config.Position) string {
 		return "the kubelet's " + ordinal(at.After) + " argument"
 	}
 	flag := at.Flag
+	// Occurrence counts from 1 for a flag that is repeated, and is 0 for a flag that occurs only once.
 	if isRepeated := at.Occurrence > 0; isRepeated {
 		flag = "the " + ordinal(at.Occurrence) + " " + flag
 	}

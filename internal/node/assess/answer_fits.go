@@ -32,7 +32,7 @@ func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes 
 		return unknownFit("the kubelet will not start; " + verify + " says why"), ""
 	case hasBadFile:
 		return unknownFit("the state files do not show what is free; " + verify + " says why"), ""
-	case a.Gap != nil && a.Gap.Part != gap.Admission:
+	case a.Gap != nil && a.Gap.Part != gap.Admission: // a doubt about admitting the running pods does not block the simulation
 		return unknownFit(a.Gap.Err.Error()), ""
 	case hasSettings && len(a.Problems) > 0:
 		assumes = "all running pods stay, although the change may affect some of them; " + verify + " names those pods"

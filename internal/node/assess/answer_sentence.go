@@ -125,7 +125,7 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	switch {
 	case a.Stops:
 		return " will not start" + an.withSettings() + ": " + reason + "."
-	case a.Start.Undecided != "":
+	case a.Start.Undecided != "": // Undecided says why the simulation cannot tell whether the kubelet starts
 		return " may " + an.startVerb() + an.withSettings() + ", but " + reason + "."
 	}
 	return an.startPhrase(basis) + ", but " + reason + "."

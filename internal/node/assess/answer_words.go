@@ -143,6 +143,8 @@ func uncheckedNote(g *gap.Gap) string {
 // wordUnknown returns the rows of an outcome that is unknown because of the gap g: what is missing, and how to get it.
 func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
+	// The one text both names what is unknown (Clauses) and explains it (Causes). reasons records that the long form of
+	// the first line has it too, so that it is not printed again below that line.
 	w := Wording{Clauses: []string{why}, Causes: []string{why}, reasons: []string{why}}
 	lacksUsualConfigFile := g.Part == gap.Config && g.Path == node.ConfigFile
 	nodeShowsMore := (an.Copied && an.lacksLiveEvidence()) || !an.Node.Live

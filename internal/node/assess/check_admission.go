@@ -119,6 +119,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	switch admission.Cause(p.Cause) {
 	case "": // the pods are admitted, but their pod-level resources are assigned anew
 		d.headline = willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"
+		// The first of the problem's pods decides the wording for all of them.
 		if hasPodLevelCPUs := ch.Start.CPU != nil && ch.Start.CPU.PodEntries[p.Pods[0].Pod] != ""; hasPodLevelCPUs {
 			d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
 		} else {
@@ -141,6 +142,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	case admission.InitMemory:
 		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
 	case admission.WholeCores:
+		// This checks whether cpu_manager_state lists the first of the problem's pods, which stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		if hasCPUs && !admission.KeepsPartialCores(ch.Start.Release) {
 			d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"

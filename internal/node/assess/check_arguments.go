@@ -25,6 +25,8 @@ func (ch refusedArgumentCheck) find() []problem.Problem {
 		return nil
 	}
 	settings := ch.settings()
+	// Unreadable is set if the kubelet fails early in loading its flags and files. Refusals then has its error messages
+	// in order, each with the single faults that it reports.
 	if !settings.Unreadable {
 		return nil
 	}

@@ -125,9 +125,10 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 		return "unknown; no single edit explains why the checksum does not match"
 	case step == nil:
 		return ""
+	// step.Undone is the diagnosis of the damage that the step undoes.
 	case step.Undone.Kind == kubelet.KindTrailing:
 		return "the file has extra data at its end, possibly left from an older version after a power loss"
-	case len(step.Changes) == 1 && step.Edits() != nil:
+	case len(step.Changes) == 1 && step.Edits() != nil: // only one value was damaged, and it can be shown
 		edit := step.Edits()[0]
 		return withPodNames(ch.Node, edit.Subject) + " changed from " + edit.Original + " to " + edit.Damaged
 	}

@@ -91,7 +91,7 @@ func (ch reservedCgroupCheck) seesAllCgroups() bool { return ch.Node.Live && ch.
 // reservation, and otherwise nil. That is unknown if the cgroup cannot be read, or if it seems unusable while ckpt may
 // see only a part of the cgroups.
 func (e evidence) reservedCgroupGap() *gap.Gap {
-	if e.File != "" {
+	if e.File != "" { // the question is about one state file only
 		return nil
 	}
 	ch := reservedCgroupCheck{baseCheck(e)}

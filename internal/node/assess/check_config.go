@@ -81,7 +81,7 @@ func (co corrector) fieldFault(p problem.Problem) configFault {
 	isUnfit := p.Code == finding.ConfigUnfit.Code // the value is valid, but not on this machine
 	switch {
 	// What is reserved for the system: nothing, too much, or CPUs that cannot be reserved.
-	case p.Field == "systemReserved.cpu" && p.Was == "":
+	case p.Field == "systemReserved.cpu" && p.Was == "": // no amount is refused, because none is reserved
 		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", co.initialCPUReservations(cpuset.New())...)
 	case p.Cause == problem.Overcommitted:
 		return co.overcommitment(p.Field, p.Was, p.Is)
@@ -99,7 +99,7 @@ func (co corrector) fieldFault(p problem.Problem) configFault {
 	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !co.settings().StaticCPU():
 		corrections := append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))
 		return fault("cpuManagerPolicy none accepts no options", "", corrections...)
-	case p.Field == "cpuManagerPolicyOptions" && p.Was != "":
+	case p.Field == "cpuManagerPolicyOptions" && p.Was != "": // p.Was names the two options that conflict
 		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...)
 	case p.Field == "topologyManagerPolicy" && isUnfit: // the machine has too many NUMA nodes
 		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",

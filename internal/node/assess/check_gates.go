@@ -85,7 +85,7 @@ func gatesCause(gates []problem.Problem) string {
 	}
 	// Gates have the same cause if they resemble the same name, and were all removed or all added in the same release.
 	first, count := gates[0].Gate, len(gates)
-	wasRemoved := first.Always
+	wasRemoved := first.Always // Always marks a gate that was removed with its feature turned on for good
 	for _, p := range gates {
 		sameHistory := p.Gate.Always == wasRemoved && (wasRemoved || p.Gate.From == first.From)
 		hasSameCause := p.Gate.Nearest == first.Nearest && sameHistory

@@ -27,7 +27,7 @@ func isDoubtAboutPods(g *gap.Gap) bool {
 // admissionGap returns a gap if it is unknown whether the started kubelet admits all running pods again, and otherwise
 // nil. The gap explains the first doubt, and names the other pods that are in doubt.
 func (e evidence) admissionGap() *gap.Gap {
-	if e.File != "" || len(e.simulateAdmission().Unknown) == 0 {
+	if e.File != "" || len(e.simulateAdmission().Unknown) == 0 { // File is set if the question is about one state file only
 		return nil
 	}
 	doubts := e.simulateAdmission().Unknown

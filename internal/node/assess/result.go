@@ -88,6 +88,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
 		r.buildReport(in, starts)
 	}
+	// With --strict, warnings make the outcome bad. It stays unknown if ckpt was denied access to a file that it needs.
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {
 		r.Outcome = Bad
 	}

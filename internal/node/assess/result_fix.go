@@ -156,6 +156,7 @@ func (r *Result) SparesRunningPods() bool {
 	if r.Outcome == Good {
 		return true
 	}
+	// A doubt about admission may concern only pods that have yet to start, so sparesRunningPods judges it below.
 	lacksEvidence := r.Main.Gap != nil && r.Main.Gap.Part != gap.Admission
 	return !lacksEvidence && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods()
 }

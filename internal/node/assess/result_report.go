@@ -79,6 +79,7 @@ func (r *Result) buildReport(in startup.Input, starts []startup.Result) {
 	}
 	for _, f := range problem.FileWarnings(in, starts, r.Options.File) {
 		isInAnswer := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.Code == f.Code })
+		// The finding is printed as a warning only if the main answer does not already report it.
 		r.addFinding(f, !isInAnswer)
 	}
 	// Add what the next release is announced to refuse. That needs one release to start from, and a known configuration.
@@ -175,7 +176,7 @@ func (r *Result) reportSnapshot() {
 	}
 	for _, f := range PlainEnvFindings(snap, r.Options.Copied) {
 		r.addFinding(f, printAsWarning)
-		if f.Severity == kubelet.SeverityInfo {
+		if f.Severity == kubelet.SeverityInfo { // addFinding prints only warnings, so this finding is shown as a note
 			r.Notes = append(r.Notes, f.Message)
 		}
 	}

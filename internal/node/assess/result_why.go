@@ -81,12 +81,13 @@ func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.
 		if pod := findFirst(observed.Pods, func(p running.Pod) bool { return p.UID == uid }); pod != nil {
 			for _, c := range pod.Containers {
 				if c.Runs {
+					// Asked is the container's CPU request if that is a whole number, and otherwise 0.
 					whole[c.Name] = c.Asked
 				}
 			}
 		}
 	}
-	const needsLimit = true
+	const needsLimit = true // a request counts only if the container has an equal CPU limit
 	for name, c := range admitted.ContainerResources {
 		whole[name] = holdings.WholeCPUs(c, needsLimit)
 	}

@@ -167,7 +167,7 @@ func (s *Scenario) simulateStart() *Scenario {
 	if err != nil {
 		return nil
 	}
-	s.Start = starts[0]
+	s.Start = starts[0] // the input names one release, so there is one start
 	return s
 }
 

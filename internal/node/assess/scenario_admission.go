@@ -50,7 +50,9 @@ func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 // isReconfigured reports whether the simulated kubelet may have another configuration than the one that has admitted
 // the running pods. Another release counts too, because it may have other defaults.
 func (s *Scenario) isReconfigured() bool {
-	edited := !reflect.DeepEqual(s.Node.Source, s.original().Node.Source) // Configs hold a function, so DeepEqual cannot compare them
+	// Simulated actions may have edited the configuration files and flags (Source). The loaded Config cannot show that,
+	// because it holds a function, which DeepEqual cannot compare.
+	edited := !reflect.DeepEqual(s.Node.Source, s.original().Node.Source)
 	return len(s.Settings) > 0 || edited || isOtherRelease(s.Node, s.Start.Release) || s.isConfigOverwritten()
 }
 
@@ -77,7 +79,7 @@ func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 		in.Releases = []string{own}
 	}
 	if !s.isConfigOverwritten() {
-		starts, err := startup.Start(in)
+		starts, err := startup.Start(in) // the input names one release, so there is one start
 		if err != nil {
 			return in, nil
 		}

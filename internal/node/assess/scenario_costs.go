@@ -20,6 +20,7 @@ func distinctPods(pods []startup.Holder) []startup.Holder {
 // deletionAsChange returns the deletion of a file as a remedy.Change, with the pods that lose by it.
 func deletionAsChange(n *node.Snapshot, file string) *remedy.Change {
 	held, readable := n.Holders(file)
+	// Unread says that the file may have more pods than can be named. Idle says that no pod runs, so none loses anything.
 	return &remedy.Change{File: file, Loses: held, Unread: !readable || n.Directories[file], Idle: n.Running.Idle()}
 }
 

@@ -129,6 +129,7 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 	// comes first. Once a value has led to a plan that harms no pod, those fields are settled, and other values are skipped.
 	var settledFields []string
 	for _, steps := range t.nextSteps() {
+		// A choice has several steps only if it deals with many simple faults at once. Its first step then stands for all.
 		fields := steps[0].editedFields()
 		if fields != nil && slices.Equal(fields, settledFields) {
 			continue
@@ -189,7 +190,7 @@ func (x *search) simulate(p plan) *trial {
 	if !t.changesHelp() {
 		return nil
 	}
-	t.fixed = t.prepared
+	t.fixed = t.prepared // the node after ckpt fix is the same as before it, unless runFix simulates a fix below
 	// An obstacle is expected to be still there if its step is ckpt fix (byFix) or cannot be simulated (byTrust).
 	t.open = t.stillOpen(x.obstacles(t.prepared), byTrust, byFix)
 	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
@@ -296,6 +297,7 @@ func (t *trial) runFix() bool {
 	}
 	written := *before.Plan
 	if !t.fix.AllowLoss { // leave out the changes that ckpt fix makes only with that flag, as PlanFix does
+		// If no pod runs, ckpt fix also leaves out the harmless changes that the kubelet does not need in order to start.
 		dropHarmlessToo := before.Node.Running.Idle()
 		if err := written.DropOptionalChanges(dropHarmlessToo); err != nil {
 			return false
@@ -304,6 +306,7 @@ func (t *trial) runFix() bool {
 	t.written = &written
 	t.fixed = newChecker(before.afterFix(&written))
 	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
+	// An obstacle whose step cannot be simulated (byTrust) is expected to remain, so the loop skips it.
 	for _, o := range t.stillOpen(remaining, byTrust) {
 		// Some obstacles were found by trying out a restored copy of a damaged file. They do not count if the fix writes
 		// its own version of that file.
@@ -337,7 +340,7 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 		}
 		losers = append(losers, change.Loses...)
 	}
-	if losers == nil || t.fixed.File != "" {
+	if losers == nil || t.fixed.File != "" { // File is set if the question is about one state file only
 		return nil
 	}
 	losesByFix := func(h startup.Holder) bool { return problem.HasPod(losers, h.Pod) }

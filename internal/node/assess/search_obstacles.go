@@ -79,7 +79,7 @@ func isRealDespiteDamage(s *Scenario, p problem.Problem) bool {
 	if change == nil { // the file needs no repair
 		return true
 	}
-	repair := change.Steps[0].Does
+	repair := change.Steps[0].Does // the kind of the first step that ckpt fix takes on this file
 	isFullyRecovered := repair == remedy.Restore || repair == remedy.Rebuild
 	// A missing part cannot make the file name another policy, or CPUs that are offline.
 	namesOtherPolicy := p.Code == finding.PolicyChanged.Code && p.Was != ""

@@ -36,7 +36,7 @@ func (f *finder) podLevelIgnored() []Problem {
 		if !lacksPodLevelRecord || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod) {
 			return false
 		}
-		const needsLimit = false
+		const needsLimit = false // a request counts even if the container has no CPU limit
 		wouldGetExclusiveCPUs := settings.StaticCPU() && holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
 		wouldLackMemoryRequest := settings.StaticMemory() && !holdings.IsGuaranteed(resources)
 		return wouldGetExclusiveCPUs || wouldLackMemoryRequest

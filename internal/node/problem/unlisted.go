@@ -151,7 +151,8 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	for _, uid := range unlisted.PodLevelOnly { // no container runs on the CPUs that these pods lack
 		delete(suspects, uid)
 	}
-	// Look at the containers to check the suspects, or if the kubelet is down, which makes them the better evidence.
+	// Look at the containers if there are suspects to check. Also do so if pods run while the kubelet is down
+	// (OverridesFiles), because the containers are then better evidence than the files.
 	needsContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
 	if needsContainers && f.input.InferAssignments() != nil {
 		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
