@@ -91,6 +91,7 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	entry := a.newFileEntry(h, content)
 	dirPath, name := path.Split(cleanRelative(h.Name))
 	dir, err := a.ensureDirectory(dirPath)
+	// An empty name means that the member's path is the root itself. Such a member is skipped without an error.
 	if err != nil || name == "" {
 		return err
 	}

@@ -154,7 +154,7 @@ func (r *Reader) knownFilesIn(dir string) ([]Item, error) {
 		item := Item{Name: joinUncleaned(dir, name), reader: r}
 		_, item.err = r.Stat(item.Name)
 		switch ReasonOf(item.err) {
-		case Permission:
+		case Permission: // the item is still listed below, so that loading it reports the error
 			denied = append(denied, item.err)
 		case Missing, NotDirectory:
 			continue

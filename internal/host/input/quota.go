@@ -10,7 +10,8 @@ type quota struct {
 }
 
 // WithQuota returns a copy of r that stops reading files once it has read more than limit bytes in all. ReadFile and
-// Item.Load then fail with a [Gap]. Its message calls the files what, such as "backups", and gives limit in whole MiB.
+// Item.Load then fail with a [Gap], such as "was not read: the limit for all backups is 16 MiB". The last argument is the
+// name for the files in that message, here "backups".
 func (r *Reader) WithQuota(limit int, what string) *Reader {
 	limited := *r
 	limited.quota = &quota{what: what, limit: limit}

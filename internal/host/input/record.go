@@ -263,6 +263,7 @@ func (r *Recording) WriteTree(w *tar.Writer, top string) error {
 		if err := w.WriteHeader(header); err != nil {
 			return err
 		}
+		// The size is zero for a directory or a link, so only a regular file gets content.
 		if _, err := w.Write(record.content[:header.Size]); err != nil {
 			return err
 		}
@@ -275,6 +276,7 @@ func (r *Recording) WriteTree(w *tar.Writer, top string) error {
 func (e *recorded) tarHeader(name string) *tar.Header {
 	// Only the PAX format keeps fractions of a second, which are needed to tell which file was written first.
 	header := &tar.Header{Name: name, Mode: 0o600, ModTime: e.written, Format: tar.FormatPAX}
+	// A dangling link has both flags set: a listing or Lstat has found the link, but a lookup that followed it has found nothing.
 	isDanglingLink := e.exists && e.missing
 	switch {
 	case e.mode.IsDir():

@@ -145,7 +145,7 @@ func onlyKubeletCommand(commands []command) (start command, found bool) {
 }
 
 // innerCommand finds the command that a wrapper such as "nice -n 5 kubelet" runs. It drops one leading word of c after
-// another, until matches accepts the rest. It reports false if that does not happen within maxWrapperWords.
+// another, until the given function accepts the rest. It reports false if that does not happen within maxWrapperWords.
 func innerCommand(c command, matches func(command) bool) (command, bool) {
 	for range min(len(c.argv)-1, maxWrapperWords) {
 		c.argv = c.argv[1:]

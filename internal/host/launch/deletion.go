@@ -110,9 +110,9 @@ var (
 func withoutDestination(args []word) []word {
 	for i, arg := range args {
 		switch {
-		case targetFlagWithValue.MatchString(arg.Text):
+		case targetFlagWithValue.MatchString(arg.Text): // one word, as in -tDIR or --target-directory=DIR
 			return slices.Concat(args[:i], args[i+1:])
-		case targetFlag.MatchString(arg.Text) && i+1 < len(args):
+		case targetFlag.MatchString(arg.Text) && i+1 < len(args): // two words, as in -t DIR
 			return slices.Concat(args[:i], args[i+2:])
 		}
 	}

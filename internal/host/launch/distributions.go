@@ -80,7 +80,9 @@ func readOSRelease(h Host) map[string]string {
 
 // readOpenShift records which of OpenShift's optional kubelet patches are turned on; each has a marker file.
 func (l *launch) readOpenShift() {
+	// With this patch, the option prefer-align-cpus-by-uncorecache needs no feature gate.
 	l.Vendor.UngatedUncore = l.host.Exists("/etc/kubernetes/openshift-llc-alignment")
+	// With workload pinning, the kubelet keeps its reserved CPUs out of the shared pool.
 	if l.host.Exists(workloadPinning) {
 		l.Vendor.Reserved = config.ReservedExcluded
 	}

@@ -30,6 +30,7 @@ func (l *launch) readK0s(c command) {
 		configFile = dataDir + "/kubelet-config.yaml"
 	}
 	l.Distribution = "k0s"
+	// k0s regenerates the file, so advice must tell the operator to edit the worker profiles instead.
 	l.Generated, l.GeneratedFrom = []string{configFile}, k0sProfiles
 	rootDir := cmp.Or(lastWord(c.flagValues("kubelet-root-dir")).Text, dataDir+"/kubelet")
 	flags := map[string]word{

@@ -23,6 +23,7 @@ func (p *process) inOtherNamespace(h Host, kind string) bool {
 // alone does not show it, since Talos and OpenShift give their own kubelets one.
 func (p *process) belongsToOtherNode(h Host) bool {
 	status, _ := h.Read(p.dir + "/status")
+	// nestedPID matches if the line NSpid shows that the process also has an ID in a second PID namespace.
 	if nestedPID.Match(status) || p.inOtherNamespace(h, "pid") {
 		return true
 	}

@@ -151,7 +151,8 @@ func (l *launch) compareWithProcess(p *process) {
 	if runsOtherBinary {
 		return
 	}
-	// k0s and RKE2 add flags that ckpt does not reconstruct, so Current stays false for their kubelets.
+	// Current means that p has the binary and the arguments that the next start will have. k0s and RKE2 add flags that ckpt does
+	// not reconstruct, so it stays false for their kubelets.
 	l.Process.Current = slices.Equal(p.argv[1:], l.Args.Strings())
 	for _, f := range config.SplitFlags(p.argv) {
 		if !f.Upstream() {
@@ -219,6 +220,7 @@ func (p *process) readStartAfterBoot(h Host) (afterBoot time.Duration, known boo
 	// The program's name is in parentheses and may contain spaces, so the fields are counted from behind it.
 	afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
 	fields := strings.Fields(string(afterName))
+	// The start time is field 22 of the file, which has the index 19 behind the name. It is counted in clock ticks.
 	const startField, clockTick = 19, 10 * time.Millisecond
 	if len(fields) <= startField {
 		return 0, false

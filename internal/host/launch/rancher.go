@@ -62,6 +62,7 @@ func (l *launch) readRancher(c command) {
 	if program == "rke2" {
 		l.Distribution, unpackedKubelet = "RKE2", dataDir+"/bin/kubelet"
 	}
+	// The configuration files of both programs list the kubelet's flags under this key, kubelet-arg.
 	l.FlagList = rancherFlagList
 	l.checkMisspeltFlags(c)
 	l.readBundledVersion(l.lookPath(c), unpackedKubelet)
@@ -125,6 +126,7 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 		builtIn = append(builtIn, word{Text: "--hostname-override=" + hostname})
 	}
 	userItems := options.values("kubelet-arg")
+	// Record from which release on the kubelet gets the drop-ins. This is set even if the installed release is older.
 	l.GatedDropIns = &node.GatedDropIns{Dir: dropInDir, From: rancherDropIns.From}
 	defaultsFile := dropInDir + "/" + rancherDefaults(program)
 	usesDropIns := rancherDropIns.Has(l.Version)

@@ -36,6 +36,7 @@ func (l *launch) readSnap(c command) {
 	app := snaps[appName]
 	name, _, _ := strings.Cut(appName, ".")
 	mount, dataDir := "/snap/"+name+"/current", "/var/snap/"+name
+	// Some Linux distributions mount snaps below /var/lib/snapd/snap instead of /snap.
 	if other := "/var/lib/snapd" + mount; l.host.Exists(other) {
 		mount = other
 	}

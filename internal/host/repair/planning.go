@@ -46,9 +46,9 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	switch {
 	case err != nil:
 		return Plan{}, err
-	case fix.Before.Denied != "":
+	case fix.Before.Denied != "": // the path of an essential file that only root may read
 		return Plan{}, fmt.Errorf("%s cannot be read: permission denied; try again with sudo", fix.Before.Denied)
-	case fix.Undecided() != nil:
+	case fix.Undecided() != nil: // evidence is missing, so the kubelet's start cannot be simulated
 		return Plan{}, fix.Undecided()
 	}
 	plan := Plan{
@@ -101,6 +101,7 @@ func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOpt
 		return nil
 	}
 	if installed.Main.Outcome == assess.Bad {
+		// The sentence lacks its subject, and begins with a space, as in " will not start: ...".
 		p.Harm = errors.New("the kubelet" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
 	} else if p.Busy != nil { // pods may be running, and the effect on them is not known
 		p.Harm = errUnchecked
@@ -186,6 +187,7 @@ func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, rele
 func unchangedItem(path string, blob []byte, releases []string) Item {
 	item := Item{Change: remedy.Change{File: path}}
 	report := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
+	// A foreign file is not a kubelet's state file at all.
 	item.Foreign = slices.ContainsFunc(report.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
 	if format.IsCorruptOrDamaged(report.State) {
 		item.Left = string(report.State) + ", and could not be restored"

@@ -89,6 +89,7 @@ func (j *Job) mayControlService() bool {
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	steps := Steps{Dependents: dependents}
 	if interruptedRun := j.readPending(); interruptedRun != nil {
+		// Resume means that the earlier run has stopped the kubelet, and that this run still has to get it running again.
 		steps.Resume = phase != Running
 		// The units that the interrupted run has stopped are no longer active, so dependents lacks them.
 		all := slices.Concat(interruptedRun.Dependents, dependents)

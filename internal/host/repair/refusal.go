@@ -115,12 +115,14 @@ func riskyRestartError(after *assess.Result) error {
 	if after != nil {
 		answer := after.Main
 		why = "\ncause: " + strings.Join(answer.Clauses, ", and ")
+		// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
 		podListWouldHelp := answer.WithSpecs != ""
 		if podListWouldHelp {
 			command := "sudo ckpt fix" + after.Options.Flags
 			if asked := after.Snapshot.Releases; len(asked) > 0 {
 				command += " --kubelet " + asked[0]
 			}
+			// The last argument lets kubectl use the kubelet's credentials. Their paths are wrong under --root.
 			next = "to check the pods, run " + assess.WithPodList(command, after.Snapshot, !after.Snapshot.IsBelowRoot())
 		}
 	}
@@ -168,6 +170,7 @@ func (j *Job) kubeletFailedToStart(err error) bool {
 func (j *Job) leavesProblem() bool {
 	serviceCannotStart := j.Steps.Obstacle != nil && j.Plan.Scope != LastFix // an undo need not leave a working kubelet
 	fileStaysBroken := slices.ContainsFunc(j.Plan.Items, func(item Item) bool { return item.Left != "" })
+	// Unlogged has the backups that an undo does not restore, because the log of fixes does not list them.
 	backupNotRestored := len(j.Plan.Unlogged) > 0
 	return serviceCannotStart || fileStaysBroken || backupNotRestored
 }

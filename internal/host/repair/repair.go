@@ -203,7 +203,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	if j.Plan.Live && !j.Boot {
+	if j.Plan.Live && !j.Boot { // Live means that pods were running when the plan was made
 		if err := j.refreshPlan(ctx); err != nil {
 			return err
 		}
@@ -217,6 +217,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 		}
 	}
 	j.Progress("the state files to be written") // tells the user what the job is waiting for
+	// The variable replace is rewrite.Dir.Replace, except in tests.
 	if err := replace(j.openDir(), j.Plan.Files); err != nil {
 		j.Plan.Harm = errUnchecked // the plan may describe files that are no longer there
 		return err
@@ -331,6 +332,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 // checkStartIsHarmless reads the node again, and returns an error if pods might lose something when the kubelet starts with
 // the files that are now on disk. If the node cannot be read, it relies on what the job's plan says.
 func (j *Job) checkStartIsHarmless(ctx context.Context) error {
+	// A plan's Harm says what pods may lose if the kubelet starts without that plan's fix. It is nil if the start is acceptable.
 	harm := j.Plan.Harm
 	if newPlan, err := j.replanGuarded(ctx); err == nil {
 		harm = newPlan.Harm

@@ -34,7 +34,7 @@ func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	allBackups, err := store.Backups()
+	allBackups, err := store.Backups() // after an error the list is empty, and the error is returned at the end
 	found := map[string]string{}
 	for _, path := range paths {
 		backups := backupsOf(filepath.Base(path), allBackups)
@@ -74,8 +74,8 @@ func logsReplacementOf(entries []Entry, content []byte) bool {
 	return false
 }
 
-// FixedAtBoot reports whether the present content of the file at path, which is current, was written by ckpt fix --boot. It goes
-// by the last change of that file in the log.
+// FixedAtBoot reports whether ckpt fix --boot wrote what the file at path now contains. The caller passes that content as the
+// second argument. FixedAtBoot goes by the last change of that file in the log.
 //
 // If fixed is true, revert is the write that would restore the content from before that change. revert is nil all the same if
 // the change was itself an undo, or if its backup is gone.
@@ -170,7 +170,7 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 	return undo, nil
 }
 
-// readBackup searches the backups of the file at path for one whose content has the SHA-256 hash, and returns that content.
+// readBackup searches the backups of the file at path for one whose content has the given SHA-256 hash, and returns that content.
 func (d *Dir) readBackup(path, hash string) ([]byte, error) {
 	store, err := d.store(backupDir(path), filepath.Dir(path))
 	if err != nil {

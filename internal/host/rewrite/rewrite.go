@@ -85,9 +85,9 @@ type Change struct {
 	Cost  *Cost  `json:"cost,omitempty"`
 }
 
-// CostOf returns what pods may lose because of the last change that ckpt fix made to the file name. log is the content of
-// ckpt-fix.log, and current is the content of the file now. The result is nil if pods lose nothing, if that change was an
-// undo, or if the file has changed since.
+// CostOf returns what pods may lose because of the last change that ckpt fix made to the file with this name. log is the
+// content of ckpt-fix.log, and current is the content of the file now. The result is nil if pods lose nothing, if that change
+// was an undo, or if the file has changed since.
 func CostOf(log []byte, name string, current []byte) *Cost {
 	for _, entry := range slices.Backward(parseLog(log)) {
 		for _, change := range entry.Files {
@@ -196,6 +196,7 @@ func (d *Dir) replaceFile(f *File) error {
 		}
 	}
 	dir, name := filepath.Split(f.Path)
+	// The first argument is where the store writes, and the second is where it finds the file whose mode and owner it keeps.
 	store, err := d.store(dir, dir)
 	if err != nil {
 		return err
@@ -229,6 +230,7 @@ func WriteOutput(f *File) (err error) {
 // backups of the file, so that at most maxEntries remain.
 func (d *Dir) writeBackup(path string, data []byte) (string, error) {
 	dir, name := filepath.Split(path)
+	// The store writes into the directory of backups, and gives each backup the mode and owner of its original in dir.
 	store, err := d.store(backupDir(path), dir)
 	if err != nil {
 		return "", err

@@ -162,8 +162,9 @@ func (s *scanner) take(n int) (text string) {
 	return text
 }
 
-// takeEnclosed consumes a quoted or bracketed part of the script, and returns the text inside it. The part starts with the
-// next byte, and ends with the string closing. If that string never comes, the script is marked unsupported.
+// takeEnclosed consumes a quoted or bracketed part of the script, and returns the text inside it. The next byte opens the
+// part, and the argument is the delimiter that closes it, such as "}". If that delimiter never comes, the script is marked
+// unsupported.
 func (s *scanner) takeEnclosed(closing string) (text string) {
 	var closed bool
 	text, s.rest, closed = strings.Cut(s.rest[1:], closing)

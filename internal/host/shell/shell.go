@@ -172,7 +172,7 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 // marks the script as unsupported.
 func (s *Shell) tryBuiltin(name Word, args []Word, chained bool) bool {
 	switch name.Text {
-	case "for":
+	case "for": // the loop's body counts as conditional until "done", and its variable may have any value
 		s.depth++
 		s.Skipped = append(s.Skipped, args...)
 		if len(args) > 0 {

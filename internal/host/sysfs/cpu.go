@@ -119,8 +119,8 @@ func (r *reader) readOnline() (online []cpuRange) {
 	return online
 }
 
-// parseRange parses one element of a CPU list, such as 3 or 3-5, as cadvisor does. Package cpulist does not fit here:
-// it also accepts "+3" and numbers beyond 16 bits, and refuses a whole list for one invalid range.
+// parseRange parses one element of a CPU list, such as 3 or 3-5, as cadvisor does. Package cpulist does not fit here. Unlike
+// cadvisor, that package accepts "+3" and numbers beyond 16 bits, and refuses a whole list for one invalid range.
 func parseRange(part string) (cpus cpuRange, ok bool) {
 	from, to, isRange := strings.Cut(part, "-")
 	if !isRange {

@@ -128,6 +128,7 @@ func (u *Units) Load(name string) *Service {
 	l.readDropIns(u)
 	l.loadEnvironment()
 	l.loadCommands()
+	// Collect the slices that systemd starts with the service: its own, and those that it wants or requires.
 	for _, s := range slices.Concat(l.settings["Slice"], l.settings["Wants"], l.settings["Requires"]) {
 		for unit := range strings.FieldsSeq(s.value) {
 			if strings.HasSuffix(unit, ".slice") {
