@@ -48,13 +48,15 @@ const byteValues = 256
 // swapping the character there. No edit reaches beyond the offset end. For each edit that makes the checksum match,
 // it calls onMatch with the range to replace and its replacement.
 func (s *search) tryByteEdits(i, end int, onMatch func(from, to int, replacement string)) {
+	// OneByte(a, b) computes the byte that makes the checksum match in place of the bytes [a:b], if there is such a byte.
 	if inserted, ok := s.text.OneByte(i, i); ok {
 		onMatch(i, i, string([]byte{inserted}))
 	}
 	if i >= end {
 		return
 	}
-	_, size := utf8.DecodeRune(s.doc.Text[i:end]) // invalid UTF-8 was decoded as U+FFFD, which has three bytes
+	// Replace or remove the whole character. A damaged byte that is not valid UTF-8 was decoded as U+FFFD, which has three bytes.
+	_, size := utf8.DecodeRune(s.doc.Text[i:end])
 	if replacement, ok := s.text.OneByte(i, i+size); ok {
 		onMatch(i, i+size, string([]byte{replacement}))
 	}
@@ -109,7 +111,7 @@ func (s *search) recordEdit(p *place, from, to int, replacement string) {
 	}
 	if p.isName && s.doc.isDump {
 		// A dump prints a map sorted by key, so the old key must belong where the entry stands now.
-		position, taken := s.doc.sortedPosition(p.Up, old)
+		position, taken := s.doc.sortedPosition(p.Up, old) // p.Up is the map; taken means that it already has that key
 		if taken || !isNextTo(p.node, position) {
 			return
 		}

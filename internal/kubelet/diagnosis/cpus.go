@@ -95,7 +95,7 @@ func (s *search) tryCPUBalance() {
 			}
 		}
 		if c.defaultIndex >= 0 {
-			s.tryOldSet(c.places[c.defaultIndex], all)
+			s.tryOldSet(c.places[c.defaultIndex], all) // the default cpuset may have had every CPU
 		}
 	}
 	s.tryAddedCPUEntry(c)

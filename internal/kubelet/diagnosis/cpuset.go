@@ -16,7 +16,7 @@ const maxCPU = 8192
 func parseCPUs(list string) (*big.Int, bool) {
 	set, isSmall := new(big.Int), true
 	isCanonical := cpurange.Each(list, func(from, to int) {
-		isSmall = to < maxCPU
+		isSmall = to < maxCPU // the ranges ascend, so the last one decides
 		if isSmall {
 			set.Or(set, cpuRange(from, to))
 		}

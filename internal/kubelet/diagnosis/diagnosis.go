@@ -156,7 +156,7 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
 	decidingSumMatches, allSumsMatch := core.Good(blob)
-	versions := core.Read(blob)
+	versions := core.Read(blob) // the versions that the file may be, the likeliest first
 	// Some files contain the state twice, with a checksum for each copy. The one for newer kubelets decides.
 	switch {
 	case allSumsMatch: // the two copies can still differ in their content
@@ -188,7 +188,7 @@ const (
 func (e *explainer) explainLegacyMismatch(versions []Version) {
 	e.explainByOtherHalf(versions)
 	if !e.done() {
-		e.search(versions[0], legacySumIndex)
+		e.search(versions[0], legacySumIndex) // versions[0] is the likeliest version of the file
 	}
 	if !e.done() {
 		const allSumsMatch = false

@@ -34,6 +34,7 @@ func (c *comparison) compare(was, now *node) {
 	// The exception is a map with only one entry, because naming that entry tells the user more than naming the map.
 	isSingleEntry := hasOneEntry(was) || hasOneEntry(now)
 	switch {
+	// c.version.Data is the name of the string that embeds JSON, or empty if the version has none.
 	case bothAre('"') && c.version.Data != "" && was.Path() == c.version.Data:
 		c.compareEmbedded(was.Value, now.Value)
 	case bothAre('{') && (sameShape || isSingleEntry):
@@ -196,7 +197,7 @@ func (e *explainer) explainDifferences(was []byte, description string) Explanati
 	if description != "" {
 		return Explanation{Kind: KindEncoding, Offset: int64(firstChange), Text: description}
 	}
-	v := e.core.Read(was)[0]
+	v := e.core.Read(was)[0] // the likeliest version of the original
 	original, current := jsontree.Parse(was, v.Type), e.tree(v.Type)
 	c := &comparison{version: v, broken: !current.Complete()}
 	if !c.broken {

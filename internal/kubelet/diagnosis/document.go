@@ -208,7 +208,7 @@ func (d *document) dump(key dumpKey) (string, bool) {
 	text := ""
 	if v, ok := key.decoded(); ok {
 		if dump, root, err := checksum.DumpParts(v, d.names); err == nil {
-			text = dump[root.From:]
+			text = dump[root.From:] // the value starts at root.From, after its type name
 		}
 	}
 	if len(d.dumps) < maxCached {
@@ -368,7 +368,7 @@ func (d *document) move(list []sumsearch.Edit, entry *node, key string, position
 // insert appends the edit that puts a missing entry back at its sorted position. It returns false if the map already
 // has an entry of that name, or if the value does not decode.
 func (d *document) insert(list []sumsearch.Edit, c change) ([]sumsearch.Edit, bool) {
-	parent := c.at
+	parent := c.at // the map that lacks the entry; c.name is the key of the entry, and c.old its JSON
 	text, ok := d.spellJSON(parent.Type.Elem(), c.old)
 	position, taken := d.sortedPosition(parent, c.name)
 	if !ok || taken {

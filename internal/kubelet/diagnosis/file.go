@@ -32,7 +32,7 @@ var fileRules = []func(*explainer, []Version){
 // explainTrailingData tests whether a complete, valid file is followed by extra bytes. If so, it adds an explanation
 // to e.found.
 func (e *explainer) explainTrailingData([]Version) {
-	intact := int(jsonfault.FirstObject(e.blob))
+	intact := int(jsonfault.FirstObject(e.blob)) // the length of the JSON object that the file starts with, or 0
 	// If a second state file follows, the first may be outdated and must not be proposed as the original. explainPasted
 	// normally handles that case before this rule runs, but it skips inputs above paste.MaxSize.
 	if len(e.blob) > paste.MaxSize && jsonfault.FirstObject(e.blob[intact:]) > 0 {
@@ -47,7 +47,7 @@ func (e *explainer) explainTrailingData([]Version) {
 	if !e.propose(slices.Clip(e.blob[:intact]), placeholder, evidence) {
 		return
 	}
-	x := &e.found[0]
+	x := &e.found[0] // the explanation that propose has just recorded
 	x.Kind, x.Offset, x.Length = KindTrailing, int64(intact), int64(len(e.blob)-intact)
 	x.Text = describeTail(e.blob[intact:], intact)
 }
@@ -161,9 +161,9 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		}
 		// A checksum that is not a number keeps the file from being decoded. Replace it, so that the right one can be computed.
 		if _, isUndecodable := placeholderFor(stored); isUndecodable {
-			v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0]
+			v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0] // Read lists the likeliest version first
 		}
-		if len(v.Sums) == 0 {
+		if len(v.Sums) == 0 { // no checksum was computed, because v does not fit the file
 			continue
 		}
 		computed := strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10)

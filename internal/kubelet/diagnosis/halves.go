@@ -33,7 +33,7 @@ var (
 // halvesOf takes apart a file that contains the state twice: as top-level members for older kubelets (the legacy
 // half), and as JSON in a string for newer ones (the data half). It returns false if version v has only one copy.
 func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
-	if v.Data == "" || len(v.Fields) != 2 {
+	if v.Data == "" || len(v.Fields) != 2 { // two copies need a string with embedded JSON, and two checksum fields
 		return h, false
 	}
 	h.version = v
@@ -64,7 +64,7 @@ func (h *twoHalves) readBehindDamage(blob []byte) {
 // splitData parses h.data, the copy of the state for newer kubelets. It sorts the members into those that the copy for
 // older kubelets has too, and those that only h.data has.
 func (h *twoHalves) splitData() {
-	data := jsontree.Parse([]byte(h.data), h.version.Within[0])
+	data := jsontree.Parse([]byte(h.data), h.version.Within[0]) // Within[0] is the newest Go type of the embedded JSON
 	topLevelFields := jsonfields.Of(h.version.Type)
 	var shared, dataOnly []string
 	for _, member := range data.Top().Parts {

@@ -36,12 +36,13 @@ func (s *search) tryMissingPods() {
 		return
 	}
 	for _, entries := range s.doc.Nodes {
+		// The pods are in the struct field "entries". A map key of that name, or a member of unknown Go type, does not count.
 		isMapOfPods := entries.Name == "entries" && !entries.Key && entries.Type != nil
 		if !isMapOfPods {
 			continue
 		}
 		pods := s.podsForLostCPUs()
-		if tables, blocks := memoryIn(s.doc.Tree); len(tables) > 0 {
+		if tables, blocks := memoryIn(s.doc.Tree); len(tables) > 0 { // the file is a memory manager's state
 			pods = s.podsForLostMemory(unassignedMemory(tables, blocks))
 		}
 		for _, uid := range s.hints.PodUIDs {

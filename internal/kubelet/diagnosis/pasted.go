@@ -29,6 +29,7 @@ func (e *explainer) explainPasted([]Version) {
 		explainWithoutOriginal("the file is still not valid once that is undone")
 	}
 	if pasted.Appended() { // the first state file is untouched, so report the rest as trailing data
+		// x is the explanation that was recorded above, and intact is the length of the first state file.
 		x, intact := &e.found[0], jsonfault.FirstObject(e.blob)
 		x.Kind, x.Offset, x.Length = KindTrailing, intact, int64(len(e.blob))-intact
 	}

@@ -80,6 +80,8 @@ func (s *search) prepare() {
 			p := place{node: n, kind: ofName, isName: true, isVerbatim: true, contentFrom: n.Start + quotes, contentTo: n.NameEnd - quotes}
 			s.places = append(s.places, p)
 		}
+		// A value that is cut off (not Whole) is skipped. For a verbatim value, which the checksummed text spells as the file
+		// does, contentFrom and contentTo give its position without the quotes.
 		if ofValue != nil && n.Whole {
 			p := place{node: n, kind: ofValue, isVerbatim: s.doc.isVerbatim(n)}
 			if p.isVerbatim {

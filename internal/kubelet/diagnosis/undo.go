@@ -40,12 +40,13 @@ func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree
 // innerDocument parses text, the JSON that a file of version v embeds in a string. The root is named after the member
 // that holds the string, so that paths start with that name.
 func innerDocument(v Version, text string) *document {
-	d := &document{Tree: jsontree.Parse([]byte(text), v.Within[0])}
+	d := &document{Tree: jsontree.Parse([]byte(text), v.Within[0])} // v.Within[0] is the newest Go type of that JSON
 	d.Top().Name = v.Data
 	return d
 }
 
-// dataString returns the string in which a file embeds JSON, or nil.
+// dataString returns the string in which a file embeds JSON, or nil. v.Data is the name of that member, or empty if
+// version v embeds no JSON.
 func dataString(v Version, file *jsontree.Tree) *node {
 	if data := file.Top().Part(v.Data); v.Data != "" && data != nil && data.Kind == '"' {
 		return data

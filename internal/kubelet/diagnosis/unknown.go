@@ -23,6 +23,7 @@ import (
 // explainUnknown describes the damage of a file whose original was not found.
 func (e *explainer) explainUnknown(versions []Version) {
 	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
+	// versions[0] is the likeliest version of the file. It has checksums (Sums) only if the file can be read as that version.
 	switch fault := jsonfault.Find(e.blob); {
 	case fault != nil:
 		e.explainTruncation(versions, fault)
@@ -35,7 +36,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 			e.explainNoChecksum(versions[0])
 			return
 		}
-		e.explainMissingEntry(versions[0])
+		e.explainMissingEntry(versions[0]) // this adds only hints without an original, so x is still recorded below
 	default: // valid JSON that does not decode
 		x.Text = "could not reconstruct a valid file"
 		var wrong *json.UnmarshalTypeError
@@ -50,7 +51,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 }
 
 // explainNoChecksum explains a file without a checksum. The only original that it can offer is the current content with a
-// computed checksum.
+// computed checksum. It stores that file in the explanation's field Was.
 func (e *explainer) explainNoChecksum(v Version) {
 	field := v.Fields[decidingSumIndex]
 	sum := strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10)
@@ -105,7 +106,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		return
 	}
 	hasMembers := len(tree.Nodes) > 1
-	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob)
+	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob) // tree.End is the offset up to which the file could be parsed
 	if mayBeStateFile := hasMembers || endsInObject || fault.Reason == jsonfault.NUL; !mayBeStateFile {
 		return
 	}
@@ -115,6 +116,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		x.Whole = append(x.Whole, entriesOf(innerDocument(v, embedded).Top())...)
 	}
 	x.describeBreak(e.blob, fault, tree.End)
+	// x.Was is the recovered file that is offered to the user, or nil if there is none.
 	x.Was = e.validPrefix(tree)
 	if x.Was != nil {
 		const evidence = "the first %d bytes and a closing bracket form a complete file with a matching checksum"
@@ -202,6 +204,7 @@ func entriesOf(top *node) (paths []string) {
 			paths = append(paths, entriesOf(n)...)
 		}
 		for _, entry := range n.Parts {
+			// An entry is Whole if the text does not end within it.
 			if entry.Whole && !isField(entry) && n.Name != "resizeStatusEntries" {
 				paths = append(paths, entry.Path())
 			}

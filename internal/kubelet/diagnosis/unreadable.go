@@ -83,8 +83,8 @@ func placeholderFor(n *node) (placeholder string, isNeeded bool) {
 // searchWithPlaceholder searches for the original of damaged, a name or value that cannot be decoded. blob is the file
 // with a decodable placeholder there. The first original with a matching checksum is added to e.found.
 func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
-	v := e.core.Read(blob)[0]
-	if len(v.Sums) == 0 {
+	v := e.core.Read(blob)[0] // the likeliest version
+	if len(v.Sums) == 0 {     // the file does not decode even with the placeholder
 		return
 	}
 	s := e.newSearch(v, v.Sums[decidingSumIndex], jsontree.Parse(blob, v.Type))

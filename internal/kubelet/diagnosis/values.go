@@ -96,7 +96,7 @@ func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
 	s.eachPlace(s.tryUsualValues, countKind, numaKind)
 	for _, n := range s.doc.Nodes {
-		if n.Name == "cells" || n.Name == "numaAffinity" {
+		if n.Name == "cells" || n.Name == "numaAffinity" { // the memory manager's two lists of NUMA nodes
 			s.tryNUMALists(n)
 		}
 	}

@@ -96,7 +96,7 @@ func (c *compiler) value(t reflect.Type, pre string) *node {
 	if described, isLeaf := c.doc.Leaves[t]; isLeaf && (c.hashesJSON || described.Dump != nil) {
 		return c.quoted(&node{kind: leaf, leaf: &described}, pre)
 	}
-	if hasCustomJSON(t) && !c.doc.Transparent[t] {
+	if hasCustomJSON(t) && !c.doc.Transparent[t] { // a transparent type decodes itself, but just as its fields and tags say
 		return &node{}
 	}
 	switch t.Kind() {

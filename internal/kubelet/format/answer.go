@@ -118,6 +118,7 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, resul
 	result.Outcome = Lossy
 	result.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
 	if result.Stops == "" {
+		// Stops is why the kubelet does not start without the ignored data. Frees is what it may then give to other pods.
 		result.Stops, result.Frees = j.kind.Without(j.Content, restored)
 	}
 }
@@ -156,11 +157,11 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	logged := func(err error) string { return kind.Refusal(err, k, expectedPath(kind, k, node)) }
 	var crash Crash
 	var several OneOf
-	_, a.OtherPolicy = errors.AsType[OtherPolicy](err)
+	_, a.OtherPolicy = errors.AsType[OtherPolicy](err) // the only reason is that the file was written under another policy
 	switch {
 	case errors.As(err, &crash):
 		a.Error, a.Crashes = crash.Error(), true
-	case errors.As(err, &several):
+	case errors.As(err, &several): // the kubelet logs only one of these, depending on the order in which it walks a map
 		a.Error = logged(several[0])
 		for _, other := range several[1:] {
 			a.Others = append(a.Others, logged(other))
@@ -180,6 +181,7 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 		r := j.asVersion(attempt.Version)
 		// Some kubelets take a stored checksum of 0 to mean that there is nothing to check.
 		skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
+		// The hashed text starts with a Go type name. attempt.Sums lists the names that this kubelet accepts.
 		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
 		if sumMatches || skipsCheck {
 			if err = r.versionTagError(); err != nil {

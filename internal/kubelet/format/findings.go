@@ -51,10 +51,10 @@ func Faults[S any](kind Kind[S], content *S) (found []finding.Finding) {
 // reportChecksums adds findings for embedded JSON that does not decode, and for checksums that are missing or do not match.
 func (j *judging[S]) reportChecksums() {
 	file, names := j.identified, j.identified.typeNames()
-	if file.innerErr != nil {
+	if file.innerErr != nil { // only the embedded JSON fails to decode
 		j.report(finding.Inner.At(j.Version.Sums[decidingSum].Member, kubeletErrorText(file.innerErr, names)))
 	}
-	if file.err != nil {
+	if file.err != nil { // the version was identified, but the file as a whole does not decode as that version
 		j.report(finding.InnerOfAll.At("", kubeletErrorText(file.err, names)))
 	}
 	j.reportDecidingChecksum(j.Checksums[decidingSum])
@@ -124,6 +124,7 @@ func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	}
 	// doc.Others yields the other Go values that give the same JSON. The stored checksum may belong to one of them.
 	for other, difference := range doc.Others {
+		// Names[0] is the Go type name that a kubelet hashes when it writes the file.
 		sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
 		if err == nil && sum.Sum == c.Stored {
 			writers := strings.Join(Writers(j.kind, j.Version), ", ")

@@ -62,6 +62,7 @@ func (f *File[S]) searchIdentity() identity[S] {
 			withValidChecksum = append(withValidChecksum, r)
 		}
 	}
+	// In steps 1 and 3, no matching checksum selects the Go type name. AllNames()[0], the name used for writing, is taken then.
 	valid := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
 		if r := f.asVersion(v); r.isCertain() && f.claimOutweighs(r, valid) {

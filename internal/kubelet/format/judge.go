@@ -136,7 +136,7 @@ func (j *judging[S]) state() State {
 	if j.Damage != nil {
 		return Damaged
 	}
-	if j.OtherKind != "" {
+	if j.OtherKind != "" { // the file is a valid file of another kind
 		return Other
 	}
 	var (

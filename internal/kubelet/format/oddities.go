@@ -98,6 +98,7 @@ func (w *walker) members(t reflect.Type, path string) {
 			w.report(finding.DuplicateKey.At(at, slot))
 		}
 		seen[slot] = true
+		// elem is the Go type of the value. It is nil for an unknown field, whose value is then only checked for invalid UTF-8.
 		w.value(elem, at)
 	}
 	w.noteUnknown(t, path, unknown, seen)

@@ -259,7 +259,7 @@ func (r *reading[S]) sum(name string) uint64 {
 func (r *reading[S]) sumOfLegacy() *legacySum {
 	if r.legacyChecksum == nil {
 		r.decode()
-		typeName := r.version.Sums[legacyHalfSum].Names[0]
+		typeName := r.version.Sums[legacyHalfSum].Names[0] // the Go type name that kubelets hash when they write
 		result, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
 		r.legacyChecksum = &legacySum{stored: result.Stored, computed: result.Sum}
 	}

@@ -131,7 +131,8 @@ func Within[S any](about About, types *Types, sum Sum, words string, newDocument
 // as JSON in the string "data", for newer ones. Each copy has its own checksum. manager is the owner's name in the
 // kubelet's errors, such as "cpu manager".
 func InHalves[S any](about About, legacy *Version[S], manager string, newDocument func() Halves[S]) *Version[S] {
-	// The checksum of the older copy is always computed with the type name that is used for writing.
+	// The checksum of the older copy is always computed with the type name that is used for writing, which is the first
+	// of Names. The other names, including the special one in Own, are therefore dropped.
 	olderSum := legacy.Sums[decidingSum]
 	olderSum.Names, olderSum.Own = olderSum.Names[:1], ""
 	failure := "failed to deserialize " + manager + " checkpoint"
@@ -164,8 +165,8 @@ func (v *Version[S]) initialized() *Version[S] {
 // the file.
 func (v *Version[S]) compile() *fastsum.Plan {
 	description := *v.types
-	description.Fresh = v.New()
-	_, description.Inner = v.Types()
+	description.Fresh = v.New()      // an empty document
+	_, description.Inner = v.Types() // the Go types that the embedded JSON may have
 	for i := range v.Sums {
 		description.Sums = append(description.Sums, v.describeSum(i))
 	}
@@ -265,7 +266,7 @@ func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 // seal computes the checksums of doc and stores them in it.
 func (v *Version[S]) seal(doc Document[S]) error {
 	for i := range v.Sums {
-		t, err := v.computeSum(i, doc, v.Sums[i].AllNames()[0])
+		t, err := v.computeSum(i, doc, v.Sums[i].AllNames()[0]) // the first Go type name is the one used for writing
 		if err != nil {
 			return err
 		}

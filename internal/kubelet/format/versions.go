@@ -70,7 +70,7 @@ func (f *File[S]) AllGood() bool {
 		return false
 	}
 	identified := f.identify().identified
-	if len(identified.version.Sums) < 2 {
+	if len(identified.version.Sums) < 2 { // only a file that contains the state twice has a second checksum
 		return true
 	}
 	legacy := identified.sumOfLegacy()
@@ -108,7 +108,7 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	}
 	for i := range v.Sums {
 		sum, coveredValue := &v.Sums[i], v.Covers(i, r.document)
-		result, _ := v.computeSum(i, r.document, sum.AllNames()[0])
+		result, _ := v.computeSum(i, r.document, sum.AllNames()[0]) // the first Go type name is the one used for writing
 		c := Covered{
 			Stored: result.Stored, Computed: result.Sum, CRC: sum.CRC,
 			Covers: coveredValue, Names: v.dumpNames(coveredValue, result.TypeName), Member: sum.Member,

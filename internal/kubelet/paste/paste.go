@@ -83,6 +83,7 @@ func (t *Text) collectFiles(text []byte) (around [][]byte) {
 		start := position + match[0]
 		object, length, undone := objectAt(text[start:], lastLine(text[position:start]))
 		if object == nil {
+			// A brace that is followed by "name": starts broken JSON. Any other brace may belong to a shell command.
 			t.Incomplete = t.Incomplete || firstMember.Match(text[start:])
 			if t.Incomplete && t.Files == nil {
 				break // a wrong bracket can make the rest of a damaged file look like a whole file
@@ -122,7 +123,7 @@ func isBinary(b []byte) bool { return bytes.IndexByte(b, 0) >= 0 }
 // the edits, such as comments or wrapped lines, that had to be undone. The object is nil if it cannot be mended. margin
 // is the text before the object on its line, which later lines may repeat.
 func objectAt(text, margin []byte) (object []byte, length int, undone edits) {
-	if n := int(jsonfault.FirstObject(text)); n > 0 {
+	if n := int(jsonfault.FirstObject(text)); n > 0 { // the first n bytes are already a valid JSON object
 		return text[:n:n], n, undone
 	}
 	s := scanner{rest: text, margin: margin}

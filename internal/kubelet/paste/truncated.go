@@ -57,7 +57,7 @@ func Readable(blob []byte) []byte {
 // cutEmbeddedJSON handles a file that was truncated within the string that embeds its JSON. It returns the name of that
 // member and the part of the embedded JSON that is left. It returns false for any other file.
 func cutEmbeddedJSON(file []byte) (name string, embedded []byte, ok bool) {
-	match := dataString.FindSubmatch(file)
+	match := dataString.FindSubmatch(file) // matches a start such as {"data":", and captures the name
 	if match == nil {
 		return "", nil, false
 	}
