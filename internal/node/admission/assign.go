@@ -232,6 +232,7 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	if memoryNodes == 0 {
 		return all
 	}
+	// The added hint accepts and prefers any subset of memoryNodes, and no other set.
 	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: memoryNodes.contains, hasMinimalSize: memoryNodes.contains})
 }
 

@@ -195,6 +195,7 @@ func (k *Kubelet) bestMatch(within mask, matches func(mask) bool) mask {
 func (k *Kubelet) totalDistance(m mask) (total int) {
 	for from := range m.each {
 		for to := range m.each {
+			// from and to are indices in Nodes, but a node's distances are looked up by the ID of the other node.
 			distances := k.machine.Nodes[from].Distances
 			id := k.machine.Nodes[to].ID
 			if id < 0 || id >= len(distances) {

@@ -65,6 +65,7 @@ func (all heldByPod) getOrAdd(uid string) assignments {
 // readPods adds each pod of the node's inventory to the kubelet, with its assignments.
 func (k *Kubelet) readPods(in *startup.Input, held heldByPod) {
 	inv := in.Inventory()
+	// It is known which pods exist if the inventory has all of them, or if ckpt has the API server's full list for the node.
 	k.podsKnown = inv.Complete || in.Specs.Listed
 	k.listsInitContainers = !inv.InitUnlisted
 	for _, p := range inv.Pods {
@@ -170,6 +171,7 @@ func (r *resident) mayHaveCompletedApp() bool {
 		if c.Role != inventory.Init || c.Assigned.CPUs.IsEmpty() {
 			continue
 		}
+		// SharesAssignment is true for another container with some of the same CPUs or devices, and false for c itself.
 		reusesIt := func(other inventory.Container) bool { return c.SharesAssignment(&other) }
 		if !slices.ContainsFunc(r.Containers, reusesIt) {
 			return true

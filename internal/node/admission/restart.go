@@ -108,6 +108,7 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 // simulation. More may then be free in reality, so the loss of any other pod is uncertain too.
 func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 	rejected := p.rejection != nil
+	// kept and moved each say that at least one restart ended that way. The pod has also lost something in at least one.
 	outcomesDiffer := p.kept || (rejected && p.moved)
 	return Loss{
 		Pod:       p.UID,
@@ -124,6 +125,7 @@ func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 // manifest was edited, or if the minor release changes.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
+		// A static pod whose manifest is gone is not admitted, because the next kubelet stops it.
 		if !r.MayExist() || r.LacksManifest {
 			continue
 		}
@@ -376,6 +378,7 @@ func (r *resident) endedInitsWithoutMemory() (names []string, nodes mask) {
 	if nodes == 0 {
 		return nil, 0
 	}
+	// specs are the specs that the pod may have, the likeliest first.
 	for _, c := range r.specs[0].containers {
 		state := r.Container(c.name).State
 		hasEnded := state != inventory.NotStarted && state != inventory.Running

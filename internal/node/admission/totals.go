@@ -103,6 +103,7 @@ type bounds struct{ least, most amounts }
 // equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. The upper bound is maxAmount
 // where neither limits it.
 func (k *Kubelet) requestBounds(r *resident) bounds {
+	// specs are the specs that the pod may have. The likeliest comes first, and gives the lower bound.
 	b := bounds{least: r.specs[0].totalRequests()}
 	b.most = maps.Clone(b.least)
 	for _, spec := range r.specs[1:] {
@@ -161,6 +162,7 @@ func (k *Kubelet) hasUnknownRoles(r *resident) bool {
 // mayRequestMoreThanRecorded reports whether a pod without a spec may request more than
 // allocated_pods_state says: the file does not list it, or does not record its pod-level requests.
 func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
+	// The feature gates may let pods have pod-level requests (podLevelGate) without making the kubelet record them.
 	fileOmitsPodLevel := k.podLevelGate && !k.recordsPodLevel
 	return !r.IsAllocated() || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
 }
@@ -171,6 +173,7 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 //   - The containers do qualify, but a static policy has assigned nothing to them. The managers skip a pod in this way if
 //     it has pod-level resources.
 func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
+	// specs are the specs that the pod may have, the likeliest first.
 	pod := r.specs[0]
 	if pod.podLevel != nil {
 		return false // the pod-level requests are known
@@ -190,6 +193,7 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 func (k *Kubelet) totalRequestBounds() bounds {
 	total := bounds{least: amounts{}, most: amounts{}}
 	for _, r := range k.residents {
+		// A static pod whose manifest is gone does not count, because the next kubelet stops it.
 		if r.MayExist() && !r.LacksManifest {
 			own := k.requestBounds(r)
 			total.least.add(own.least)
@@ -227,6 +231,7 @@ const maxSandboxedPods = 4
 // if the pod's spec is not known, and the CPU weight of its cgroup is unknown or the minimum. A BestEffort pod has the
 // minimum weight regardless of its overhead.
 func (r *resident) mayHideOverhead() bool {
+	// MinMilliCPU is the smallest CPU request that the weight can stand for. It is 0 for an unknown or minimal weight.
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
 

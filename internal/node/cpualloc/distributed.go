@@ -122,6 +122,7 @@ func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) d
 // each node gives only one chunk, or when all nodes with free CPUs are used.
 func (d *distributor) nodeCountRange() (fewest, most int) {
 	divideRoundingUp := func(n, by int) int { return (n-1)/by + 1 }
+	// d.places has an element for each CPU of the machine, and d.free has one for each NUMA node with free CPUs.
 	chunksOfMachine := divideRoundingUp(len(d.places), d.chunk)
 	chunksPerNode := divideRoundingUp(chunksOfMachine, d.NumNodes)
 	chunksNeeded := divideRoundingUp(d.need, d.chunk)

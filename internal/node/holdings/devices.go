@@ -44,6 +44,7 @@ func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 		return nil
 	}
 	exists := map[string]bool{}
+	// Pods are the Guaranteed pods with a cgroup, and Shared are those of the other QoS classes.
 	for _, p := range slices.Concat(o.Pods, o.Shared) {
 		exists[p.UID] = true
 	}

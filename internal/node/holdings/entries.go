@@ -61,6 +61,7 @@ func visitEntries(content any, visit func(Entry)) {
 		for pod, cpus := range st.PodEntries {
 			visit(Entry{Pod: pod, Container: WholePod, CPUs: cpus})
 		}
+		// The oldest format lists CPUs by container ID, and does not name the pod.
 		for id, cpus := range st.Containers {
 			visit(Entry{Container: id, CPUs: cpus})
 		}

@@ -101,6 +101,7 @@ func (o *Observed) ListsAllPods() bool {
 	if o == nil {
 		return false
 	}
+	// Finished and Waiting are the pods that have a directory but no cgroup. Alive is set if any pod runs.
 	hasPodDirectories := len(o.Finished)+len(o.Waiting) > 0
 	return o.Alive || o.KubeletRuns || hasPodDirectories
 }
@@ -134,6 +135,7 @@ func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled()
 
 // MayBeAdmitting reports whether a running kubelet has written its state so recently that a new pod may have
 // assignments but no cgroup yet.
+// o.Changed is when the CPU or memory state file was last written.
 func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
 // isJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup

@@ -17,6 +17,7 @@ func (inf *Inferred) findSharedSets(guaranteed, others []running.Pod) {
 	for i, pod := range slices.Concat(guaranteed, others) {
 		isGuaranteed := i < len(guaranteed)
 		for _, ctr := range pod.Containers {
+			// Asked is the container's CPU request if that is a whole number, and 0 otherwise.
 			mayBeExclusive := isGuaranteed && ctr.Asked != 0
 			if ctr.Runs && !mayBeExclusive && !inf.isKnownSharedSet(ctr.CPUs) {
 				inf.sharedSets = append(inf.sharedSets, ctr.CPUs)
@@ -33,6 +34,7 @@ func (inf *Inferred) isKnownSharedSet(cpus cpuset.CPUSet) bool {
 // isAssignable reports whether a kubelet could assign cpus exclusively to a container that requests asked CPUs. The
 // number must match, and all of them must be online and not reserved.
 func (inf *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
+	// inf.CPUs is the shared pool of a node without pods, so it has no offline CPUs.
 	return cpus.Size() == asked && cpus.IsSubsetOf(inf.CPUs) && cpus.Intersection(inf.Reserved).IsEmpty()
 }
 
@@ -115,6 +117,7 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
 	// Under the policy none, no container gets exclusive CPUs, so a cpuset of another size is the shared pool.
+	// inf.CPUs, the shared pool of a node without pods, is empty under that policy.
 	if policyIsNone := inf.CPUs.IsEmpty(); policyIsNone && !hasRequestedSize {
 		return
 	}
@@ -249,6 +252,7 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
 	// If another container of the pod runs, the init container is taken to have completed, and will not run again.
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
+	// Crashes is set for an ended container that seems due to run again. Asked is its request in whole CPUs, or 0.
 	a = Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	if runtimeHasRecord := ctr.Memory != nil; runtimeHasRecord {
 		wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
@@ -316,6 +320,7 @@ func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.C
 // whyUnavailable returns the reason why an ended container cannot get its former CPUs back. It returns "" if all of
 // them are online, and no container has them exclusively.
 func (inf *Inferred) whyUnavailable(cpus cpuset.CPUSet) string {
+	// inf.CPUs is the shared pool of a node without pods. It is empty under the CPU manager policy none.
 	missing := cpus.Difference(inf.CPUs)
 	switch {
 	case !missing.IsEmpty() && inf.CPUs.IsEmpty():

@@ -11,6 +11,7 @@ import (
 func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
 	isPodStopped := func(p running.Pod) bool { return isStopped(p.UID) }
 	after := *o
+	// Pods are the Guaranteed pods, and Shared all others. Waiting has the UIDs of pods that have no cgroup but may yet start.
 	after.Pods = slices.DeleteFunc(slices.Clone(o.Pods), isPodStopped)
 	after.Shared = slices.DeleteFunc(slices.Clone(o.Shared), isPodStopped)
 	after.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), isStopped)

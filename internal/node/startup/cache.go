@@ -42,6 +42,7 @@ type openedFile struct {
 // judge returns the file's verdict under the given options. The verdict of an intact file is also cached for
 // [Input.Verdict].
 func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
+	// Judge, with a capital letter, is the uncached check of the embedded kubelet.Opened.
 	v := f.Judge(o)
 	if v.State == kubelet.StateOK {
 		f.verdict = &v

@@ -80,6 +80,7 @@ func (s *start) newStaticPolicy() {
 // checkAlignBySocket checks that the option align-by-socket can be used. It fails the start if the topology manager's
 // policy is single-numa-node, or if the machine has more sockets than NUMA nodes.
 func (s *start) checkAlignBySocket() {
+	// t.Err is set if the kubelet refuses the machine's topology, which newCPUManager has reported already.
 	switch t := s.topology; {
 	case s.config.TopologyManagerPolicy == topologySingleNode:
 		s.fail(StageCPUNew, Step{Path: "topologyManagerPolicy", File: topologySingleNode,
@@ -201,6 +202,7 @@ func (s *start) checkCPUState(st *kubelet.CPUState) *kubelet.CPUState {
 		}
 		filled := *st
 		filled.DefaultCPUSet = expected.String()
+		// The kubelet also writes the filled-in state to its file.
 		s.result.CPUWritten = true
 		return &filled
 	}

@@ -76,6 +76,7 @@ func (s *start) runFilesOnly(why *gap.Gap) Result {
 	for _, stage := range stages[1:] { // all after StageConfig
 		s.checkStageWithoutConfig(stage)
 	}
+	// possibleEnds has the errors with which the kubelet may exit. Without any, the files alone decide nothing.
 	if len(s.possibleEnds) == 0 {
 		s.result.Undecided, s.result.Stage = why.Err.Error(), StageConfig
 	}

@@ -112,6 +112,7 @@ func addEntryToHolder(h Holder, e holdings.Entry, counted map[heldDevice]bool) H
 // repeated. Entries that only record admitted requests do not count. It is several times faster than Holders.
 func (in *Input) AssignedPods(name string) (pods []string) {
 	for e := range holdings.Entries(in.Content(name)) {
+		// Admitted is set only in an entry that records requests and limits instead of an assignment.
 		if e.Admitted == nil {
 			pods = append(pods, holderID(e))
 		}

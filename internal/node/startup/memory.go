@@ -77,6 +77,7 @@ func absentNodeFault(m *machine.Machine, index int, reservation MemoryReservatio
 	if nodes[int(reservation.NUMANode)] {
 		return nil
 	}
+	// File is the configured value. Machine and capacity both say what the machine has; Step.Because prints capacity.
 	return &Step{
 		Path:     fmt.Sprintf("reservedMemory[%d].numaNode", index),
 		File:     fmt.Sprint(reservation.NUMANode),
@@ -231,6 +232,7 @@ func (s *start) checkMemoryState(st *kubelet.MemoryState) bool {
 	}
 	unifyCause(faults)
 	s.mayFail(StageMemoryStart, faults)
+	// If no order matches, the kubelet certainly exits here.
 	s.ended = s.ended || !mayEqual
 	return mayEqual
 }

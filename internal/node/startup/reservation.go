@@ -241,6 +241,7 @@ func (s *start) checkNodeAllocatable() {
 			name, s.formatAsStruct(amount), s.formatAsStruct(available))
 		texts = append(texts, text)
 		// The kubelet prints the amounts as Go structs. If ckpt could reproduce neither, the text is only its own wording.
+		// An amount that is printed as a struct begins with "{{".
 		isOwnWording := !strings.Contains(text, "of {{")
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
 			Own: isOwnWording})

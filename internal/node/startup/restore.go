@@ -120,6 +120,7 @@ func ignoredPathsStep(cause finding.Row, file string, lost []string) Step {
 func (s *start) checkFiles(stage string) {
 	for _, f := range StateFiles {
 		if f.Stage == stage && usesFile(s.release, f.Name) {
+			// The restored state is not needed, because restoreFile itself fails the start for a refused file.
 			s.restoreFile(stage, f.Name, anyPolicy, noDefaultState)
 			s.markPassed(stage)
 		}

@@ -196,6 +196,7 @@ func (s *start) markPassed(stage string) {
 
 // markNotReached records that a stage, or the rest of it, is not checked.
 func (s *start) markNotReached(stage string) {
+	// The step's field Reached stays false, which marks it as skipped.
 	s.result.Steps = append(s.result.Steps, Step{Stage: stage})
 }
 
@@ -212,6 +213,7 @@ func (s *start) stageSucceeded(stage string) bool {
 // fail records the faults, and ends the start if there are any. The kubelet reports only one of them, at random.
 func (s *start) fail(stage string, faults ...Step) {
 	s.mayFail(stage, faults)
+	// Once the start has ended, later faults are still recorded as steps, but no longer as errors that the kubelet may print.
 	s.ended = s.ended || len(faults) > 0
 }
 
@@ -276,7 +278,7 @@ func (s *start) buildResult(successStage string) Result {
 	r.Gap = cmp.Or(r.Gap, s.machineGap()) // the first piece of missing information, if any
 	switch {
 	case len(s.possibleEnds) > 0: // the errors with which the kubelet may exit
-		r.Undecided = "" // a known error is reported even if a later step is undecided
+		r.Undecided = ""            // a known error is reported even if a later step is undecided
 		failureIsCertain := s.ended // otherwise the kubelet fails only for some of the orders in which it may check pods
 		r.setFailure(s.possibleEnds, failureIsCertain)
 	case r.Undecided != "": // the step that was undecided has set the stage
