@@ -154,6 +154,7 @@ func (l *loader) checkKind(doc, original []byte) error {
 		return nil
 	}
 	// The kubelet's error includes a line number of its own source, which depends on the release.
+	// The ranges in kindLines cover all releases, so this loop always returns the error.
 	for _, source := range kindLines {
 		if source.Has(l.release) {
 			return fmt.Errorf("no kind %q is registered for version %q in scheme \"pkg/runtime/scheme.go:%d\"",

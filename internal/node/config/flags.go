@@ -56,6 +56,7 @@ func ParseLine(line string) (l Line, err error) {
 	if err != nil {
 		return l, err
 	}
+	// A first word without a dash is the program's name, which is dropped.
 	if len(l.words) > 0 && !strings.HasPrefix(l.words[0], "-") {
 		l.words = l.words[1:]
 	}
@@ -150,10 +151,12 @@ func (l Line) refusedArg(err error) string {
 	case *pflag.InvalidSyntaxError:
 		return e.GetSpecifiedFlag()
 	case *pflag.ValueRequiredError:
+		// A flag lacks its value only if no word follows it.
 		return l.words[len(l.words)-1]
 	case *pflag.InvalidValueError:
 		for _, f := range l.Flags() {
 			if f.Name == e.GetFlag().Name && f.Value == e.GetValue() {
+				// The value is in the flag's last word, which is either VALUE or --flag=VALUE.
 				return l.words[f.End-1]
 			}
 		}

@@ -77,6 +77,7 @@ func parseGateState(word string, class Class) gateState {
 func gateOf(release, gate string) (state gateState, exists bool) {
 	// The table has the gate's history, oldest first. Take the last state that the release has reached.
 	for _, next := range gateTable()[gate] {
+		// A Span without an end has every release from its start on, so this skips the states of later releases.
 		if !(kubelet.Span{From: next.from}).Has(release) {
 			continue
 		}

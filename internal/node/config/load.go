@@ -72,6 +72,7 @@ func ParseEdited(doc []byte, edit func(*Config)) (Config, error) {
 		l.completeFields()
 		return nil
 	})
+	// Unreadable means that decoding has failed. Its error is then the only refusal, and has a single line.
 	if c.Unreadable {
 		return c, fmt.Errorf("kubelet configuration: %s", c.Refusals[0].Lines[0])
 	}

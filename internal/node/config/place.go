@@ -103,6 +103,7 @@ func StatusOfGate(release, gate string) (status GateStatus) {
 		return status
 	}
 	// state.from is set if a later patch of this release adds the gate. Otherwise a later release does.
+	// states is the gate's history, oldest first, so states[0].from is the version that introduces the gate.
 	status.From = cmp.Or(state.from, states[0].from)
 	return status
 }

@@ -56,6 +56,7 @@ const (
 // strict-cpu-reservation is on, or the vendor's kubelet always keeps them out.
 func (c Config) SharesReserved() bool {
 	strict, _ := strconv.ParseBool(c.CPUManagerPolicyOptions["strict-cpu-reservation"])
+	// c.Reserved says how this vendor's kubelet treats reserved CPUs. With these two values it shares them, as upstream does.
 	vendorSharesThem := c.Reserved == ReservedShared || c.Reserved == ReservedCounted
 	return !strict && vendorSharesThem
 }

@@ -93,6 +93,7 @@ var (
 
 // CDIDirsIn returns the directories that a configuration file of containerd or CRI-O names for CDI files.
 func CDIDirsIn(toml []byte) (dirs []string) {
+	// setting[1] is the text between the brackets of cdi_spec_dirs = [...], and dir[1] is a path in it, without its quotes.
 	for _, setting := range specDirsSetting.FindAllSubmatch(toml, -1) {
 		for _, dir := range quotedPath.FindAllSubmatch(setting[1], -1) {
 			dirs = append(dirs, string(dir[1]))

@@ -43,11 +43,13 @@ func (p *Pod) DrainEffect(name string) DrainEffect {
 		return LeavesStatic
 	case controller == "DaemonSet":
 		return LeavesDaemonSet
+	// This case includes NoController, which stands for a pod that is known to have none.
 	case controller != "":
 		return Evicts
 	}
 	// A DaemonSet's pod has a generated name, but without the hash of a Deployment or the time of a CronJob.
 	looksLikeDaemonSetPod := generatedName.MatchString(name) && !nameFromTemplate.MatchString(name)
+	// A pod whose name is unknown may belong to a DaemonSet too.
 	if name == "" || looksLikeDaemonSetPod {
 		return MayLeave
 	}

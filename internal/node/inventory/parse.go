@@ -95,6 +95,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	meta := object.Metadata
 	spec.UID = meta.KubeletUID()
 	spec.Node = object.Spec.NodeName
+	// Only a mirror pod has this annotation, which holds the UID of its static pod.
 	spec.Static = meta.Annotations.Hash != ""
 	// These facts of a mirror pod do not apply to its static pod, which outlives it and can run again with the same UID.
 	if !spec.Static {

@@ -91,6 +91,7 @@ func (r *record) isSpeltRight(m match) bool {
 		return false
 	}
 	if m.entry.Rank == message.Wrapper { // such a message has few words, so their case must match too
+		// m.text is the whole message as the catalogue has it. inRecord covers only its first phrase, so it must be a prefix.
 		inCatalogue, inRecord := onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to]))
 		if !strings.HasPrefix(inCatalogue, inRecord) {
 			return false

@@ -24,6 +24,7 @@ var nextElement = regexp.MustCompile(`\}, ?\{"`)
 func readLines(in io.Reader, visit func(line []byte, number int)) (number int, err error) {
 	splitter := lineSplitter{atLineStart: true}
 	pieces := bufio.NewScanner(in)
+	// With a maximum of 0, the scanner uses only this buffer, and never grows it.
 	pieces.Buffer(make([]byte, 2*maxLine), 0)
 	pieces.Split(splitter.nextPiece)
 	unpacker := unpacker{visit: func(line []byte) { visit(line, splitter.lineNumber) }}

@@ -139,6 +139,7 @@ func (s *scanner) add(r *record) {
 	}
 	who, isFatal := r.speaker()
 	if isError := r.severity == 'E' || isFatal; isError && r.isTruncated {
+		// The report notes that the log has a truncated error, whether or not that error is a known message.
 		s.Cut = true
 	}
 	if isFatal && (who == kubelet || matches != nil) { // a pasted fatal error counts as a log, even without a header

@@ -90,6 +90,7 @@ func (r *record) loggedAt() (p Place) {
 	}
 	if digits := firstGroup(jsonTime, head(r.text)); digits != "" {
 		const digitsOfMillis = 13 // a time in seconds has 10
+		// Appending three zeros converts seconds to milliseconds. A time that is in milliseconds already loses them again.
 		millis, _ := strconv.ParseInt((digits + "000")[:digitsOfMillis], 10, 64)
 		p.at, p.source = time.UnixMilli(millis).UTC(), fromJSONField
 		p.Time = p.at.Format(time.RFC3339)

@@ -66,6 +66,7 @@ func (r *record) process() (host, program string) {
 	}
 	// The pattern has one pair of groups for the journal's format and one for syslog's. Only one pair is set.
 	host, program = groups[1]+groups[3], groups[2]+groups[4]
+	// The prefix that fromJSON builds has the placeholder unnamed ("-") if the export names no host. That becomes "".
 	return strings.TrimPrefix(host, unnamed), program
 }
 

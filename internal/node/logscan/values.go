@@ -34,6 +34,7 @@ func (r *record) read(m match) Finding {
 			lacksValue = true
 		}
 	}
+	// isShort means that only the first words of the message were matched. A wrapper says which step failed, but not why.
 	lacksCause := m.isShort || m.entry.Rank == message.Wrapper
 	f.isVague = lacksCause || lacksValue
 	f.Cut = f.isVague && r.isTruncated

@@ -147,6 +147,7 @@ var listedResource = regexp.MustCompile(`(?:\(res:|Insufficient) ([\w./-]*\w)`)
 // deriveResources sets {resources} to {resource} and the further resources in {list}, as in "cpu and memory".
 func deriveResources(v Values) {
 	resources := []string{v.orOmitted("resource")}
+	// m[1] is the name of one resource in the list.
 	for _, m := range listedResource.FindAllStringSubmatch(v[List], -1) {
 		if !slices.Contains(resources, m[1]) {
 			resources = append(resources, m[1])
@@ -161,6 +162,7 @@ var listedController = regexp.MustCompile(`(?:^|, )(?:/sys/fs/cgroup/)?(\w+(?:,\
 // deriveControllers sets {controllers} to the cgroup controllers in {list}, as in "the controllers cpuset and hugetlb".
 func deriveControllers(v Values) {
 	var names []string
+	// m[1] is one item of the list, such as "cpuset" or "cpu,cpuacct", without any leading /sys/fs/cgroup/.
 	for _, m := range listedController.FindAllStringSubmatch(v[List], -1) {
 		if !slices.Contains(names, m[1]) {
 			names = append(names, m[1])

@@ -153,6 +153,7 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 // newContent. It maps the UID of each to the reason.
 func (p *planner) waitingPodsAtRisk(file string, newContent any) map[string]string {
 	atRisk := map[string]string{}
+	// p.assigned is the result of assignWaiting. Cramped lists, for each kind of file, the pods to which this reason applies.
 	for _, uid := range p.assigned.Cramped[kubelet.KindOfName(file)] {
 		atRisk[uid] = "it may have init containers that nothing lists, and no room is left for them"
 	}

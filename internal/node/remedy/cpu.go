@@ -81,8 +81,8 @@ func (p *planner) adaptCPUs(full, loaded *kubelet.CPUState, strictReservation bo
 }
 
 // splitAssignedCPUs divides the exclusive CPUs of pods into those that their pods keep and those that they lose, and
-// returns the pods that lose theirs. A pod keeps either all its CPUs or none. To keep them, they must be assignable,
-// and not kept by an earlier pod.
+// returns the pods that lose theirs. A pod keeps either all its CPUs or none. To keep them, this kubelet must read all
+// of them from the file, they must be in the set assignable, and no earlier pod may have kept any of them.
 //
 // full is the whole content of cpu_manager_state, and loaded is the part of it that this kubelet reads.
 func (p *planner) splitAssignedCPUs(full, loaded *kubelet.CPUState, assignable cpuset.CPUSet) (
@@ -135,6 +135,8 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	switch {
 	case missingPods.Unread:
 		return cpuRisk{basis: "other files of the node cannot be read, so a pod may have these CPUs", lossUnknown: true}
+	// The file lacks just one pod, and the number of CPUs fits one of its containers. A kubelet that is killed between two
+	// writes leaves such a file. During a salvage, that pod's entry may have been in the unreadable part instead.
 	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
 		return cpuRisk{basis: "the kubelet was probably killed while it was releasing these CPUs"}
 	case len(missingPods.Pods) > 0:

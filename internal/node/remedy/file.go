@@ -29,6 +29,7 @@ func (p *planner) restore(file string) *Step {
 			return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: only, newBytes: only.Was}
 		}
 	}
+	// An explanation's Chance is the probability that the search has matched the checksum by accident.
 	isImplausible := func(c kubelet.Explanation) bool { return c.Chance > maxChance || p.isFaulty(file, c.Was) }
 	candidates = slices.DeleteFunc(candidates, isImplausible)
 	if len(candidates) != 1 {
@@ -92,6 +93,7 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	if nothingReadable := !readable && holders == nil; nothingReadable && kind == kubelet.CPU {
 		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
 		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))
+		// All says that the other files name every admitted pod. Unread says that one of those files is damaged or unreadable.
 		if isComplete := byOtherFiles.All && !byOtherFiles.Unread; isComplete {
 			step.losers, step.lossUnknown = asHolders(byOtherFiles), false
 			step.Basis = "the node's other files show that no pod has exclusive CPUs"

@@ -23,6 +23,7 @@ func (p *planner) computeLosses(c *Change) {
 	}
 	isCPUOrMemory := c.File == startup.CPUManagerState || c.File == startup.MemoryManagerState
 	changesContent := slices.ContainsFunc(c.Steps, func(s Step) bool { return !s.keepsContent() })
+	// The steps' estimate stays if no pod runs (c.Idle), for any other file, and if the file is only restored or converted.
 	if c.Idle || !isCPUOrMemory || !changesContent {
 		return
 	}

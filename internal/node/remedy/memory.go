@@ -22,6 +22,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 		switch {
 		case f.Code == finding.Interrupted.Code: // this explains the contradiction, so later findings do not matter
 			step.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
+			// These are the pods whose entries may have been lost. There are none if the interrupted write explains the totals.
 			step.losers = p.input.PodsUnlistedInMemory(st)
 			if step.losers != nil {
 				step.Basis = "the node has traces of pods that may have the memory which the file does not account for"

@@ -34,6 +34,8 @@ func (p *planner) planChanges() map[string]*Change {
 func (p *planner) planChange(file string) *Change {
 	old, exists := p.input.Files[file]
 	change := &Change{File: file, Old: old, Loses: []startup.Holder{}}
+	// Idle means that a loss in this file affects no pod, because none runs. That does not hold for the files that record
+	// granted resizes or prepared claims, which mattersWhenIdle lists.
 	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
 	// The plan also shows the node with only its damage undone (Plan.Restored), and p.restored collects the files for
 	// that. Store what can still be read of a faulty file there, in case no remedy below restores or rebuilds it.
@@ -85,6 +87,7 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	change.New = step.newBytes
 	change.Steps = append(change.Steps, *step)
 	change.Loses = append(change.Loses, step.losers...)
+	// Unread means that the change may also affect pods that cannot be named.
 	change.Unread = change.Unread || step.lossUnknown
 	p.input.Files[file] = step.newBytes
 	if p.restored != nil && undoesDamage {

@@ -229,6 +229,7 @@ func (p *planner) addOldEntriesThatFit(st *kubelet.MemoryState, old kubelet.Cont
 // lists, are in neither.
 func (p *planner) splitMemoryEntries(all kubelet.ContainerMemory) (running kubelet.ContainerMemory, stoppedPods []string) {
 	running = kubelet.ContainerMemory{}
+	// Running.Pods are the Guaranteed pods on the node, including those that are stopped and have no process.
 	for _, pod := range p.input.Running.Pods {
 		containers, listed := all[pod.UID]
 		if !listed {

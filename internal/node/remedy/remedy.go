@@ -303,6 +303,7 @@ func isAboutFile(step startup.Step, file string) bool {
 		return false
 	}
 	readsSeveralFiles := step.Stage == startup.StageAllocated
+	// In a stage that reads several files, step.Path names the file that the step is about.
 	return !readsSeveralFiles || step.Path == file
 }
 

@@ -214,6 +214,7 @@ func (r *reader) expectEmpty(dir string) {
 // and hugepage limits. If the pod may have processes that cannot be attributed to a container, it is marked as unknown.
 func (r *reader) readPod(p *pod, dir string) {
 	p.hasCgroup = true
+	// After an error the pod may have processes, so it no longer counts as stopped.
 	if err := r.readContainers(p, dir); err != nil {
 		p.Stopped = false
 		p.markUnknown("%v", err)
@@ -235,6 +236,8 @@ func (r *reader) readContainers(p *pod, dir string) error {
 			r.readContainer(p, path.Join(dir, name), containerID)
 		}
 	}
+	// readContainer clears p.Stopped if a container has, or may have, processes. Only a pod without such a container is
+	// checked for other processes.
 	if err != nil || !p.Stopped {
 		return err
 	}
@@ -266,6 +269,7 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 // cgroup in dir. It skips the sandbox, and containers that CRI-O created but never started.
 func (r *reader) addRunningContainer(p *pod, dir, id string) error {
 	rec, err := r.findRecord(id)
+	// A record that parses only in part is returned with its error. Such a container is skipped too, if it meets this test.
 	if rec.sandbox || r.isAbandoned(id, rec) {
 		return nil
 	}

@@ -24,6 +24,7 @@ func (r *reader) addEnded() {
 		p.EndedListed = err == nil
 		if err != nil { // the pod's directory cannot be read, so fall back on its logs
 			for _, logged := range r.listLogged(p, logDirs[p.UID]) {
+				// Starts is 0 if the container's directory has no log file, so that nothing shows that it has ever run.
 				if logged.Starts > 0 {
 					p.Containers = append(p.Containers, logged)
 				}

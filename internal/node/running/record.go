@@ -265,6 +265,7 @@ func (rec *record) setProcessFacts(config *spec) {
 func (rec *record) setResources(config *spec) (err error) {
 	resources := config.Linux.Resources
 	if requestsWholeCPUs := resources.CPU.Shares%sharesPerCPU == 0; requestsWholeCPUs {
+		// Asked is the CPU request in whole CPUs. It stays 0 for a request with a fraction.
 		rec.Asked = int(min(resources.CPU.Shares/sharesPerCPU, cpulist.MaxID))
 	}
 	rec.NoQuota = resources.CPU.Quota < 0

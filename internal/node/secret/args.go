@@ -144,6 +144,7 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 		}
 		addSettings(public, f.Value)
 	}
+	// Every case that has not returned ends here, where the value is masked word by word.
 	return redactFlagValue(f, public)
 }
 

@@ -53,6 +53,7 @@ func maskCredentials(text string) string {
 		if valueStart < doneUpTo { // within a value that is already masked
 			continue
 		}
+		// The last character of the announcement may be a quote that opens the value.
 		if length := valueLength(text[valueStart-1], text[valueStart:]); length > 0 {
 			out.WriteString(text[doneUpTo:valueStart] + Hidden)
 			doneUpTo = valueStart + length
