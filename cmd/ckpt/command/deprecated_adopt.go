@@ -71,6 +71,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	in := snap.Input
+	// The result has a simulated start for each release, and checkFlags allows only one release.
 	before, err := startup.Start(in)
 	if err != nil {
 		return asUndecided(err)
@@ -132,7 +133,7 @@ func (s *adoptSummary) planChanges(snap *node.Snapshot) (changes []rewrite.File,
 			})
 		case !found:
 			file.Reason = "there is no such file"
-		case adoption.Before.Starts:
+		case adoption.Before.Starts: // the kubelet already starts with the unchanged file
 			file.Reason = "the kubelet accepts it as it is"
 		default:
 			file.Refused, file.Reason = true, adoption.Refusal

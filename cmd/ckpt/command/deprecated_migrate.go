@@ -177,6 +177,7 @@ func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, ca
 
 // hasNewError reports whether the converted file has an error that its source did not have.
 func (f *migratedFile) hasNewError() bool {
+	// Then has the findings that only the converted file has.
 	return slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError })
 }
 
@@ -186,6 +187,7 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 	var changes []rewrite.File
 	var changed []*migratedFile
 	for _, f := range all {
+		// Same says that the conversion changes nothing. Out differs from File if the target reads the file under another name.
 		upToDate := f.Same && o.inPlace && f.Out == f.File
 		targetReadsIt := f.Unused == ""
 		if targetReadsIt && !upToDate {

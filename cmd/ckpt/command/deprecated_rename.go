@@ -40,6 +40,7 @@ func stateFileAt(path string) (kubelet.File, bool) {
 // stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
+	// Unused says why the target release does not read the file.
 	isSkipped := f.Unused != ""
 	if release == "" || isSkipped {
 		return
@@ -78,8 +79,10 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 // So unless the other file is older, this records a loss in f, which prevents the write without --allow-loss. The
 // migration of a whole directory needs no such guard, because it compares the two files.
 func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, otherName string) {
+	// order is negative if f is older than the other file, and 0 if both have the same time.
 	order, err := compareModTimes(f.File, otherPath)
 	otherMayBeCurrent := err == nil && order <= 0
+	// f.Same says that f is already as the target release writes it, so that it is not rewritten.
 	isRewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
 	if isRewrittenAlone && otherMayBeCurrent {
 		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"

@@ -64,7 +64,7 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 		return unknownValueError("--as", o.as, formatIDs())
 	case o.kind != "" && !slices.Contains(kindNames(), o.kind):
 		return unknownValueError("--kind", o.kind, kindNames())
-	case o.output == "raw" && o.env.Columns > 0:
+	case o.output == "raw" && o.env.Columns > 0: // Columns is 0 unless standard output is a terminal
 		return errors.New("--output raw cannot be printed to a terminal, because the text may contain control characters")
 	}
 	blob, err := o.readBytes(cmd, path)

@@ -137,6 +137,7 @@ func (o *explainOptions) explainNode(cmd *cobra.Command, place host.Options) err
 	}
 	show := o.reportOptions()
 	show.Content = true
+	// Denied is set if permission to read the files was denied.
 	filesWereRead := explained.Denied == ""
 	if o.who.Asked() && filesWereRead {
 		if outcome != assess.Good { // a bad file can make the answer wrong or incomplete

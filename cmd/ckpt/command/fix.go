@@ -134,6 +134,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	case len(files) > 0:
 		job.Plan, err = o.planFiles(cmd, files)
 	default:
+		// Replan reads the node and plans its repair, so it also makes the first plan.
 		job.Plan, err = job.Replan(cmd.Context())
 		if err == nil {
 			printNotesOnNode(cmd, job.Plan.Assessment.Before.Snapshot)

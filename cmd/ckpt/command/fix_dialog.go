@@ -73,6 +73,7 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 	stopShowing := showWaiting(o.env, job)
 	jobErr := job.Apply(ctx)
+	// Begun says that the job may have stopped or started the kubelet's service.
 	touchedNode := job.Applied.Written || job.Applied.Begun
 	if job.OwnNode && touchedNode {
 		logToJournal(o.env, o.reportOfJob(job, jobErr))
@@ -132,6 +133,7 @@ const nothingChanged = "Nothing was changed."
 // whyNothingChanged returns the closing line of ckpt fix for a job that has changed nothing. There is such a line for a
 // dry run with work to do, and for an ordinary fix with nothing to do. In all other cases the result is "".
 func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
+	// Begun says that the job may have stopped or started the kubelet's service.
 	if job.Applied.Begun || job.Applied.Written {
 		return ""
 	}
@@ -277,6 +279,7 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 // is normally standard input. If a flag such as --pods - already reads standard input, the controlling terminal is
 // opened instead. The caller must call done when it has finished reading.
 func (o *fixOptions) openKeyboard(cmd *cobra.Command) (keyboard io.Reader, done func()) {
+	// env.terminal is the path of the controlling terminal, or "" if standard output is not a terminal.
 	if usesStdin(cmd, nil /* paths */) && o.env.terminal != "" {
 		if terminal, err := os.Open(o.env.terminal); err == nil {
 			return &cancellableReader{ctx: cmd.Context(), r: terminal}, func() { terminal.Close() }

@@ -149,6 +149,7 @@ func policyAsSpelledBy(policy string, kind kubelet.Kind) string {
 
 // policyNames returns the values of --policy.
 func policyNames() []string {
+	// --policy ignores case, so the first two names also stand for the memory manager's None and Static.
 	return []string{config.CPUPolicyNone, config.CPUPolicyStatic, config.MemoryPolicyBestEffort}
 }
 

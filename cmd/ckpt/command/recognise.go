@@ -18,7 +18,7 @@ import (
 //
 // If nothing, not even its name, says that blob should be a state file, it also no longer counts as damaged.
 func relabelForeignFile(v *kubelet.Verdict, blob []byte) {
-	if v.Damage == nil {
+	if v.Damage == nil { // Damage is set only for a file that cannot be decoded
 		return
 	}
 	fileType := sniff.Guess(blob)

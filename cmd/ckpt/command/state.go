@@ -71,6 +71,7 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 	if len(v.Kubelets) == 0 {
 		return asUndecided(fmt.Errorf("%q: kubelet %s has no %s file", path, o.as, v.Kind))
 	}
+	// opts names one release and one setting of its gates, so this is the only answer.
 	a := v.Kubelets[0]
 	if a.Verdict == kubelet.Refused {
 		return &exitError{exitBad, fmt.Errorf("%q: kubelet %s refuses the file: %s", path, o.as, a.Error)}

@@ -32,6 +32,7 @@ func isTerminal(stdin io.Reader) bool {
 		stdin = wrapper.r
 	}
 	f, ok := stdin.(*os.File)
+	// Only a terminal has a width.
 	return ok && terminalColumns(f, os.Getenv) > 0
 }
 
@@ -72,7 +73,7 @@ func (s *cancellableReader) Read(p []byte) (int, error) {
 	if err := s.ctx.Err(); err != nil { // an abandoned read may still be running
 		return 0, err
 	}
-	if s.ended {
+	if s.ended { // an earlier read returned EOF; a terminal reports Ctrl-D only once, and would now wait for more text
 		return 0, io.EOF
 	}
 	type result struct {

@@ -84,7 +84,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 		status.advance()
 	}
 
-	if !out.hasNode {
+	if !out.hasNode { // no node was found, so the read error is all that can be reported
 		return o.reportUndecided(cmd, format, asUndecided(unread.last))
 	}
 	status.clearLine()
@@ -216,6 +216,7 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 	// which deprecated commands lack, and a standard input that nothing else reads.
 	canPipeInPods := cmd.Flag("pods") != nil && !usesStdinBesidesPods(cmd, cmd.Flags().Args())
 	if canPipeInPods {
+		// Question is the command that the answer suggests running again.
 		how.Question = o.commandLine
 		if isLiveNode := !how.Copied && !oneOfSeveral; isLiveNode { // only root can read the files of a live node
 			how.Question = "sudo " + o.commandLine

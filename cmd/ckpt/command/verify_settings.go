@@ -69,6 +69,7 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 // files of its manager, unless it contradicts --policy. A feature gate applies if it affects a state file. Any other
 // setting can be checked only on a node, and goes into s.needNode.
 func (s *fileSettings) add(name, value string) {
+	// kind is the kind of state file whose policy this setting chooses. For any other setting, policiesOf[kind] is empty.
 	kind := policySettings[name]
 	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)
 	gate, isGate := strings.CutPrefix(name, "featureGates.")

@@ -68,6 +68,7 @@ func toldOf(a *assess.Answer) Told {
 		rows.Add("fix", a.Fix[0])
 		rows.Add("then", a.Fix[1:]...)
 	}
+	// WithSpecs is the command that asks again with a list of pods.
 	rows.Add("next", a.Next, a.WithSpecs)
 	notes.Add("note", a.Notes...)
 	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine
@@ -100,7 +101,9 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 		a.Undecided = r.Denied + " cannot be read: permission denied"
 		return a
 	}
+	// Both fields say that the node's own release is unknown, so that each release was checked.
 	a.OwnUnknown = r.AnyRelease
+	// Plan has the settings of --set, and Now has the simulated starts without those settings.
 	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sorted.Keys(r.Snapshot.Files)}
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
@@ -197,7 +200,7 @@ func (a *NodeAnswer) overallOutcome() assess.Outcome {
 	if a.result != nil { // the assessment also covers what is not part of one release's answer, such as warnings with --strict
 		outcome = a.result.Outcome
 	}
-	if a.Undecided != "" {
+	if a.Undecided != "" { // Undecided says why some or all of the input was not read
 		return assess.Worse(outcome, assess.Unknown)
 	}
 	return outcome

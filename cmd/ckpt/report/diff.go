@@ -94,6 +94,7 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 // describeChanges returns a line for each changed assignment, memory total, pod UID and policy. If none of those has
 // changed, it lists the fields that differ by their paths.
 func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool) []string {
+	// missing is the path of the file that one of the two nodes lacks.
 	if d.missing != "" {
 		return []string{d.missing + " does not exist"}
 	}

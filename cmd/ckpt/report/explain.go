@@ -57,6 +57,7 @@ func (f File) writeExplanation(p *page.Page, o Options) {
 		}
 		HoldingsOf([]any{f.Verdict.Content}, o.podName, nil /* machine */, "" /* reserved */).writeHoldings(p)
 	}
+	// Readable is the part that is left of a truncated file.
 	if f.Readable != nil {
 		f.writeReadablePart(p, o)
 	}
@@ -113,6 +114,7 @@ func (f File) intactEntries(o Options) string {
 		return ""
 	}
 	var pods []string
+	// The first explanation is the best one.
 	for _, path := range f.Explanations[0].Whole { // the paths of the entries that end before the cut
 		if uid := fileanswer.PodOf(path); uid != "" {
 			pods = collections.AppendUnique(pods, o.podName(uid))

@@ -39,9 +39,11 @@ func ExplainNode(w io.Writer, e Explained, o Options) error {
 // kubelet would log. The user can then match the answer with the kubelet's real log.
 func (e Explained) write(p *page.Page) {
 	// Each release words its errors differently, so the error is quoted only if ckpt simulates this very release.
+	// gap.Model marks a kubelet that ckpt cannot simulate, such as one that is too old or too new.
 	releaseIsSimulated := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
 	if onlyReleaseFails && releaseIsSimulated {
+		// Answers has the simulated starts, and Told has the same answers in words.
 		start, told := &e.Answers[0], &e.Told[0]
 		beforeNotes := len(told.Rows) - told.noteRows // the notes are the last rows, and stay last
 		told.Rows = slices.Insert(told.Rows, beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})

@@ -76,6 +76,7 @@ func (f File) decodedContent() any {
 
 // isOnlyALog reports whether the file is a log without a state file in it.
 func (f File) isOnlyALog() bool {
+	// Readable is set if the text has the start of a truncated state file.
 	return f.Log != nil && f.Verdict.Kind == kubelet.Unknown && f.Readable == nil
 }
 

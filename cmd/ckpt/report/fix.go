@@ -155,7 +155,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
 		case f.Undo:
 			rows.Add("change", c.File+": restore the version from before the last fix")
-		case c.Steps == nil:
+		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil:
 			p.Answer(page.Good, c.File+" can be fixed.",
@@ -206,12 +206,14 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 		*rows = slices.DeleteFunc(*rows, func(r page.Row) bool { return r.Text == text })
 		rows.Add("impact", text)
 	}
+	// This note advises correcting misspelt fields of the configuration before accepting a loss.
 	if text := node.Before.Main.NoteBeforeLoss(); text != "" && node.Plan.Lossy() {
 		rows.Add("note", text)
 	}
 	for _, text := range prevention {
 		rows.Add("note", "to avoid this impact, first "+text)
 	}
+	// Gap is the missing evidence that makes the outcome unknown.
 	if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
 		rows.Add("note", "ckpt cannot tell whether starting the kubelet affects running pods: "+after.Gap.Err.Error())
 	}
@@ -220,6 +222,7 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 // writeUndoProblems says why an undo restores nothing: there is nothing to undo, or ckpt-fix.log does not list a
 // backup. In all other cases it writes nothing.
 func (f *Fix) writeUndoProblems(p *page.Page) {
+	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list.
 	for path, backup := range sorted.All(f.Unlogged) {
 		paths := termtext.ShellWord(backup) + " " + termtext.ShellWord(path)
 		p.Answer(page.Bad, "Nothing was undone: "+path+" has a backup that ckpt-fix.log does not list.",
@@ -301,6 +304,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	if f.DryRun {
 		return f.writeForecast(w, o)
 	}
+	// Active says that the kubelet's service was started and stayed up. Running adds that the kubelet was seen to load the files.
 	cameUp := f.Active && f.Err == nil
 	if !f.Written && !cameUp {
 		return nil

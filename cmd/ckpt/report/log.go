@@ -265,6 +265,7 @@ func (f File) writeLog(p *page.Page, o Options) {
 		if i > 0 || log.UnknownError != nil {
 			p.Line()
 		}
+		// m is the printable form of f.Log.Findings[i].
 		found, style := f.Log.Findings[i], page.Caution
 		if isFault(found) {
 			style = page.Bad
@@ -297,6 +298,7 @@ var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 // node". If the node was checked, the command gets the flags that locate it. But a command without arguments of its own
 // is then dropped, and the result is "", because the node's answer follows anyway.
 func (f File) commandForLogNode(command string, o Options) string {
+	// ownCommand matches "sudo ckpt" and the name of the subcommand.
 	ckptPrefix := ownCommand.FindString(command)
 	switch {
 	case ckptPrefix == "":
@@ -312,7 +314,7 @@ func (f File) commandForLogNode(command string, o Options) string {
 // failureSentence returns the first line of the answer for a fatal error in a log that ckpt has no explanation for.
 func failureSentence(e *logscan.Finding) string {
 	switch {
-	case e.Entry.Rank == message.Reasonless:
+	case e.Entry.Rank == message.Reasonless: // the log only says that the kubelet exited
 		return "the kubelet exited, and ckpt finds no reason in this text."
 	case e.Unattributed:
 		return "the text has a fatal error, but the error may not come from the kubelet."
@@ -347,6 +349,7 @@ const whereKubeletLogsNote = "journalctl -u kubelet shows the kubelet's log. Wit
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	found := f.Log.Unknown
 	next := ""
+	// Unattributed says that other programs use the same words, and that the log does not show which program wrote them.
 	if !found.Unattributed {
 		next = f.commandForLogNode("sudo ckpt verify", Options{})
 	}

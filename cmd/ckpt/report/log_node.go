@@ -38,6 +38,7 @@ func (f File) writeNodeOfLog(p *page.Page) {
 // its next start will succeed. If the log shows a failed start, that evidence is not trusted, and the result is a copy
 // of the answer that rests on the simulated start alone.
 func (f File) nodeOfLog() *Explained {
+	// Log.Unknown is a fatal error that is not among the messages that ckpt knows.
 	showsFailure := f.Log != nil && (f.Log.Unknown != nil || slices.ContainsFunc(f.Log.Findings, isUnresolvedStop))
 	if !showsFailure || f.LogNode.result == nil {
 		return f.LogNode
@@ -56,6 +57,7 @@ func isUnresolvedStop(m *logscan.Finding) bool { return m.Effect == message.Stop
 // failure that no later start resolves is compared. The result is false if the node's outcome is unknown.
 func (f File) nodeLacksLoggedFailure() bool {
 	result := f.LogNode.result
+	// The findings are sorted with the newest first.
 	i := slices.IndexFunc(f.Log.Findings, isUnresolvedStop)
 	if i < 0 || result.Outcome == assess.Unknown {
 		return false

@@ -95,7 +95,7 @@ func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevice
 			if len(d.nodes) == 0 || !matches(d.nodes) {
 				continue
 			}
-			if d.pods == nil {
+			if d.pods == nil { // the device is assigned to no pod
 				selected.Free = append(selected.Free, id)
 			} else {
 				selected.Held = append(selected.Held, id)

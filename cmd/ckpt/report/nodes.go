@@ -57,6 +57,7 @@ type nodeRow struct {
 
 // uniqueName returns the node's name. If other nodes share that name, it adds the path.
 func (n *Nodes) uniqueName(r nodeRow) string {
+	// n.names counts the nodes that have each name. r.name may include the node's directory, while r.host is only the host name.
 	if n.names[r.name] == 1 {
 		return r.name
 	}
@@ -67,6 +68,7 @@ func (n *Nodes) uniqueName(r nodeRow) string {
 // uniquePath returns a path that identifies the node. Several nodes can have the same path, as in archives that were
 // concatenated. Each of those gets a number, as in "PATH #2".
 func (n *Nodes) uniquePath(r nodeRow) string {
+	// n.paths counts the nodes that have each path, and r.nth is the number of this node among them.
 	if n.paths[r.path] == 1 {
 		return r.path
 	}
@@ -107,6 +109,7 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 		if len(a.Files) == 0 {
 			n.withoutStateFiles++
 		}
+		// The summary qualifies its "will start" if any good answer is not confirmed by a running kubelet.
 		if a.result == nil || a.result.Main.Basis != assess.ByRunningKubelet {
 			n.onlySimulated = true
 		}

@@ -25,6 +25,7 @@ type tsvRow struct {
 // truncated, but replaced by "sudo ckpt verify", which prints the fix in full.
 func (r tsvRow) String() string {
 	const maxName, maxRelease, maxProblem = 253, 32, 500 // bytes; a node's name has at most 253
+	// maxTSV is the limit in bytes for all lines of one node. A fix may take half of it.
 	fix := tsvField(r.fix, maxTSV)
 	if len(fix) > maxTSV/2 { // part of a command could do harm
 		fix = "sudo ckpt verify"

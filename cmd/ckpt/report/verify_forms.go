@@ -136,6 +136,7 @@ func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
 		return all
 	}
 	first := a.decidingGroup(all)
+	// The newest release of a group, which is in its field Release, identifies the group.
 	others := slices.DeleteFunc(all, func(group releaseGroup) bool { return group.Release == first.Release })
 	return append([]releaseGroup{first}, others...)
 }
@@ -247,6 +248,7 @@ func (a *NodeAnswer) jsonObject(o Options) nodeObject {
 		obj.FileVerdicts = append(obj.FileVerdicts, verdictObjectOf(f, o))
 	}
 	for i, t := range a.Told {
+		// fullSentence is Sentence with all its reasons. It is empty in a Told that another program has built.
 		entry := answerJSON{Release: t.Release, Good: t.Outcome == Good, Answer: "kubelet " + t.Release + cmp.Or(t.fullSentence, t.Sentence),
 			Causes: notNil(t.causes), Fix: notNil(t.Fix), Actions: []assess.Action{}}
 		if a.result != nil {

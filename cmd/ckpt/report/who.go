@@ -18,7 +18,7 @@ type Who struct {
 	Pod       string
 }
 
-// Asked reports whether q asks about a CPU, a NUMA node or a pod.
+// Asked reports whether q asks about a CPU, a NUMA node or a pod. A negative CPU or NUMA stands for a flag that was not given.
 func (q Who) Asked() bool { return q.CPU >= 0 || q.NUMA >= 0 || q.Pod != "" }
 
 // namesPod reports whether q asks about the pod with this UID and name. name has the form NAMESPACE/NAME, and q.Pod is

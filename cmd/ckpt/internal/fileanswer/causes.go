@@ -46,6 +46,7 @@ func (b *builder) addDiagnosis() (found bool) {
 
 // addCauseOfMismatch says why a checksum does not match, as far as that is known.
 func (b *builder) addCauseOfMismatch() {
+	// The first checksum is the one that the newest kubelet checks.
 	checksumIsMissing := b.Verdict.Checksums[0].Stored == 0
 	if checksumIsMissing && !b.causeIsCertain() {
 		b.addCause("probably the checksum was removed, or another program wrote the file")

@@ -110,7 +110,7 @@ func (b *builder) describeProgramState() {
 func (b *builder) describeForeign() {
 	fault := b.firstFinding(kubelet.SeverityError)
 	switch {
-	case b.PartOf != "":
+	case b.PartOf != "": // PartOf is the kind of state file whose start was recognised
 		b.say("has only the start of a state file (" + assess.KindName(b.PartOf) + "), so its checksum cannot be checked")
 		b.answer.Next = "copy the whole file again; if it is also truncated on the node, run there: sudo ckpt fix"
 	case b.finding(finding.Compressed) != nil:

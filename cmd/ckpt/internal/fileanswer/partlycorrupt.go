@@ -11,6 +11,7 @@ func (b *builder) describePartlyCorrupt() {
 	r, sums := b.readers, b.Verdict.Checksums
 	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
 	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
+	// cannotDecode has the releases that fail at the format or a checksum, and notStarting has all that stop with an error.
 	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
 	switch {
 	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair

@@ -42,6 +42,7 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 		if wasDecoded := a.Read != ""; wasDecoded {
 			r.canDecode = collections.AppendUnique(r.canDecode, a.Release)
 		}
+		// addDefaultAnswer stores its answer in r.newest, so r.newest.Release is the release of the previous answer.
 		if isFirstOfRelease := a.Release != r.newest.Release; isFirstOfRelease {
 			r.addDefaultAnswer(a)
 			continue
@@ -50,6 +51,7 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 		if !r.canUse(a) || slices.Contains(r.accept, a.Release) {
 			continue
 		}
+		// The first usable answer of a release has the fewest gates. Later answers count only if they have equally few.
 		if fewest, found := fewestGates[a.Release]; !found || fewest == len(a.Gates) {
 			fewestGates[a.Release] = len(a.Gates)
 			gates := gateNames(a.Gates)
@@ -75,6 +77,7 @@ func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 		return
 	}
 	r.refuse = append(r.refuse, a.Release)
+	// Stops says why a kubelet does not start although it can read the file.
 	if a.Verdict == kubelet.Refused || a.Stops != "" {
 		r.notStarting = append(r.notStarting, a.Release)
 	}
@@ -110,6 +113,7 @@ func coversAll(answers []kubelet.Answer, releases []string) bool {
 
 // canUse reports whether the kubelet of answer a starts with the file and keeps its assignments.
 func (r *Readers) canUse(a kubelet.Answer) bool {
+	// Stops says why a kubelet does not start although it can read the file. Frees names assignments that it may give to other pods.
 	failsToStart := a.Verdict == kubelet.Refused || a.Stops != ""
 	freesAssignments := a.Frees != ""
 	if failsToStart || freesAssignments {

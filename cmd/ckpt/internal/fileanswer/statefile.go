@@ -100,6 +100,7 @@ func (b *builder) isPartlyDecoded() bool {
 	if b.finding(finding.Inner, finding.InnerOfAll) == nil {
 		return false
 	}
+	// The first checksum is the one that the newest kubelet checks.
 	newest := b.Verdict.Checksums[0]
 	isMissing := newest.Stored == 0
 	return newest.OK || isMissing
@@ -140,7 +141,7 @@ func (b *builder) describeCorrupt() {
 		b.adviseChoice("if a newer or patched kubelet wrote the file, use that kubelet", b.fixOnNode(toRepair, b.Release))
 		return
 	}
-	if b.Verdict.Checksums[0].Stored == 0 {
+	if b.Verdict.Checksums[0].Stored == 0 { // the checksum that the newest kubelet checks is absent or zero
 		b.say("is corrupt: the checksum is missing" + b.consequence())
 	} else {
 		b.say("is corrupt: the checksum does not match" + b.consequence())
@@ -238,6 +239,7 @@ func (b *builder) askedPolicy() string {
 // describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
 func (b *builder) describeOtherKubelet() {
 	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
+	// r.refuse has the releases that cannot use the file. r.cannotDecode has those of them that fail at its format or checksum.
 	gates := r.gatesThatHelpAll()
 	switch {
 	case b.listsContainerIDs() && len(r.cannotDecode) == 0 && len(r.refuse) > 0:
@@ -296,6 +298,7 @@ func (b *builder) adviseOnContainers() {
 	if laterStep := b.answer.Next; laterStep != "" { // an answer has only one next step
 		b.addNote(laterStep)
 	}
+	// The command below does not work for standard input, and has no --root. In those cases the general hint is used.
 	isPlainPath := b.Name != "-" && b.RootFlag == ""
 	if !isPlainPath {
 		b.answer.Next = containers.Hint

@@ -27,7 +27,7 @@ func parseTypeError(decodeError string) *wrongField {
 
 // summary says in a few words what is wrong with the field's value, for the first line of an answer.
 func (f *wrongField) summary() string {
-	if f.number != "" {
+	if f.number != "" { // number is set if the field takes a number, but not this one
 		return "a number is invalid"
 	}
 	return "a value has the wrong type"
@@ -35,6 +35,7 @@ func (f *wrongField) summary() string {
 
 // cause names the field, and says what is wrong with its value.
 func (f *wrongField) cause() string {
+	// f.number is set only if the field takes a number, but not this one.
 	field := "the field " + f.name
 	switch {
 	case strings.ContainsAny(f.number, ".eE"):
