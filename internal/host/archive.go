@@ -132,6 +132,7 @@ func (a *archive) addMember(header *tar.Header, src io.Reader) error {
 	if err != nil {
 		return err
 	}
+	// yieldRemaining mentions the archives within this archive if it finds no node.
 	a.nested = a.nested || content.Gap == errNested
 	switch err := a.Add(header, content); {
 	case err == nil:
@@ -232,6 +233,7 @@ func (a *archive) makeRoom() bool {
 	// Trim visits all files, which is slow. So it runs again only after the archive has grown by another maxOrdinary bytes.
 	nextTrimAt := max(a.trimmed, maxWaiting) + maxOrdinary
 	if a.Held() > nextTrimAt {
+		// Each call drops the largest files of one priority, until the others fit into the given number of bytes.
 		a.Trim(input.Ordinary, maxOrdinary)
 		a.Trim(input.Preferred, maxPreferred)
 		a.trimmed = a.Held()
@@ -273,6 +275,7 @@ func (a *archive) yieldRemaining() bool {
 		return a.yield(Options{}, fmt.Errorf("no node was found%s: no directory has var/lib/kubelet%s", where, hint))
 	}
 	for _, m := range found {
+		// An archive within an archive is not read, and is reported as an error.
 		if m.archive != "" {
 			m.err = fmt.Errorf("%q %w", m.archive, errNested)
 		}

@@ -168,6 +168,7 @@ func (r cgroupReader) observedCgroupDriver() node.CgroupDriver {
 	var seen []node.CgroupDriver
 	for _, driver := range node.CgroupDrivers {
 		pods := driver.Path("kubepods")
+		// The first path is that of cgroup v2, and the second that of cgroup v1.
 		if r.files.isDir(cgroupMount+pods) || r.files.isDir(cgroupMount+"/cpuset"+pods) {
 			seen = append(seen, driver)
 		}
@@ -188,6 +189,7 @@ func (r cgroupReader) cgroupsOfNextStart() func(cgroup string) bool {
 		return func(string) bool { return false }
 	}
 	unit := systemd.Index(newLaunchHost(r.files, r.opts), r.snap.Name).Load(r.snap.Service)
+	// The unit's Hooks are the commands that run before the kubelet.
 	mayCreateAny := slices.ContainsFunc(unit.Hooks, r.mayCreateCgroups)
 	return func(cgroup string) bool {
 		name := path.Base(cgroup)

@@ -58,6 +58,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
 	safeName := cmp.Or(unsafeInName.ReplaceAllString(snap.Name, "_"), "node")
+	// Collection.Top is the name of the top directory in the archive, which is cut off after 200 characters.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		masked := r.maskFile(ctx, name, content)

@@ -36,6 +36,7 @@ func (r *reader) readConfig(line config.Line) error {
 		r.snap.Input.Gates = nil
 		r.snap.AskedGates = r.opts.Gates
 	}
+	// If Source.Part is set, the configuration file need not declare its kind and apiVersion.
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
 	// The full versions are needed, because some feature gates exist only from a certain patch release on. The first version
 	// of a release counts: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
@@ -51,6 +52,7 @@ func (r *reader) readConfig(line config.Line) error {
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}
+	// OwnSource keeps the node's own files and flags, because applySettings changes Source.
 	r.snap.OwnSource = r.snap.Source
 	r.snap.Configured = r.snap.Source.Config()
 	r.snap.Input.Config = r.snap.Configured
@@ -100,7 +102,7 @@ func (r *reader) readsConfigFile() bool {
 		return false
 	case r.opts.Config != "":
 		return true
-	case r.snap.Source.Line.NoConfig:
+	case r.snap.Source.Line.NoConfig: // the kubelet gets --config with an empty value
 		return false
 	}
 	// A kubelet without --config reads no file. But the known flags may be incomplete if no service was found, or if the
@@ -128,7 +130,7 @@ func (r *reader) readConfigFile() {
 	kubeletError := ""
 	if err != nil {
 		kubeletError = r.recordConfigError(name, err)
-		if kubeletError == "" {
+		if kubeletError == "" { // the kubelet may not fail on this file, and recordConfigError has added any gap or note
 			return
 		}
 	}
@@ -264,13 +266,14 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	for _, name := range names {
 		sources[name] = name
 	}
+	// Snapshot.Copied maps the destination of each copy to its original.
 	for to, from := range sorted.All(r.snap.Copied) {
 		switch {
 		case path.Dir(to) != dir: // this copy does not go into dir
 		case path.Ext(to) == ".conf": // a single file
 			sources[to] = from
 		default: // a whole directory
-			copied, err := listDropIns(r.files, from+"/")
+			copied, err := listDropIns(r.files, from+"/") // the slash makes listDropIns follow a link to the directory
 			if err != nil {
 				return nil, err
 			}

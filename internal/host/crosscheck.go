@@ -104,6 +104,7 @@ func (ch crossChecker) missingSetting() string {
 		// The kubelet refuses its configuration. The cause may be an unset variable, which leaves a flag such as
 		// --v=${LEVEL} without its value.
 		hasEmptyFlag := slices.ContainsFunc(ch.snap.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
+		// Refusals are the errors that stop the kubelet, in order. A fault in a file or a named setting has a File or a Path.
 		firstFault := cfg.Refusals[0].Faults[0]
 		faultIsInFlags := firstFault.File == "" && firstFault.Path == ""
 		if hasEmptyFlag && faultIsInFlags {
@@ -144,6 +145,7 @@ func (ch crossChecker) checkGatedDropIns() {
 		return
 	}
 	names, err := listDropIns(ch.files, gated.Dir)
+	// IsGap means that an archive does not have the listing. Other errors matter only if the directory exists.
 	mayHaveUnseenFiles := input.IsGap(err) || (err != nil && isDir(ch.files.root, gated.Dir))
 	if mayHaveUnseenFiles {
 		ch.snap.Gaps.Add(gap.Config, gated.Dir, err)
@@ -203,6 +205,8 @@ func hasPinnedContainer(p running.Pod) bool {
 // the next start will have.
 func (ch crossChecker) runsWithCurrentConfig() bool {
 	process := ch.snap.Process
+	// process.Current is set if the process has the binary and the flags of the next start. process.Ready is zero if the
+	// process was not seen listening.
 	runsWithCurrentFlags := process != nil && process.Current && !process.Ready.IsZero()
 	if !runsWithCurrentFlags || ch.snap.Kubelet.Release == "" || ch.opts.isConfigOverridden() {
 		return false
@@ -284,6 +288,7 @@ func (ch crossChecker) checkSimulation() {
 	in.Releases = []string{ch.snap.Kubelet.Release}
 	in.Config = ch.snap.Configured
 	results, err := startup.Start(in)
+	// There is one result for each release, and only one release is simulated.
 	refused := err == nil && results[0].Error != ""
 	if !refused || len(in.Machine.Offline) > 0 { // offline CPUs may explain a refusal without a patch
 		return
@@ -356,6 +361,7 @@ func (ch crossChecker) omittedByKubelet(set cpuset.CPUSet) bool {
 	if set.IsEmpty() {
 		return true
 	}
+	// UnlistedPods finds the pods that may have exclusive CPUs according to the other files, but lack them in this one.
 	if len(ch.snap.UnlistedPods(staticCPUState(ch.snap)).Pods) > 0 {
 		return false
 	}

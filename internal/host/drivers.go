@@ -32,6 +32,7 @@ var driverFiles = []string{"checkpoint.json", "claims"}
 // Call it after readState and before readRunning. If the pods were read first, a pod could end and release its claims in
 // between. ckpt would then see a running pod whose driver has forgotten its claim, and report a fault that does not exist.
 func (r *reader) readDrivers(ctx context.Context) {
+	// Options.Only is the one kind of state file that the caller needs. Options.Whole asks for everything all the same.
 	if !r.opts.Whole && r.opts.Only != "" {
 		return
 	}
@@ -91,6 +92,7 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 	files := r.files.root.WithQuota(input.MaxSize, "checkpoints of drivers")
 	for _, driver := range r.files.listDir(path.Join(r.snap.Dir, "plugins")) {
 		_, isDriver := claimed[driver]
+		// driverFiles are the names that drivers give their checkpoints. The first file that is a checkpoint is used.
 		for _, name := range driverFiles {
 			file := path.Join("plugins", driver, name)
 			checkpoint, err := r.readCheckpoint(files, path.Join(r.snap.Dir, file), isDriver)

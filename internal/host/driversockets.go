@@ -81,7 +81,7 @@ func (r driverReader) probeDriver(driver string, sockets []string, askAll func()
 		switch err := r.files.probe(socket); {
 		case err == nil:
 			return dradriver.SocketListening
-		case !isNotListening(err):
+		case !isNotListening(err): // the error, such as a denied permission, does not show whether the driver listens
 			return dradriver.SocketUnknown
 		}
 	}
@@ -90,7 +90,7 @@ func (r driverReader) probeDriver(driver string, sockets []string, askAll func()
 		return dradriver.SocketListening
 	case !complete:
 		return dradriver.SocketUnknown
-	case len(sockets) > 0:
+	case len(sockets) > 0: // the driver has sockets, but nothing listens at any of them
 		return dradriver.SocketStale
 	}
 	return dradriver.SocketMissing

@@ -52,6 +52,7 @@ func contentToHold(header *tar.Header, content io.Reader) (held input.Held, err 
 	case nested:
 		held.Gap = errNested
 	case held.Priority == input.Essential:
+		// An essential file, such as a state file, is kept whole up to its size limit. The Gap stays empty for a readable file.
 		held.Gap = input.GapIfUnreadable(header, maxState)
 	default:
 		held.Gap = input.GapIfUnreadable(header, launch.MaxBinary)

@@ -57,6 +57,7 @@ func (r *reader) readLaunch() config.Line {
 	}
 	r.snap.Dir = node.StateDir
 	if line.RootDir != "" && !r.opts.Bare { // a copy of only the kubelet's directory always appears at the default path
+		// Snapshot.Dir is always the directory in use, whereas Snapshot.RootDir stays empty unless --root-dir is given.
 		r.snap.Dir, r.snap.RootDir = line.RootDir, line.RootDir
 	}
 	name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname)
@@ -120,6 +121,7 @@ func (r *reader) findRuntime() {
 		r.snap.Gaps.Add(gap.Model, "", errWindows)
 	}
 	socket := strings.TrimPrefix(endpoint, "unix://")
+	// A Windows pipe and an empty endpoint are not absolute paths, so the function ends here for them too.
 	if !path.IsAbs(socket) {
 		return
 	}

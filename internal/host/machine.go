@@ -44,6 +44,7 @@ func (r *reader) readMachine() error {
 	}
 	r.snap.Input.Machine = reading.Machine
 	r.snap.UnusedMemory = reading.UnusedMemory
+	// A copy of /sys may show too few sizes of hugepages. checkPageSizes looks into that once the state files are read.
 	r.pageSizesUnsure = reading.Unknown.PageSizes
 	r.addMachineGaps(reading)
 	if reading.Lost != nil { // this error makes the kubelet discard the whole topology
@@ -95,6 +96,7 @@ func (r *reader) checkPageSizes() {
 // output is being read, it reads /sys and /proc through r.files.root. That way the files are packed into the archive, and
 // are read back from it.
 func (r *reader) loadMachine() (Machine, error) {
+	// The tap records the files that are read for ckpt collect, or replays such a recording.
 	recordsOrReplays := r.files.root.Tap != nil
 	if !recordsOrReplays || r.opts.isMachineOverridden() {
 		return ReadMachine(r.opts)

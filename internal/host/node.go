@@ -135,6 +135,7 @@ func newReader(opts Options) (*reader, error) {
 	if _, err := r.files.root.ReadFile("/", nil); input.ReasonOf(err) == input.BadRoot {
 		return nil, fmt.Errorf("the root %q cannot be read: %w", opts.Root, errors.Unwrap(err))
 	}
+	// The ._NAME files that macOS has added to a copy are not on the node, so listings leave them out.
 	r.files.root.SkipCompanions = copiedOnMac(r.files.root)
 	return r, r.readManifest()
 }
@@ -157,6 +158,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()
 	r.snap.HostDir = r.hostDir()
+	// Only a running system has /proc/self, and only an sos report has /sos_commands.
 	r.snap.Live = exists(r.files.root, "/proc/self")
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
 	if err := r.chooseReleases(); err != nil {

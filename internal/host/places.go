@@ -121,7 +121,7 @@ func WithNodesBelow(opts Options, paths []string) []string {
 		for _, m := range s.searchEntries(dir) {
 			if m.isArchive() {
 				all = append(all, m.archive)
-			} else if m.err == nil && !m.node.Bare {
+			} else if m.err == nil && !m.node.Bare { // Bare marks a copy of only the kubelet's directory, which has no root
 				all = append(all, path.Join(m.dir, node.StateDir))
 			}
 		}

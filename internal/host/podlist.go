@@ -256,6 +256,7 @@ func (p *podParser) parseItem() error {
 	if err := p.Decode(&pod); err != nil {
 		return err
 	}
+	// p.src is the io.LimitedReader from which the decoder reads.
 	p.src.N = maxPodSize
 	return p.addPod(pod)
 }
@@ -278,6 +279,7 @@ func (p *podParser) addPod(text []byte) error {
 
 // addName records a pod's name, unless uid is empty. It fails once all names together exceed maxPodNames.
 func (p *podParser) addName(uid string, name node.Pod) error {
+	// maxPodNames is a number of bytes, and podNameCost is the estimated overhead for each pod.
 	p.nameBytes += podNameCost + len(uid) + len(name.Namespace) + len(name.Name)
 	if p.nameBytes > maxPodNames {
 		return errTooManyPods

@@ -119,6 +119,7 @@ func (s *yamlPodSplitter) endDocument() error {
 	if err := s.endItem(); err != nil {
 		return err
 	}
+	// s.rest has the lines of the document that belong to no item of the list. For a single pod, that is all of them.
 	rest := s.rest
 	s.rest = yamlPart{}
 	s.inItems = false

@@ -106,7 +106,7 @@ func (r runningReader) isWorthRepeating(observed running.Observation) bool {
 	if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
 		return false
 	}
-	if observed.Transient {
+	if observed.Transient { // a container that is being created may have made the list of pods incomplete
 		return true
 	}
 	// If everything could be read and a pod is still not understood, that pod is probably changing.
@@ -191,11 +191,12 @@ func (r runningReader) missingDevices() (missing []string) {
 // gapsOf returns a gap, which is a record of missing evidence and its reason, for each thing that an observation leaves unknown
 // about the running pods. The observation's fields Incomplete, NoRecords and Unknown hold those reasons, or are empty.
 func (r runningReader) gapsOf(observed running.Observation) (gaps gap.List) {
+	// The gap is of the kind Cgroups if nothing shows whether pods run at all, and otherwise of the kind Pods.
 	switch {
 	case observed.Incomplete == "": // all pods were found
 	case observed.NoTrace || r.opts.Bare: // the node's files do not show whether any pod runs
 		gaps.Add(gap.Cgroups, "", errors.New(observed.Incomplete))
-	case observed.Busy:
+	case observed.Busy: // at least one pod was seen
 		gaps.Add(gap.Pods, "", errors.New("pods are running, but "+observed.Incomplete))
 	default:
 		gaps.Add(gap.Pods, "", errors.New(observed.Incomplete))

@@ -36,6 +36,7 @@ var cniDirSetting = regexp.MustCompile(`(?m)^[^#\n]*\b(?:conf|network)_dir["']?\
 // cniDirsIn returns the directories for CNI configuration that a configuration file of the container runtime names.
 func cniDirsIn(toml []byte) (dirs []string) {
 	for _, setting := range cniDirSetting.FindAllSubmatch(toml, -1) {
+		// The only group of the pattern is the path in a setting conf_dir or network_dir.
 		dirs = append(dirs, string(setting[1]))
 	}
 	return dirs

@@ -88,6 +88,7 @@ func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 // false if dir cannot be resolved.
 func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
+	// At this point opts.Root is dir itself.
 	root, isAtUsualPath := strings.CutSuffix(s.opts.absolutePath(opts.Root), node.StateDir)
 	if isAtUsualPath && opts.Archive == nil {
 		opts.Root = root
@@ -184,6 +185,7 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 		return []match{{err: err}}, hadNodeBelow
 	}
 	if depth == startDepth {
+		// checkLink uses the start of the search to recognize links that lead back into it.
 		s.top, _ = s.files.Resolve(dir)
 	}
 	entries = slices.DeleteFunc(entries, func(entry input.Entry) bool { return entry.Special || isMetadata(entry.Name) })

@@ -51,8 +51,10 @@ func (r *reader) addListedSpecs(evidence inventory.Evidence) {
 		for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
 			r.facts.ListedPods = append(r.facts.ListedPods, *spec)
 		}
+		// specsDropped is set if the specs took too much memory, so that only the names of the pods were kept.
 		r.snap.Specs.NamesOnly = r.podList.specsDropped
 	}
+	// For the output of ckpt collect, r.facts starts out with the stored list, if there is one.
 	if r.facts.ListedPods == nil {
 		return
 	}
@@ -123,10 +125,12 @@ func (r *reader) podEvidence() inventory.Evidence {
 	if !r.snap.Running.ListsAllPods() {
 		return evidence
 	}
+	// Waiting and finished pods have a directory on the node, but no cgroup.
 	evidence.Waiting = r.snap.Running.Waiting
 	for _, uid := range slices.Concat(r.snap.Running.Finished, r.snap.Running.Waiting) {
 		evidence.Known[uid] = true
 	}
+	// Running.Pods has the Guaranteed pods, and Running.Shared has those of the other QoS classes.
 	evidence.Cgroups = map[string]*running.Pod{}
 	for _, pod := range slices.Concat(r.snap.Running.Pods, r.snap.Running.Shared) {
 		evidence.Known[pod.UID] = true

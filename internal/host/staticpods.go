@@ -55,6 +55,7 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 			continue
 		}
 		spec := *manifest.spec
+		// The pod's name is that in the manifest, followed by the node's name.
 		spec.Name = name.Name
 		notYetStarted := allIdentified && len(uids[name]) == 0
 		if notYetStarted { // so the pod has no UID
@@ -167,6 +168,7 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	if staticPodPath == "" && !r.snap.Gaps.Has(gap.Config) {
 		return nil, inventory.DirMissing
 	}
+	// The path is relative, or it is empty because the configuration is not known.
 	if !path.IsAbs(staticPodPath) {
 		return nil, inventory.DirUnknown
 	}
@@ -194,6 +196,7 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticManifest, inventory.ManifestDir) {
 	files := *r.files.root
 	files.Limit = inventory.MaxManifest
+	// Only a state file can be caught between two writes of the kubelet, so a manifest is never read again.
 	files.IsMidUpdate = nil
 	found := map[node.Pod][]staticManifest{}
 	dirState := inventory.DirRead
@@ -206,13 +209,14 @@ func (r staticPodReader) parseManifests(paths []string) (map[node.Pod][]staticMa
 			}
 			continue
 		}
+		// The size is counted with YAML aliases expanded, because they can make a small file very large.
 		size, err := yamldoc.ExpandedSize(content.Bytes)
 		totalSize += size
 		if err != nil || totalSize > inventory.MaxManifest {
 			return nil, inventory.DirUnknown
 		}
 		spec, err := inventory.ParseStaticPod(content.Bytes)
-		if err != nil {
+		if err != nil { // the file was read, but is not a valid manifest, so dirState stays as it is
 			continue
 		}
 		name := node.Pod{Namespace: spec.Namespace, Name: spec.Name + "-" + r.snap.Name} // the kubelet appends the node's name

@@ -130,6 +130,7 @@ func (s *Snapshot) Claims() []dradriver.Status {
 	if !wasRead && !isUnreadable {
 		state = new(kubelet.DRAState) // the file does not exist, so the kubelet starts with no claims
 	}
+	// state is still nil if the file is broken or unreadable.
 	return dradriver.Join(state, s.Drivers, s.ClaimEvidence)
 }
 

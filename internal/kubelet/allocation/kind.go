@@ -199,6 +199,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 			checkRequests(pod.PodLevelResources, "entries", uid, "PodLevelResources")
 		}
 	}
+	// Only kubelet 1.32 uses s.Containers. Older files record no limits, so there is nothing to check in s.Lists.
 	for uid, containers := range s.Containers {
 		for name, r := range containers {
 			checkRequests(&r, "allocationEntries", uid, name)

@@ -25,6 +25,7 @@ func resourcesOf(object *kubepod.Object) Pod {
 	for _, v := range spec.List("Volumes") {
 		dir := v.Object("VolumeSource").Object("EmptyDir")
 		limit := dir.Object("SizeLimit").Amount()
+		// Only emptyDir volumes that are in memory and have a size limit count. For other kinds of volumes, dir is nil.
 		if dir.Text("Medium") != inMemory || limit.Sign() == 0 {
 			continue
 		}

@@ -71,6 +71,7 @@ func (d *v1) possibleSpellings() (r respellings, ok bool) {
 func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsMore bool) {
 	texts := sorted.Keys(r.spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
+	// maxRespelled limits the quantities in all combinations together, and each combination has r.quantities of them.
 	maxCombinations := max(maxRespelled/(r.quantities+1), 1)
 	for range maxCombinations {
 		difference := explainSpellings(texts, choice)

@@ -30,6 +30,7 @@ type State struct {
 // only the second copy. In a damaged Pod object, a secret can appear in place of a name, and a kubelet could start
 // containers with wrong values. The files of older kubelets have no Pod objects, so their state is returned unchanged.
 func (s *State) Careful() *State {
+	// s.whole is set if the file has Pod objects, and s.older is then the second copy.
 	if !s.whole {
 		return s
 	}
@@ -61,6 +62,7 @@ func (s *State) layout() *layout {
 // requests.
 func (s State) ByPod() map[string]Pod {
 	pods := make(map[string]Pod, len(s.Pods))
+	// The version decides which field is set: Pods from 1.33 on, Containers in 1.32, and Lists up to 1.31.
 	maps.Copy(pods, s.Pods)
 	for uid, containers := range s.Containers {
 		pods[uid] = Pod{ContainerResources: maps.Clone(containers)}

@@ -52,6 +52,7 @@ func (d *v4) Content() *State {
 	if err != nil {
 		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", errorPrefixV3, err)}
 	}
+	// s.whole records that the state has whole pods, and s.older keeps the copy for older kubelets.
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
 	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {
@@ -82,7 +83,8 @@ func (d *v4) Write(s *State) error {
 	return nil
 }
 
-// versionTagError returns why a kubelet refuses a document that names another version than tag.
+// versionTagError returns why a kubelet refuses a document that names another version than tag, or nil if it names that version.
+// tag is "" for a document that must name none. The message is the same for every tag.
 func (d *tagged) versionTagError(tag string) error {
 	if d.Version == tag {
 		return nil

@@ -22,6 +22,7 @@ func (d *decoder) add(number int32, r record) {
 	if d.response == nil {
 		return
 	}
+	// r.texts has the message's strings in the order of their field numbers. For a map entry, these are the key and the value.
 	first, second := string(r.texts[0]), string(r.texts[1])
 	switch number {
 	case envs:

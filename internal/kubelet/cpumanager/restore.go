@@ -173,6 +173,7 @@ type migration = func(read, left *State, node *format.Node) (*State, error)
 // instead. It fails if an ID is unknown. errorPrefix starts that error, because its wording depends on the release.
 func resolveContainerIDs(errorPrefix string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
+		// read.Containers has the cpusets by container ID, whereas node.Containers has the pod and name for each ID.
 		if read.Containers == nil {
 			return read, nil
 		}

@@ -24,12 +24,14 @@ var versionV1 = format.Plain(format.About{
 })
 
 func (d *v1) Content() *State {
+	// A v1 file keys its entries by container ID, and a State keeps such entries in Containers.
 	return &State{PolicyName: d.PolicyName, DefaultCPUSet: d.DefaultCPUSet, Containers: d.Entries}
 }
 
 func (d *v1) Write(s *State) error {
 	d.PolicyName = s.PolicyName
 	d.DefaultCPUSet = s.DefaultCPUSet
+	// A v1 file keys its entries by container ID, and a State keeps such entries in Containers.
 	d.Entries = collections.EmptyIfNil(s.Containers)
 	return nil
 }

@@ -67,6 +67,7 @@ var classicNames = checksum.Merge(
 // release stores a resource handle. These kubelets accept a checksum over the whole document, and also one over the
 // claims without their resource handles (see [classicDoc.OwnDump]).
 func classicVersion[H handle](about format.About) *format.Version[State] {
+	// The constants classic and bare name the Go types that the kubelet hashes for the first and for the second checksum.
 	sum := format.Sum{Field: "checksum", Names: []string{classic}, Own: bare}
 	return format.Plain(about, types, sum, func() format.Document[State] {
 		return &classicDoc[H]{Version: "v1", Entries: classicClaims[H]{}}

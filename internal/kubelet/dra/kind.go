@@ -99,6 +99,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 			report(finding.ClaimWithoutPods.At(fmt.Sprintf("%s[%d]", list, i), namespace, name))
 		}
 	}
+	// A file has only one of the two lists: s.Claims up to 1.30, and s.ClaimInfoStateList from 1.31 on.
 	for i := range s.Claims {
 		c := &s.Claims[i]
 		checkClaim("entries", i, c.ClaimUID, c.Namespace, c.ClaimName, len(c.PodUIDs))

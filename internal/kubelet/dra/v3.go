@@ -114,6 +114,7 @@ func v3Version[D any](older ...*format.Version[State]) *format.Version[State] {
 	sum := format.Sum{Field: "Checksum", Member: "Data", CRC: true}
 	const noErrorPrefix = "" // the kubelet reports an error in the embedded JSON as it is
 	return format.Within(about, types, sum, noErrorPrefix, func() format.InString[State] {
+		// Like the kubelet, decoding starts from an empty checkpoint, whose values remain if the file lacks a member.
 		return &v3[D]{Data: v3Empty, Checksum: crc32.ChecksumIEEE([]byte(v3Empty))}
 	}, older...)
 }
@@ -196,6 +197,7 @@ func (s *State) isKnownTo(k release.Kubelet) bool {
 // asKnownTo returns a copy of s without the fields that kubelet k does not know. k must be older than 1.37, which
 // knows them all.
 func (s *State) asKnownTo(k release.Kubelet) *State {
+	// s.Claims has the claims of kubelets up to 1.30, which have none of these fields.
 	out := &State{s.Claims, slices.Clone(s.ClaimInfoStateList)}
 	for i, c := range out.ClaimInfoStateList {
 		drivers := maps.Clone(c.DriverState)

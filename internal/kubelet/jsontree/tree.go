@@ -59,6 +59,7 @@ func Parse(text []byte, t reflect.Type) *Tree {
 }
 
 // Complete reports whether the text is exactly one JSON value that was read to its end.
+// t.Nodes[0] is the root, and t.End is where parsing has stopped.
 func (t *Tree) Complete() bool { return len(t.Nodes) > 0 && t.Nodes[0].Whole && t.End == len(t.Text) }
 
 // Top returns the root node. If the text has no value, it returns an empty node.
@@ -170,6 +171,7 @@ func (p *parser) value(n *Node, depth int) bool {
 	for n.Type != nil && n.Type.Kind() == reflect.Pointer {
 		n.Type = n.Type.Elem()
 	}
+	// The kind of a value is its first byte.
 	n.Kind = p.Text[p.End]
 	switch n.Kind {
 	case '{':
@@ -182,11 +184,12 @@ func (p *parser) value(n *Node, depth int) bool {
 		n.Whole = p.skipLiteral()
 	}
 	n.To = p.End
+	// p.text is p.Text as a string, so that slicing it copies nothing.
 	n.Raw = p.text[n.From:n.To]
 	switch {
 	case n.Kind == '"':
 		n.Value = Unquote(p.betweenQuotes(n))
-	case len(n.Parts) == 0:
+	case len(n.Parts) == 0: // a number, a word, or an object or list without children
 		n.Value = n.Raw
 	}
 	return n.Whole
@@ -252,6 +255,7 @@ func (p *parser) readName(n *Node) bool {
 // resolveName sets the name and the Go type of n, a member of a JSON object. It marks n as a map key, or as unknown if
 // the object is a struct without such a field. For a known field, n.Name gets the field's own letter case.
 func (n *Node) resolveName(name string) {
+	// n.Written always keeps the name as the text spells it.
 	n.Name, n.Written = name, name
 	t := n.Up.Type
 	switch {
@@ -270,6 +274,7 @@ func (n *Node) resolveName(name string) {
 
 // skipString moves past the JSON string at p.End, and reports whether it found the closing quotation mark.
 func (p *parser) skipString() bool {
+	// The loop starts after the opening quotation mark, and skips the character after each backslash.
 	for p.End++; p.End < len(p.Text); p.End++ {
 		switch p.Text[p.End] {
 		case '\\':

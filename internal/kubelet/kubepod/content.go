@@ -60,7 +60,7 @@ func (f *field) eachText(value []byte, visit func([]byte, Content)) {
 		f.nested.eachText(value, visit)
 	case f == nil || f.isFreeText():
 		visit(value, FreeText)
-	case !f.isNumber():
+	case !f.isNumber(): // a number is not a text, so it is not visited
 		visit(value, Identifier)
 	}
 }
@@ -105,6 +105,7 @@ var harmlessSuffixes = []string{"Name", "Image", "MountPath", "Policy", "Protoco
 // isDescriptive reports whether the field can be shown without revealing a secret. That is so if it holds a nested
 // message, a number, an amount, an identifier, a name or a constant.
 func (f *field) isDescriptive() bool {
+	// A field whose name ends in a word such as Name or Policy holds a name or one of a few constants.
 	describes := slices.ContainsFunc(harmlessSuffixes, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
 	return f.nested != nil || !f.isFreeText() || describes
 }

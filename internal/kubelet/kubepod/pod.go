@@ -122,7 +122,7 @@ func (m *member) readNumber(r *gogo.Reader, budget *int) error {
 // except that a Timestamp is replaced. budget is how many more values may be decoded, which limits the memory use.
 func (f *field) decode(b []byte, existing *Object, budget *int) (any, error) {
 	switch {
-	case f.typ == "amount":
+	case f.typ == "amount": // the text inside a Quantity message, such as "500m"
 		return quantity.Parse(string(b))
 	case f.nested == nil:
 		return string(b), nil

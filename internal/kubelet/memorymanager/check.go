@@ -44,6 +44,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 			node.check(id, report)
 		}
 	}
+	// With too many NUMA nodes, the blocks are not compared with the machine state.
 	if len(s.MachineState) > maxNodes {
 		report(finding.ManyNodes.At("machineState", len(s.MachineState), maxNodes))
 		return
@@ -307,6 +308,7 @@ func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding
 				return false
 			}
 			node.NumberOfAssignments++
+			// Cells lists the NUMA nodes of the node's group, which are those that the block spans.
 			node.Cells = block.NUMAAffinity
 			table := node.MemoryMap[block.Type]
 			if table == nil {
@@ -334,6 +336,7 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 			report(finding.WrongAssignmentCount.At(path+".numberOfAssignments",
 				id, actual.NumberOfAssignments, expected.NumberOfAssignments))
 		}
+		// Cells lists the NUMA nodes of a node's group.
 		group := slices.Sorted(slices.Values(expected.Cells))
 		if !slices.Equal(slices.Sorted(slices.Values(actual.Cells)), group) {
 			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, actual.Cells), describeGroup(id, expected.Cells)))

@@ -37,6 +37,7 @@ func (s *State) isBetweenWrites(diff imbalance, expected Nodes) bool {
 // kubelet was killed after it had reserved a container's memory in the machine state, but before it wrote the container's
 // entry. expected is the machine state that the entries imply, and diff is how much more the file's machine state counts.
 func (s *State) countsUnlistedContainer(diff imbalance, expected Nodes) bool {
+	// diff.reserved has the surplus in bytes for each resource that differs. A missing entry cannot explain a shortfall.
 	for _, surplus := range diff.reserved {
 		if surplus < 0 {
 			return false
@@ -120,6 +121,7 @@ func (s *State) imbalance(expected Nodes) (diff imbalance, ok bool) {
 func (nodes Nodes) findDifferingGroup(expected Nodes) (diff imbalance, ok bool) {
 	compared := map[int]bool{} // the NUMA nodes whose group has been compared
 	for _, id := range sorted.Keys(nodes) {
+		// Cells lists the NUMA nodes of a node's group.
 		if len(nodes[id].Cells) > maxNodes {
 			return diff, false
 		}

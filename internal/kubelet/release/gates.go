@@ -41,6 +41,7 @@ func GateNamed(name string) (g Gate, ok bool) {
 // Names returns the names of the gates in the set.
 func (set Gates) Names() (names []string) {
 	for _, g := range gates {
+		// g.Gates has the one bit that stands for the gate g.
 		if set&g.Gates != 0 {
 			names = append(names, g.Name)
 		}
@@ -62,6 +63,7 @@ func (k Kubelet) On(gate Gates) bool { return k.Gates&gate != 0 }
 func (k Kubelet) Changed() map[string]bool {
 	changed := map[string]bool{}
 	for _, g := range gates {
+		// g.Gates is the gate's bit, and g.Matters is the first release that reads files differently with the gate.
 		isOn, affectsFiles := k.On(g.Gates), g.Matters <= k.Release
 		if affectsFiles && isOn != g.onIn(k.Release) {
 			changed[g.Name] = isOn
@@ -71,6 +73,7 @@ func (k Kubelet) Changed() map[string]bool {
 }
 
 // onIn reports whether the gate is on by default in release m.
+// g.On is the first such release, or 0 if there is none yet.
 func (g *Gate) onIn(m Minor) bool { return g.On > 0 && g.On <= m }
 
 // Label returns a short name for tables, such as "1.37[PX]". Each letter is a gate that differs from its default.
@@ -93,6 +96,7 @@ func (k Kubelet) Label() string {
 func Configured(m Minor, relevant Gates, settings map[string]bool) Kubelet {
 	k := Kubelet{Release: m}
 	for _, g := range gates {
+		// g.Matters is the first release that reads files differently with the gate.
 		if affectsFiles := g.Matters <= m; !affectsFiles {
 			continue
 		}
@@ -114,6 +118,7 @@ func Settings(m Minor, relevant Gates) (all []Kubelet) {
 	var noSettings map[string]bool
 	all = append(all, Configured(m, relevant, noSettings))
 	for _, g := range gates {
+		// g.Gates is the gate's bit, and g.Matters is the first release that reads files differently with the gate.
 		isRelevant, affectsFiles := relevant&g.Gates != 0, g.Matters <= m
 		if !isRelevant || !affectsFiles {
 			continue

@@ -13,7 +13,7 @@ func (s Span) String() string {
 	switch {
 	case s.From == s.To:
 		return s.From.String()
-	case s.To == 0:
+	case s.To == 0: // the span has no upper end
 		return s.From.String() + "+"
 	}
 	return s.From.String() + "–" + s.To.String()

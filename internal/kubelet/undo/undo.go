@@ -51,6 +51,7 @@ type Error struct {
 
 // Error describes the reason, followed by the first fault and a kubelet's refusal if there are any.
 func (e *Error) Error() string {
+	// An explanation is one way in which the file may have been damaged, and e.Of is how many were found.
 	text := map[string]string{
 		Nothing:     "the file has no damage that can be repaired",
 		Unknown:     "it is not known what happened to the file",

@@ -112,6 +112,7 @@ func (m largeMap) restore(cached *entries, data []byte, targets []reflect.Value)
 	targetMaps := make([]reflect.Value, len(targets))
 	for i, target := range targets {
 		targetMaps[i] = reflect.MakeMapWithSize(m.plan.typ, m.value.Len())
+		// m.fields leads to the map in the Go value, as m.members does in the JSON.
 		fieldAt(target, m.fields).Set(targetMaps[i])
 	}
 	if err := cached.update(m.plan, m.value, targetMaps); err != nil {
@@ -154,6 +155,7 @@ func cutLargeMaps(p *plan, v reflect.Value, depth int) []largeMap {
 // cutMapIfLarge replaces the map v by a map with just one of its entries, and returns the original as the only item of the result.
 // It does nothing and returns nil if the map is too small to be worth caching, or is not safe to cache.
 func cutMapIfLarge(p *plan, v reflect.Value) []largeMap {
+	// A string type is exact unless JSON treats it specially, as it does a type with its own MarshalText.
 	hasPlainStringKeys := p.key.exact && p.key.typ.Kind() == reflect.String
 	if v.Len() < minCachedEntries || !hasPlainStringKeys {
 		return nil
@@ -246,6 +248,7 @@ type entry struct {
 // update brings the cache e in line with the map m, whose type p describes. It encodes only the entries that are new or have
 // changed. It also adds an independent decoded copy of every entry to each of targetMaps.
 func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) error {
+	// markPresent stamps each entry with this round, so that dropRemoved can find the entries that are gone.
 	e.round++
 	countBefore := len(e.sorted)
 	// The loop reuses these variables, so that it does not allocate for each entry.
@@ -255,6 +258,7 @@ func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) e
 		key.SetIterKey(it)
 		element.SetIterValue(it)
 		cached := e.markPresent(key.String())
+		// cached.decoded is the element as of its last encoding. It is invalid if the key is new, or if no copy could be kept.
 		unchanged := cached.decoded.IsValid() && identical(p.elem, element, cached.decoded, storedOnly)
 		if !unchanged {
 			if err := cached.encode(p, key, element, targetMaps); err != nil {

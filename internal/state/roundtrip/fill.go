@@ -33,6 +33,7 @@ func fill(p *plan, v reflect.Value, seen visits) (changed bool) {
 	if !p.needsFill {
 		return false
 	}
+	// The stored fields of an exact type are not recursive, so its visits need not be recorded.
 	mayHaveCycle := !p.exact
 	if mayHaveCycle && seen.revisits(v, v) {
 		return false

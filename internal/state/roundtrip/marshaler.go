@@ -29,6 +29,7 @@ func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	if p == nil || seen[p] { // p is nil for the key or the element of a type that has none
 		return false
 	}
+	// An exact type has no JSON methods of its own, apart from those of time.Time.
 	if p.exact || isPureMarshaler(p.typ) {
 		return false
 	}

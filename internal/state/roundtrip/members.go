@@ -125,6 +125,7 @@ func (d differ) diffTrees(p *plan, path string, before, after any) []string {
 	if before == after {
 		return nil
 	}
+	// A changed scalar is a loss only if the caller has asked for that, or if an integer has lost digits.
 	if d.changesAreLosses || wasRounded(before, after) {
 		return []string{path}
 	}

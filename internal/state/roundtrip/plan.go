@@ -176,6 +176,7 @@ func (known planner) planFields(p *plan) (exact bool) {
 		}
 	}
 	p.needsFill, p.hasData = needsFill, hasStored
+	// A definition such as "type Memory resource.Quantity" keeps the hidden fields, but drops the methods that store them.
 	p.lostMethods = !p.marshals && hidesForeignData(p.typ)
 	mayLoseHiddenData := p.lostMethods || (hasPrivate && !hasStored)
 	return allFieldsExact && !mayLoseHiddenData && !p.hasClashingNames()
@@ -211,11 +212,11 @@ func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 		role:      known.roleOf(sf),
 	}
 	switch f.role {
-	case excluded:
+	case excluded: // the field is tagged "-"
 		return f, true
 	case lock:
 		return f, !sf.IsExported() // encoding/json skips an unexported lock, but writes an exported one as {}
-	case private:
+	case private: // the field is unexported
 		return f, !embedded
 	}
 	f.simpleTag = simpleTag.MatchString(tag)

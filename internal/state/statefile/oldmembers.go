@@ -149,6 +149,7 @@ func rewrittenByOldProgram(text []byte, f File) bool {
 		return false
 	}
 	exportOffset, _ := roundtrip.MemberSpan(text, exportMember)
+	// Any version would do, because all of them are on the same side of "exported".
 	versionOffset, _ := roundtrip.MemberSpan(text, f.Versions[0].Name)
 	return exportOffset < versionOffset
 }

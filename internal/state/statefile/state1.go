@@ -76,6 +76,7 @@ func parseState1(members object) File {
 // versions returns the versions in the envelope, each checked against its checksums. latest are those of the last write, and stale
 // those that earlier writes have left.
 func (e envelope) versions() (latest, stale []Version) {
+	// The versions with the highest generation are those of the last write.
 	var lastGeneration uint64
 	for _, v := range e.Versions {
 		lastGeneration = max(lastGeneration, v.Generation)

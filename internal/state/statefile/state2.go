@@ -128,6 +128,7 @@ func salvage(text []byte) File {
 	sums := firstNumbers(text)
 	members := object{}
 	for _, match := range memberStart.FindAllSubmatchIndex(text, maxCandidates) {
+		// The pattern matches a text such as "v2": and its only group is the name. The value starts where the match ends.
 		valueStart, nameStart, nameEnd := match[1], match[2], match[3]
 		name := string(text[nameStart:nameEnd])
 		var value json.RawMessage
@@ -166,6 +167,7 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 		return true
 	}
 	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
+		// The first group is the member "checksum". The second is the rest of the list and the start of a version's name.
 		hasSumMember, versionFollows := groups[1] != nil, groups[2] != nil
 		// If a file also has members for an older program (an export), that program may need the name "checksum" for itself.
 		mayLackSumMember := f.Export != nil
@@ -183,6 +185,7 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 // damaged. The list then still shows, because it repeats the number in the member "checksum", as in {"checksum":17,"chXcksums":[17].
 func hasChecksumList(text []byte) bool {
 	head := text[:min(headSize, len(text))]
+	// The name of every version begins with "v".
 	beforeVersions, _, _ := bytes.Cut(head, []byte(`"v`))
 	if bytes.Contains(beforeVersions, []byte(`"`+sumsMember+`"`)) {
 		return true
