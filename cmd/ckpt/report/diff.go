@@ -194,7 +194,7 @@ func formatChange(what, old, now string) string {
 	return what + " " + cmp.Or(old, "none") + " → " + cmp.Or(now, "none")
 }
 
-// fact is one labelled value that ckpt diff compares, such as "0-3" for "all other pods: CPUs". An amount of memory
+// fact is one labelled value that ckpt diff compares, such as "0-3" for "shared pool: CPUs". An amount of memory
 // also has its exact bytes, since its text is rounded.
 type fact struct {
 	what, value string
@@ -215,7 +215,7 @@ func (h Holdings) comparableFacts() (all []fact) {
 			fact{what: who + ": devices", value: describeDevices(c.Devices)},
 			fact{what: who + ": requests", value: c.describeRequests()})
 	}
-	all = append(all, fact{what: "all other pods: CPUs", value: h.Shared})
+	all = append(all, fact{what: "shared pool: CPUs", value: h.Shared})
 	for _, n := range h.NUMA {
 		for name, t := range n.memoryTables {
 			what := fmt.Sprintf("NUMA node %d: %s", n.ID, name)

@@ -324,6 +324,9 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	for _, c := range f.Files {
 		backups.Add("backup", c.Backup)
 	}
+	if f.Undo && len(backups) > 0 { // the path could be taken for the file that was put back
+		backups.Add("note", "each backup is new, and has the version that the undo replaced")
+	}
 	done := "Done: " + f.whatWasDone() + "."
 	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good
 	switch {

@@ -158,7 +158,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 	hasOwnNextStep := a.Gap.Next != ""
 	if !hasOwnNextStep && an.evidence().specsMaySettle() {
-		w.Causes = append(w.Causes, "to be certain, ckpt needs the specs of the pods; the next command gets them from the API server")
+		w.Notes = slices.Insert(w.Notes, 0, "to be certain, ckpt needs the specs of the pods, which kubectl gets from the API server")
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}

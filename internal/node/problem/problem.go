@@ -116,7 +116,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
 			p.Warning = true
 			if p.Code == finding.DevicesIgnored.Code && p.Cause != FileDirectory {
-				p.Finding.Hint = "the device file needs no repair, because no running pod has devices"
+				p.Finding.Message += ". This does no harm, because no running pod has devices"
 			}
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)

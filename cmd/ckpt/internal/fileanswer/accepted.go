@@ -29,8 +29,12 @@ func (b *builder) describeAccepted() {
 		b.answer.Next = beforeRollback
 	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
+	case b.listsContainerIDs() && r.askedAllReleases: // whether the older of these releases can read it depends on the node
+		b.say("has an old format: " + MatchingChecksums(&b.Verdict) + ", but " + Kubelets(r.cannotDecode) +
+			" cannot read it, and earlier ones may not" + b.scopeSuffix())
 	default:
-		b.describeValid()
+		b.answer.Valid = true
+		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
 	if r.askedAllReleases {
@@ -40,17 +44,6 @@ func (b *builder) describeAccepted() {
 	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
 		b.addImportantWarnings()
 	}
-}
-
-// describeValid says that the file is valid, and which kubelets can read it.
-func (b *builder) describeValid() {
-	b.answer.Valid = true
-	readers := ", and " + b.readers.whoCanReadWithoutGates()
-	// Whether most releases can read such a file depends on the node, so only the certain part is stated.
-	if b.listsContainerIDs() && b.readers.askedAllReleases {
-		readers = ", but the format is too old for " + Kubelets(b.readers.cannotDecode)
-	}
-	b.say("is valid: " + MatchingChecksums(&b.Verdict) + readers + b.scopeSuffix())
 }
 
 // adviseOnOtherReleases adds the next step for an accepted file that some releases cannot read. Nothing needs to be done
