@@ -295,8 +295,8 @@ var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 // Commands of other programs are returned unchanged.
 //
 // If that node was not checked, the user may be reading the log elsewhere, so the command gets the comment "# on the
-// node". If the node was checked, the command gets the flags that locate it. But a command without arguments of its own
-// is then dropped, and the result is "", because the node's answer follows anyway.
+// node". If the node was checked, the command gets the flags that locate it. In that case, a bare command such as
+// "sudo ckpt verify" gives "", because ckpt explain prints the node's answer below the log's messages anyway.
 func (f File) commandForLogNode(command string, o Options) string {
 	// ownCommand matches "sudo ckpt" and the name of the subcommand.
 	ckptPrefix := ownCommand.FindString(command)

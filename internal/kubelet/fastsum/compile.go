@@ -174,7 +174,7 @@ func (c *compiler) list(t reflect.Type, pre string) *node {
 	}
 	// The first element hashes the opening bracket before itself, and each further one the separator.
 	n := &node{kind: list, elem: c.value(t.Elem(), pre+"["), rest: c.value(t.Elem(), c.separator())}
-	c.setBrackets(n, pre, "[", "]")
+	c.setBrackets(n, pre, "[", "]") // for the closing bracket, and for a list that is empty or null
 	return n
 }
 

@@ -81,6 +81,7 @@ func (ch badFileCheck) moveDirectoryAction(file string) Action {
 // lacksPodLevelGate reports whether the problem p is that the kubelet ignores the pod-level entries in a state file,
 // because the feature gate PodLevelResourceManagers was turned off.
 func (ch badFileCheck) lacksPodLevelGate(p problem.Problem) bool {
+	// A foreign file is intact, but from another release. If the kubelet does not refuse it, it reads only a part of it.
 	ignoresPart := p.Cause == problem.FileForeign && p.Code != finding.FileRefused.Code
 	return ignoresPart && hasPodEntries(ch.Node, p.File) && ch.gateTurnedOff(kubelet.GatePodLevelResourceManagers)
 }

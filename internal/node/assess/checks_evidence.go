@@ -20,7 +20,7 @@ import (
 // evidence says what the checks of a scenario leave unknown, and whether they show that running pods are safe.
 type evidence struct{ checker }
 
-// evidence returns the helper that works out what ckpt could not find out about the checker's scenario.
+// evidence returns the helper that lists what ckpt could not find out about the checker's scenario.
 func (ch checker) evidence() evidence { return evidence{ch} }
 
 // gap returns what ckpt could not find out about the node, if that makes the outcome unknown or may hide more problems.
@@ -167,7 +167,8 @@ func disabledFeatureGap(n *node.Snapshot, found []problem.Problem) *gap.Gap {
 }
 
 // specsMaySettle reports whether giving --pods could remove every doubt about admission. That is so if each doubt comes
-// from a pod whose spec is missing, and the cgroups show which pods exist.
+// from missing specs, and the cgroups show which pods exist. A doubt is either about one pod, or about what all pods request
+// together (OfRequests). For the second kind, the spec of any pod may be the one that is missing.
 func (e evidence) specsMaySettle() bool {
 	for _, doubt := range e.simulateAdmission().Unknown {
 		needsOwnSpec := doubt.Pod != "" && lacksSpec(e.pods().Pod(doubt.Pod))

@@ -149,10 +149,12 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 	if !assigned.IsEmpty() {
 		return false
 	}
-	// The container has no entry now. If it was created with exclusive CPUs, its entry has been removed since. If it is
-	// very new, its entry may be about to appear. Otherwise it never had one.
+	// The container has no assigned CPUs now. That is unchanged if it never had any, and InitialCPUs was the shared pool.
 	createdExclusive := needsEntries && requested != 0 && ctr.InitialCPUs.Size() == requested
-	return !createdExclusive && c.hadTimeToReconcile(ctr.Created)
+	if createdExclusive { // its assignment has been removed since
+		return false
+	}
+	return c.hadTimeToReconcile(ctr.Created) // the assignment of a very new container may be about to appear
 }
 
 // compareCPUs records a mismatch for each way in which a running container's CPUs differ from cpu_manager_state. A

@@ -319,8 +319,9 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 // prefers any complete occurrence to a vague one, which lacks the cause or some values.
 func (f *Finding) addOccurrence(seen *Finding) {
 	_, timesAreComparable := seen.Newest.since(f.Newest)
+	// Lines of another origin, such as another host, may have their times from another clock.
 	if !timesAreComparable || seen.Newest.origin != f.Newest.origin {
-		f.isUnordered = true
+		f.isUnordered = true // it is uncertain which occurrence is the newest
 	}
 	isNewer := seen.Newest.isNewerThan(f.Newest)
 	isMoreComplete := f.isVague && !seen.isVague
