@@ -325,7 +325,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		backups.Add("backup", c.Backup)
 	}
 	if f.Undo && len(backups) > 0 { // the path could be taken for the file that was put back
-		backups.Add("note", "each backup is new, and has the version that the undo replaced")
+		backups.Add("note", "before the undo, ckpt saved the repaired version as a new backup")
 	}
 	done := "Done: " + f.whatWasDone() + "."
 	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good

@@ -98,7 +98,7 @@ func (h Holdings) ownersOfCPU(cpu int) (owners []string) {
 // freeCPUsSentence names the free CPUs of a NUMA node. cpus is a list such as "4-7", or empty.
 func freeCPUsSentence(cpus string) string {
 	if cpus == "" {
-		return "No CPU is free."
+		return "No CPU is free for exclusive use."
 	}
 	return words.CPUsAre(cpus) + " free."
 }
