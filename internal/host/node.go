@@ -158,7 +158,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()
 	r.snap.HostDir = r.hostDir()
-	// Only a running system has /proc/self, and only an sos report has /sos_commands.
+	// A running system has /proc/self, but so may a copy, such as an sos report. Only an sos report has /sos_commands.
 	r.snap.Live = exists(r.files.root, "/proc/self")
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
 	if err := r.chooseReleases(); err != nil {

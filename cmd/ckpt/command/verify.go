@@ -47,8 +47,8 @@ kubelet's configuration. verify never changes the node.
 With -o json, a script needs three fields: "outcome" (good, bad or unknown),
 "answer" and "fix". For a node, the last two are in the list "answers":
   ckpt verify -o json | jq '.outcome, .answers[].answer, .answers[].fix'
-The other fields are evidence. In particular, "drain" and "lost" are not advice:
-they say what would happen if you deleted a state file instead of repairing it.
+"actions" has the same steps as data. "drain" and "lost" are not steps: they say
+what would happen if you deleted a state file instead of repairing it.
 
 Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 		Example: `  ckpt verify memory_manager_state

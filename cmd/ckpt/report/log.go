@@ -349,7 +349,7 @@ const whereKubeletLogsNote = "journalctl -u kubelet shows the kubelet's log. Wit
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	found := f.Log.Unknown
 	next := ""
-	// Unattributed says that other programs use the same words, and that the log does not show which program wrote them.
+	// Unattributed says that the log does not show whether the kubelet or another program wrote the error.
 	if !found.Unattributed {
 		next = f.commandForLogNode("sudo ckpt verify", Options{})
 	}

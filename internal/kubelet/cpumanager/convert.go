@@ -19,7 +19,7 @@ func (e *ContainersError) Error() string {
 	switch {
 	case e.ID != "":
 		return fmt.Sprintf("container %q is not among the given running containers", e.ID)
-	case e.N > 1: // N is the number of containers that have the pod and name in e.Ref
+	case e.N > 1: // at least N containers have the pod and name in e.Ref
 		return fmt.Sprintf("%d of the given containers are called %q in pod %q, but the name must be unique", e.N, e.Ref.Name, e.Ref.PodUID)
 	}
 	return fmt.Sprintf("container %q of pod %q is not among the given running containers", e.Ref.Name, e.Ref.PodUID)

@@ -108,7 +108,8 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 // simulation. More may then be free in reality, so the loss of any other pod is uncertain too.
 func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 	rejected := p.rejection != nil
-	// kept and moved each say that at least one restart ended that way. The pod has also lost something in at least one.
+	// moved says that a restart changed the pod's assignments, and kept says that a restart kept them or may have.
+	// In at least one restart, the pod has lost something.
 	outcomesDiffer := p.kept || (rejected && p.moved)
 	return Loss{
 		Pod:       p.UID,
