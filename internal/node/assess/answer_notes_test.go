@@ -13,7 +13,8 @@ import (
 )
 
 func TestAdviceOnSpecs(t *testing.T) {
-	const again = " -o json | sudo ckpt verify --root /host --pods -"
+	const again = " -o json | sudo ckpt verify --root /host --pods -; " +
+		"to be certain, ckpt needs the specs of the pods, which kubectl gets from the API server"
 	for name, c := range map[string]struct {
 		specs   inventory.Specs
 		part    gap.Part
@@ -38,7 +39,7 @@ func TestAdviceOnSpecs(t *testing.T) {
 		s.cache.admission = &admission.Outcome{Unknown: []admission.UnknownOutcome{cmp.Or(c.unknown, admission.UnknownOutcome{Pod: "a"})}}
 		var w Wording
 		answerer{newChecker(&s)}.adviseOnSpecs(&w, &Answer{Outcome: Unknown, Gap: &gap.Gap{Part: c.part}})
-		if got := w.WithSpecs + strings.Join(w.Notes, "; "); got != c.want {
+		if got := strings.Join(addOnce(addOnce(nil, w.WithSpecs), w.Notes...), "; "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
