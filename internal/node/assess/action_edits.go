@@ -178,8 +178,9 @@ func (ed editor) settingActions(others []Action) (actions []Action) {
 	return actions
 }
 
-// asUsersChanges words the actions that make the user's own --set changes, and returns them. In a list of steps, such an
-// action would otherwise read as if the setting that causes the problem were its fix.
+// asUsersChanges puts "apply your change: " before the text of each action, in place, and returns the actions. They are
+// the steps that make the user's own --set changes. Without these words, the user could think that ckpt offers the very
+// setting that causes the problem as its fix.
 func asUsersChanges(actions []Action) []Action {
 	for i := range actions {
 		actions[i].Text = "apply your change: " + actions[i].Text

@@ -10,7 +10,7 @@ import (
 const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
 
 // describeAccepted answers for a file without an error. It calls the file valid only if a checksum confirms it, its two
-// copies of the state agree, and --strict finds no warning. Notes on releases that cannot read the file follow.
+// copies of the state agree, and --strict finds no warning. The answer also says which releases cannot read the file.
 func (b *builder) describeAccepted() {
 	r := b.readers
 	switch {
@@ -54,7 +54,8 @@ func (b *builder) adviseOnOtherReleases() {
 	switch {
 	case newestRefuses && len(r.acceptWithGates) == 0:
 		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
-	case !newestRefuses && len(r.acceptWithGates) > 0 && b.answer.Next == "": // the gate is not the only way back
+	case !newestRefuses && len(r.acceptWithGates) > 0 && b.answer.Next == "":
+		// A note says that an older kubelet needs a feature gate. This step leads to the alternative, which is to convert the file.
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }
