@@ -18,7 +18,8 @@ type pool struct {
 	devices devicesByResource
 }
 
-// assignments is what the containers of one pod are assigned, by name.
+// assignments is the CPUs, memory and devices of one pod, by container name. A pod-level assignment has the key
+// [holdings.WholePod].
 type assignments struct {
 	cpus    map[string]cpuset.CPUSet
 	memory  map[string]blocks

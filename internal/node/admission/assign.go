@@ -20,8 +20,8 @@ type NewEntries struct {
 	Memory kubelet.ContainerMemory
 	// Failed maps the UID of each pod that gets no entries to the reason.
 	Failed map[string]string
-	// Cramped are the UIDs of the pods that may have an unlisted init container for which no room is left, by the kind
-	// of state file.
+	// Cramped are the UIDs of the pods that the kubelet may reject, because they may have an init container that no file
+	// lists and too little is left for that container. The key is the kind of the lost state file, CPU or memory.
 	Cramped map[kubelet.Kind][]string
 }
 
@@ -239,6 +239,9 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 // computeReusable sets a.reusableCPUs and a.reusableMemory to what the pod's container at index i may take over from the
 // init containers before it. The CPUs of all sidecars and app containers are excluded, because even a container that
 // comes later in the pod may have started already.
+//
+// The memory entries of the init containers are added up, because shrinkInitContainers takes memory out of an entry once
+// a later container reuses it.
 func (a *attempt) computeReusable(i int) {
 	a.reusableCPUs = cpuset.New()
 	a.reusableMemory = map[mask]amounts{}

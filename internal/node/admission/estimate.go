@@ -11,13 +11,13 @@ import (
 // A memoryEstimate is an estimate of how many bytes pods request. It is needed for kubelets up to 1.32, which record no
 // requests.
 type memoryEstimate struct {
-	// suspected is the likely amount, and most is the upper bound.
-	suspected, most int64
+	likely int64
+	most   int64 // the upper bound
 }
 
 // add adds the likely amount and the upper bound of other to those of e. Sums stop at maxAmount.
 func (e *memoryEstimate) add(other memoryEstimate) {
-	e.suspected = min(e.suspected+other.suspected, maxAmount)
+	e.likely = min(e.likely+other.likely, maxAmount)
 	e.most = min(e.most+other.most, maxAmount)
 }
 
@@ -43,13 +43,13 @@ func (k *Kubelet) UnknownOfUnrecordedMemory() string {
 	if !mayHaveShrunk || !slices.ContainsFunc(k.residents, k.needsMemoryEstimate) {
 		return ""
 	}
-	suspected := k.totalMemoryEstimate().suspected
+	likely := k.totalMemoryEstimate().likely
 	// If the known requests alone are too large, nothing is unknown: rejectOvercommitted reports the rejected pods.
 	isKnownToExceed := k.totalRequestBounds().least[memory] > allocatable
-	if suspected <= allocatable || isKnownToExceed {
+	if likely <= allocatable || isKnownToExceed {
 		return ""
 	}
-	return fmt.Sprintf("pods may request %s, and only %s is allocatable", formatAmount(memory, suspected), FormatBytes(allocatable))
+	return fmt.Sprintf("pods may request %s, and only %s is allocatable", formatAmount(memory, likely), FormatBytes(allocatable))
 }
 
 // totalMemoryEstimate adds up the memory requests of all pods that may still exist.
@@ -61,7 +61,7 @@ func (k *Kubelet) totalMemoryEstimate() (total memoryEstimate) {
 			total.add(k.estimatePodMemory(r))
 		default:
 			known := k.requestBounds(r)
-			total.add(memoryEstimate{suspected: known.least[memory], most: known.most[memory]})
+			total.add(memoryEstimate{likely: known.least[memory], most: known.most[memory]})
 		}
 	}
 	return total
@@ -112,12 +112,12 @@ func (k *Kubelet) estimateContainerMemory(c running.Container) memoryEstimate {
 	case isBurstable:
 		estimate := estimateFromOOMScore(int64(c.OOMScoreAdj), inventory.ClampAmount(k.machine.MemoryCapacity))
 		if limit > 0 {
-			estimate.suspected = min(estimate.suspected, limit)
+			estimate.likely = min(estimate.likely, limit)
 			estimate.most = min(estimate.most, limit)
 		}
 		return estimate
 	case limit > 0:
-		return memoryEstimate{suspected: limit, most: limit}
+		return memoryEstimate{likely: limit, most: limit}
 	case c.OOMScoreAdj < 0: // a node-critical pod has this score regardless of its requests
 		return memoryEstimate{most: usualRequest}
 	}
@@ -130,11 +130,11 @@ func estimateFromOOMScore(score, capacity int64) memoryEstimate {
 	thousandths := running.BestEffortOOMScoreAdj - score
 	bytesPerThousandth := capacity / 1000
 	estimate := memoryEstimate{
-		suspected: thousandths * bytesPerThousandth,
-		most:      (thousandths + 1) * (bytesPerThousandth + 1), // both factors were rounded down
+		likely: thousandths * bytesPerThousandth,
+		most:   (thousandths + 1) * (bytesPerThousandth + 1), // both factors were rounded down
 	}
 	if thousandths == 1 { // smaller requests get this score too, to set them apart from BestEffort pods
-		estimate.suspected = 0
+		estimate.likely = 0
 	}
 	return estimate
 }

@@ -24,7 +24,7 @@ const (
 	Unknown  Verdict = "unknown"
 )
 
-// Fit is the answer for a new pod.
+// Fit says whether a running kubelet would admit a new pod, and which CPUs and NUMA nodes its containers would get.
 type Fit struct {
 	Verdict    Verdict     `json:"verdict"`
 	Rejection  *Rejection  `json:"rejection,omitempty"`

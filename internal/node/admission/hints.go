@@ -16,7 +16,7 @@ const MaxNUMANodes = 16
 // maskBits is how many NUMA nodes a mask has room for, here and in the kubelet.
 const maskBits = 64
 
-// maxEffort bounds the hints that one answer examines, to about a second.
+// maxEffort is the number of steps after which a simulation gives up. That many take about a second.
 const maxEffort = 1 << 25
 
 // Effort is counted in steps. Examining one hint is one step.

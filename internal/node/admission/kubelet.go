@@ -39,30 +39,30 @@ type Kubelet struct {
 	machine  *machine.Machine
 	selector func() cpualloc.Selector
 
-	allocatable          amounts // what all pods may request together
-	allocatableMemory    memoryTable
+	allocatable          amounts           // what all pods may request together
+	allocatableMemory    memoryTable       // what the memory manager can assign on an empty machine
 	devices              devicesByResource // all devices, free or assigned
 	healthy              devicesByResource // the devices that their plugins offer
-	freeAtStart          pool
-	residents            []*resident // sorted by UID
-	podsKnown            bool        // it is known which pods exist
-	listsInitContainers  bool        // allocated_pods_state lists init containers like all others
-	releaseChanged       bool        // the start is an upgrade or a rollback
-	binaryReplaced       bool        // the binary has been replaced, so the release may have changed
-	containerHashChanged bool        // this release considers all containers of the previous release changed
-	statusesLackRequests bool        // the previous kubelet has written no requests into the statuses of pods
-	usesAllocations      bool        // pods are admitted according to allocated_pods_state, and resized according to actuated_pods_state
-	hasEmptyManager      bool        // the CPU or memory manager has a static policy, and no entries
+	freeAtStart          pool              // what the state files assign to no pod
+	residents            []*resident       // sorted by UID
+	podsKnown            bool              // it is known which pods exist
+	listsInitContainers  bool              // allocated_pods_state lists init containers like all others
+	releaseChanged       bool              // the start is an upgrade or a rollback
+	binaryReplaced       bool              // the binary has been replaced, so the release may have changed
+	containerHashChanged bool              // this release considers all containers of the previous release changed
+	statusesLackRequests bool              // the previous kubelet has written no requests into the statuses of pods
+	usesAllocations      bool              // admission follows allocated_pods_state, and resizing follows actuated_pods_state
+	hasEmptyManager      bool              // the CPU or memory manager has a static policy, and no entries
 
 	subsets map[mask][]mask // the cached results of subsetsOf
-	effort  int
-	err     error // why the current simulation has given up
+	effort  int             // the steps of work that the current simulation has done; see spendEffort
+	err     error           // why the current simulation has given up
 }
 
 // settings are the parts of the kubelet's configuration that admission reads.
 type settings struct {
-	staticCPUs, staticMemory bool // the managers' policies
-	cpuOptions               map[string]bool
+	staticCPUs, staticMemory bool            // the CPU manager has the policy static, and the memory manager the policy Static
+	cpuOptions               map[string]bool // whether each of the cpuManagerPolicyOptions is on
 
 	policy                topologyPolicy
 	podScope              bool // the topology manager aligns whole pods, not single containers

@@ -9,13 +9,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// blocks is the memory of one container.
+// blocks is the memory that is assigned to one container, or to a pod as a whole. memory_manager_state has one block for each
+// type of memory, and all blocks of an entry have the same NUMA nodes.
 type blocks struct {
 	nodes mask
-	sizes amounts
+	sizes amounts // bytes by type, such as "memory" or "hugepages-2Mi"
 }
 
-// memoryTable is bytes by type and NUMA node.
+// memoryTable has a number of bytes for each type of memory and each NUMA node. The slices are indexed like Machine.Nodes.
 type memoryTable map[kubelet.ResourceName][]int64
 
 // covers reports whether the table has enough of each needed type of memory on these NUMA nodes together.
@@ -38,9 +39,10 @@ func (t memoryTable) coversWith(nodes mask, need, extra amounts) bool {
 // freeMemory is the unassigned memory of each NUMA node, and the groups into which assignments have tied the nodes.
 type freeMemory struct {
 	bytes memoryTable
-	// blockCounts counts the memory blocks on each NUMA node. A node that has any belongs to the group of nodes of its
-	// latest block, and can be used only together with that group.
-	groups      [maskBits]mask
+	// groups has, for each NUMA node, the nodes of the latest block that was assigned on it. While a node has any block, it
+	// can be used only together with exactly these nodes.
+	groups [maskBits]mask
+	// blockCounts has the number of memory blocks on each NUMA node. If it is 0, the node's element of groups has no meaning.
 	blockCounts [maskBits]int32
 }
 

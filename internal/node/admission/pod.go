@@ -19,7 +19,7 @@ const (
 	podCount kubelet.ResourceName = "pods"
 )
 
-// amounts are requests by resource.
+// amounts are quantities by resource, such as requests: CPU in millicores, memory in bytes, and devices by number.
 type amounts inventory.Amounts
 
 const maxAmount = inventory.MaxAmount
@@ -84,7 +84,7 @@ func isMemory(name kubelet.ResourceName) bool {
 	return name == memory || inventory.IsHugePages(name)
 }
 
-// Pod is what admission reads of a pod.
+// Pod is the part of a pod's spec that affects admission.
 type Pod struct {
 	// Name is the name in the pod's manifest, if there is one.
 	Name string
@@ -159,7 +159,7 @@ func isGuaranteed(r kubelet.Requirements) bool { return holdings.FirstNonGuarant
 // container needs. App containers and sidecars all run together. An init container runs together with only the sidecars
 // that come before it.
 func (p *Pod) peakNeed(need func(container) amounts) amounts {
-	if !slices.ContainsFunc(p.containers, isInit) {
+	if !slices.ContainsFunc(p.containers, isInit) { // a shortcut: the general case below gives the same sum
 		total := amounts{}
 		for _, c := range p.containers {
 			total.add(need(c))

@@ -23,7 +23,7 @@ type resident struct {
 	// specs are the candidate specs that agree with the evidence, the likeliest first. They differ in the order of
 	// containers.
 	specs []*Pod
-	// specUnknown says what is not known of the spec.
+	// specUnknown says why too little is known of the spec to rely on the simulation. It is "" if enough is known.
 	specUnknown string
 	// unknownMemory names the ended containers whose memory request is not recorded anywhere.
 	unknownMemory []string
@@ -43,7 +43,7 @@ func (r *resident) isKnownToExist() bool {
 	if r.HasRunningContainer() || r.Spec != nil {
 		return true
 	}
-	return r.Observed.Unknown == "" // Unknown says why the containers could not be read
+	return r.Observed.Unknown == "" // Observed is not nil, because without a spec only a cgroup gives the presence Exists
 }
 
 // heldByPod is the assignments that the managers have restored from their state files, by pod UID.
@@ -171,7 +171,6 @@ func (r *resident) mayHaveCompletedApp() bool {
 		if c.Role != inventory.Init || c.Assigned.CPUs.IsEmpty() {
 			continue
 		}
-		// SharesAssignment is true for another container with some of the same CPUs or devices, and false for c itself.
 		reusesIt := func(other inventory.Container) bool { return c.SharesAssignment(&other) }
 		if !slices.ContainsFunc(r.Containers, reusesIt) {
 			return true

@@ -13,7 +13,7 @@ import (
 
 // Outcome is what a restart of the kubelet does to the pods. Pods that it does not name keep their assignments.
 type Outcome struct {
-	Losses []Loss // by UID
+	Losses []Loss // sorted by UID
 	// Unknown are the pods for which the evidence does not decide the outcome.
 	Unknown []UnknownOutcome
 	// Placeholders are memory entries of zero bytes that prevent the losses with the cause
@@ -41,12 +41,12 @@ type Loss struct {
 	Replaced bool `json:"replaced,omitempty"`
 }
 
-// UnknownOutcome says why the outcome for a pod is unknown. Without a Pod it is about all.
+// UnknownOutcome says why the outcome for a pod is unknown. Pod is its UID, or "" if the doubt concerns all pods.
 type UnknownOutcome struct {
 	Pod, Why string
 	// Rejection is set if the kubelet rejects the pod, and the only doubt is whether the pod is still on the node.
 	Rejection *Rejection
-	// OfRequests is set if it depends on what all pods request together.
+	// OfRequests is set if the doubt is whether the requests of all pods together fit on the node.
 	OfRequests bool
 }
 
@@ -96,8 +96,8 @@ func (k *Kubelet) Restart() (out Outcome) {
 func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 	_, hasPodCPUs := p.held.cpus[holdings.WholePod]
 	assignsAnew := k.podScope && !k.restoresPodLevel
-	neverKept := p.isRejectedOrMoved() && !p.kept
-	return hasPodCPUs && assignsAnew && neverKept
+	alwaysLoses := p.isRejectedOrMoved() && !p.mayKeepAssignments
+	return hasPodCPUs && assignsAnew && alwaysLoses
 }
 
 // toLoss describes the loss of a pod that was rejected, or got other assignments, in at least one simulated restart.
@@ -108,9 +108,7 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 // simulation. More may then be free in reality, so the loss of any other pod is uncertain too.
 func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 	rejected := p.rejection != nil
-	// moved says that a restart changed the pod's assignments, and kept says that a restart kept them or may have.
-	// In at least one restart, the pod has lost something.
-	outcomesDiffer := p.kept || (rejected && p.moved)
+	outcomesDiffer := p.mayKeepAssignments || (rejected && p.moved)
 	return Loss{
 		Pod:       p.UID,
 		Rejection: p.rejection,
@@ -147,8 +145,8 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
 // results come from an ordinary restart of the same pods, and are updated in place. If a pod is rejected or gets other
-// assignments in this first start, that outcome replaces its result. Otherwise the result records that the pod has kept
-// its assignments once. A loss in the ordinary restart then counts as uncertain, because the outcomes differ.
+// assignments in this first start, that outcome replaces its result. Otherwise the result records that the pod may keep
+// its assignments. A loss in the ordinary restart then counts as uncertain, because the outcomes differ.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesLackRequests || !k.readsStatus {
 		return
@@ -160,12 +158,12 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 	}
 	for i, firstStart := range k.readmitAll(withEmptyStatus) {
 		if !firstStart.isRejectedOrMoved() {
-			results[i].kept = true // the pod survives this start, so any loss comes only at a later one
+			results[i].mayKeepAssignments = true // the pod survives this start, so any loss comes only at a later one
 			continue
 		}
 		*results[i] = *firstStart
-		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role
-			results[i].kept = true // makes the loss uncertain
+		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role, so the loss may not be real
+			results[i].mayKeepAssignments = true
 		}
 	}
 }
@@ -174,10 +172,14 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 // candidate spec and in whether device plugins have registered.
 type podResult struct {
 	*resident
-	kept, moved             bool // the pod kept, or changed, its assignments in at least one restart
-	unpinned                bool // it is moved to the shared pool
+	// mayKeepAssignments is set if the pod kept its assignments in at least one restart, or if it lost them in a simulation
+	// that may have got a container's role wrong. Any loss of such a pod is reported as uncertain.
+	mayKeepAssignments bool
+	rejection          *Rejection // the first one in any restart; nil if the pod was always admitted
+
+	moved                   bool // in at least one restart, the pod was admitted but did not keep its assignments
+	unpinned                bool // moved is set because a container got no exclusive CPUs or no memory at all
 	memoryUnpinned          bool // see [Outcome.MemoryUnpinned]
-	rejection               *Rejection
 	needsNewAssignments     bool // the pod competes with others for free resources
 	dependsOnContainerOrder bool // the outcome differs between its possible specs
 	dependsOnUnknownMemory  bool // the outcome depends on the memory request of a container in unknownMemory
@@ -289,7 +291,7 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 		p.moved = true
 		return false
 	}
-	p.kept = true
+	p.mayKeepAssignments = true
 	if a.madeNewAssignment && a.assignsToUnpinnedContainer(p.resident) {
 		p.memoryUnpinned = true
 	}

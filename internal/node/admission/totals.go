@@ -173,7 +173,6 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 //   - The containers do qualify, but a static policy has assigned nothing to them. The managers skip a pod in this way if
 //     it has pod-level resources.
 func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
-	// specs are the specs that the pod may have, the likeliest first.
 	pod := r.specs[0]
 	if pod.podLevel != nil {
 		return false // the pod-level requests are known
@@ -258,7 +257,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	var admitted []*podResult
 	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results)), leastTotal: amounts{}}
 	for _, p := range results {
-		if !p.kept && !p.moved {
+		if mayBeAdmitted := p.mayKeepAssignments || p.moved; !mayBeAdmitted {
 			continue // the resource managers have rejected it in every simulated restart
 		}
 		admitted = append(admitted, p)

@@ -33,12 +33,14 @@ type WaitingPod struct {
 
 // waitingContainer is a container of a WaitingPod, with its requests and the entries that it needs.
 type waitingContainer struct {
-	name          string
-	init, started bool
-	// cpus is the number of exclusive CPUs, and memory the request; zero if unknown.
+	name    string
+	init    bool // it is proven to be an init container; see provenRole
+	started bool // false also if it does not run for an unknown reason; see isUnstarted
+	// cpus is the number of exclusive CPUs that it requests, and memory its request for each type of memory. They are zero
+	// or empty if the request is unknown, or if the container is not Guaranteed.
 	cpus   int
 	memory amounts
-	// needsCPUs and needsMemory are set if the container needs, or may need, an entry in that file.
+	// needsCPUs and needsMemory are set if the container needs, or may need, an entry in the CPU or the memory state file.
 	needsCPUs, needsMemory bool
 	numaNodes              []int // the NUMA nodes of its memory, according to the runtime's record
 }
@@ -96,8 +98,9 @@ type waitingFinder struct {
 	input                *startup.Input
 	readsUnstartedAsZero bool // the result of ReadsUnstartedAsZero
 	listsInitContainers  bool // allocated_pods_state lists init containers like all others
-	containerListLost    bool // a pod that allocated_pods_state does not list was once in it
-	// The entries are those of intact files of the static policies.
+	hadAllocatedPods     bool // the node has or had allocated_pods_state, so a pod that the file lacks was lost from it
+	// hasCPUFile and hasMemoryFile are set if that state file is intact and has the static policy. Only then are its entries
+	// in cpuEntries or memoryEntries, by pod UID and container name.
 	hasCPUFile, hasMemoryFile bool
 	cpuEntries                map[string]map[string]string
 	memoryEntries             kubelet.ContainerMemory
@@ -116,7 +119,7 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 		input:                &intact,
 		readsUnstartedAsZero: ReadsUnstartedAsZero(in),
 		listsInitContainers:  !intact.Inventory().InitUnlisted,
-		containerListLost:    hasHadAllocatedPods(in),
+		hadAllocatedPods:     hasHadAllocatedPods(in),
 	}
 	if st := intact.CPUState(); st != nil && st.PolicyName == config.CPUPolicyStatic {
 		f.hasCPUFile = true
@@ -197,7 +200,7 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 	}
 	// If the pod was lost from allocated_pods_state, nothing on the node may name a container that has not started. A
 	// release that reads the requests of such a container as zero cannot create its entries, so assume that there is one.
-	if f.containerListLost && f.readsUnstartedAsZero {
+	if f.hadAllocatedPods && f.readsUnstartedAsZero {
 		return true, false
 	}
 	anyRole = p.AwaitsStart || f.showsUnlistedContainers(p)
@@ -361,10 +364,12 @@ func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 	}
 	// Some requests are not whole CPUs, so their sum is not known, and the weight alone proves nothing. More evidence is
 	// needed: cpu_manager_state is lost, and some CPUs are outside the shared pool although no known container has them.
-	// Those CPUs may belong to an unlisted container of this pod, if the pod's weight leaves room for one.
+	// Those CPUs may belong to an unlisted container of this pod, if the pod's weight leaves room for one. If the weight is
+	// unknown, the pod is suspected only if none of its known containers requests whole CPUs.
 	weightUnknown := p.Observed.MaxMilliCPU == 0
 	weightAllowsAnotherCPU := p.Observed.MaxMilliCPU >= knownMilliCPU+1000
-	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && knownMilliCPU == 0)
+	noneRequestsWholeCPUs := knownMilliCPU == 0
+	mayHaveMoreCPUs := weightAllowsAnotherCPU || (weightUnknown && noneRequestsWholeCPUs)
 	return mayHaveMoreCPUs && !f.hasCPUFile && !f.strandedCPUs().IsEmpty()
 }
 

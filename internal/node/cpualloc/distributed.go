@@ -27,12 +27,12 @@ const maxChoices = 1 << 25
 // It gives out CPUs in chunks: single CPUs, or a core's worth with full-pcpus-only. A budget bounds its search.
 type distributor struct {
 	*Topology
-	ids          []int // the NUMA node IDs, ascending; all other fields refer to nodes by their index here
-	free         []int // CPUs by node
+	ids          []int // the NUMA nodes with free CPUs, by ascending ID; all other fields refer to nodes by their index here
+	free         []int // the number of free CPUs on each node
 	nodesInOrder []int // in the order in which the kubelet visits them
 	hasRepeats   bool  // that order has a node twice
-	need         int
-	chunk        int // CPUs are given out in multiples of this
+	need         int   // the number of CPUs to distribute
+	chunk        int   // CPUs are given out in multiples of this
 	distribution
 	socketsOfNode []map[int]bool // the sockets of a node
 	budget        int            // what is left of maxChoices
@@ -54,7 +54,7 @@ type choice struct {
 	nodes          []int
 	remainderNodes []int   // those of nodes that also give the remainder
 	balance        float64 // standard deviation of the free CPUs that remain; lower is better
-	oneSocket      bool
+	oneSocket      bool    // all nodes are in one socket; set only with preferOneSocket
 }
 
 // takeDistributed chooses need of the free CPUs, as the option distribute-cpus-across-numa does. It spreads them evenly
@@ -122,11 +122,11 @@ func (t *Topology) newDistributor(a *accumulator, chunk int, how distribution) d
 // each node gives only one chunk, or when all nodes with free CPUs are used.
 func (d *distributor) nodeCountRange() (fewest, most int) {
 	divideRoundingUp := func(n, by int) int { return (n-1)/by + 1 }
-	// d.places has an element for each CPU of the machine, and d.free has one for each NUMA node with free CPUs.
-	chunksOfMachine := divideRoundingUp(len(d.places), d.chunk)
+	cpusOfMachine, nodesWithFreeCPUs := len(d.places), len(d.free)
+	chunksOfMachine := divideRoundingUp(cpusOfMachine, d.chunk)
 	chunksPerNode := divideRoundingUp(chunksOfMachine, d.NumNodes)
 	chunksNeeded := divideRoundingUp(d.need, d.chunk)
-	return divideRoundingUp(chunksNeeded, chunksPerNode), min(chunksNeeded, len(d.free))
+	return divideRoundingUp(chunksNeeded, chunksPerNode), min(chunksNeeded, nodesWithFreeCPUs)
 }
 
 // bestChoice returns the combination of nodeCount NUMA nodes that leaves the free CPUs most evenly spread, or a choice

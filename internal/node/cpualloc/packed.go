@@ -15,16 +15,16 @@ type accumulator struct {
 	*Topology
 	free       []cpuPlace
 	freeCounts [levels]map[int]int // free CPUs by group
-	need       int
+	need       int                 // how many more CPUs have to be taken
 	taken      []int
-	crash      error
+	crash      error // set if the kubelet would panic; nothing more is taken then
 	takeOptions
 }
 
 // takeOptions are the rules for packing CPUs, which depend on the policy options and the release.
 type takeOptions struct {
-	acrossCores bool // single CPUs across cores, and no whole cores
-	uncore      bool // whole uncore groups before cores
+	acrossCores bool // distribute-cpus-across-cores: take single CPUs instead of whole cores
+	uncore      bool // prefer-align-cpus-by-uncorecache: take CPUs by uncore cache before taking cores
 	// roundsUp makes a partly used core count as a whole one when part of an uncore group is taken.
 	roundsUp bool
 	// exact makes a group count as whole if all its CPUs are free. Older releases compare with the size of an average

@@ -13,8 +13,8 @@ import (
 type Selector struct {
 	topology   *Topology
 	options    takeOptions
-	acrossNUMA bool
-	chunk      int
+	acrossNUMA bool // distribute-cpus-across-numa is on; chunk and how apply only then
+	chunk      int  // each NUMA node gives a multiple of this many CPUs
 	how        distribution
 }
 

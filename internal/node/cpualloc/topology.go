@@ -30,7 +30,7 @@ const (
 	bySocket
 	byUncore
 	byCore
-	levels
+	levels // the number of levels
 )
 
 // cpuPlace is a CPU with the IDs of its NUMA node, socket, uncore cache and core.

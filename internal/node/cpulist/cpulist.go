@@ -90,8 +90,7 @@ func Of(text string) List {
 	return list
 }
 
-// Set parses a list such as "0-3,8" that was validated elsewhere into a cpuset.CPUSet. A malformed one gives the empty
-// set.
+// Set is like [Of], but returns a cpuset.CPUSet.
 func Set(text string) cpuset.CPUSet { return cpuset.New(Of(text)...) }
 
 // MaxID is greater than the ID of any real CPU or NUMA node.

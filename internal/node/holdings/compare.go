@@ -14,17 +14,29 @@ import (
 // Kind says in which way a running container differs from the state files, such as by running on other CPUs.
 type Kind int
 
-// The kinds, with the fields of Mismatch that each sets.
+// The kinds of mismatch. Each comment names the fields of Mismatch that apply to that kind.
 const (
-	OtherCPUs       Kind = iota // Recorded, Observed, Victims
-	Intruder                    // Observed, Victims; Recorded are their CPUs on which it runs
-	OtherNUMANodes              // Recorded, Observed
-	NoCPUEntry                  // Requested
-	NoMemoryEntry               // Requested
-	OtherCPUCount               // Requested (0: not a whole number), Assigned
-	OtherMemorySize             // Requested, Assigned
-	NoDeviceFile                // DeviceFile
-	BadClaim                    // none: package dradriver finds these
+	// OtherCPUs means that a container has the exclusive CPUs in Recorded, but runs on those in Observed. Victims are the
+	// pods, if any, on whose exclusive CPUs it runs.
+	OtherCPUs Kind = iota
+	// Intruder means that a container without a CPU entry runs on exclusive CPUs of the pods in Victims. Observed are all
+	// CPUs on which it runs, and Recorded are those of them that belong to the victims.
+	Intruder
+	// OtherNUMANodes means that a container's memory entry has the NUMA nodes in Recorded, but it is bound to those in Observed.
+	OtherNUMANodes
+	// NoCPUEntry means that a container should have Requested exclusive CPUs, but has no entry in cpu_manager_state.
+	NoCPUEntry
+	// NoMemoryEntry means that a container should have Requested bytes, but has no entry in memory_manager_state.
+	NoMemoryEntry
+	// OtherCPUCount means that a container's entry has Assigned CPUs, but it requests Requested. Requested is 0 if the
+	// request is not a whole number.
+	OtherCPUCount
+	// OtherMemorySize means that a container's entry has Assigned bytes of ordinary memory, but it requests Requested.
+	OtherMemorySize
+	// NoDeviceFile means that the node lacks DeviceFile, which a device assignment of the container names.
+	NoDeviceFile
+	// BadClaim means that a resource claim disagrees with its driver or its CDI files. [Compare] never returns this kind.
+	BadClaim
 )
 
 // Mismatch is one difference between a container and the state files.
@@ -73,8 +85,8 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 type comparison struct {
 	Recorded
 	*Observed
-	online cpuset.CPUSet
-	owners []owner
+	online cpuset.CPUSet // the machine's CPUs; empty if they are not known
+	owners []owner       // the exclusive CPUs on which no other container should run; see findOwners
 	found  []Mismatch
 }
 

@@ -28,7 +28,8 @@ type Recorded struct {
 	Allocated map[string]kubelet.PodResources
 	// RequestsUnknown is set if allocated_pods_state exists, but cannot be used.
 	RequestsUnknown bool
-	// PlatformCPUs are shared, even if the file lists them as a pod's entry. Only StarlingX has them.
+	// PlatformCPUs are the reserved CPUs on StarlingX, and are empty elsewhere. That kubelet records them in cpu_manager_state
+	// as the entry of each platform pod, so they are shared although they look exclusive.
 	PlatformCPUs cpuset.CPUSet
 }
 
@@ -85,7 +86,7 @@ type Observed struct {
 	// ReconcilePeriod is how often the kubelet updates cpusets; 0: its default.
 	ReconcilePeriod time.Duration
 
-	inferred map[Setup]*Inferred
+	inferred map[Setup]*Inferred // the cached results of Infer
 }
 
 // Idle reports whether it is known that no pod runs. It is false for a nil o, which means that nothing was observed.
@@ -111,6 +112,7 @@ func (o *Observed) ListsAllPods() bool {
 func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.KubeletRuns }
 
 const (
+	// defaultPeriod is the kubelet's default for ReconcilePeriod.
 	defaultPeriod = 10 * time.Second
 	// cgroupSetupTime is how long a runtime may take from writing a record to setting up the cgroup.
 	cgroupSetupTime = 10 * time.Second
@@ -135,7 +137,6 @@ func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled()
 
 // MayBeAdmitting reports whether a running kubelet has written its state so recently that a new pod may have
 // assignments but no cgroup yet.
-// o.Changed is when the CPU or memory state file was last written.
 func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
 
 // isJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup

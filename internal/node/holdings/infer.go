@@ -16,7 +16,8 @@ type Inferred struct {
 	Assignments []Assignment
 	// Ambiguities are the containers whose assignments cannot be derived, each with the reason.
 	Ambiguities []Ambiguity
-	// CPUs is the shared pool of a node without pods. Reserved are the CPUs that cannot be assigned exclusively.
+	// CPUs is the shared pool of a node without pods, which is empty under the CPU manager policy none. Reserved are the CPUs
+	// that cannot be assigned exclusively.
 	CPUs, Reserved cpuset.CPUSet
 
 	sharedSets []cpuset.CPUSet // the distinct cpusets of the containers that run in the shared pool
@@ -48,13 +49,13 @@ func (a Ambiguity) Concerns(file string) bool {
 	return a.onlyFile == "" || a.onlyFile == kubelet.KindOfName(file)
 }
 
-// Setup is what inference needs to know of the kubelet and its machine.
+// Setup is the facts about the kubelet and its machine that [Infer] needs.
 type Setup struct {
 	// CPUs and Reserved are as in Inferred. They are strings, so that a Setup can be a map key.
 	CPUs, Reserved string
-	WholePods      bool // pods get CPUs and memory, not only containers
-	HugePages      bool // the machine has some
-	Allocated      *kubelet.AllocatedState
+	WholePods      bool                    // the managers assign CPUs and memory to a pod as a whole if it has pod-level resources
+	HugePages      bool                    // the machine has hugepages
+	Allocated      *kubelet.AllocatedState // the content of allocated_pods_state; nil unless that file is intact
 }
 
 // Infer derives the CPU and memory assignments from what the containers have, without the managers' state files. The

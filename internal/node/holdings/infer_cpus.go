@@ -117,7 +117,6 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
 	// Under the policy none, no container gets exclusive CPUs, so a cpuset of another size is the shared pool.
-	// inf.CPUs, the shared pool of a node without pods, is empty under that policy.
 	if policyIsNone := inf.CPUs.IsEmpty(); policyIsNone && !hasRequestedSize {
 		return
 	}
@@ -243,8 +242,9 @@ func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.Po
 // inferEnded returns the assignment that an ended container had, normally from the runtime's record of it. admitted is
 // the pod's entry in allocated_pods_state, and podCPUs are the exclusive CPUs of the pod's other containers.
 //
-// ok is false if the container had no assignment. It is also false if the assignment is unknown, and then an ambiguity
-// is recorded.
+// ok is false if the runtime has no record and allocated_pods_state shows that the container ran in the shared pool. It is
+// also false if the assignment is unknown, and then an ambiguity is recorded. With a record, ok is true even if the
+// assignment is empty.
 func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (
 	a Assignment, ok bool,
 ) {
@@ -252,7 +252,6 @@ func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted
 	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
 	// If another container of the pod runs, the init container is taken to have completed, and will not run again.
 	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
-	// Crashes is set for an ended container that seems due to run again. Asked is its request in whole CPUs, or 0.
 	a = Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
 	if runtimeHasRecord := ctr.Memory != nil; runtimeHasRecord {
 		wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
@@ -320,10 +319,10 @@ func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.C
 // whyUnavailable returns the reason why an ended container cannot get its former CPUs back. It returns "" if all of
 // them are online, and no container has them exclusively.
 func (inf *Inferred) whyUnavailable(cpus cpuset.CPUSet) string {
-	// inf.CPUs is the shared pool of a node without pods. It is empty under the CPU manager policy none.
+	policyIsNone := inf.CPUs.IsEmpty()
 	missing := cpus.Difference(inf.CPUs)
 	switch {
-	case !missing.IsEmpty() && inf.CPUs.IsEmpty():
+	case !missing.IsEmpty() && policyIsNone:
 		return "the current CPU manager policy assigns no exclusive CPUs"
 	case !missing.IsEmpty():
 		return fmt.Sprintf("its CPU %d is offline", missing.List()[0])

@@ -16,7 +16,7 @@ type Sources struct {
 	Allocated, Actuated map[string]kubelet.PodResources
 	// InitUnlisted is set if Allocated is from a release that leaves out init containers.
 	InitUnlisted bool
-	// Assigned is what the managers' files assign, by UID and container.
+	// Assigned is what the CPU, memory and device managers' state files assign, by pod UID and container name.
 	Assigned map[string]map[string]Assignment
 	// Observed is what runs; nil: that is not known.
 	Observed *holdings.Observed
@@ -217,7 +217,7 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 			c.Starts = max(1, c.Observed.Starts) // the runtime knows it, so it has started at least once
 		}
 	}
-	if spec != nil && spec.Restarts > 0 {
+	if spec != nil && spec.Restarts > 0 { // without restarts, it may not have started at all
 		c.Starts = max(c.Starts, spec.Restarts+1)
 	}
 	c.State = stateOf(p, c.Observed, spec)

@@ -19,7 +19,7 @@ import (
 // Inventory is all pods that any source names.
 type Inventory struct {
 	Pods []*Pod // sorted by UID
-	// Complete is set if Pods includes every pod that exists, and marks it as existing.
+	// Complete is set if the node's cgroups and pod directories are known, so that a pod that Pods lacks is not on the node.
 	Complete bool
 	// InitUnlisted is set if allocated_pods_state leaves out init containers.
 	InitUnlisted bool
@@ -137,8 +137,11 @@ const (
 	StateUnknown State = iota
 	// NotRunning means NotStarted, BetweenRestarts or Completed, but it is not known which.
 	NotRunning
+	// NotStarted means that the container has yet to start for the first time.
 	NotStarted
+	// BetweenRestarts means that the container has ended, and is due to run again.
 	BetweenRestarts
+	// Completed means that the container has ended, with any exit code, and is not due to run again.
 	Completed
 	Running
 )

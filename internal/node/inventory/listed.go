@@ -11,9 +11,9 @@ import (
 type Evidence struct {
 	// Known has the UIDs that the node's files and directories name.
 	Known map[string]bool
-	// Cgroups are the pods that have one, by UID; nil: they are not known.
+	// Cgroups are the pods that have a cgroup, by UID. It is nil if the node's cgroups are not known.
 	Cgroups map[string]*running.Pod
-	// Waiting are the UIDs of pods that have none, and may yet start.
+	// Waiting are the UIDs of pods that have no cgroup, and may yet start.
 	Waiting []string
 }
 

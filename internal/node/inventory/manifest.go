@@ -109,14 +109,14 @@ var resourceFields = []string{"containers", "initContainers", "overhead", "resou
 type foundPod struct {
 	owner      mapping // the pod or workload
 	spec       mapping
-	at         *yamldoc.Path
-	duplicates []string // in its document
+	at         *yamldoc.Path // where spec is in its document
+	duplicates []string      // the paths of the keys that occur twice in that document
 }
 
 // podSearch finds the specs of pods in a manifest.
 type podSearch struct {
 	found      []foundPod
-	duplicates []string // in the current document
+	duplicates []string // the paths of the keys that occur twice in the current document
 }
 
 // visit searches a decoded value for pod specs at any depth, and records them in s.found. at is the value's path in its
@@ -235,7 +235,7 @@ func describe(object mapping) string {
 // if the spec has duplicate or unknown fields, or a value of the wrong type.
 func (p foundPod) decode() (*podObject, error) {
 	specPath := p.at.String()
-	for _, duplicate := range p.duplicates { // the paths of the keys that occur twice in the document
+	for _, duplicate := range p.duplicates {
 		// A duplicate that encloses the spec, such as a second "spec", is what remains of another document without "---".
 		enclosesSpec := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
 		isWithinSpec := strings.HasPrefix(duplicate, specPath)

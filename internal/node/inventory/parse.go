@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// MaxContainers bounds the work on one pod, which is quadratic.
+	// MaxContainers is the most containers of a pod that is simulated. The work grows with the square of their number.
 	MaxContainers = 100
-	// maxResources bounds the resources of one container, since each has separate hints.
+	// maxResources bounds the resources that one container may request, since admission computes topology hints for each.
 	maxResources = 64
 	// maxValues bounds the memory needed to decode a pod. An empty object takes three bytes of JSON, but about a
 	// hundred once decoded.
@@ -259,7 +259,7 @@ func (s *Spec) peak(amounts func(kubelet.Requirements) kubelet.ResourceList) kub
 	for _, c := range s.Containers {
 		for name, amount := range amounts(c.Resources) {
 			sum := amount.Add(stillRunning[name])
-			if sum.Cmp(peak[name]) >= 0 {
+			if sum.Cmp(peak[name]) >= 0 { // with >=, an amount of zero gets a key too
 				peak[name] = sum
 			}
 			if c.Role != Init {

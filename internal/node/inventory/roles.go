@@ -54,8 +54,10 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 		return true
 	case c.State == NotStarted:
 		return false
+	case c.State == StateUnknown: // it is not known to have ended, so only its memory can give a sign
+		return p.hasReleasedMemoryOf(c)
 	// This release leaves init containers out of allocated_pods_state, so a listed container is not one.
-	case isListed && src.InitUnlisted && c.State != StateUnknown:
+	case isListed && src.InitUnlisted:
 		return false
 	}
 	stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()

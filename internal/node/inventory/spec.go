@@ -19,11 +19,12 @@ type Spec struct {
 	Namespace, Name, Node string
 	// Static is set for a pod from a manifest on the node.
 	Static bool
-	// Manifest is set if the spec was read from that manifest, and not from a mirror pod or a state file.
+	// Manifest says whether a static pod still matches its manifest. It is "" unless the spec was read from that manifest,
+	// rather than from a mirror pod or a state file.
 	Manifest ManifestState
 	// Controller is the kind of the object that manages the pod, such as "DaemonSet"; "": unknown.
 	Controller string
-	// Created orders the admission of the API server's pods; zero: unknown.
+	// Created is the pod's creationTimestamp, or zero if unknown. The kubelet admits the API server's pods in this order.
 	Created time.Time
 	// Finished is set in the phases Succeeded and Failed, and Terminating once the pod is being deleted.
 	Finished, Terminating bool
@@ -59,7 +60,7 @@ type ContainerSpec struct {
 }
 
 // ResizePolicy says what a kubelet does to a container whose resources differ from those that it last applied.
-// Archives store these values, and older ones have none.
+// It is "" if unknown. Archives store these values, but older archives have no resize policy.
 type ResizePolicy string
 
 // The policies.

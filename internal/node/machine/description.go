@@ -30,10 +30,10 @@ type description struct {
 	NUMA []describedNode `json:"numa"`
 	regular
 	Offline        []int  `json:"offline"`        // these CPUs exist, but are offline
-	OfflineSet     string `json:"offlineSet"`     // the same as a list: 8-15,20
+	OfflineSet     string `json:"offlineSet"`     // more offline CPUs, in the form "8-15,20"
 	MemoryCapacity uint64 `json:"memoryCapacity"` // 0: the sum of the nodes
-	NumSockets     int    `json:"numSockets"`     // 0: those of the listed cores
-	NumCores       *int   `json:"numCores"`       // absent: the online CPUs
+	NumSockets     int    `json:"numSockets"`     // 0: the number of sockets that have an online CPU
+	NumCores       *int   `json:"numCores"`       // counts CPUs, despite its name; absent: the number of online CPUs
 	CgroupV1       bool   `json:"cgroupV1"`
 }
 
@@ -51,7 +51,7 @@ type describedCore struct {
 	ID      int   `json:"id"`
 	Socket  int   `json:"socket"`
 	Threads []int `json:"threads"`
-	Uncore  *int  `json:"uncore"` // absent: that of the socket
+	Uncore  *int  `json:"uncore"` // the ID of its last-level cache; absent: the socket's ID
 }
 
 // uncore returns the ID of the core's uncore (last-level) cache. If the description gives none, each socket has one such cache.
@@ -267,7 +267,7 @@ func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (
 	if m.Sockets == 0 {
 		m.Sockets = len(sockets)
 	}
-	if d.NumCores != nil { // despite its name, this field counts CPUs
+	if d.NumCores != nil {
 		m.CPUs = *d.NumCores
 	}
 	if m.Sockets < 0 || m.Sockets > MaxCPUs {

@@ -37,7 +37,7 @@ type Node struct {
 	Memory    uint64      `json:"memory"` // bytes
 	Hugepages []Hugepages `json:"hugepages,omitempty"`
 	Cores     []Core      `json:"cores,omitempty"`
-	Distances []int       `json:"distances,omitempty"`
+	Distances []int       `json:"distances,omitempty"` // to each NUMA node; nil if unknown
 }
 
 // Hugepages are the pages of one size that a node has set aside.

@@ -8,7 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// regular is a machine whose sockets, nodes and cores are all alike.
+// regular is the short form of a description, for a machine whose sockets, NUMA nodes and cores are all alike. [Parse]
+// explains the fields.
 type regular struct {
 	Sockets        *int          `json:"sockets"`
 	NUMAPerSocket  *int          `json:"numaPerSocket"`
@@ -17,7 +18,7 @@ type regular struct {
 	Numbering      string        `json:"numbering"`
 	MemoryPerNUMA  []uint64      `json:"memoryPerNuma"`
 	HugepagesOf    [][]Hugepages `json:"hugepages"`
-	CoresPerUncore int           `json:"coresPerUncore"`
+	CoresPerUncore int           `json:"coresPerUncore"` // 0: each socket has one uncore cache
 }
 
 func (r regular) isZero() bool { return reflect.ValueOf(r).IsZero() }

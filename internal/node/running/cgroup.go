@@ -19,7 +19,7 @@ const (
 var (
 	podCgroup       = regexp.MustCompile(`^(?:.+-)?pod([0-9A-Za-z_-]+?)(?:\.slice)?$`)
 	containerCgroup = regexp.MustCompile(`^(?:(?:cri-containerd|crio|docker)-)?([0-9a-f]{64})(?:\.scope)?$`)
-	// podlessCgroup matches containers where the kubelet is configured to make no cgroups for pods.
+	// podlessCgroup matches the cgroups in which a runtime puts containers if the kubelet creates no cgroups for pods.
 	podlessCgroup = regexp.MustCompile(`^(k8s\.io|(cri-containerd|crio)-.*\.scope)$`)
 	// runtimeService matches the units below which a runtime may put containers.
 	runtimeService = regexp.MustCompile(`(containerd|k3s|rke2|k0s).*\.service$`)
@@ -95,7 +95,11 @@ func (r *reader) checkProcessesVisible() error {
 	if r.hasLivePod() {
 		// Processes were found all the same, since the pids controller counts those of all namespaces. The result is in doubt
 		// only if some cgroup had no such count, and was taken for empty because of its cgroup.procs alone.
-		if err == nil && r.emptyByListAlone {
+		//
+		// The sign of hidden processes is that the root's file can be read and is empty. A file that is missing or unreadable
+		// shows nothing either way, and the other cgroups are then trusted.
+		rootSeemsEmpty := err == nil
+		if rootSeemsEmpty && r.reliedOnEmptyProcs {
 			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
 				"run ckpt with hostPID")
 		}
@@ -269,7 +273,7 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 // cgroup in dir. It skips the sandbox, and containers that CRI-O created but never started.
 func (r *reader) addRunningContainer(p *pod, dir, id string) error {
 	rec, err := r.findRecord(id)
-	// A record that parses only in part is returned with its error. Such a container is skipped too, if it meets this test.
+	// rec may be partly filled in despite an error. If that part shows that the container is to be skipped, the error is ignored.
 	if rec.sandbox || r.isAbandoned(id, rec) {
 		return nil
 	}
@@ -294,7 +298,7 @@ func (r *reader) isRemoved(dir string) bool {
 	return errors.Is(err, ErrMissing)
 }
 
-// maxVisits bounds the search for a process in version 1, since links in a copy can form loops.
+// maxVisits is the most cgroups that searchProcessLists visits, since links in a copy of a node can form loops.
 const maxVisits = 4096
 
 // isPopulated reports whether a process lives in a cgroup or below it. An error means that the cgroup may have processes although
@@ -315,11 +319,12 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 		return true, nil
 	}
 	found, err := r.searchProcessLists(dir)
-	if found || errors.Is(err, errTooManyCgroups) {
+	searchGaveUp := errors.Is(err, errTooManyCgroups)
+	if found || searchGaveUp {
 		return found, err
 	}
 	if !hasTaskCount && !r.isRemoved(dir) {
-		r.emptyByListAlone = true // checkProcessesVisible later decides whether the empty lists can be trusted
+		r.reliedOnEmptyProcs = true // checkProcessesVisible later decides whether the empty lists can be trusted
 	}
 	return false, err
 }

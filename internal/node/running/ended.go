@@ -82,7 +82,7 @@ func (r *reader) fillInFromRuntime() {
 	if len(r.podsLackingRecords()) > 0 {
 		r.applyRecords(r.crioRecords())
 	}
-	nodeHasOnlyCRIO := slices.Equal(r.stores, []store{crioStore})
+	nodeHasOnlyCRIO := slices.Equal(r.stores, []store{crioRunStore})
 	if pods := r.podsLackingRecords(); len(pods) > 0 && !nodeHasOnlyCRIO {
 		records, err := r.QueryRuntime(pods)
 		r.markNoRecords(err)
@@ -267,10 +267,10 @@ func (r *reader) applyRecords(newest map[containerKey]Container) {
 // readCRIORecords returns the records that CRI-O keeps on disk, reduced to the fields that ckpt reads. It skips those that are
 // missing or do not parse. If one cannot be read, r.NoRecords says why.
 func (r *reader) readCRIORecords() (all []Record) {
-	ids, err := r.listDir(crioStorage.dir)
+	ids, err := r.listDir(crioDiskStore.dir)
 	r.markNoRecords(err)
 	for _, id := range ids {
-		blob, _, err := r.Files.Read(crioStorage.recordPath(id))
+		blob, _, err := r.Files.Read(crioDiskStore.recordPath(id))
 		if !errors.Is(err, ErrMissing) {
 			r.markNoRecords(err)
 		}

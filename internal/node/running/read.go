@@ -68,13 +68,13 @@ func (r *reader) listPods(podsWithDir []string) {
 type reader struct {
 	Source
 	Observation
-	hierarchy string // the cgroup hierarchy that has cpusets
-	stores    []store
-	sets      map[string]cpuset.CPUSet
-	pods      map[string]*pod
-	inCgroup  map[string]bool // IDs of the containers whose cgroup was found
-	// emptyByListAlone is set once a cgroup has been considered empty only because its process list is empty.
-	emptyByListAlone bool
+	hierarchy string                   // the cgroup hierarchy that has cpusets
+	stores    []store                  // the runtimes' state directories that exist on this node
+	sets      map[string]cpuset.CPUSet // the cache of readSet, by the text of the file
+	pods      map[string]*pod          // the pods found so far, by UID
+	inCgroup  map[string]bool          // IDs of the containers whose cgroup was found
+	// reliedOnEmptyProcs is set once a cgroup has been considered empty only because its cgroup.procs lists no process.
+	reliedOnEmptyProcs bool
 	// crioRecords returns the newest record that CRI-O has of each container.
 	crioRecords func() map[containerKey]Container
 }
@@ -134,7 +134,7 @@ func (r *reader) readText(file string) (string, error) {
 // A task is normally ignored if it has ended, is a sandbox, or belongs to no existing pod. If its pod cannot be identified, or if
 // the cgroups show no pod at all, the doubt cannot be confined to one pod. The whole observation is then marked as incomplete.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
-	byCRIO, crioStatus := t.store == crioStore, ""
+	byCRIO, crioStatus := t.store == crioRunStore, ""
 	if byCRIO {
 		crioStatus = r.crioStatus(t.id)
 		if crioStatus == "stopped" { // CRI-O also lists ended containers
@@ -151,20 +151,21 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 		return
 	}
 	if sawNoPod || rec.pod == "" {
-		if r.Incomplete == "" {
+		if isFirstDoubt := r.Incomplete == ""; isFirstDoubt {
 			r.Transient = true // the runtime may be in the middle of writing the record
 		}
 		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
 		return
 	}
 	p := r.pods[rec.pod]
-	podDeleted := p == nil && len(podsWithDir) > 0 && !slices.Contains(podsWithDir, rec.pod)
+	podDirsKnown := len(podsWithDir) > 0 // the list is also empty if the pods directory is missing or unreadable
+	podDeleted := p == nil && podDirsKnown && !slices.Contains(podsWithDir, rec.pod)
 	if podDeleted { // the runtime has leaked the container
 		return
 	}
 	podHasCgroup := p != nil && p.hasCgroup
 	lacksCRIOStatus := byCRIO && crioStatus == ""
-	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioStorage.recordPath(t.id)) {
+	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioDiskStore.recordPath(t.id)) {
 		return // nothing says that the container runs, so addEnded can list it as ended, from CRI-O's record on disk
 	}
 	p = r.getOrAddPod(rec.pod, rec.guaranteed)

@@ -22,10 +22,10 @@ type store struct{ dir, config string }
 
 func (s store) recordPath(id string) string { return path.Join(s.dir, id, s.config) }
 
-// CRI-O writes each record to both stores. Only crioStorage survives a reboot.
+// CRI-O writes each record to both stores. Only crioDiskStore survives a reboot.
 var (
-	crioStore   = store{"/run/containers/storage/overlay-containers", "userdata/config.json"}
-	crioStorage = store{"/var/lib/containers/storage/overlay-containers", "userdata/config.json"}
+	crioRunStore  = store{"/run/containers/storage/overlay-containers", "userdata/config.json"}
+	crioDiskStore = store{"/var/lib/containers/storage/overlay-containers", "userdata/config.json"}
 )
 
 // task is a container that a runtime has started since the boot.
@@ -41,7 +41,7 @@ func (r *reader) listTasks() (tasks []task) {
 	for _, dir := range r.Containerd {
 		stores = append(stores, store{path.Join(dir, "io.containerd.runtime.v2.task/k8s.io"), "config.json"})
 	}
-	for _, s := range append(stores, crioStore) {
+	for _, s := range append(stores, crioRunStore) {
 		ids, err := r.Files.Names(s.dir)
 		if errors.Is(err, ErrMissing) {
 			continue
@@ -58,7 +58,7 @@ func (r *reader) listTasks() (tasks []task) {
 // crioStatus returns a container's status in CRI-O's state.json: "created", "running" or "stopped"; "" if unknown.
 func (r *reader) crioStatus(id string) string {
 	var state spec
-	blob, _, err := r.Files.Read(path.Join(crioStorage.dir, id, "userdata/state.json"))
+	blob, _, err := r.Files.Read(path.Join(crioDiskStore.dir, id, "userdata/state.json"))
 	if err != nil || json.Unmarshal(blob, &state) != nil {
 		return ""
 	}

@@ -37,7 +37,7 @@ type Observation struct {
 	NoCgroup []string
 	HasToken map[string]bool
 	Room     Room
-	// Busy is set if any pod was seen, even if the lists are incomplete.
+	// Busy is set if any pod was seen, or processes in a cgroup for containers, even if the lists are incomplete.
 	Busy bool
 	// Incomplete says why pods may be missing from the lists. It is "" if the lists are complete.
 	Incomplete string
