@@ -16,7 +16,7 @@ func NewLine(args []string) Line { return Line{words: args}.withPaths() }
 // Flag is one flag of a command line.
 type Flag struct {
 	Name, Value string // the name has no leading dashes
-	// Start and End delimit its one or two arguments.
+	// args[Start:End] are the words of the flag in the command line args. There are two if the value is a separate word.
 	Start, End int
 }
 

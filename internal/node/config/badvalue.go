@@ -13,7 +13,7 @@ import (
 // valueError is a decoding error, with the value that causes it.
 type valueError struct {
 	path   []string // the field, or the key in a map, that has the value
-	better string   // as [Fault.Better]
+	better string   // the corrected value in YAML if only its quotes are wrong, or ""
 	error
 }
 
@@ -96,7 +96,8 @@ func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	groups := numberOrBool.FindSubmatch(value)
 	// Only these sorts of values are sure not to be secret. Any other, such as free text, may have been masked before it
 	// got here, and the masked form must not be suggested as a correction.
-	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || FieldContent(path[0]) == Settings
+	isWithinSettings := FieldContent(path[0]) == Settings // such as the key cpu of systemReserved, which is no field itself
+	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || isWithinSettings
 	if groups == nil || !isUnmasked {
 		return nil
 	}

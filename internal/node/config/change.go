@@ -15,8 +15,8 @@ import (
 
 // change is a new value for a field of the configuration, or for a key or subfield of it.
 type change struct {
-	path  []string
-	value any // nil removes
+	path  []string // such as {"systemReserved", "cpu"}
+	value any      // nil removes the field or key
 }
 
 // Change adds a setting of the form NAME=VALUE that overrides the source. NAME is a field such as cpuManagerPolicy, a

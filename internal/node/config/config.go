@@ -37,7 +37,7 @@ type Config struct {
 	// --experimental-allocatable-ignore-eviction.
 	IgnoreEvictionThreshold bool `json:"x-ignoreEvictionThreshold"`
 
-	// These are not configured, but built into the kubelet: see [Vendor].
+	// Reserved and UngatedUncore are not configured. They are those patches of the [Vendor] that this release has.
 	Reserved      ReservedCPUs `json:"-"`
 	UngatedUncore bool         `json:"-"`
 
@@ -45,12 +45,13 @@ type Config struct {
 	// Unreadable is set if loading failed so early that the fields are unknown.
 	Refusals   []Refusal `json:"-"`
 	Unreadable bool      `json:"-"`
-	// Kind and APIVersion are what validation errors show of the configuration.
+	// Kind and APIVersion are the values that the kubelet prints at the end of a validation error. They are empty unless
+	// a drop-in sets them in a release before 1.32.
 	Kind       string `json:"-"`
 	APIVersion string `json:"-"`
 	// Strict are the unknown and duplicate fields in the file. The kubelet logs them, and starts anyway.
 	Strict []error `json:"-"`
-	// Version is the full version of the kubelet that loaded this; "": only its release is known.
+	// Version is the full version of the kubelet that loaded this, or "" if only its release is known.
 	Version string `json:"-"`
 
 	// fields has every field that files and flags set, as decoded from JSON. labels is the value of --node-labels.
@@ -86,7 +87,8 @@ type Refusal struct {
 
 // Fault is one error in a configuration, with the field, flag or file that causes it.
 type Fault struct {
-	// Path is the field, or the flag with its dashes.
+	// Path is the field, or the flag with its dashes. Value is the refused value, if the fault names one. Text is the
+	// kubelet's error.
 	Path, Value, Text string
 	// File names a file that cannot be read or decoded, and Reason says why. For other faults, Reason is Text without
 	// the kubelet's prefixes.

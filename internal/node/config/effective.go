@@ -20,7 +20,7 @@ const (
 type Effective struct {
 	Config
 	Release string
-	gates   map[string]bool // those that are set
+	gates   map[string]bool // FeatureGates with the overrides given to [Resolve]; defaults are left out
 }
 
 // Resolve returns what the kubelet of a release runs with, given its configuration. overrides are feature gates that

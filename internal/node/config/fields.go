@@ -91,6 +91,7 @@ func configType(release string) reflect.Type {
 	return t
 }
 
+// configTypes caches the results of configType: a reflect.Type for each release.
 var configTypes sync.Map
 
 // structOf builds a Go struct type with the configuration fields that a release has directly below prefix, such as

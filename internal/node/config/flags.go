@@ -43,7 +43,7 @@ type Line struct {
 	NoConfig bool
 }
 
-// maxLine bounds a command line; Linux takes no longer argument.
+// maxLine bounds the bytes of a command line. It is the longest single argument that Linux passes to a program.
 const maxLine = 128 << 10
 
 // ParseLine splits a kubelet's command line into words, as a shell does. The program's name is optional. It fails only

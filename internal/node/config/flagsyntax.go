@@ -31,7 +31,8 @@ func parseVersionFlag(text, binaryVersion string) (exits bool, err error) {
 		return false, err
 	}
 	own, err := version.ParseSemantic(binaryVersion)
-	if err == nil && !slices.Equal(own.Components(), reported.Components()) {
+	ownIsKnown := err == nil
+	if ownIsKnown && !slices.Equal(own.Components(), reported.Components()) {
 		return false, fmt.Errorf("version %q must match major/minor/patch of default version %q", text, binaryVersion)
 	}
 	return false, nil
@@ -91,6 +92,7 @@ func checkVModule(text string) error {
 var taintEffects = []string{"NoSchedule", "PreferNoSchedule", "NoExecute"}
 
 var (
+	// labelWord matches the value of a label, or the part of its key after the prefix.
 	labelWord    = regexp.MustCompile(`^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`)
 	dnsSubdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
 )

@@ -16,7 +16,7 @@ func GateOn(release, gate string, configured map[string]bool) bool {
 	if value, isSet := configured[gate]; isSet && exists && !state.locked {
 		return value
 	}
-	// AllAlpha and AllBeta apply to every gate of their stage that is not set explicitly.
+	// AllAlpha and AllBeta apply to every gate of their stage that is not set explicitly. No alpha or beta gate is locked.
 	stageSwitch := map[string]string{"alpha": "AllAlpha", "beta": "AllBeta"}[state.stage]
 	if value, isSet := configured[stageSwitch]; isSet && exists {
 		return value

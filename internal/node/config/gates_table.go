@@ -18,16 +18,16 @@ var gateText string
 
 // gateState is a feature gate's maturity, default and dependencies from one release on.
 type gateState struct {
-	from   string
+	from   string // a release such as 1.33, or the patch to which the gate was backported, such as 1.32.3
 	class  Class
-	stage  string // alpha, beta, ga or deprecated
-	on     bool   // by default
-	locked bool   // to the default
-	gone   bool
+	stage  string   // alpha, beta, ga or deprecated
+	on     bool     // by default
+	locked bool     // to the default
+	gone   bool     // the gate has been removed
 	needs  []string // gates without which it cannot be on
 }
 
-// gateTable is gateText, by gate.
+// gateTable returns the history of each gate in gateText: its states, oldest first.
 var gateTable = sync.OnceValue(func() map[string][]gateState {
 	table := map[string][]gateState{}
 	for words := range tableRows(gateText) {
@@ -75,10 +75,10 @@ func parseGateState(word string, class Class) gateState {
 // gateOf returns the state of a feature gate in a release, and whether the release has the gate. The release may be a
 // full version; without a patch number it stands for its newest patch.
 func gateOf(release, gate string) (state gateState, exists bool) {
-	// The table has the gate's history, oldest first. Take the last state that the release has reached.
+	// Take the last state that the release has reached.
 	for _, next := range gateTable()[gate] {
-		// A Span without an end has every release from its start on, so this skips the states of later releases.
-		if !(kubelet.Span{From: next.from}).Has(release) {
+		isReached := kubelet.Span{From: next.from}.Has(release) // a Span ignores patch numbers
+		if !isReached {
 			continue
 		}
 		if next.gone && state.on { // a removed gate keeps its last default

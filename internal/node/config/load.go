@@ -30,11 +30,12 @@ type Source struct {
 	// Versions are the known full versions of kubelets, such as v1.32.2. They matter because some feature gates exist
 	// only from a certain patch release on. If several belong to one release, the first is used.
 	Versions []string
-	// Installed is the version of the kubelet that the command line was written for; "": unknown.
+	// Installed is the version of the kubelet that the command line was written for, or "" if that is not known.
 	Installed string
 
 	// fields stands in for the files and flags; see [SourceOf].
-	fields  *Config
+	fields *Config
+	// changes override the files and flags; see [Source.Change].
 	changes []change
 }
 
@@ -149,7 +150,7 @@ func (e rewordedError) Unwrap() error { return e.error }
 // loader is the kubelet of one release while it loads its configuration.
 type loader struct {
 	release   string
-	version   string          // as Config.Version
+	version   string          // the full version, such as v1.32.2, or "" if only the release is known
 	flagGates map[string]bool // the feature gates of the command line
 	vendor    Vendor
 	config    Config
@@ -184,8 +185,8 @@ func (l *loader) load(s Source) error {
 	if err := l.applyOverrides(otherChanges, &s); err != nil {
 		return err
 	}
-	// The labels are stored only to be validated. OpenShift's kubelet, which accepts any gate, also allows more labels.
-	if !s.Vendor.AnyGate {
+	// The labels are stored only to be validated. That is skipped for OpenShift's kubelet, which allows more labels.
+	if isOpenShift := s.Vendor.AnyGate; !isOpenShift { // no other vendor accepts any gate
 		l.config.labels, _ = flags["node-labels"].(string)
 	}
 	if l.config.EvictionHard == nil {
@@ -266,6 +267,8 @@ func (l *loader) completeFields() {
 	l.checkGates(badGates, l.config.FeatureGates)
 }
 
+// The texts that the kubelet puts before an error in its feature gates. It uses badGatesInFile while it fills in the
+// defaults of a file, and badGates at all other points.
 const (
 	badGates       = "failed to set feature gates from initial flags-based config: "
 	badGatesInFile = "failed to merge global and in-flight KubeletConfiguration while setting defaults, error: "

@@ -7,7 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// memorySignal is the eviction signal for the memory of the node, and for that of all pods.
+// memorySignal is the eviction signal for available memory.
 const memorySignal = "memory.available"
 
 // GateHugepageEviction makes a kubelet count all hugepages as used memory when it decides whether to evict pods.

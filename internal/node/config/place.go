@@ -9,10 +9,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// Place is where a field of the configuration is set.
+// Place is where a field of the configuration is set: in a file or by a flag. The zero Place is neither.
 type Place struct {
-	File string // "": in no file
-	Flag string // "--cpu-manager-policy"; "": by no flag
+	File string // the name of the main file or of a drop-in
+	Flag string // with its dashes, such as "--cpu-manager-policy"
 }
 
 // Place returns the flag or file that decides the value of a field. If nothing sets the field, it returns the main
@@ -77,7 +77,8 @@ type GateStatus struct {
 	Nearest string // a similar gate, if no release has this one
 	From    string // the release that introduces the gate
 	Always  bool   // the gate was removed, and its feature is always on
-	// Needs are the disabled gates that this gate depends on. It is set only if the release has the gate.
+	// Needs are the disabled gates that a gate or a policy option depends on. Package problem sets it; [StatusOfGate]
+	// does not.
 	Needs []string
 }
 
@@ -102,8 +103,7 @@ func StatusOfGate(release, gate string) (status GateStatus) {
 		status.Always = state.on
 		return status
 	}
-	// state.from is set if a later patch of this release adds the gate. Otherwise a later release does.
-	// states is the gate's history, oldest first, so states[0].from is the version that introduces the gate.
+	// state.from is set if a later patch of this release adds the gate. Otherwise a later release does, with the first state.
 	status.From = cmp.Or(state.from, states[0].from)
 	return status
 }

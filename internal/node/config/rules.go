@@ -226,6 +226,7 @@ const (
 	noRun             = "failed to run Kubelet: "
 	noKubelet         = noRun + "failed to create kubelet: "
 
+	// idBlock is the number of user IDs of which idsPerPod must be a multiple.
 	idBlock       = 1 << 16
 	keyAlgorithms = "ECDSA-P256 ECDSA-P384 RSA-2048 RSA-3072 RSA-4096 ML-DSA-44 ML-DSA-65 ML-DSA-87"
 	// cipherSuites are those of Go's crypto/tls, and two older names.

@@ -18,13 +18,14 @@ import (
 // A rule is one way in which a field can be invalid.
 type rule struct {
 	field string
-	// other is the field to blame if field itself is not set.
+	// other is a second field that the rule depends on, or "". It is blamed if field itself is not set, and its value
+	// replaces {other} in text.
 	other   string
-	span    kubelet.Span
-	refuses condition
+	span    kubelet.Span // the releases that have the rule
+	refuses condition    // is met by an invalid value
 	// text is the kubelet's error. {} stands for the value; [setting.expand] has the other placeholders.
 	text string
-	// valid lists the values, if there are only a few.
+	// valid lists the allowed values of a rule that oneOf has made.
 	valid []string
 	// ofItems are the rules for each item of a list. If they are set, span, refuses, text and valid are not used.
 	ofItems []rule
@@ -147,10 +148,10 @@ const maxItems = 1000
 // setting is the value of a field, or of one item of it, in the configuration of a kubelet.
 type setting struct {
 	*Effective
-	cgroupV1 bool
-	field    string
-	value    any // as decoded from JSON
-	index    int // for an item of a list, its index
+	cgroupV1 bool   // the machine has cgroup v1; only [Effective.Violations] sets this
+	field    string // such as "logging.format"; for an item, the field of its list
+	value    any    // as decoded from JSON
+	index    int    // for an item of a list, its index
 }
 
 // sibling returns the setting for the named field of the same configuration. If that field is not set, the value is its

@@ -12,14 +12,15 @@ import (
 type Vendor struct {
 	// Flags and Gates are accepted in addition to those of the release.
 	Flags, Gates []string
-	// AnyGate is set if an unknown feature gate is only logged.
+	// AnyGate is set if an unknown feature gate is only logged, as in OpenShift. It also turns off the check of
+	// --node-labels.
 	AnyGate  bool
 	Reserved ReservedCPUs
 	// UngatedUncore is set if the option prefer-align-cpus-by-uncorecache needs no feature gate.
 	UngatedUncore bool
 }
 
-// The releases in which OpenShift's kubelet has these patches.
+// The releases in which OpenShift's kubelet has the patches that [ReservedCounted] and Vendor.UngatedUncore describe.
 var (
 	countsReserved = kubelet.Span{From: "1.32", To: "1.36"}
 	ungatesUncore  = kubelet.Span{From: "1.31", To: "1.33"}

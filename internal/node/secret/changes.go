@@ -14,7 +14,7 @@ const opaque = `(?i:AllocResp|podList|Data)`
 var (
 	opaquePath   = regexp.MustCompile(`(^|\.)` + opaque + `$`)
 	opaqueMember = regexp.MustCompile(`("` + opaque + `"\s*:\s*)"(?:[^"\\]|\\.)+"?`)
-	// base64Run may be a part of a message whose field is damaged.
+	// base64Run matches text that may be a part of an encoded protobuf message, in a field whose name is damaged.
 	base64Run = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
 	byteCount = regexp.MustCompile(`^\d+ bytes$`)
 	podList   = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)

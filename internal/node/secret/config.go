@@ -59,7 +59,7 @@ func addPublicWords(masker redactor, asJSON []byte) {
 	collector.addValue(topLevel, config.Subfields)
 }
 
-// bareNumber is a long number without quotes. Its mask has to be a number too.
+// bareNumber matches a long number without quotes in YAML or JSON. Its first group is the number without its sign.
 var bareNumber = regexp.MustCompile(`(?:[:,\[]|\s-)\s*-?(\d[-+.e\d]{4,})`)
 
 // maskBroken masks a configuration file that has a syntax error. The result has a syntax error too, so that ckpt gives the same

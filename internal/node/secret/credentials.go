@@ -8,9 +8,10 @@ import (
 // This file finds the values that are secret whatever they look like, because of the text before them.
 
 const (
-	// clearName ends the name of a key that holds a secret, and has no other common meaning in an error.
+	// clearName matches the endings that clearly mark a key as holding a secret, such as "token" or "apiKey". They have
+	// no other common meaning in an error message.
 	clearName = `(?:token|passw(?:or)?d|passphrase|credentials?|(?:[-_.]|api|secret|access|private)key|(?-i:[a-z]Key))`
-	// credentialName also has the endings that are ordinary words, as in `secret "db" not found`.
+	// credentialName matches clearName, and also the endings that are ordinary words, as in `secret "db" not found`.
 	credentialName = `(?:` + clearName + `|secret|pass|pwd?|pin|auth)`
 	// separator is what stands between a key and its value in flags, JSON, YAML, headers and printed maps.
 	separator = `\\*["']?\]?\s*(?::=|=>|->|[=:])\s*(?:\[\]string)?[\[{(]?`
@@ -20,7 +21,7 @@ const (
 	scheme = `(?:(?-i:[A-Z][A-Za-z]*)|bearer|basic|token)\s+`
 )
 
-// announcements come before a secret value.
+// announcements match the texts which suggest that a secret value comes next, such as "token=" or "Bearer ".
 var announcements = []string{
 	credentialName + separator,
 	clearName + `\s+\\*["']`,
@@ -28,7 +29,7 @@ var announcements = []string{
 	`\bbearer(?:` + separator + `|\s+|%20)`,
 	`authorization` + separator + openingQuote + `(?:` + scheme + `)?`,
 	`://[^\s?]*\?`,                // the query of a URL
-	`(?-i:\b[A-Z][A-Z0-9_]{2,}=)`, // a variable
+	`(?-i:\b[A-Z][A-Z0-9_]{2,}=)`, // an environment variable
 	`,Value:`,                     // a variable in a container's spec, as the kubelet logs it
 }
 

@@ -23,19 +23,21 @@ const (
 var (
 	// amount is a number with any units of quantities and durations: 110, 1Gi, 1h30m, 1e3.
 	amount = regexp.MustCompile(`^\d+(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
-	// smallAmount is too short to be a password.
+	// smallAmount matches a number that is too short to be a password, with an optional unit.
 	smallAmount = regexp.MustCompile(`^\d{1,4}([KMGT]i?|[mhs]|ms)?$`)
 	numberChars = regexp.MustCompile(`^[-+.,:%\s\w]*$`)
-	// nameShape is a version of an API, or letters with one small number at their end or nearly so: Ascend310P.
+	// nameShape matches an API version such as v1beta1. It also matches letters that may be followed by up to four digits
+	// and one more letter, such as Ascend310P.
 	nameShape = regexp.MustCompile(`^(v\d[a-z]+\d|[A-Za-z]*\d{0,4}[A-Za-z]?)$`)
 	nameChars = regexp.MustCompile(`^[-./\w]*$`)
 	idChars   = regexp.MustCompile(`^[-./:,+\w]*$`)
 	// objectName is a UID, a DNS name, or several of those with slashes, as the name of a pool may be.
 	objectName = regexp.MustCompile(`^[-./a-z0-9]*$`)
 	// cdiName is what follows the equals sign in the name of a CDI device.
-	cdiName     = regexp.MustCompile(`^[-.:\w]*$`)
+	cdiName = regexp.MustCompile(`^[-.:\w]*$`)
+	// alternating matches digits and letters that take turns, as in 3ab7cd.
 	alternating = regexp.MustCompile(`\d\pL{2,}\d+\pL{2}`)
-	// These two take longer to compile than all the others, so that waits for their first use.
+	// These two are slow to compile, so they are compiled at their first use.
 	hostName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[[:alnum:]][-.\w]{0,252}$`) })
 	pathChars = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`) })
 )
@@ -67,8 +69,8 @@ func hasOneCase(word string) bool {
 var (
 	// hump is a part of a word in camel case.
 	hump = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
-	// spelling has the runs of letters that real names are made of.
-	spelling = sync.OnceValue(func() string { return strings.ToLower(strings.Join(config.Vocabulary(), " ")) })
+	// vocabularyText is config.Vocabulary as one text in lower case, in which sequences of letters can be looked up.
+	vocabularyText = sync.OnceValue(func() string { return strings.ToLower(strings.Join(config.Vocabulary(), " ")) })
 )
 
 // hasRandomCase reports whether a long word in mixed case looks generated, not like a name in camel case. That is so if few of its
@@ -85,7 +87,7 @@ func hasRandomCase(word string) bool {
 	for _, part := range parts {
 		for start := 0; start+sequenceLength <= len(part); start++ {
 			sequence := strings.ToLower(part[start : start+sequenceLength])
-			if strings.Contains(spelling(), sequence) {
+			if strings.Contains(vocabularyText(), sequence) {
 				knownSequences++
 			}
 			if knownSequences*lettersPerKnownSequence >= len(word) {

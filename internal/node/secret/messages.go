@@ -116,7 +116,8 @@ func maskPodText(text []byte, content kubepod.Content) {
 	}
 }
 
-// Fields of a ContainerAllocateResponse, and of an entry of its maps.
+// Protobuf field numbers. The first three are those of a ContainerAllocateResponse, and fieldKey is that of the key in
+// an entry of a map.
 const fieldMounts, fieldDevices, fieldCDIDevices, fieldKey = 2, 3, 5, 1
 
 // maskResponse masks the values of environment variables and annotations in message, in place. message is a device plugin's

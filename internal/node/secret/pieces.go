@@ -17,30 +17,30 @@ var (
 )
 
 var (
-	// quote also matches those of a document within a string, and those of a word processor.
+	// quote matches a double quote. It may be escaped, as in JSON within a JSON string, or curly, as a word processor
+	// writes it.
 	quote = regexp.MustCompile(`\\*["“”]`)
-	// syntax is JSON without strings.
+	// syntax matches what can stand between two JSON strings, at the start of a text.
 	syntax     = regexp.MustCompile(`^(?:[{}\[\],:\s]|\\n|-?\d{1,20}\b|true|false|null)*`)
 	base64Text = regexp.MustCompile(`^[A-Za-z0-9+/=]*$`)
 	// resizeStatus is a value of resizeStatusEntries, whose keys are UIDs.
 	resizeStatus = regexp.MustCompile(`^(Proposed|InProgress|Deferred|Infeasible)$`)
-	// unwrap undoes what a terminal does to a long line.
+	// unwrap removes the line breaks that a terminal has put into a long line.
 	unwrap = strings.NewReplacer("\r", "", "\n", "")
 )
 
-// piece is the text between two quotes. Its first kept bytes are what a kubelet writes at that place.
+// piece is a part of a state file between two quotes: either the content of a JSON string, or what separates two strings.
 type piece struct {
 	text         []byte
-	kept         int
-	messageField string // set if the text is a protobuf message in base64
+	kept         int    // text[:kept] is what a kubelet can have written at this place, and needs no mask
+	messageField string // if text is a protobuf message in base64, the key that it belongs to, such as podList
 }
 
 // cutAtQuotes splits a state file into the pieces between its quotes, and decides how much of each piece can stay unmasked. It
 // does not parse the JSON, because the file may be damaged. The pieces share the bytes of blob.
 //
-// The field kept of each piece is the number of bytes at its start that can stay. A key or value that a kubelet can have written
-// stays whole. Of any other piece, only the JSON syntax at its start stays. A piece with a protobuf message gets messageField
-// set instead, so that the caller masks it field by field.
+// A key or value that a kubelet can have written stays whole. Of any other piece, only the JSON syntax at its start stays. A
+// piece with a protobuf message gets messageField set instead, so that the caller masks it field by field.
 //
 // vouched are the words of the file if its checksum is valid. A device ID that consists of them stays, even if it looks random.
 func cutAtQuotes(blob []byte, vouched Words) []piece {

@@ -44,14 +44,16 @@ func Path(text string) string {
 // redactor masks words within flags and configuration, and leaves their syntax. Equal texts get equal masks and others
 // get different ones, so that keys stay distinct and aliases keep their anchors.
 type redactor struct {
-	public Words // beside the vocabulary
-	masks  map[string]string
+	public Words             // the words that need no mask, in addition to those of vocabulary
+	masks  map[string]string // by the text that they replace; a caller may preset one
 }
 
 func newRedactor(public Words) redactor { return redactor{public, map[string]string{}} }
 
-// settingRun matches an escaped sign, as its first group, or a prefix that the kubelet demands, or else words up to the
-// next sign of syntax.
+// settingRun splits flags and configuration into the runs of text that are kept or masked as a whole. It matches one of:
+//   - An escaped character, such as \n. This is the first group.
+//   - The prefix "hugepages-", which the kubelet demands, so that it is not masked with what follows.
+//   - Words up to the next white space, quote, bracket or separator.
 var settingRun = regexp.MustCompile(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
 
 // redact masks text piece by piece, and keeps the quotes, brackets and other syntax between the pieces. A piece stays if each of

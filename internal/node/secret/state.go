@@ -161,9 +161,9 @@ func replaceChecksums(blob []byte, before, after []kubelet.Checksum) []byte {
 
 // stateMask masks one state file, and keeps its length. Equal words get equal masks, and others get different ones.
 type stateMask struct {
-	vouched        Words // words that a valid checksum covers; the only way to recognise unusual device IDs
-	maskEverything bool  // the file is not of the expected kind, so all of it is masked
-	masks          map[string]string
+	vouched        Words             // words that a valid checksum covers; the only way to recognise unusual device IDs
+	maskEverything bool              // the file is not of the expected kind, so all of it is masked
+	masks          map[string]string // by the word that they replace
 }
 
 // newStateMask returns a mask for the state file blob, whose verdict is v. If the content is not of the kind that v expects, all

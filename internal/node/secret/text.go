@@ -60,7 +60,8 @@ func allWords(text string, isHarmless func(word string) bool) bool {
 }
 
 var (
-	// phrase is kept or masked as a whole, so that no piece of a token remains.
+	// phrase matches the text between white space, quotes, brackets and commas, without any ".", ":" or ";" at its ends.
+	// A phrase is kept or masked as a whole, so that no piece of a token remains.
 	phrase = regexp.MustCompile(`[^\s"'\\()\[\]{},.:;]([^\s"'\\()\[\]{},]*[^\s"'\\()\[\]{},.:;])?`)
 	// generatedID is a UID, or the hash in the name of a Deployment's pod.
 	generatedID = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|-[b-df-hj-np-tv-z24-9]{8,10}-`)
@@ -97,9 +98,11 @@ func isPlainWord(word string) bool {
 }
 
 var (
-	// yamlValue is the part of a YAML parser's message that quotes the document. It is a value, and no name: a password
-	// that begins with a star is taken for an alias, and one in braces for a key.
+	// yamlValue matches a YAML parser's message. Its first group is the part that quotes the document. That part may be a
+	// secret even if the parser calls it a name: a password that begins with "*" is read as an alias, and one in braces
+	// as a key.
 	yamlValue = regexp.MustCompile("(?s)(?:^|[^.])yaml: [^'\"`{]*(.*['\"`}])")
+	// yamlWords are the parser's own words that can occur within that part.
 	yamlWords = WordsOf("or not a as interface nil character found value contains itself int str float bool map")
 )
 

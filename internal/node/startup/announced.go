@@ -44,6 +44,7 @@ func gatesRefusedNext(configured map[string]bool, release, next string) (removed
 		case !config.KnowsGate(next, gate):
 			removed = append(removed, gate)
 		case config.GateOn(next, gate, configured) != config.GateOn(release, gate, configured):
+			// GateOn returns the configured value unless the gate is locked.
 			locked = append(locked, gate)
 		}
 	}

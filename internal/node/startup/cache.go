@@ -29,14 +29,14 @@ type Cache struct {
 type openedFile struct {
 	blob []byte
 	*kubelet.Opened
-	// verdict is cached for [Input.Verdict]; nil: not known yet.
+	// verdict is the result of [Input.Verdict], or nil if that is not known yet.
 	verdict *kubelet.Verdict
 	// explanations say what damaged the file. They are valid once diagnosed is set.
 	explanations []kubelet.Explanation
 	diagnosed    bool
-	verdicts     memo[kubelet.Options, kubelet.Verdict]
-	changesTo    memo[[]byte, []kubelet.Change]
-	conversions  memo[writer, []byte]
+	verdicts     memo[kubelet.Options, kubelet.Verdict] // for [Input.Judge]
+	changesTo    memo[[]byte, []kubelet.Change]         // for [Input.Changes], by the new content
+	conversions  memo[writer, []byte]                   // for [Input.Convert]
 }
 
 // judge returns the file's verdict under the given options. The verdict of an intact file is also cached for

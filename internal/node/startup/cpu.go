@@ -69,7 +69,7 @@ func (s *start) newStaticPolicy() {
 		s.markNotReached(StageCPUNew)
 	case missingTopology != nil:
 		s.stopAtGap(StageCPUNew, missingTopology)
-	case options == nil || !s.cpuReservationKnown: // the options or the reservation are invalid
+	case len(faults) > 0 || !s.cpuReservationKnown: // the options or the reservation are invalid
 		s.markNotReached(StageCPUNew)
 	case s.topology.Err != "" || !isReserved: // each of these has already been recorded as a failure
 	default:
@@ -167,17 +167,18 @@ func (s *start) startCPUManager() {
 		return
 	}
 	earlierSteps := len(s.result.Steps)
-	accepted := s.checkCPUState(st)
-	newSteps := s.result.Steps[earlierSteps:]
-	if slices.ContainsFunc(newSteps, func(step Step) bool { return !step.OK }) {
+	checked := s.checkCPUState(st)
+	refused := slices.ContainsFunc(s.result.Steps[earlierSteps:], func(step Step) bool { return !step.OK })
+	if refused {
 		return
 	}
 	s.result.AllocatableCPUs = s.topology.CPUs.Minus(s.reservedCPUs).String()
-	s.result.CPU = accepted
+	s.result.CPU = checked
 }
 
 // checkCPUConsistency fails the start for faults that do not depend on the machine or the reservation: an empty default
-// cpuset in a file that has assignments, or assignments that overlap the default cpuset.
+// cpuset in a file that has assignments, or assignments that overlap the default cpuset. The machine's CPUs serve only
+// as the expected value that a fault names.
 func (s *start) checkCPUConsistency(st *kubelet.CPUState) {
 	if len(cpulist.Of(st.DefaultCPUSet)) == 0 {
 		s.checkEmptyDefaultCPUSet(st, s.topology.CPUs)
@@ -263,7 +264,6 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 //
 // A refusal fails the start. The fault names expected as the default cpuset that the file should have.
 func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
-	// From 1.38 on, the kubelet also looks at the baselines of resized containers, and its error says what it has found.
 	knowsBaselines := checksBaselines.Has(s.release)
 	hasAssignments := len(st.Entries) > 0
 	hasBaselines := knowsBaselines && s.gateOn(gateCPUResize) && len(st.Baselines) > 0
@@ -271,7 +271,7 @@ func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.L
 		return false
 	}
 	text := message.SharedPoolEmpty.With()
-	switch {
+	switch { // only the releases that know baselines say in their error what they have found
 	case !hasAssignments:
 		text += " when baselines exist and assignments don't exist"
 	case knowsBaselines:

@@ -22,7 +22,8 @@ type Files map[string][]byte
 // StateFile is a file that a kubelet reads in a stage of its start.
 type StateFile struct{ Name, Stage string }
 
-// StateFiles lists all state files. A file that lists pods comes before the files whose pods it may help to identify.
+// StateFiles lists all state files, in the order in which package remedy plans their repairs. That is not the kubelet's
+// order: a file that lists pods comes before the files whose pods it may help to identify.
 var StateFiles = []StateFile{
 	{DRAManagerState, StageDRA},
 	{PodStatusManager, StageAllocated},

@@ -15,12 +15,12 @@ import (
 
 // Holder is a pod with the CPUs, memory and devices that a state file assigns to it.
 type Holder struct {
-	Pod     string            `json:"pod"` // UID; a container's id in files of before 1.18
+	Pod     string            `json:"pod"` // the UID, or a container's ID in files from before 1.18
 	CPUs    string            `json:"cpus,omitempty"`
 	Memory  map[string]uint64 `json:"memory,omitempty"`  // by type, in bytes
 	Devices map[string]int    `json:"devices,omitempty"` // by resource
-	// Allocated is what the pod's containers were admitted with, or the pod as a
-	// whole, by resource.
+	// Allocated are the requests with which the pod was admitted, by resource. Each is the pod-level request if there is
+	// one, and otherwise the sum over the containers.
 	Allocated map[string]string `json:"allocated,omitempty"`
 	// Why says why the pod may lose its assignments. It is "" if the fault of the file is explanation enough.
 	Why string `json:"why,omitempty"`

@@ -16,9 +16,10 @@ var listsInit = kubelet.Span{From: "1.36"}
 
 // inventoryKey is what an inventory is built from, apart from the specs.
 type inventoryKey struct {
-	files                     [5]*openedFile
-	running                   *Running
-	specsListed, initUnlisted bool
+	files        [5]*openedFile // in the order of keyOfInventory; nil for a missing file
+	running      *Running
+	specsListed  bool // Input.Specs.Listed
+	initUnlisted bool // allocated_pods_state was written by a release that leaves init containers out of it
 }
 
 // cachedInventory is an inventory of pods, with the evidence from which it was built.

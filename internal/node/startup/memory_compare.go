@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
+// The kubelet's errors for a machineState that differs from what it expects, and for one with a null entry.
 const (
 	textDifferent = string(message.MemoryDiffers)
 	textNil       = "panic: runtime error: invalid memory address or nil pointer dereference"
@@ -128,9 +129,9 @@ func unifyCause(faults []Step) {
 // comparison collects the differences between memory_manager_state and one outcome of replaying a partition.
 type comparison struct {
 	*memoryReplay
-	outcome nodesState
-	file    kubelet.NUMANodes
-	byGroup bool // as for compareWithFile
+	outcome nodesState        // what the kubelet expects
+	file    kubelet.NUMANodes // the machineState of the file
+	byGroup bool              // free and reserved memory are compared as sums over each group of NUMA nodes
 	faults  []Step
 }
 

@@ -13,11 +13,11 @@ import (
 
 // block is a memory block in the form in which it is replayed.
 type block struct {
-	nodes     []int
-	typeIndex int // index in memoryReplay.memoryTypes
+	nodes     []int // the IDs of the NUMA nodes, in the order in which memory is taken from them
+	typeIndex int   // index in memoryReplay.memoryTypes
 	size      uint64
-	group     int // identifies the set of nodes; see internNodes
-	nodeOrder int // identifies the nodes and their order
+	group     int // index in memoryReplay.nodeLists of the sorted nodes
+	nodeOrder int // index in memoryReplay.nodeLists of the nodes in their own order
 }
 
 // assignment is the blocks of one container, or of a pod that is counted as a whole.
@@ -34,7 +34,7 @@ type pod struct {
 type replayKey struct {
 	state    *kubelet.MemoryState
 	reserved map[int]map[string]uint64
-	pods     bool // pods are counted as a whole
+	podLevel bool // a pod's own blocks replace those of its containers
 }
 
 // memoryReplay simulates how a restarting kubelet subtracts the blocks of memory_manager_state from an empty machine.
@@ -42,10 +42,10 @@ type replayKey struct {
 // one round for each pod that can come first, and a budget that bounds its work. memory_walk.go explains both.
 type memoryReplay struct {
 	faults               []Step                          // blocks that cannot be replayed; the kubelet may report any of them
-	incomplete           bool                            // there may be more outcomes
+	incomplete           bool                            // only some orders were tried, so there may be more outcomes
 	machine              kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
-	memoryTypes          []kubelet.ResourceName          // ascending
-	nodeLists            [][]int                         // by the number that internNodes gives them
+	memoryTypes          []kubelet.ResourceName          // the types of memory that the machine has, sorted
+	nodeLists            [][]int                         // each distinct list of NUMA node IDs; see internNodes
 	blocksByNode         map[int]int                     // the number of blocks on each NUMA node
 	needed               map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
 	partitions           []*partition
@@ -56,7 +56,7 @@ type memoryReplay struct {
 	// Working state:
 	parent        map[int]int    // union-find forest of the nodes
 	nodeListIndex map[string]int // the index of each list in nodeLists, by a key made from its IDs
-	budget        int
+	budget        int            // how much of maxReplaySteps is left; negative once the search for all outcomes is abandoned
 }
 
 // partition is a set of NUMA nodes with the pods that have memory on them. No pod has memory in two partitions, so each
@@ -72,7 +72,7 @@ type partition struct {
 // machine lacks, it has faults instead. Releases with the same settings share a cached result.
 func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 	podLevel := s.gateOn(gatePodManagers)
-	key := replayKey{state: st, reserved: s.reservedByNode, pods: podLevel}
+	key := replayKey{state: st, reserved: s.reservedByNode, podLevel: podLevel}
 	return s.replays.get(key, func() *memoryReplay {
 		replay := newMemoryReplay(s.emptyMachineState(s.reservedByNode))
 		hasSortedKeys := kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory)

@@ -28,17 +28,21 @@ import (
 // The walk can still take exponential time, so it stops after maxReplaySteps and tries a sample of orders instead. The
 // outcomes that it finds are then real, but there may be others.
 const (
-	maxReplaySteps = 1 << 19 // nodes visited
-	sampledOrders  = 64
+	// maxReplaySteps bounds the work of one replay. A step is about the work of visiting one NUMA node.
+	maxReplaySteps = 1 << 19
+	// sampledOrders is how many random orders are tried if there are too many to try all.
+	sampledOrders = 64
 	// maxUnordered is the largest number of containers in a pod for which all orders are tried. More containers have
 	// more subsets than maxReplaySteps allows.
 	maxUnordered = 20
 )
 
-// nodesState is the state of a partition's NUMA nodes during a replay: their free memory by type, and the group that
-// each is in, or noGroup.
+// nodesState is the state of a partition's NUMA nodes during a replay.
 type nodesState struct {
-	free  []uint64
+	// free is the free memory in bytes of each node and type, at the index that [memoryReplay.freeIndex] returns.
+	free []uint64
+	// group has an element for each node of the partition: the index in memoryReplay.nodeLists of the nodes over which
+	// its memory blocks are spread, or noGroup.
 	group []int
 }
 

@@ -10,8 +10,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// maturity is the stage of a policy option, with the feature gate that it needs then. A stable one needs none.
-type maturity struct{ name, gate string }
+// maturity says whether a policy option is alpha, beta or stable. The zero value is stable.
+type maturity struct {
+	name string // as the manager's error for the option spells it
+	gate string // the feature gate that options of this maturity need
+}
 
 var (
 	cpuAlpha      = maturity{"Alpha", gateCPUAlpha}
@@ -21,8 +24,8 @@ var (
 	stable        maturity
 )
 
-// levelsByField are the policy options by the field of the configuration that has them.
-var levelsByField = map[string][]optionLevel{"cpuManagerPolicyOptions": optionLevels, "topologyManagerPolicyOptions": topologyLevels}
+// levelsByField has the table of policy options for each field of the configuration that takes such options.
+var levelsByField = map[string][]optionLevel{"cpuManagerPolicyOptions": cpuLevels, "topologyManagerPolicyOptions": topologyLevels}
 
 // isGatedOff reports whether an option of this maturity needs a feature gate that is off.
 func (s *start) isGatedOff(level maturity) bool { return level != stable && !s.gateOn(level.gate) }
@@ -55,7 +58,7 @@ var conflictingOptions = [][2]string{
 	{cpualloc.OptionUncore, cpualloc.OptionAcrossNUMA},
 }
 
-// cpuOptions are the options that are on.
+// cpuOptions says for each configured option of the static CPU policy whether it is on.
 type cpuOptions map[string]bool
 
 // readCPUOptions parses cpuManagerPolicyOptions, and returns which options are on. If any is unknown, needs a feature gate
@@ -67,7 +70,7 @@ func (s *start) readCPUOptions() (cpuOptions, []Step) {
 		addFault := func(text message.Text, values ...any) {
 			faults = append(faults, Step{Path: "cpuManagerPolicyOptions." + name, File: given, Error: text.With(values...)})
 		}
-		level, known := findMaturity(optionLevels, name, s.release)
+		level, known := findMaturity(cpuLevels, name, s.release)
 		if name == cpualloc.OptionUncore && s.config.UngatedUncore { // this vendor's kubelet has the option without a feature gate
 			level, known = stable, true
 		}

@@ -21,7 +21,8 @@ var roundsCPU = kubelet.Span{From: "1.37"}
 // visible where the kubelet prints a Quantity as a Go struct.
 var keepsFormat = kubelet.Span{From: "1.38"}
 
-// topologyLevels are those of pkg/kubelet/cm/topologymanager/policy_options.go.
+// topologyLevels lists the options of the topology manager with their maturity in each release. It follows
+// pkg/kubelet/cm/topologymanager/policy_options.go.
 var topologyLevels = []optionLevel{
 	{optClosest, kubelet.Span{To: "1.31"}, topologyBeta},
 	{optClosest, kubelet.Span{From: "1.32"}, stable},
@@ -34,14 +35,17 @@ var topologyLevels = []optionLevel{
 // reservesHugepages are the releases that accept hugepages in kubeReserved and systemReserved.
 var reservesHugepages = kubelet.Span{From: "1.38"}
 
-// checksBaselines are the releases that refuse resize baselines beside an empty default cpuset.
+// checksBaselines are the releases that refuse a CPU state with an empty default cpuset if it has baselines for
+// in-place resizes.
 var checksBaselines = kubelet.Span{From: "1.38"}
 
-// lowerCaseOptionErrors are the releases that spell the refusal of an option in lower case.
+// lowerCaseOptionErrors are the releases that write in lower case their error for a topology manager option whose
+// feature gate is off.
 var lowerCaseOptionErrors = kubelet.Span{From: "1.33"}
 
-// optionLevels are those of pkg/kubelet/cm/cpumanager/policy_options.go.
-var optionLevels = []optionLevel{
+// cpuLevels lists the options of the static CPU policy with their maturity in each release. It follows
+// pkg/kubelet/cm/cpumanager/policy_options.go.
+var cpuLevels = []optionLevel{
 	{cpualloc.OptionFullCores, kubelet.Span{To: "1.32"}, cpuBeta},
 	{cpualloc.OptionFullCores, kubelet.Span{From: "1.33"}, stable},
 	{cpualloc.OptionAcrossNUMA, kubelet.Span{To: "1.32"}, cpuAlpha},

@@ -126,6 +126,7 @@ func (s *start) reservedSystemCPUs() (cpulist.List, bool) {
 	return set, true
 }
 
+// reservable are the resources that all releases accept in kubeReserved and systemReserved.
 var reservable = []string{resourceCPU, resourceMemory, "ephemeral-storage", "pid"}
 
 // parseReserved parses the amounts of kubeReserved or systemReserved. prefix is "kube" or "system". An invalid entry

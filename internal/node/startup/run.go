@@ -86,10 +86,10 @@ const maxPageSizes = 16 * machine.MaxNodes
 type shared struct {
 	input       *Input
 	topology    *cpualloc.Topology
-	capacity    amounts
-	judgedFiles memo[string, kubelet.Verdict]
+	capacity    amounts                       // what the machine has of each resource that can be reserved
+	judgedFiles memo[string, kubelet.Verdict] // by file name and feature gates
 	replays     memo[replayKey, *memoryReplay]
-	selections  memo[selectionKey, cpulist.List]
+	selections  memo[selectionKey, cpulist.List] // the CPUs that the kubelet chooses to reserve
 }
 
 // newShared computes the data that the simulated starts of all releases have in common.
@@ -104,18 +104,26 @@ type start struct {
 	config  config.Effective
 	result  Result
 
-	// possibleEnds are the errors with which the kubelet may have exited so far, in order. ended is set once it has certainly
-	// exited, and no more errors are added after that.
+	// possibleEnds are the errors with which the kubelet may have exited so far, in order.
 	possibleEnds []Step
-	ended        bool
+	// ended is set once the kubelet has certainly exited, or the start has become undecided. Later checks still record
+	// steps, but add nothing to possibleEnds.
+	ended bool
 
-	reservation            amounts // what is reserved for the system, as far as it is known; zero amounts are left out
+	// reservation is the sum of kubeReserved, systemReserved and the hard eviction threshold for memory. Zero amounts are
+	// left out. Its amount of CPU or memory can be trusted only if the respective flag below is set. That flag is false
+	// if a setting that adds to the amount is invalid or cannot be evaluated.
+	reservation            amounts
 	cpuReservationKnown    bool
 	memoryReservationKnown bool
-	reservedCPUsKnown      bool
-	reservedCPUs           cpulist.List
-	options                cpuOptions
-	reservedByNode         map[int]map[string]uint64 // reservedMemory in bytes, by NUMA node and type; nil if not known
+
+	// reservedCPUs are at first the CPUs that reservedSystemCPUs names, if any. Once the static policy has confirmed
+	// them or chosen its own, reservedCPUsKnown is set.
+	reservedCPUs      cpulist.List
+	reservedCPUsKnown bool
+
+	options        cpuOptions                // nil if the CPU policy is not static, or the kubelet refuses its options
+	reservedByNode map[int]map[string]uint64 // reservedMemory in bytes, by NUMA node and type; nil if not known
 }
 
 // newStart prepares the simulated start of one release. sh is the input, with the data that all releases have in

@@ -14,7 +14,7 @@ type Input struct {
 	// Releases are the releases to simulate, such as "1.37". Each must be known. An empty list selects all known
 	// releases.
 	Releases []string
-	// Previous is the release of the kubelet that has run the pods so far; "": unknown.
+	// Previous is the release of the kubelet that has run the pods so far, or "" if that is not known.
 	Previous string
 	// Since is what has changed since that kubelet started.
 	Since Changes
@@ -27,14 +27,14 @@ type Input struct {
 	// Gaps are the parts of this input that are not known. A start that depends on one is
 	// undecided.
 	Gaps gap.List
-	// Cache may be nil.
+	// Cache avoids repeated work for this input and its copies. It may be nil.
 	Cache *Cache
 	// Discarded are the files that the node deletes before the kubelet reads them. They are not in Files. The content
 	// is nil for a file that does not exist now.
 	Discarded Files
 	// Directories has the base names of the state files in whose place there is a directory.
 	Directories map[string]bool
-	// RootDir is the kubelet's --root-dir, which its errors name; empty: its default.
+	// RootDir is the kubelet's --root-dir, which its errors name. It is empty for the default.
 	RootDir string
 	// Backups are earlier contents of state files. Each name is that of the state file, followed by a dot and a suffix.
 	// Backups reveal pods that were lost from a file.
@@ -42,7 +42,7 @@ type Input struct {
 	// Containers are the running containers by container ID, which kubelets up
 	// to 1.36 need to read a cpu_manager_state of before 1.18.
 	Containers map[string]kubelet.ContainerRef
-	// Running are the pods that run; nil: nothing is known of them.
+	// Running are the pods that run, or nil if nothing is known about them.
 	Running *Running
 	// Specs are the specs of the pods, as far as static pod manifests or a list of pods provide them.
 	Specs inventory.Specs
@@ -63,11 +63,12 @@ type Input struct {
 type Changes struct {
 	// Config are the modified files that contain the kubelet's configuration or flags.
 	Config []string
+	// Binary is set if the kubelet's executable has been replaced.
 	Binary bool
 }
 
-// Stages of a start, in order. StageDisabled takes the place of
-// StageMemoryNew and StageMemoryStart where a feature gate turns the manager off.
+// Stages of a start, in order. The last two check nothing, and occur only in [Result.Stage]. StageStarted follows all
+// checks. StageDisabled replaces it if only the memory manager is simulated, and a feature gate turns that manager off.
 const (
 	StageConfig          = "config"
 	StageValidation      = "validation"
@@ -92,7 +93,7 @@ var stages = []string{StageConfig, StageValidation, StageReservation, StageTopol
 // Result is how the kubelet of one release starts.
 type Result struct {
 	Release string          `json:"release"` // "1.37"
-	Gates   map[string]bool `json:"gates"`   // gates that are asked for and differ from the default
+	Gates   map[string]bool `json:"gates"`   // the gates that affect the start and differ from their default
 	Starts  bool            `json:"starts"`  // false if Random
 	// Random is set if the same start can end in several ways, because the kubelet iterates over maps in random order.
 	Random bool `json:"random"`
@@ -158,7 +159,8 @@ type Step struct {
 	Prefix string `json:"prefix,omitempty"`
 	// Own is set if Error is ckpt's own wording. The kubelet fails too, but logs a different text.
 	Own bool `json:"own,omitempty"`
-	// Warning says what is lost although the kubelet starts.
+	// Warning describes something that does not stop the kubelet, such as data that it ignores, if OK is set. Otherwise
+	// it says why ckpt cannot decide the check.
 	Warning string `json:"warning,omitempty"`
 	// Path is the place in the file, or the field of the configuration.
 	Path string `json:"path"`
@@ -169,13 +171,13 @@ type Step struct {
 
 	// reason is Error without the kubelet's surrounding text. It is empty if there is no such text.
 	reason string
-	// cause is the finding behind an error or a warning; zero: none.
+	// cause is the finding behind an error or a warning, or zero if there is none.
 	cause finding.Row
 	// resource is the type of memory whose reservations do not add up.
 	resource string
 	// capacity is what the machine has, such as "1 NUMA node", if a value exceeds that.
 	capacity string
-	// ignored is what this kubelet ignores of a file.
+	// ignored lists the paths in a state file that this kubelet ignores, as Warning prints them.
 	ignored string
 	// memory describes a NUMA node whose total or reserved memory differs from the file. It is zero for other steps.
 	memory MemoryChange
@@ -190,8 +192,8 @@ type MemoryChange struct {
 	IsReservation bool // it is the reservation that differs, not the total
 }
 
-// Details are the facts behind a step that package problem needs. They are not exported fields of Step, because Step is
-// part of the public API.
+// Details are the facts behind a step that package problem needs. Each is a copy of the unexported field of [Step] with
+// the same name, which documents it. Step does not export them, because it is part of the public API.
 type Details struct {
 	Cause                     finding.Row
 	Reason, Resource, Ignored string

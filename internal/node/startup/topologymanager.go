@@ -18,7 +18,7 @@ const (
 	optWeights  = "numa-score-weights"
 )
 
-// DefaultMaxNUMANodes is how many NUMA nodes the policies allow by default.
+// DefaultMaxNUMANodes is how many NUMA nodes the topology manager allows without the option max-allowable-numa-nodes.
 const DefaultMaxNUMANodes = 8
 
 // checkTopologyManager simulates NewManager in pkg/kubelet/cm/topologymanager: it fails the start for bad options or

@@ -18,16 +18,18 @@ type UnlistedPods struct {
 	All bool
 	// Unread is set if a file is damaged or unreadable, so that there may be more such pods.
 	Unread bool
-	// PodLevelOnly are the pods that lack only pod-level CPUs on which no container runs.
+	// PodLevelOnly are those of Pods whose containers all have their CPUs in the file. Only the pod-level entry is missing
+	// or too small, and no container runs on the CPUs that it lacks.
 	PodLevelOnly []string
-	// containerCPUs are the CPU counts of the unlisted containers, or countUnknown.
-	containerCPUs []int
+	// entrySizes has the number of CPUs, or countUnknown, for each container or pod-level entry that is missing or too
+	// small. An entry is repeated if several files record its requests.
+	entrySizes []int
 }
 
 // These values replace a number of CPUs in UnlistedPods if no file records it.
 const (
-	countUnknown = 0  // the pod has guaranteed memory, so it is Guaranteed
-	mayHaveNone  = -1 // the pod only has devices or claims
+	countUnknown = 0  // the intact memory_manager_state lists the pod, so its QoS class is Guaranteed
+	mayHaveNone  = -1 // only a device, DRA or damaged memory file lists the pod, so it may have any QoS class
 )
 
 // IsHalfWritten reports whether an interrupted update can explain why cpu_manager_state does not account for some CPUs.
@@ -38,7 +40,7 @@ const (
 // with this number of CPUs, or a single container of unknown size.
 func (u UnlistedPods) IsHalfWritten(unassignedCPUs int) bool {
 	onlyOnePod := len(u.Pods) == 1 && !u.Unread // a state file that could not be read may name more pods
-	sizeFits := slices.Contains(u.containerCPUs, unassignedCPUs) || slices.Equal(u.containerCPUs, []int{countUnknown})
+	sizeFits := slices.Contains(u.entrySizes, unassignedCPUs) || slices.Equal(u.entrySizes, []int{countUnknown})
 	return onlyOnePod && sizeFits
 }
 
@@ -106,7 +108,7 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 		hasLimits := allocated.Lists == nil // Lists is set only for the format up to 1.31, which records no limits
 		for pod, resources := range allocated.ByPod() {
 			hasRecordedRequests[pod] = true
-			if hasLimits && !holdings.IsGuaranteed(resources) {
+			if hasLimits && !holdings.IsGuaranteed(resources) { // without limits, any pod may be Guaranteed
 				continue
 			}
 			lacksOnlyPodLevel := u.addPod(in, st, pod, resources, hasLimits)
@@ -133,7 +135,7 @@ func (u *UnlistedPods) addPod(in *Input, st *kubelet.CPUState, pod string, alloc
 		return false
 	}
 	u.Pods[pod] = podLevelCPUs // they include the CPUs of the containers
-	u.containerCPUs = append(u.containerCPUs, podLevelCPUs)
+	u.entrySizes = append(u.entrySizes, podLevelCPUs)
 	entries := len(st.Entries[pod])
 	allContainersListed := entries > 0 && entries == len(allocated.ContainerResources)
 	return allContainersListed && containerCPUs == 0
@@ -165,25 +167,25 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated
 		listed := len(cpulist.Of(st.Entries[pod][name]))
 		if requested > listed {
 			cpus += requested
-			u.containerCPUs = append(u.containerCPUs, requested)
+			u.entrySizes = append(u.entrySizes, requested)
 		}
 	}
 	return cpus
 }
 
 // addOtherHolders adds to u the pods that have memory, devices or claims in other state files, but no CPUs in the CPU
-// state st. It skips the pods in admitted, because their recorded requests already show whether they have exclusive
+// state st. It skips the pods in hasRecordedRequests, because their requests already show whether they have exclusive
 // CPUs.
 //
 // A pod with a memory entry is Guaranteed, so it gets countUnknown as its number of CPUs. Any other pod gets
 // mayHaveNone.
-func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted map[string]bool) {
+func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, hasRecordedRequests map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)
 		for e := range holdings.Entries(in.Content(file)) {
 			pod := holderID(e)
 			_, alreadyAdded := u.Pods[pod]
-			if alreadyAdded || admitted[pod] || !holdings.PodCPUs(st, pod).IsEmpty() {
+			if alreadyAdded || hasRecordedRequests[pod] || !holdings.PodCPUs(st, pod).IsEmpty() {
 				continue
 			}
 			if memory == nil { // this is another file, or a damaged memory file
@@ -192,7 +194,7 @@ func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, admitted
 			}
 			u.Pods[pod] = countUnknown
 			for range memory.Entries[pod] { // one for each container
-				u.containerCPUs = append(u.containerCPUs, countUnknown)
+				u.entrySizes = append(u.entrySizes, countUnknown)
 			}
 		}
 	}

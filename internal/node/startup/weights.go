@@ -42,6 +42,7 @@ func checkScoreWeights(list string) error {
 	return nil
 }
 
+// quotaPrefix is what a resource quota puts before the name of a resource.
 const quotaPrefix = "requests."
 
 // isExtendedResource reports whether a name is valid for an extended resource, such as nvidia.com/gpu. It must have a
