@@ -21,15 +21,16 @@ const (
 	// maxWaiting bytes or maxBehind nodes are in memory.
 	maxWaiting = 12 << 20
 	maxBehind  = 1000
-	// maxStreaming replaces maxWaiting once a node has been yielded early. The files of each node must then be
-	// together anyway.
+	// maxStreaming replaces maxWaiting once a node has been yielded before the end of the archive. The archive has then proved
+	// too large for its nodes to wait for late files.
 	maxStreaming = 8 << 20
-	// If a node exceeds maxWaiting, its largest files become gaps until this many bytes of each priority remain.
+	// If a node does not fit into memory, makeRoom drops the content of its largest files, until this many bytes of the priorities
+	// Ordinary and Preferred remain.
 	maxOrdinary  = 4 << 20
 	maxPreferred = 16 << 20
-	// maxHeld bounds one node with its state files and all its names.
+	// maxHeld is the most bytes that an archive may take in memory. It includes state files, and the names of all files.
 	maxHeld = 64 << 20
-	maxPath = 4096 // the limit of Linux
+	maxPath = 4096 // bytes in a member's path, as in Linux
 	// keepNoNode is the limit that makes yieldWaiting go through its whole queue.
 	keepNoNode = 0
 )
@@ -60,11 +61,11 @@ type archive struct {
 	*input.Archive
 	*search
 	yield        func(Options, error) bool
-	current      string   // the last member
-	waiting      []string // directories that are probably nodes, or in one; the oldest first
-	trimmed      int      // bytes that were held after the last trim
-	nested       bool     // it has other archives in it
-	firstIgnored error    // of the first file that could not be taken into account
+	current      string   // the path of the member that was read last; "" at the end of the archive
+	waiting      []string // the queue: directories that are probably nodes, or in a node; the oldest first
+	trimmed      int      // the bytes that were in memory after makeRoom last called Trim
+	nested       bool     // one of the members is itself an archive
+	firstIgnored error    // says why the first skipped member was skipped; nil if none was
 }
 
 // yieldNodes reads all members of one archive, and yields the nodes in it. To bound memory, it yields the oldest nodes

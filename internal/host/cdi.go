@@ -67,8 +67,8 @@ func (r driverReader) seesDynamicCDIFiles() bool {
 // cdiScan reads directories of CDI files.
 type cdiScan struct {
 	files nodeFiles
-	specs *input.Reader // bounds the size of all files together
-	found dradriver.Evidence
+	specs *input.Reader      // reads the CDI files, and limits their total size
+	found dradriver.Evidence // collects the files that are unreadable or invalid
 }
 
 // readDir reads the CDI files in dir. It returns, for each device ID, the paths of the files that define that device. If dir

@@ -14,7 +14,7 @@ import (
 
 const cgroupMount = "/sys/fs/cgroup"
 
-// A kubelet requires these controllers of a reserved cgroup, as far as the machine has them.
+// The kubelet requires a reserved cgroup to have each of these controllers that the machine has.
 var (
 	neededControllersV1 = []string{"cpu", "cpuacct", "cpuset", "hugetlb", "memory", "pids", "systemd"}
 	neededControllersV2 = []string{"cpu", "cpuset", "hugetlb", "memory", "pids"}
@@ -156,7 +156,7 @@ func (r cgroupReader) cgroupV1Fault(cgroup string) node.CgroupFault {
 	switch {
 	case lacking == nil:
 		return node.CgroupFault{Unreadable: unreadable}
-	case existsSomewhere || unreadable:
+	case existsSomewhere || unreadable: // an unreadable hierarchy may have the cgroup, so it is not known to be Missing
 		return node.CgroupFault{Controllers: lacking}
 	}
 	return node.CgroupFault{Missing: true}

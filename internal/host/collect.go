@@ -22,16 +22,18 @@ import (
 // Collection is the result of Collect: the snapshot of a node, and the archive from which it can be read again.
 type Collection struct {
 	*node.Snapshot
-	// Top is the directory in Archive, a gzipped tar archive. It is safe as a file name.
-	Top     string
+	// Top is the name of the directory that contains everything in Archive. It comes from the node's name, and is safe as a file name.
+	Top string
+	// Archive is a gzipped tar archive.
 	Archive []byte
-	// Masked are the files that differ from those on the node.
+	// Masked are the paths of the files in which possible secrets were masked, so that they differ from those on the node.
 	Masked []string
 }
 
 // diagnosisTime is how long the search for the damage in one file may take.
 const diagnosisTime = 5 * time.Second
 
+// unsafeInName matches what should not be in a file name: leading dashes and dots, and anything but letters, digits and "-._".
 var unsafeInName = regexp.MustCompile(`^[-.]+|[^-.\w]+`)
 
 // Collect reads a node, and packs the files and facts that it has read into an archive, with secrets masked. Reading
@@ -58,7 +60,6 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
 	safeName := cmp.Or(unsafeInName.ReplaceAllString(snap.Name, "_"), "node")
-	// Collection.Top is the name of the top directory in the archive, which is cut off after 200 characters.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		masked := r.maskFile(ctx, name, content)

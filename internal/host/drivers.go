@@ -17,7 +17,7 @@ import (
 )
 
 // settlingTime is how long a claim may still be in preparation after a driver's files have changed. The kubelet repeats
-// a failed call within 90 seconds.
+// a failed call to a driver within 90 seconds.
 const settlingTime = 2 * time.Minute
 
 // writeTime is how long a driver or the kubelet gets to finish writing a file.
@@ -143,7 +143,7 @@ func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkp
 		return
 	}
 	lookAgain := sync.OnceValues(func() (*kubelet.DRAState, map[string]dradriver.Checkpoint) {
-		time.Sleep(writeTime) // up to 1.30, the kubelet records a claim only after the driver has
+		time.Sleep(writeTime) // up to 1.30, the kubelet records a claim only after the driver has recorded it
 		blob, _ := r.files.readFile(path.Join(r.snap.Dir, startup.DRAManagerState))
 		state, _, _ := kubelet.ReadDRA(blob)
 		later, _ := r.driverCheckpoints(claimed)

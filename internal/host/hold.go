@@ -17,7 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// maxState bounds a file in an archive: the state files of 5,000 pods have 9 MiB.
+// maxState is the most bytes that a state file, or any other file, may have if it is read from an archive or packed into one. It
+// also limits the backups of a state file together. For comparison, the state files of 5,000 pods have 9 MiB.
 const maxState = 16 << 20
 
 const (
@@ -125,8 +126,8 @@ func peekForArchive(h *tar.Header, content io.Reader) (whole io.Reader, isArchiv
 	return buffered, unpack.IsArchive(bytes.NewReader(start))
 }
 
-// preferredPaths are parts of the paths that are dropped last if a node does not fit into memory, as with a full sos
-// report. Read can use other paths too.
+// preferredPaths mark the files that ckpt is likely to need: a file whose path contains one of these strings. If a node does not
+// fit into memory, as with a full sos report, other files are dropped first. The list does not restrict what ckpt may read.
 var preferredPaths = []string{"/etc/", "/systemd/system/", "/bin/k", "/kubelet/config", "/kubeadm", "/config.json", "/checkpoint.json", "/cdi/",
 	"/proc/cpuinfo", "/proc/meminfo", "/sys/devices/system/", "/sys/fs/cgroup/", "/sos_commands/dpkg/", "/sos_commands/rpm/"}
 

@@ -140,7 +140,7 @@ func (r *reader) findRuntime() {
 type launchHost struct {
 	files   nodeFiles
 	opts    Options
-	limited *input.Reader
+	limited *input.Reader // like files.root, but limits the size of each file and of all files together
 }
 
 // maxLaunchFiles bounds units, environment files and scripts together.

@@ -36,10 +36,12 @@ type Place struct {
 type Places struct {
 	*search
 	stdin   *bufio.Reader
-	matches []match
-	size    int64 // of all archives that are files
-	read    atomic.Int64
-	stopped atomic.Bool
+	matches []match // what was found in the arguments, in their order; the archives among them are not read yet
+
+	// These concern archive files, and not an archive on standard input.
+	size    int64        // the total bytes of those files
+	read    atomic.Int64 // how many of those bytes have been read
+	stopped atomic.Bool  // makes further reads fail; it is set when the context of Only ends
 }
 
 // FindPlaces returns the nodes in paths. Each path is a directory or an archive within opts.Root, or "-" for stdin.

@@ -20,10 +20,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/charset"
 )
 
+// Limits for a list of pods, in bytes.
 const (
-	maxPodSize  = 16 << 20 // several times what the API server accepts
-	maxPodNames = 48 << 20 // some 250,000 pods; Kubernetes supports 150,000
-	maxPodSpecs = 64 << 20 // some 100,000 pods with two containers
+	maxPodSize  = 16 << 20 // the JSON of one pod; several times what the API server accepts
+	maxPodNames = 48 << 20 // the memory for all names; enough for some 250,000 pods, while Kubernetes supports 150,000
+	maxPodSpecs = 64 << 20 // the memory for all specs; enough for some 100,000 pods with two containers
 )
 
 // These are the approximate bytes of memory that each kept item takes, in addition to its text.
@@ -39,10 +40,10 @@ var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d 
 // podList holds the names and resource specs from the output of kubectl get pods. It does not change once it is
 // read.
 type podList struct {
-	names  map[string]node.Pod // by UID
-	specs  map[string]*inventory.Spec
-	byNode map[string][]*inventory.Spec
-	// specsDropped is set if the specs exceeded their limit.
+	names  map[string]node.Pod          // by UID
+	specs  map[string]*inventory.Spec   // by UID
+	byNode map[string][]*inventory.Spec // the same specs, by the name of their node; a pod without a node is left out
+	// specsDropped is set if the specs took too much memory. Only names is then filled.
 	specsDropped bool
 }
 
@@ -186,13 +187,14 @@ func (p *podParser) parseJSON(text io.Reader) error {
 // podParser decodes the output of kubectl get pods -o json into a podList, one pod at a time and in bounded memory.
 type podParser struct {
 	*json.Decoder
-	src  io.LimitedReader // refilled after each pod
+	src  io.LimitedReader // the input of the Decoder; its limit is reset to maxPodSize after each pod
 	list *podList
-	// members are those of the document, in case it is a single pod.
+	// members has the top-level "metadata", "spec" and "status" of the document, in case the document is a single pod.
 	members map[string]json.RawMessage
-	// resources are the distinct lists of resources. Replicas share one.
-	resources                map[string]kubelet.ResourceList
-	nameBytes, specBytesLeft int
+	// resources has each distinct list of resources once, by its printed form, so that replicas of a pod can share it.
+	resources     map[string]kubelet.ResourceList
+	nameBytes     int // the estimated memory that list.names takes so far
+	specBytesLeft int // the memory that further specs may still take
 }
 
 // parseDocument reads the whole JSON document, and adds its pods to p.list. The document is either a list of pods or a single
@@ -256,7 +258,6 @@ func (p *podParser) parseItem() error {
 	if err := p.Decode(&pod); err != nil {
 		return err
 	}
-	// p.src is the io.LimitedReader from which the decoder reads.
 	p.src.N = maxPodSize
 	return p.addPod(pod)
 }
@@ -279,7 +280,6 @@ func (p *podParser) addPod(text []byte) error {
 
 // addName records a pod's name, unless uid is empty. It fails once all names together exceed maxPodNames.
 func (p *podParser) addName(uid string, name node.Pod) error {
-	// maxPodNames is a number of bytes, and podNameCost is the estimated overhead for each pod.
 	p.nameBytes += podNameCost + len(uid) + len(name.Namespace) + len(name.Name)
 	if p.nameBytes > maxPodNames {
 		return errTooManyPods

@@ -32,14 +32,14 @@ type yamlPodSplitter struct {
 
 	item     yamlPart // the element of "items" that is being read
 	rest     yamlPart // the lines of the document that are outside "items"
-	inItems  bool
-	indent   int // of the dash before each item; indentUnknown before the first item
-	anyFound bool
+	inItems  bool     // the lines that are being read belong to "items"
+	indent   int      // of the dash before each item; indentUnknown before the first item
+	anyFound bool     // the input has had a document that is not empty
 }
 
 const indentUnknown = -1
 
-// yamlPart is some lines of a YAML text, and the number of the first of them.
+// yamlPart holds some lines of a YAML text. firstLine is the line number of the first, for error messages.
 type yamlPart struct {
 	text      []byte
 	firstLine int

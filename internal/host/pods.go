@@ -74,7 +74,7 @@ func (r *reader) readAllocatedPodNames() {
 
 // hasEnvironment reports whether the kubelet's record of a pod contains the value of any environment variable.
 func hasEnvironment(pod kubelet.PodResources) bool {
-	for range pod.Env {
+	for range pod.Env { // Env is an iterator, so it has no length
 		return true
 	}
 	return false

@@ -24,10 +24,11 @@ import (
 // runningFiles gives package running access to a node's files.
 type runningFiles struct {
 	files   nodeFiles
-	limited *input.Reader
+	limited *input.Reader // like files.root, but reads at most maxRecords bytes in all
 }
 
-// maxRecords bounds the files of cgroups and of the runtime together: some 6,000 containers.
+// maxRecords is the most bytes that are read from the files of cgroups and of the runtime together. That is enough for some
+// 6,000 containers.
 const maxRecords = 128 << 20
 
 // Names returns the names in a directory of the node. If the directory does not exist, the error is running.ErrMissing.
@@ -222,7 +223,7 @@ func (r runningReader) gapsOf(observed running.Observation) (gaps gap.List) {
 	return gaps
 }
 
-// runtimeTimeout is how long containerd may take.
+// runtimeTimeout is how long ckpt waits for an answer from containerd, or from the kubelet's pod resources socket.
 const runtimeTimeout = 5 * time.Second
 
 // askContainerd asks containerd for its records of the pods with these UIDs. It uses the configured socket, or else the

@@ -19,7 +19,8 @@ func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults
 	dirs := defaults
 	for _, dir := range runtimeConfigDirs {
 		for _, name := range files.listDir(dir) {
-			if ext := path.Ext(name); ext != ".toml" && ext != ".conf" && ext != "" {
+			mayBeConfigFile := slices.Contains([]string{".toml", ".conf", ""}, path.Ext(name))
+			if !mayBeConfigFile {
 				continue
 			}
 			text, _ := files.readFile(path.Join(dir, name))
@@ -31,12 +32,12 @@ func configuredDirs(files nodeFiles, dirsIn func(toml []byte) []string, defaults
 	return dirs
 }
 
+// cniDirSetting matches a setting conf_dir or network_dir that is not commented out. Its only group is the directory.
 var cniDirSetting = regexp.MustCompile(`(?m)^[^#\n]*\b(?:conf|network)_dir["']?\s*=\s*["'](/[^"'\n]*)`)
 
 // cniDirsIn returns the directories for CNI configuration that a configuration file of the container runtime names.
 func cniDirsIn(toml []byte) (dirs []string) {
 	for _, setting := range cniDirSetting.FindAllSubmatch(toml, -1) {
-		// The only group of the pattern is the path in a setting conf_dir or network_dir.
 		dirs = append(dirs, string(setting[1]))
 	}
 	return dirs

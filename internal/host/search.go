@@ -27,9 +27,9 @@ const finderMetadata = "__MACOSX"
 type search struct {
 	opts        Options
 	files       *input.Reader
-	nodeParents map[string]bool // directories of an archive from which nodes were taken
-	searched    int
-	top         string // where the search began, without links
+	nodeParents map[string]bool // the directories of an archive above a node that was already yielded and removed
+	searched    int             // how many directories findNodesBelow has listed; see maxSearched
+	top         string          // where the search began, without links
 }
 
 func newSearch(opts Options) *search {
@@ -40,7 +40,7 @@ func newSearch(opts Options) *search {
 // may be a node and was not checked.
 type match struct {
 	node    Options
-	dir     string // of the node, as a path argument
+	dir     string // the directory in which the search found the node, within the root of the search
 	archive string
 	err     error
 	// doubtful is set if err should be reported only when there are nodes or archives next to the directory.
@@ -163,7 +163,7 @@ func (s *search) enclosingNode(dir string) (Options, bool) {
 			return found, true
 		}
 		if s.looksLikeSystemRoot(ancestor) { // what is below it belongs to that system
-			return found, false
+			return Options{}, false
 		}
 	}
 	return Options{}, false

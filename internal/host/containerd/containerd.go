@@ -23,7 +23,7 @@ var namespace = map[string]string{"Containerd-Namespace": "k8s.io"}
 // podLabel is set by the kubelet on every container.
 const podLabel = "io.kubernetes.pod.uid"
 
-// maxKept bounds the redacted records of one call, which take some 500 bytes each.
+// maxKept is the most bytes of records that List keeps. A record takes some 500 bytes once its secrets are removed.
 const maxKept = 16 << 20
 
 // recordOverhead is how many bytes each record counts towards maxKept, in addition to its texts.
@@ -54,14 +54,14 @@ func List(ctx context.Context, socket string, podUIDs []string) (all []running.R
 	return all, nil
 }
 
-// Fields of a ListContainersRequest, of a ListContainerMessage, of its Container, and of the messages in that.
+// The numbers of the protobuf fields that this package uses, with the message that each belongs to.
 const (
-	fieldFilters                           = 1
-	fieldContainer                         = 1
-	fieldLabels, fieldSpec, fieldCreatedAt = 2, 5, 8
-	fieldAnyValue                          = 2
-	fieldMapKey, fieldMapValue             = 1, 2
-	fieldSeconds, fieldNanos               = 1, 2
+	fieldFilters                           = 1       // ListContainersRequest
+	fieldContainer                         = 1       // ListContainerMessage
+	fieldLabels, fieldSpec, fieldCreatedAt = 2, 5, 8 // Container
+	fieldAnyValue                          = 2       // Any, which wraps the spec
+	fieldMapKey, fieldMapValue             = 1, 2    // an entry of the map of labels
+	fieldSeconds, fieldNanos               = 1, 2    // Timestamp
 )
 
 // parseContainer reads the pod's UID, the creation time and the OCI spec from containerd's protobuf message Container. It

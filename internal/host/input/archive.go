@@ -14,7 +14,7 @@ import (
 // Archive is the file tree of a tar or zip archive, kept in memory as far as it fits. It is never unpacked to disk.
 type Archive struct {
 	top  *archiveEntry
-	held int
+	held int // the estimated bytes of memory that all entries take
 }
 
 // NewArchive returns an empty archive.
@@ -27,14 +27,14 @@ func newArchiveDir() *archiveEntry {
 // archiveEntry is a file, a directory or a link in an Archive.
 type archiveEntry struct {
 	Held
-	link    string
-	files   map[string]*archiveEntry // of a directory
-	size    int64
-	written int64 // in Unix nanoseconds
-	kind    fs.FileMode
-	public  bool
-	partial bool // a directory that may lack entries; see Shed
-	taken   bool // see Take
+	link    string                   // the target of a symbolic link
+	files   map[string]*archiveEntry // the entries of a directory by name; nil for anything else
+	size    int64                    // the size of the whole file, even if less of it is in memory
+	written int64                    // the modification time, in Unix nanoseconds
+	kind    fs.FileMode              // type bits only
+	public  bool                     // every user may read the file
+	partial bool                     // the directory may lack entries, because Shed has removed some to save memory
+	taken   bool                     // the entry only marks the place of a directory that Take has moved to another archive
 }
 
 // Held is the part of a file's content that an Archive keeps in memory: all of it, an excerpt, or only the reason why
@@ -119,7 +119,6 @@ func (a *Archive) newFileEntry(h *tar.Header, content Held) *archiveEntry {
 		entry.link = strings.Clone(h.Linkname)
 	case tar.TypeLink:
 		target := a.findMember(h.Linkname)
-		// An entry with taken set is only the mark of a directory that Take has removed.
 		if target == nil || target.isDir() || target.taken {
 			entry.Gap = errHardLink
 			return entry

@@ -143,12 +143,12 @@ func inRootError(path string, err error) *Error {
 	return e
 }
 
-// errSwapped is the kernel's ELOOP where the walk had not seen a link.
+// errSwapped means that a file was replaced by a symbolic link between its lookup and its opening. Reader.open then starts again.
 var errSwapped = errors.New("replaced by a symbolic link while it was opened")
 
-// danglingError is ENOENT met inside the text of a symbolic link.
+// danglingError means that a path leads through a symbolic link whose target does not exist. It wraps ENOENT.
 type danglingError struct {
-	target string // what the link says
+	target string // the link's target, as it is written in the link
 }
 
 func (e *danglingError) Error() string {

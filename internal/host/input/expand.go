@@ -15,15 +15,15 @@ import (
 // A file of that name is read as "./-".
 const Stdin = "-"
 
-// maxEntries bounds the names of a directory held in memory to be sorted.
+// maxEntries is the most entries that a directory may have, because its whole listing is sorted in memory.
 const maxEntries = 100_000
 
 // Item is one file to read, or the reason why there is none.
 type Item struct {
-	Name string // the path argument, or what a directory among them led to
+	Name string // the path argument itself, or the path of a file in a directory that was given
 
 	reader *Reader
-	err    error
+	err    error      // why the lookup has failed; Load returns it
 	dir    *sharedDir // the open directory that listed the file; if nil, Name is looked up
 	base   string     // the file's name in dir
 }

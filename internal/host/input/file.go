@@ -20,8 +20,8 @@ type file interface {
 	openChild(name string) (file, error)
 }
 
-// openFlags keep an open from waiting for a pipe's writer and from making a terminal ours, should one be swapped in
-// after the check. Windows ignores them.
+// openFlags guard against a pipe or a terminal that takes a file's place after its type was checked. With them, opening a pipe does
+// not wait for a writer, and a terminal does not become the controlling terminal of this process. Windows ignores them.
 const openFlags = syscall.O_NONBLOCK | syscall.O_NOCTTY
 
 // othersMayRead is the permission bit that lets every user read a file.
@@ -31,8 +31,8 @@ const othersMayRead = 0o004
 type status struct {
 	mode    fs.FileMode // type bits only
 	size    int64
-	written time.Time
-	public  bool
+	written time.Time // the modification time
+	public  bool      // every user may read the file
 }
 
 // statusOf extracts from info the metadata that this package uses.
@@ -40,12 +40,13 @@ func statusOf(info fs.FileInfo) status {
 	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), public: info.Mode()&othersMayRead != 0}
 }
 
-// Entry is one name in a directory.
+// Entry is one name in a directory, with its type if the listing shows that. If none of the flags is set, the entry is a symbolic
+// link or its type is unknown, and it must be looked up.
 type Entry struct {
 	Name    string
 	Regular bool // surely a regular file
 	Special bool // surely a pipe, socket or device
-	Dir     bool // surely a directory; if none of these, it must be looked up
+	Dir     bool // surely a directory
 }
 
 // isVisible reports whether e is neither hidden nor a pipe, socket or device.
@@ -59,8 +60,8 @@ const listingLifetime = 3 * time.Second
 // references, and is closed when the last is released.
 type sharedDir struct {
 	file
-	listed time.Time
-	users  atomic.Int32
+	listed time.Time    // when the directory was listed; see listingLifetime
+	users  atomic.Int32 // the number of references
 }
 
 // newSharedDir wraps a directory that was just listed. The caller holds the first reference.

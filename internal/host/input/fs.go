@@ -54,8 +54,8 @@ type fsFile struct {
 	file
 	r      *Reader
 	path   string
-	listed bool
-	unread []Entry // not returned yet
+	listed bool    // the directory has been listed into unread
+	unread []Entry // the entries that Readdirnames has not returned yet
 }
 
 func (f *fsFile) Stat() (fs.FileInfo, error) {

@@ -5,8 +5,8 @@ import "fmt"
 // quota bounds the bytes of several files together, since links and repeated names can make many of one large file.
 // It is for one goroutine.
 type quota struct {
-	what        string
-	limit, used int
+	what        string // names the files in the error message, such as "backups"
+	limit, used int    // in bytes
 }
 
 // WithQuota returns a copy of r that stops reading files once it has read more than limit bytes in all. ReadFile and

@@ -51,11 +51,12 @@ type Reader struct {
 	now   func() time.Time // for tests; nil: time.Now
 }
 
-// Between its two writes a kubelet needs a millisecond, or 90 on a very busy machine.
+// These control how ReadFile reads a file again that it has caught between two writes; see Reader.IsMidUpdate. A kubelet needs a
+// millisecond between those writes, or 90 on a very busy machine.
 const (
-	rereadDelay  = 50 * time.Millisecond
-	maxUpdateAge = 500 * time.Millisecond
-	maxReads     = 10 // limits the reads of a file that is rewritten continuously
+	rereadDelay  = 50 * time.Millisecond  // the wait before each further read
+	maxUpdateAge = 500 * time.Millisecond // an older file is not read again
+	maxReads     = 10                     // limits the reads of a file that is rewritten continuously
 )
 
 // Contents are the bytes of a file that was read, with its metadata.

@@ -20,10 +20,12 @@ type Tap interface {
 // Index lists what the files written by a Recording cannot show: which paths were missing, empty or unreadable. As the
 // Tap of a Reader of those files, it turns everything that was not recorded into a Gap. Paths are relative to the root.
 type Index struct {
+	// Missing lists the paths that did not exist. Both Missing and Whole must be sorted.
 	Missing []string
 	// Whole lists the directories that were listed, and the files that really are empty. Any other empty file is a placeholder for a
 	// file that was seen but not read.
-	Whole      []string
+	Whole []string
+	// Unreadable has the reason for each path that could not be read.
 	Unreadable map[string]Gap
 }
 
@@ -82,8 +84,8 @@ func (r placeWithOpener) open() (file, error) { return r.opener() }
 // Recording is a Tap that keeps every file, listing and error that a Reader meets, for ckpt collect to pack. It stores
 // each under the path that was asked for, so a link's target takes the place of the link. It is for one goroutine.
 type Recording struct {
-	limit   int64
-	entries map[string]*recorded
+	limit   int64                // a file of more bytes counts as unreadable
+	entries map[string]*recorded // by clean path, relative to the root
 }
 
 // recorded is what a Recording knows of one path.
@@ -93,7 +95,7 @@ type recorded struct {
 	exists     bool // a lookup or a listing has found the path
 	missing    bool // a lookup has found nothing; a dangling link both exists and is missing
 	wasRead    bool // the file was read, or the directory was listed
-	unreadable Gap
+	unreadable Gap  // why the path could not be looked up or read
 }
 
 // NewRecording returns an empty Recording, in which a file of more than limit bytes counts as unreadable.

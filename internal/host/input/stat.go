@@ -83,7 +83,7 @@ func fileInfoOf(path string, p place) (fs.FileInfo, error) {
 	return fileInfo{path, st}, nil
 }
 
-// fileInfo implements fs.FileInfo.
+// fileInfo implements fs.FileInfo with only the metadata in status. Its method Sys always returns nil.
 type fileInfo struct {
 	path string
 	status

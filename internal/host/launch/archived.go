@@ -15,7 +15,8 @@ var (
 	versionText = regexp.MustCompile(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
 )
 
-// ownText lists the words that ckpt itself writes into Omitted and Deletion.By, apart from paths.
+// ownText lists the words that ckpt itself writes into Omitted and Deletion.By, apart from paths. Sanitise masks other words
+// in those fields, so a new phrase must be added here.
 const ownText = "a drop-in of the kubelet's container, kubelet.service, the init script, Talos, ExecCondition ExecStart ExecStartPre ExecStop ExecStopPost"
 
 // Sanitise makes r safe to use although it was read from an archive, which may come from anybody. It replaces stored

@@ -17,8 +17,8 @@ type command struct {
 	argv        []word // not empty
 	env         map[string]word
 	setting     string // the setting that runs it, such as "ExecStartPre"
-	conditional bool
-	scripted    bool // a shell runs it
+	conditional bool   // it may not run, for example because it is inside an "if"
+	scripted    bool   // a shell runs it, so wildcards in its arguments are expanded
 }
 
 func (c command) program() string  { return c.argv[0].Text }
@@ -84,6 +84,7 @@ func launcherOf(c command) *launcher {
 	return nil
 }
 
+// kubeletName matches the base name of a kubelet binary, such as kubelet, kubelet-v1.33.2, kubelet.real or .kubelet-wrapped.
 var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
 // IsKubeletBinary reports whether exe, the target of the link /proc/PID/exe, is named like a kubelet. It ignores the suffix
@@ -163,7 +164,7 @@ var (
 		"stdbuf", "sudo", "systemd-cat", "taskset", "timeout"}
 )
 
-// maxSteps bounds the wrappers and scripts of one service.
+// maxSteps limits how many wrappers and scripts unwrapCommand looks through for one service.
 const maxSteps = 32
 
 // maxWrapperWords bounds the words that a wrapper may have before the command that it runs.

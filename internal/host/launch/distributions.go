@@ -16,10 +16,12 @@ import (
 // of its configuration files are generated.
 type distribution struct {
 	name string
-	// It is recognised by any of these: the ID in os-release, or a file.
+	// A node has this distribution if the ID in its os-release is one of ids, or if any of files exists.
 	ids, files []string
-	vendor     config.Vendor
-	// generated and generatedFrom are Generated and GeneratedFrom of the layout.
+	// vendor says how the distribution's kubelet differs from the upstream one.
+	vendor config.Vendor
+	// generated are the files that the distribution writes itself, and generatedFrom tells an operator what to edit instead.
+	// They are copied to the fields of node.Layout with those names.
 	generated     []string
 	generatedFrom string
 	// readExtras reads what the other fields cannot express; it may be nil.

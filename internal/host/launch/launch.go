@@ -37,19 +37,20 @@ type Host interface {
 	systemd.Files
 	// Exists reports whether there is a file, directory or link at path.
 	Exists(path string) bool
-	// LocalPath returns where a path of the node is for this process, with links resolved; "": nowhere.
+	// LocalPath returns where a path of the node is for this process, with links resolved, or "" if it cannot be resolved.
 	LocalPath(path string) string
-	// Script returns the text of a file that starts with "#!"; "": it is no script.
+	// Script returns the text of a file that starts with "#!", or "" for any other file.
 	Script(path string) string
-	// Version is [ScanVersion] of a file.
+	// Version returns the Kubernetes version in a binary, as [ScanVersion] finds it.
 	Version(path string) (string, error)
-	// Listening returns since when a kubelet listens in its directory; zero: none does.
+	// Listening returns since when a kubelet has been listening in its directory dir, or the zero time if none listens there.
 	Listening(dir string) time.Time
 }
 
 // Result is how a node launches its kubelet.
 type Result struct {
 	node.Layout
+	// Version is the kubelet's version, such as v1.33.2, and Binary is the file in which it was found. Either is "" if unknown.
 	Binary, Version string
 	// Guessed is set if Binary was found at a usual path on a running node, and nothing confirms that the node uses it.
 	Guessed bool
@@ -70,13 +71,13 @@ type launch struct {
 	// partialCopy is set for a copy without /proc, where a missing file may have been left out.
 	partialCopy bool
 
-	env                map[string]word
-	workDir            string
-	startsKubelet      bool     // a command starts a kubelet
-	mayStartAnyKubelet bool     // the service's main command is not understood
-	unwrapSteps        int      // commands that were unwrapped
-	sourced            []string // files that scripts have sourced
-	versionErr         error    // why Version is empty
+	env                map[string]word // the systemd service's environment variables
+	workDir            string          // the directory against which relative paths are resolved; "" is "/"
+	startsKubelet      bool            // the service is known to start a kubelet
+	mayStartAnyKubelet bool            // the service's main command is not understood, so its kubelet binary is unknown
+	unwrapSteps        int             // how many wrappers and scripts unwrapCommand has looked through; see maxSteps
+	sourced            []string        // files that scripts have sourced
+	versionErr         error           // why Version is empty
 }
 
 // Find works out how the node launches its kubelet: the binary, its version and its arguments at the next start. The best

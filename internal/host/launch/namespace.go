@@ -59,7 +59,8 @@ func (p *process) hasOtherDirectory(h Host, dir string) bool {
 	return seenByProcess != unresolved && seenByProcess != resolved
 }
 
-// location identifies a directory in all mount namespaces; zero: unknown.
+// location identifies a directory wherever it is mounted, so that the mounts of two processes can be compared. The zero value
+// means that the directory is unknown.
 type location struct {
 	fileSystem, device string
 	path               string // within the file system

@@ -18,17 +18,19 @@ import (
 // process is a running kubelet, or a running program that embeds one.
 type process struct {
 	dir     string // /proc/PID
-	exe     string
+	exe     string // the path of its binary, from /proc/PID/exe
 	argv    []string
 	service string // the systemd service that the process belongs to; empty if none
-	// embedded is set if the arguments are not those of a kubelet.
+	// embedded is set if the kubelet runs inside another program, such as k3s. argv then has the arguments of that program.
 	embedded bool
-	// inContainer is set if its paths may not be those of the host.
+	// inContainer is set if the process has its own mounts or root directory, so that a path may mean another file than on the host.
 	inContainer bool
 }
 
 var (
+	// embedsKubelet matches the names of the processes that have a kubelet built in.
 	embedsKubelet = regexp.MustCompile(`^(k3s-(server|agent)|kubelite|microshift)$`)
+	// cgroupService finds the systemd service of a process in /proc/PID/cgroup. Its only group is the name of that service.
 	cgroupService = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
 )
 

@@ -32,6 +32,7 @@ var rancherCopies = map[string]string{"config": "10-cli-config.conf", "config-di
 // rancherDefaults returns the name of the drop-in to which program, k3s or rke2, writes its defaults.
 func rancherDefaults(program string) string { return "00-" + program + "-defaults.conf" }
 
+// rancherFlagList is the setting of k3s and RKE2 that lists flags for the kubelet. It is both a flag and a key in their files.
 const rancherFlagList = "kubelet-arg"
 
 // flagListAdvice tells an operator where to change a setting if k3s or RKE2 uses no drop-ins: in the kubelet-arg list
@@ -62,7 +63,6 @@ func (l *launch) readRancher(c command) {
 	if program == "rke2" {
 		l.Distribution, unpackedKubelet = "RKE2", dataDir+"/bin/kubelet"
 	}
-	// The configuration files of both programs list the kubelet's flags under this key, kubelet-arg.
 	l.FlagList = rancherFlagList
 	l.checkMisspeltFlags(c)
 	l.readBundledVersion(l.lookPath(c), unpackedKubelet)

@@ -19,8 +19,8 @@ import (
 // No real option of k3s or RKE2 is that close.
 func misspellsKubeletArg(name string) bool {
 	const maxEdits = 2
-	name = strings.TrimSuffix(name, "+") // "kubelet-arg+" is the valid form for appending to the list
-	isFarTooLong := len(name) >= 2*len(rancherFlagList)
+	name = strings.TrimSuffix(name, "+")                // "kubelet-arg+" is the valid form for appending to the list
+	isFarTooLong := len(name) >= 2*len(rancherFlagList) // such a name cannot be close, so its distance is not computed
 	if name == rancherFlagList || isFarTooLong {
 		return false
 	}

@@ -23,7 +23,7 @@ var (
 	mustLaunch = regexp.MustCompile(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
 )
 
-// maxServices limits how many services are examined.
+// maxServices limits how many services are examined, and also how many kubelet processes.
 const maxServices = 100
 
 // rank says how likely a service is to be the one that starts the kubelet: masked, installed, enabled or active. A node
@@ -59,7 +59,8 @@ func (l launch) chooseService(running []process) (*launch, *process) {
 	}
 	l.Gaps = slices.Clip(l.Gaps) // each candidate is a copy of l, and must not append to a shared array
 	candidates := l.systemdServices(units, running, mayLaunch.MatchString)
-	if len(candidates) == 0 && l.host.Exists(node.StateDir) { // the service has an unusual name, so try all that are enabled
+	if len(candidates) == 0 && l.host.Exists(node.StateDir) {
+		// The directory suggests that the node has a kubelet. Its service may have an unusual name, so try all enabled services.
 		candidates = l.systemdServices(units, running, units.Enabled)
 	}
 	if len(candidates) == 0 {
@@ -136,8 +137,10 @@ func servicesToExamine(units *systemd.Units, running []process, wanted func(name
 	return names
 }
 
+// standardTool matches the path of a program in /bin, /sbin, /usr/bin or /usr/sbin whose name has no dot, so not cleanup.sh.
 var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
 
+// manualStop is the default for Layout.ManualStop: what to tell the operator if ckpt cannot stop the kubelet itself.
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
 
 // fromUnit returns a copy of l that describes a systemd service: the kubelet that its ExecStart leads to, the state
@@ -157,7 +160,7 @@ func (l launch) fromUnit(service *systemd.Service) *launch {
 		l.addGap(service.Mask, fmt.Errorf("%s is masked by %s", service.Name, service.Mask))
 	case service.File == "":
 		l.addGap("", fmt.Errorf("the unit file of %s is missing", service.Name))
-	case len(service.Start) != 1 && len(service.Errors) == 0:
+	case len(service.Start) != 1 && len(service.Errors) == 0: // after an error, ckpt may have miscounted, and there is a gap already
 		l.addGap(service.File, fmt.Errorf("%s has %d ExecStart commands, and systemd needs exactly one", service.Name, len(service.Start)))
 	}
 	if len(service.Start) == 0 {

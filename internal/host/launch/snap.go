@@ -10,12 +10,13 @@ import (
 // snap is an application of a snap that starts a kubelet with the arguments in a file.
 type snap struct {
 	distribution string
-	binary       string // below $SNAP
-	args         string // below /var/snap/NAME
+	binary       string // the path of the kubelet's binary, relative to where the snap is mounted ($SNAP)
+	args         string // the path of the file with the kubelet's arguments, relative to /var/snap/NAME
 	// dropsQuotes is set if quotes are removed before the file is split into words.
 	dropsQuotes bool
 }
 
+// snaps are the known applications, by the name SNAP.APP that "snap run" is given.
 var snaps = map[string]*snap{
 	"microk8s.daemon-kubelite": {"MicroK8s", "kubelite", "current/args/kubelet", true},
 	"k8s.kubelet":              {"Canonical Kubernetes", "bin/kubelet", "common/args/kubelet", false},

@@ -18,9 +18,10 @@ import (
 const MaxBinary = 1 << 30
 
 var (
-	// The linker puts a zero byte before and after a string that it sets.
+	// linkedVersion matches a version in a binary. The linker puts a zero byte before and after a string that it sets.
 	linkedVersion = regexp.MustCompile(`^\x00(v1\.\d+\.\d+[-+.0-9A-Za-z]*)\x00`)
-	// bundledVersion marks the version of Kubernetes in a binary that has others too.
+	// bundledVersion matches the suffix of a version of k3s, RKE2 or k0s. Their binaries also contain the versions of other
+	// components, and the suffix shows which is that of Kubernetes.
 	bundledVersion = regexp.MustCompile(`\+(k3s|rke2|k0s)`)
 	plainVersion   = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?$`)
 )
@@ -113,7 +114,7 @@ func (l *launch) readBundledVersion(program, unpacked string) {
 	}
 }
 
-// usualBinaries are where a kubelet is if nothing names it.
+// usualBinaries are the paths at which ckpt looks for the kubelet if neither a service nor a process shows its binary.
 var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt/bin/kubelet", "/usr/sbin/kubelet",
 	"/home/kubernetes/bin/kubelet"}
 

@@ -29,9 +29,11 @@ import (
 )
 
 const (
-	// currentFormat adds to formats 1 to 3 only facts whose zero value means "unknown".
+	// currentFormat is the format that Encode writes. It differs from formats 1 to 3 only by added facts whose zero value means
+	// "unknown", so Decode reads all formats into the same types.
 	currentFormat = 4
-	// maxValues bounds memory: an empty object of three bytes decodes into hundreds.
+	// maxValues limits the number of JSON values in a manifest. A limit on its size would not be enough, because an empty object
+	// takes three bytes in JSON, but hundreds in memory.
 	maxValues = 400_000
 	// maxCPUs bounds the memory of cpusets, where a range of six bytes can stand for thousands of CPUs.
 	maxCPUs = 4_000_000
@@ -39,33 +41,34 @@ const (
 
 // Manifest describes a collected node.
 type Manifest struct {
-	// Masked are the files that differ from those on the node.
+	// Masked are the paths of the files in which possible secrets were masked, so that they differ from those on the node.
 	Masked []string
 	Facts  Facts
-	Index  input.Index
+	Index  input.Index // which paths were missing, empty or unreadable on the node
 }
 
 // Facts are what ckpt has worked out about a node from sources that it does not pack, because they hold secrets, are
 // large, or are not files.
 type Facts struct {
 	Launch    launch.Result
-	Listening bool
+	Listening bool // a kubelet answered at one of its sockets
 	Outage    node.Outage
-	KernelSys bool
+	KernelSys bool // /sys was the kernel's own, and all of it could be read
 	Booted    time.Time
 	Pods      running.Observation
-	Drivers   map[string]dradriver.Checkpoint
-	Accepted  map[string][]startup.Holder
+	Drivers   map[string]dradriver.Checkpoint // the checkpoints of DRA drivers, by their path in the kubelet's directory
+	Accepted  map[string][]startup.Holder     // the pods whose loss the user has accepted in ckpt fix, by state file
 
 	PluginSockets startup.PluginSockets
 	Cgroups       node.ReservedCgroups
 	DeviceNodes   holdings.DeviceNodes
 	ClaimEvidence dradriver.Evidence
-	Since         startup.Changes
+	Since         startup.Changes // what was modified after the kubelet's last start
 	StaticPods    inventory.StaticPods
-	// ListedPods are the node's part of a list of pods, or nil if no list was given.
+	// ListedPods are this node's pods from the output of kubectl get pods, or nil if no list was given.
 	ListedPods []inventory.Spec
 
+	// StartedAsConfigured is set if the running kubelet started with the binary, flags and configuration that were collected.
 	StartedAsConfigured bool
 }
 

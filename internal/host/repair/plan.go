@@ -48,14 +48,15 @@ type Plan struct {
 	Outlook Outlook
 	// OtherRelease is set if the files are for a kubelet that is not installed yet.
 	OtherRelease bool
-	// Live is set if the plan depends on which containers are running.
+	// Live is set if pods were running when the plan was made. Their containers may change, so writeFiles plans again.
 	Live bool
 	// Containers lists the Guaranteed pods and their running containers; see guaranteedContainers. NoRuntime is set if the
 	// container runtime could not be asked about containers that have exited.
 	Containers []Container
 	NoRuntime  bool
 	// Busy says why pods may be running. It is nil if no pod is running.
-	Busy   error
+	Busy error
+	// Booted is when the node was booted, or the zero time if that is unknown.
 	Booted time.Time
 
 	// The remaining fields are for the report. Assessment is nil unless the Scope is WholeNode.

@@ -46,7 +46,7 @@ type Job struct {
 	Boot bool
 	// AllowLoss lets the job restart a running kubelet even if that harms its pods.
 	AllowLoss bool
-	// DryRun is set if the job is only prepared.
+	// DryRun is set if the caller only shows the prepared job, and does not apply it.
 	DryRun bool
 	// OwnNode is set by FindService if the plan is about the files of this machine's kubelet.
 	OwnNode bool
@@ -55,26 +55,28 @@ type Job struct {
 	Applied Applied
 
 	stateDir   string // the directory of the Service's kubelet, which may differ from Plan.Dir
-	manualStop string // see node.Layout
-	writeOnly  bool   // see Write
+	manualStop string // tells the operator how to stop the kubelet; "" unless ckpt cannot do that safely
+	writeOnly  bool   // the job comes from Write, and never stops or starts the service
 }
 
 // Steps say whether a job stops and starts the kubelet's service, or why the service stays down.
 type Steps struct {
 	Stop, Start bool
-	Dependents  []string
+	// Dependents are the units that stop together with the service. The job starts them again with it.
+	Dependents []string
 	// Resume is set if an earlier run stopped the kubelet and did not get it running again.
 	Resume bool
 	// Down is set if the service remains stopped, because an operator stopped it or because of Obstacle.
-	Down     bool
+	Down bool
+	// Obstacle is set if the service is already down and cannot be started, for example because it is masked.
 	Obstacle *Obstacle
 }
 
 // Applied records how far a job has got.
 type Applied struct {
-	Begun     bool // the service may have been touched
-	Replanned bool // the node changed during the stop, so Plan was replaced by a different plan
-	Written   bool
+	Begun     bool  // the service may have been touched
+	Replanned bool  // the node changed during the stop, so Plan was replaced by a different plan
+	Written   bool  // all of the plan's files were written
 	Seen      Phase // Running or Active, if the kubelet came up
 }
 
@@ -203,7 +205,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
 	}
-	if j.Plan.Live && !j.Boot { // Live means that pods were running when the plan was made
+	if j.Plan.Live && !j.Boot {
 		if err := j.refreshPlan(ctx); err != nil {
 			return err
 		}
@@ -235,7 +237,7 @@ func (j *Job) checkNoKubeletRuns(ctx context.Context) error {
 		if err == nil {
 			continue
 		}
-		if j.manualStop != "" { // instructions for stopping this distribution's kubelet by hand
+		if j.manualStop != "" {
 			return fmt.Errorf("%w\n%s", err, j.manualStop)
 		}
 		return err
@@ -286,7 +288,8 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	return nil
 }
 
-// replanTimeout limits the search for what damaged a file, because the kubelet is down meanwhile.
+// replanTimeout limits how long replanGuarded may take, because the kubelet is down meanwhile. The slow part of planning is the
+// search for what damaged a file.
 const replanTimeout = time.Minute
 
 // replanGuarded makes a new plan with j.Replan. The kubelet may be stopped at that time, so it has to return whatever happens:

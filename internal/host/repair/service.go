@@ -22,10 +22,11 @@ type Service interface {
 // Phase is where a service is in its life cycle.
 type Phase int
 
-// The phases. In all but the first three, a kubelet may use the state files at any moment.
+// The phases. Their order matters, because isDown, hasStarted and isUp compare them. From Queued on, a kubelet may use the state
+// files at any moment.
 const (
 	Stopped    Phase = iota
-	Failed           // and will not be restarted
+	Failed           // has failed, and will not be restarted
 	Waiting          // starts when this process has ended
 	Queued           // starts when something else has ended
 	Restarting       // has failed, and starts again after a delay

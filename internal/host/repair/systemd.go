@@ -202,6 +202,8 @@ func (s *systemd) LastError(ctx context.Context) string {
 	return lastError(log)
 }
 
+// These match lines of the kubelet's journal, from the most telling to the least: an error that ends the kubelet, any other error,
+// and a complaint of systemd about the unit.
 var (
 	fatalLine = regexp.MustCompile(`^(panic: |Error: |F\d{4} )|"command failed"|"Failed to start |level=fatal`)
 	errorLine = regexp.MustCompile(`^E\d{4} |"err":|level=error`)

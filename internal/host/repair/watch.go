@@ -10,8 +10,8 @@ import (
 const (
 	pollInterval = 250 * time.Millisecond
 	startTimeout = 2 * time.Minute
-	// A phase counts once it has lasted: a kubelet can still fail just after it begins to
-	// listen, and a service can look stopped just after it was asked to start.
+	// settleTime is how long a service must stay in a phase before ckpt relies on that phase. A kubelet can still fail just after
+	// it begins to listen, and a service can look stopped just after it was asked to start.
 	settleTime = 2 * time.Second
 )
 

@@ -82,9 +82,10 @@ func (d *Dir) trialFiles(files []File) ([]trialFile, error) {
 // trialFile is a temporary file that Rehearse writes in place of a new state file, a backup or the log, to see whether
 // the real write would succeed.
 type trialFile struct {
-	dir, original string
-	mark          string // BackupMark for the trial of a backup, so that its name differs from that of the new file
-	content       []byte
+	dir      string // the directory in which the trial file is written
+	original string // the path of the state file or log from which it takes its name, mode, owner and attributes
+	mark     string // BackupMark for the trial of a backup, so that its name differs from that of the new file
+	content  []byte
 }
 
 // path returns the hidden name under which the trial file is written.

@@ -72,7 +72,7 @@ type Cost struct {
 type Entry struct {
 	Time  time.Time `json:"time"`
 	Files []Change  `json:"files"`
-	Boot  bool      `json:"boot,omitempty"`
+	Boot  bool      `json:"boot,omitempty"` // the run was ckpt fix --boot
 }
 
 // Change is the change of one file in the log. The old and new content are identified by their SHA-256.
@@ -80,8 +80,8 @@ type Change struct {
 	File  string `json:"file"` // relative to the directory of the log
 	Why   string `json:"why"`
 	Basis string `json:"basis,omitempty"`
-	Was   string `json:"was"`
-	Is    string `json:"is"`
+	Was   string `json:"was"` // the hash of the old content; "" if the file did not exist
+	Is    string `json:"is"`  // the hash of the new content; "" if the file was deleted
 	Cost  *Cost  `json:"cost,omitempty"`
 }
 
@@ -108,7 +108,7 @@ func CostOf(log []byte, name string, current []byte) *Cost {
 // or that of a file that the user has named.
 type Dir struct {
 	Path string
-	Root string // of its node; "": this machine
+	Root string // the root directory of its node, or "" for this machine
 	Boot bool   // marks changes in the log as made by ckpt fix --boot
 
 	// store opens the store in dir. Files written there get the attributes of their originals in originalsDir.

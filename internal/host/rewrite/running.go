@@ -123,7 +123,7 @@ const podsSocket, devicesSocket = "/pod-resources/kubelet.sock", "/device-plugin
 // sockets lists the kubelet's sockets in the order in which it creates them.
 var sockets = [...]string{podsSocket, devicesSocket}
 
-// defaultDir has the device manager's socket whatever --root-dir says.
+// defaultDir is the kubelet's default --root-dir. The device manager's socket is below it even if --root-dir is different.
 const defaultDir = "/var/lib/kubelet"
 
 // resolveWithinRoot follows the links in path as if root were "/", so that none can lead out of it. path and the result both

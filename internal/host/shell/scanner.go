@@ -10,11 +10,12 @@ import (
 // scanner splits a script into statements and expands their words.
 type scanner struct {
 	*Shell
-	rest, file string
+	rest string // the part of the script that has not been consumed yet
+	file string // the path of the script
 
-	argv             []Word
-	word             []byte
-	variableFile     string // the file of the last variable in word
+	argv             []Word // the finished words of the current statement
+	word             []byte // the word that is being scanned
+	variableFile     string // the file that sets the last variable in word
 	inWord           bool   // there is a word, though it may be empty
 	isRedirectTarget bool   // the word is the target of a redirection
 
@@ -26,7 +27,8 @@ var (
 	redirection  = regexp.MustCompile(`^[\d&]?[<>]+&?`)
 	hereDocument = regexp.MustCompile(`^<<-?[ \t]*['"\\]?([\w.-]+)['"]?`)
 	mktemp       = regexp.MustCompile(`^\s*(/usr)?(/bin/)?mktemp\b[^;&|\n]*$`)
-	variable     = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
+	// variable matches $NAME, ${NAME} and ${NAME:-default}. Its groups are the bare name, the name in braces and the default.
+	variable = regexp.MustCompile(`^\$(?:([A-Za-z_]\w*|[@1-9])|\{([A-Za-z_]\w*|[@1-9])(?::-([\w/.=, -]*))?\})`)
 )
 
 // scanStatement consumes the script up to the next control operator, such as ";" or "&&". It returns the statement's words,

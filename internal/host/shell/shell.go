@@ -39,7 +39,7 @@ type Word = systemd.Word
 // Command is a simple command of a script.
 type Command struct {
 	Argv        []Word // not empty
-	Conditional bool
+	Conditional bool   // it may not run, for example because it is inside an "if" or follows an "exit"
 }
 
 // Shell evaluates scripts without running them: it keeps their variables, and lists their commands. Once it meets a
@@ -55,17 +55,17 @@ type Shell struct {
 	args              []Word
 	source            func(path string) (text string, ok bool)
 	depth             int  // of open conditions, loops and groups
-	mayHaveExited     bool // an exit was passed
+	mayHaveExited     bool // an exit, return or exec came earlier, so later commands may not run
 	hasFunctionOrTrap bool // a function or a trap was defined
-	unsupported       bool // an unsupported construct was passed
+	unsupported       bool // a construct that this shell cannot follow came earlier
 	budget            int  // bytes that may still be read or produced
 }
 
 // The budget of a shell, and what is charged against it, in bytes.
 const (
-	maxBytes        = 1 << 20
-	minCharge       = 64
-	chargePerScript = 4096
+	maxBytes        = 1 << 20 // the whole budget
+	minCharge       = 64      // the least that a word or a value costs
+	chargePerScript = 4096    // what each call of Run costs, in addition to the length of its script
 )
 
 // New returns a shell with the variables in env and the positional arguments $1, $2 and so on in args. The shell calls source

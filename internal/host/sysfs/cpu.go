@@ -18,8 +18,8 @@ import (
 
 // coreID identifies a physical core.
 type coreID struct {
-	core, pkg    int
-	book, drawer string
+	core, pkg    int    // core_id and physical_package_id
+	book, drawer string // further levels of the topology, which only s390 has
 }
 
 // readCores groups CPUs by physical core, and gives each core the ID of its last-level cache. cpuDirs are the directories of the
@@ -54,7 +54,7 @@ func (r *reader) readCores(cpuDirs []string) ([]machine.Core, error) {
 // coreList groups CPUs by core, in the order in which they are added.
 type coreList struct {
 	all []machine.Core
-	ids []coreID
+	ids []coreID // ids[i] identifies all[i]
 }
 
 // add appends cpu to the threads of the core with this ID, and creates that core if it is new. A new core gets the ID of

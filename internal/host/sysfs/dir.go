@@ -10,17 +10,18 @@ import (
 	"syscall"
 )
 
+// Limits for what is read from /sys and /proc.
 const (
-	attributeLimit = 64 << 10 // no attribute of sysfs is larger than a page, which is at most this
-	listLimit      = 32 << 20 // /proc/cpuinfo of 8,192 CPUs
-	entryLimit     = 1 << 20  // a node has an entry for each 128 MiB of its memory
+	attributeLimit = 64 << 10 // bytes of a file in /sys; none is larger than a page, which has at most this size
+	listLimit      = 32 << 20 // bytes of /proc/cpuinfo; enough for 8,192 CPUs
+	entryLimit     = 1 << 20  // entries of a directory; that of a NUMA node has one for each 128 MiB of memory
 )
 
 // Dir is an fs.FS of one directory, such as /sys, that no symbolic link can lead out of. The kernel's own links in /sys
 // are relative and stay inside.
 type Dir struct {
 	root   *os.Root
-	denied *bool // shared with the directories below
+	denied *bool // the result of Denied; the subdirectories that are opened from this Dir set it too
 }
 
 // Denied reports whether this process was refused access to anything below d. The kubelet runs as root, so it may then see

@@ -15,7 +15,7 @@ import (
 
 var (
 	memTotalLine = regexp.MustCompile(`MemTotal:\s*([0-9]+) kB`)
-	// MemAvailable would be too much: it has the active page cache, which a kubelet counts as used.
+	// memUnusedLine does not use MemAvailable, because that includes the active page cache, which a kubelet counts as used.
 	memUnusedLine = regexp.MustCompile(`(?m)^(?:MemFree|Inactive\(file\)):\s*([0-9]{1,15}) kB`)
 )
 

@@ -30,7 +30,8 @@ type Command struct {
 	Unset []string
 }
 
-// maxCommand is what Linux allows for all arguments by default.
+// maxCommand limits the bytes that a service's commands and variables may expand to. By default, Linux allows as much for all
+// arguments of a program.
 const maxCommand = 2 << 20
 
 var errTooLong = errors.New("the command line is longer than 2 MiB")

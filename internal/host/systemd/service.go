@@ -87,6 +87,7 @@ type Service struct {
 	// service as it is without that file.
 	Mask string
 
+	// Start are the commands of ExecStart.
 	Start []Command
 	// Hooks are the other commands of a restart: ExecStop, ExecStopPost, ExecCondition
 	// and ExecStartPre. Those that are not understood are left out.
@@ -115,7 +116,7 @@ type loader struct {
 	Service
 	files      Files
 	specifiers specifiers
-	settings   map[string][]setting
+	settings   map[string][]setting // by key, in the order in which the unit file and the drop-ins give them
 	// What counts against maxFiles, maxBytes and maxCommand.
 	fileCount, fileBytes, expandedBytes int
 }

@@ -14,9 +14,9 @@ const space = " \t\r\n"
 type dialect int
 
 const (
-	inEnvironment dialect = iota // C escapes; an unknown one is an error
-	inCommand                    // C escapes; an unknown one stays as it is
-	inVariable                   // a backslash quotes the next byte; nothing is an error
+	inEnvironment dialect = iota // in Environment=: escapes as in C, and an unknown one is an error
+	inCommand                    // in ExecStart= and the like: escapes as in C, and an unknown one stays as it is
+	inVariable                   // in the value of $NAME: a backslash quotes the next byte, and no text is invalid
 )
 
 var (

@@ -95,7 +95,7 @@ type tarReader struct {
 	in *bufio.Reader
 }
 
-// Members that GNU tar writes with -g and -V.
+// These are the type flags of two members that GNU tar writes: a directory of an incremental archive (-g), and a volume label (-V).
 const typeDumpDir, typeVolume = 'D', 'V'
 
 // Next advances to the next member, skipping volume labels and global headers. It accepts names that are absolute or contain

@@ -15,12 +15,12 @@ import (
 const (
 	// MaxZipIndex bounds the memory for the index of a zip archive: some 130,000 members.
 	MaxZipIndex = 48 << 20
-	indexCost   = 240 // of a member, beside its bytes in the index
-	maxPipedZip = 16 << 20
-	maxLink     = 4096
+	indexCost   = 240      // the bytes of memory that a member takes, in addition to its bytes in the index
+	maxPipedZip = 16 << 20 // the most bytes of a zip archive that bufferZip reads into memory
+	maxLink     = 4096     // the most bytes that are read of the target of a symbolic link
 
-	flagEncrypted = 1
-	creatorUnix   = 3
+	flagEncrypted = 1 // a bit in zip.FileHeader.Flags
+	creatorUnix   = 3 // the upper byte of zip.FileHeader.CreatorVersion for a member that was packed on Unix
 )
 
 var errZipIndex = fmt.Errorf("its index needs more memory than the limit of %d MiB; unpack the archive first, or use tar", MaxZipIndex>>20)
@@ -96,8 +96,8 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 // indexReader stops package zip, which has no limit of its own, from loading a huge index.
 type indexReader struct {
 	io.ReaderAt
-	cost int
-	done bool
+	cost int  // the estimated bytes of memory for the part of the index that has been read
+	done bool // the whole index has been read, so further reads are not counted
 }
 
 // ReadAt reads from the zip archive. While package zip is reading the archive's index (until r.done is set), ReadAt also
