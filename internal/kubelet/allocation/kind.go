@@ -19,7 +19,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// Kind is the kind of file.
+// Kind implements [format.Kind] for the files of allocated resources.
 type Kind struct{ format.Common[State] }
 
 // Name returns the name of this kind of file, which is the first part of its format IDs.
@@ -54,8 +54,8 @@ func (Kind) Signs() []string { return []string{"ntries", "podList", `"{}"`} }
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 const (
-	plain   = "state.PodResourceAllocationCheckpoint"
-	wrapped = "state.Checkpoint"
+	plain   = "state.PodResourceAllocationCheckpoint" // the kubelet's name for the Go type of a v1 file
+	wrapped = "state.Checkpoint"                      // its name in later versions, which embed their content in a string
 )
 
 type attempts = []format.Attempt[State]
@@ -69,7 +69,7 @@ var generations = []format.Generation[State]{
 	{Since: 38, Writes: versionV4, Attempts: attempts{{Version: versionV4, Type: wrapped}, {Version: versionV3Of138, Type: wrapped}}},
 }
 
-// types are those of all versions.
+// types describes the Go types of all versions, with the names that they have in the kubelet.
 var types = &format.Types{
 	Names: checksum.Merge(quantity.PrintedNames(), v3Names,
 		checksum.Name[quantity.Resource]("v1.ResourceName"),

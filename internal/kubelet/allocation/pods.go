@@ -46,6 +46,7 @@ func containersOf(spec *kubepod.Object) []*kubepod.Object {
 	return all
 }
 
+// inMemory is the medium of an emptyDir volume that is kept in memory.
 const inMemory = "Memory"
 
 // requirementsOf converts r, a decoded ResourceRequirements message. A nil r gives empty requirements.

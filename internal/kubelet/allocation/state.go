@@ -14,14 +14,14 @@ import (
 // pod_status_manager_state. Which field is set depends on the version: Pods from
 // 1.33 on, Containers in 1.32, Lists before.
 type State struct {
-	Pods         map[string]Pod                     // pod UID →
-	Containers   map[string]map[string]Requirements // pod UID → container →
-	Lists        map[string]map[string]List         // pod UID → container →
-	ResizeStatus map[string]string                  // pod UID →; up to 1.31
+	Pods         map[string]Pod                     // by pod UID
+	Containers   map[string]map[string]Requirements // by pod UID and container name
+	Lists        map[string]map[string]List         // the requests, by pod UID and container name
+	ResizeStatus map[string]string                  // by pod UID; only up to 1.31
 
-	whole  bool           // Pods has whole pod objects, as 1.38 stores them
-	older  map[string]Pod // the entries that older kubelets read instead
-	broken error          // the error of 1.38 if the list of pods does not decode
+	whole  bool           // Pods was decoded from whole Pod objects, which kubelets store from 1.38 on
+	older  map[string]Pod // if whole is set, the second copy of the resources, which older kubelets read
+	broken error          // the error of kubelet 1.38 if the whole Pod objects do not decode
 }
 
 // Careful returns the part of s that is safe to use if the file's checksum does not match.
@@ -30,7 +30,6 @@ type State struct {
 // only the second copy. In a damaged Pod object, a secret can appear in place of a name, and a kubelet could start
 // containers with wrong values. The files of older kubelets have no Pod objects, so their state is returned unchanged.
 func (s *State) Careful() *State {
-	// s.whole is set if the file has Pod objects, and s.older is then the second copy.
 	if !s.whole {
 		return s
 	}
@@ -40,7 +39,8 @@ func (s *State) Careful() *State {
 // MarshalJSON writes the fields under the names that the kubelet gives them.
 func (s State) MarshalJSON() ([]byte, error) { return json.Marshal(s.layout()) }
 
-// layout is a State as it is written: one of the lists.
+// layout is a State with the member names that the file has. Either AllocationEntries or Entries is set, depending on the
+// version.
 type layout struct {
 	AllocationEntries   any               `json:"allocationEntries,omitempty"`
 	ResizeStatusEntries map[string]string `json:"resizeStatusEntries,omitempty"`
@@ -62,7 +62,6 @@ func (s *State) layout() *layout {
 // requests.
 func (s State) ByPod() map[string]Pod {
 	pods := make(map[string]Pod, len(s.Pods))
-	// The version decides which field is set: Pods from 1.33 on, Containers in 1.32, and Lists up to 1.31.
 	maps.Copy(pods, s.Pods)
 	for uid, containers := range s.Containers {
 		pods[uid] = Pod{ContainerResources: maps.Clone(containers)}
@@ -83,7 +82,7 @@ type Pod struct {
 	PodLevelResources    *Requirements                 // 1.35+
 	EmptyDirVolumeLimits map[string]*quantity.Quantity // 1.37+
 
-	object *kubepod.Object // 1.38+
+	object *kubepod.Object // the whole Pod object; nil unless the pod comes from a file of 1.38 or later
 }
 
 // Requirements is a container's limits and requests.
@@ -99,7 +98,7 @@ type Claim struct {
 	Request string `json:"request,omitempty"`
 }
 
-// List is an amount of each resource.
+// List has the amount of each resource, like a v1.ResourceList.
 type List map[quantity.Resource]quantity.Quantity
 
 // Holders yields the pods and containers in the file.

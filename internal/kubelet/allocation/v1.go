@@ -7,9 +7,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// v1 is a plain struct, so that the checksum covers how a Quantity is held in
-// memory. A quantity that was not in canonical form when it was hashed comes back
-// as another struct: kubelets refuse such a file that they wrote themselves.
+// v1 stores its entries directly, and not as a JSON string. Its checksum therefore covers the fields that a Quantity has in
+// memory. A quantity such as "0.5" is written as "500m" and is read back with other fields, so a kubelet can refuse a file
+// that it wrote itself.
 type v1 struct {
 	AllocationEntries   map[string]map[string]hashedList `json:"allocationEntries,omitempty"`
 	ResizeStatusEntries map[string]resizeStatus          `json:"resizeStatusEntries,omitempty"`
@@ -18,6 +18,7 @@ type v1 struct {
 
 type resizeStatus string
 
+// hashedList is a List whose quantities have the fields that the checksum of v1 covers.
 type hashedList map[quantity.Resource]quantity.Hashed
 
 var versionV1 = format.Plain(format.About{

@@ -5,8 +5,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v2 keeps its document as a string; the document is decoded only after the
-// checksum was compared.
+// v2 embeds its content as JSON in the string Data, which is decoded into info. The kubelet decodes that string only after
+// it has verified the checksum.
 type v2 struct {
 	Data     string            `json:"data"`
 	Checksum checksum.Checksum `json:"checksum"`

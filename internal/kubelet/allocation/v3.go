@@ -20,12 +20,12 @@ type v3Data[P any] struct {
 
 type v3Pods[P any] map[string]P
 
-// pod133 is what 1.33 and 1.34 know.
+// pod133 has the fields of a Pod that kubelets 1.33 and 1.34 know.
 type pod133 struct {
 	ContainerResources map[string]Requirements
 }
 
-// pod135 is what 1.35 and 1.36 know.
+// pod135 has the fields of a Pod that kubelets 1.35 and 1.36 know.
 type pod135 struct {
 	ContainerResources map[string]Requirements
 	PodLevelResources  *Requirements

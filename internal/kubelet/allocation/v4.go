@@ -10,7 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// v4 has whole pods, and beside them what v3 has, for older kubelets.
+// v4 stores each pod twice: as a whole Pod object in protobuf (PodList), and as the entry that v3 has, for older kubelets.
 type v4 struct {
 	tagged
 	info v4Data
@@ -21,9 +21,10 @@ type v4Data struct {
 	Entries v3Pods[Pod] `json:"entries,omitempty"`
 }
 
-const tagV4 = "v2" // as the kubelet counts
+// tagV4 is the value of the member "version" in a v4 file. The kubelet numbers its versions differently from ckpt.
+const tagV4 = "v2"
 
-// tagged is a document that names its version. One that names none is v3.
+// tagged is the outer JSON as kubelet 1.38 decodes it. Version is tagV4 in a v4 file, and empty in a v3 file.
 type tagged struct {
 	Version  string            `json:"version"`
 	Data     string            `json:"data"`
@@ -52,7 +53,6 @@ func (d *v4) Content() *State {
 	if err != nil {
 		return &State{Pods: d.info.Entries, broken: fmt.Errorf("%sfailed to unmarshal protobuf PodList: %w", errorPrefixV3, err)}
 	}
-	// s.whole records that the state has whole pods, and s.older keeps the copy for older kubelets.
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
 	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {

@@ -6,11 +6,10 @@ type decoder struct {
 	textBudget int       // bytes of text that map entries may still take
 }
 
-// record is a decoded message of the lower level: each has at most three strings
-// and one bool.
+// record has the decoded fields of a nested message or a map entry. Each of those has at most three strings and one bool.
 type record struct {
-	texts [3][]byte // by number-1
-	flag  uint64
+	texts [3][]byte // the string with the field number n is texts[n-1]; a map entry has its key, then its value
+	flag  uint64    // the bool field, which is true unless it is 0
 }
 
 // setText stores the value of the string field that has the given protobuf field number. The numbers start at 1.
@@ -22,7 +21,6 @@ func (d *decoder) add(number int32, r record) {
 	if d.response == nil {
 		return
 	}
-	// r.texts has the message's strings in the order of their field numbers. For a map entry, these are the key and the value.
 	first, second := string(r.texts[0]), string(r.texts[1])
 	switch number {
 	case envs:

@@ -9,16 +9,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/gogo"
 )
 
-// All that Google's decoder says of a message it refuses. Depending on the kubelet's binary, the
-// first has a no-break space in place of its first space.
+// The only two errors that Google's decoder returns. Depending on the kubelet's binary, errWireFormat has a no-break
+// space in place of its first space.
 var (
 	errWireFormat = errors.New("proto: cannot parse invalid wire-format data")
 	errUTF8       = errors.New("string field contains invalid UTF-8")
 )
 
 const (
-	googleMaxNumber = 1<<29 - 1 // of a field; inside skipped groups it is math.MaxInt32
-	googleMaxDepth  = 10001     // of groups in groups
+	googleMaxNumber = 1<<29 - 1 // the highest valid field number; within a skipped group, the limit is math.MaxInt32
+	googleMaxDepth  = 10001     // how deeply groups may be nested
 )
 
 // decodeGoogle decodes b as the protobuf message or map entry m, as google.golang.org/protobuf does. It returns the
@@ -53,7 +53,7 @@ func (d *decoder) decodeGoogle(b []byte, m *message) (rec record, err error) {
 	return rec, r.err
 }
 
-// googleReader returns zero for what it cannot read, and sets err.
+// googleReader reads protobuf values from rest. If a value is malformed, its methods set err and return a zero value.
 type googleReader struct {
 	rest []byte
 	err  error

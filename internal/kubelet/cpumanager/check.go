@@ -76,7 +76,6 @@ type cpuOwners struct {
 }
 
 // hasNoGaps reports whether every CPU from 0 up to the highest claimed one has an owner.
-// o.claimed counts the CPUs that have an owner, and o.end is the highest of them plus one.
 func (o *cpuOwners) hasNoGaps() bool { return o.claimed == o.end }
 
 // claim records owner as the owner of the CPUs in list, a cpuset such as "0-3,8". owner must not be 0, which marks a CPU
@@ -195,7 +194,6 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 	firstHolder := map[int]int{} // for each CPU, the index in c.holders of the first container or pod that has it
 	for i, h := range c.holders {
 		if both := h.set.Intersection(defaults); !both.IsEmpty() {
-			// h.overlap is the kind of finding, which depends on whether the kubelet checks for this overlap.
 			c.report(h.overlap.At(h.path, words.CPUsAre(both.String())))
 		}
 		sharedWith := map[int][]int{} // for the index of another holder, the CPUs that both have

@@ -11,8 +11,8 @@ import (
 // and later versions by pod and name.
 type ContainersError struct {
 	ID  string           // the unknown container ID; empty if the error is about Ref
-	Ref format.Container // the container whose id is not known
-	N   int              // containers that are known by that name: 0, or several
+	Ref format.Container // the pod and name of a container that does not have exactly one ID
+	N   int              // how many IDs were found for Ref: 0, or at least 2
 }
 
 func (e *ContainersError) Error() string {

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Kind is the kind of file.
+// Kind implements [format.Kind] for cpu_manager_state.
 type Kind struct{ format.Common[State] }
 
 // Name returns the name of this kind of file, which is the first part of its format IDs.
@@ -51,7 +51,7 @@ func (Kind) Policy(s *State) string { return s.PolicyName }
 // kubelet's pkg/kubelet/cm/cpumanager/state/state_checkpoint.go.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
-// Names of the document's type.
+// The kubelet's names for the Go type of the whole file. They appear in JSON errors, and in the text that a checksum covers.
 const (
 	plain = "state.CPUManagerCheckpoint"
 	asV1  = "state.CPUManagerCheckpointV1"
@@ -93,7 +93,7 @@ var generations = []format.Generation[State]{
 	}},
 }
 
-// types are those of all versions.
+// types describes the Go types of all versions, with the names that they have in the kubelet.
 var types = &format.Types{
 	Names: checksum.Merge(
 		checksum.Name[podSets]("state.PodCPUAssignments"),

@@ -83,7 +83,7 @@ func (s *State) asParsedBy(k release.Kubelet) (*State, error) {
 	return &out, nil
 }
 
-// sets are pod UID → container → CPU set.
+// sets has cpusets such as "0-3,8", by pod UID and container name.
 type sets = map[string]map[string]string
 
 // parseErrorFunc builds the kubelet's error for a cpuset that cannot be parsed.
@@ -166,7 +166,8 @@ func (Kind) Canonical(s *State) *State {
 	return &out
 }
 
-type migration = func(read, left *State, node *format.Node) (*State, error)
+// migration is the type of [format.Attempt.Migrate].
+type migration = func(read, leftover *State, node *format.Node) (*State, error)
 
 // resolveContainerIDs returns the step with which a kubelet upgrades a v1 file. Such a file names containers by ID. The
 // step looks up each ID among the node's containers, and files the cpuset under the pod's UID and the container's name

@@ -47,7 +47,8 @@ func (d *v3) Write(s *State) (err error) {
 
 type podSets map[string]podSet
 
-// podSet is a list in the file and a set in the checksum.
+// podSet has the CPUs of a whole pod. The checksum covers them as a cpuset.CPUSet, but the file has them as a string such as
+// "1-3" (see podSetJSON).
 type podSet struct {
 	CPUSet cpuset.CPUSet `json:"cpuSet,omitempty"`
 }

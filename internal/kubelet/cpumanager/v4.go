@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v4 repeats v2 for older kubelets and has the whole state in Data, which decides.
+// v4 contains the state twice: as the members of v2 for older kubelets, and in full as JSON in the string Data. Newer
+// kubelets use only Data, which is decoded into whole.
 type v4 struct {
 	v2
 	Data         string            `json:"data"`

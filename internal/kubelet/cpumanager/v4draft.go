@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/oldjson"
 )
 
-// v4Draft is the first shape of v4, with the data half alone. It was merged for
-// 1.37 and reverted before the release.
+// v4Draft is an early design of v4 that has only the embedded JSON, and no copy for older kubelets. It was merged for 1.37
+// and reverted before the release.
 type v4Draft struct {
 	Data     string            `json:"data"`
 	Checksum checksum.Checksum `json:"checksum"`

@@ -14,7 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Kind is the kind of file.
+// Kind implements [format.Kind] for kubelet_internal_checkpoint.
 type Kind struct{ format.Common[State] }
 
 // Name returns the name of this kind of file, which is the first part of its format IDs.
@@ -41,6 +41,7 @@ func (Kind) Signs() []string { return []string{"PodDeviceEntries", "RegisteredDe
 // plugins differently.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
+// document is the kubelet's name for the Go type of the whole file.
 const document = "checkpoint.Data"
 
 var (
@@ -71,7 +72,7 @@ func dialectOf(k release.Kubelet) allocresp.Dialect {
 	return allocresp.Google
 }
 
-// types are those of all versions.
+// types describes the Go types of all versions, with the names that they have in the kubelet.
 var types = &format.Types{Names: checksum.Merge(
 	checksum.Name[v1Data](data),
 	checksum.Name[v1Entry]("checkpoint.PodDevicesEntry"),

@@ -17,7 +17,7 @@ type Entry struct {
 	AllocResp     []byte // protobuf v1beta1.ContainerAllocateResponse
 }
 
-// PerNUMA is NUMA node → device ids; the ids of node -1 have no affinity.
+// PerNUMA has device IDs by NUMA node. Devices without a NUMA affinity are listed under -1.
 type PerNUMA map[int64][]string
 
 // IDs returns the IDs of all devices of the entry, in the order of their NUMA nodes. The result is nil only if the entry

@@ -28,7 +28,7 @@ type v1Entry struct {
 	AllocResp     []byte
 }
 
-// Names of the type of Data.
+// The kubelet's names for the Go type of the member Data. dataV1 selects the checksum of [v1.OwnDump].
 const (
 	data   = "checkpoint.checkpointData"
 	dataV1 = "checkpoint.checkpointDataV1"

@@ -35,21 +35,21 @@ type Version = format.Layout
 
 // Kinds of explanations.
 const (
-	KindValue      = "value-changed"
-	KindByte       = "byte-changed"
-	KindKey        = "key-changed"
-	KindAdded      = "entry-added"
-	KindMissing    = "entry-missing"
-	KindSwapped    = "entries-swapped"
-	KindPair       = "pair-changed"
-	KindNull       = "null-or-empty"
-	KindVersion    = "other-version"
-	KindUnreadable = "written-unreadable"
-	KindEncoding   = "encoding"
-	KindTruncated  = "truncated"
-	KindTrailing   = "trailing-data"
-	KindHalves     = "halves-differ"
-	KindUnknown    = "unknown"
+	KindValue      = "value-changed"      // one value was changed
+	KindByte       = "byte-changed"       // bytes were changed; no whole name or value is shown
+	KindKey        = "key-changed"        // a field or a map key was renamed
+	KindAdded      = "entry-added"        // entries were added
+	KindMissing    = "entry-missing"      // entries were removed
+	KindSwapped    = "entries-swapped"    // two values were exchanged
+	KindPair       = "pair-changed"       // two or more changes that follow no other pattern
+	KindNull       = "null-or-empty"      // null, an empty value and an omitted field were replaced by each other
+	KindVersion    = "other-version"      // the file is intact, but is of another kind or release
+	KindUnreadable = "written-unreadable" // the file is intact, but a kubelet bug has made it unreadable
+	KindEncoding   = "encoding"           // the text was reformatted or pasted
+	KindTruncated  = "truncated"          // the file was cut off, or NUL bytes replace a part of it
+	KindTrailing   = "trailing-data"      // extra bytes follow a complete file
+	KindHalves     = "halves-differ"      // the two copies of the state in the file differ
+	KindUnknown    = "unknown"            // no cause was found
 )
 
 // Confidence is how far an explanation can be trusted.
@@ -115,13 +115,13 @@ type Change struct {
 	New  string `json:"new"`
 }
 
-// explainer is one run of Explain.
+// explainer is the state of one call of Explain.
 type explainer struct {
 	ctx   context.Context
 	core  Core
-	blob  []byte
+	blob  []byte // the damaged file
 	hints Hints
-	tried uint64
+	tried uint64 // the number of candidates for the original that were tested
 	found []Explanation
 	trees map[reflect.Type]*jsontree.Tree // the file, parsed as each of these types
 

@@ -23,8 +23,8 @@ type node = jsontree.Node
 // undoes the same change in the file.
 type document struct {
 	*jsontree.Tree
-	isDump             bool
-	text               string                // of a dump
+	isDump             bool                  // the text is a dump, and not JSON; only a dump uses the fields below
+	text               string                // Tree.Text as a string
 	names              checksum.Names        // the printed names of Go types in a dump
 	printedDifferently map[reflect.Type]bool // types that a dump spells in another way than a file
 	dumps              map[dumpKey]string    // a cache for the method dump
@@ -240,8 +240,8 @@ func (k dumpKey) decoded() (any, bool) {
 type change struct {
 	what        what
 	at          *node
-	old         string
-	name        string // of a missing entry
+	old         string // the original text; see the constants of type what
+	name        string // for missingEntry, the key of the entry
 	swappedWith *node  // the node that at was swapped with; it comes after at
 }
 
@@ -250,17 +250,18 @@ func bytesChange(from, to int, old string) change {
 	return change{what: changedBytes, at: &node{From: from, To: to}, old: old}
 }
 
+// what is the kind of a change. The comments describe the original file, for a change c at the node c.at.
 type what byte
 
 const (
-	changedValue  what = iota // the value was old
-	changedJSON               // the value was the JSON text old
-	changedName               // the name was old
-	addedEntry                // the entry did not exist
-	missingEntry              // the map had an entry called name, with the JSON value old
-	swappedValues             // the values of at and swappedWith were swapped
-	swappedNames              // the names of at and swappedWith were swapped
-	changedBytes              // the bytes from at.From to at.To were old
+	changedValue  what = iota // the node had the value c.old, which is given without quotes
+	changedJSON               // the node had the JSON text c.old
+	changedName               // the node had the name c.old
+	addedEntry                // the node did not exist
+	missingEntry              // the node, a map, had an entry with the key c.name and the JSON value c.old
+	swappedValues             // the node and c.swappedWith had each other's values
+	swappedNames              // the node and c.swappedWith had each other's names
+	changedBytes              // the bytes from c.at.From to c.at.To were c.old
 )
 
 // undoEdits appends the text edits that undo the changes, and sorts the list by position. It returns false if a

@@ -15,14 +15,15 @@ import (
 // kubelets read. The data half is a string with the same members, and possibly more, as JSON. The kubelet writes both
 // from one state, so an intact half shows what the other one was.
 
-// twoHalves are the parts of such a file, as text.
+// twoHalves has the parts of a file that contains the state twice, as text. A part is empty if it was not found in the file.
 type twoHalves struct {
-	version                        Version
-	legacyMembers                  string // of the legacy half: "policyName":"static",…
-	legacySum, dataSum             string
-	data                           string // decoded
-	sharedMembers, dataOnlyMembers string // members of data that the legacy half has too, and others
-	dataParses                     bool   // data can be read
+	version            Version
+	legacyMembers      string // the members of the legacy half, without braces or checksum: "policyName":"static",…
+	legacySum, dataSum string // the stored checksums of the two halves
+	data               string // the JSON of the data half, without the quotes and escapes of the string around it
+	sharedMembers      string // the members of data that the legacy half has too
+	dataOnlyMembers    string // the other members of data
+	dataParses         bool   // data is complete JSON
 }
 
 var (

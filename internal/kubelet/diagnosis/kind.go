@@ -14,10 +14,11 @@ import (
 // Kind is a type of value, such as a UID or a cpuset. It determines which originals the search tries.
 type Kind struct {
 	letters     string            // the characters that a value can contain
-	valid       func(string) bool // whether a kubelet can have written a value
+	valid       func(string) bool // whether a kubelet can have written a value; if nil, only knownValues are valid
 	knownValues []string          // usual values
-	suggest     func(value string, yield func(string))
-	isFreeText  bool // any text is valid, so a damaged value does not stand out
+	// suggest yields further likely originals of a value. It may be nil.
+	suggest    func(value string, yield func(string))
+	isFreeText bool // any text is valid, so a damaged value does not stand out
 }
 
 const (

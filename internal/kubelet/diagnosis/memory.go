@@ -9,11 +9,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// table is the memory of one type on one NUMA node.
+// table has the nodes of machineState[numaNode].memoryMap[resource] in a memory manager's state.
 type table struct {
 	numaNode, resource                         string
-	assignments                                *node
-	total, system, allocatable, reserved, free *node
+	assignments                                *node // numberOfAssignments of the NUMA node
+	total, system, allocatable, reserved, free *node // the amounts; system is systemReserved
 }
 
 // block is one block of memory that is assigned to a container or pod.

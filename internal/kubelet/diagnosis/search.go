@@ -12,11 +12,11 @@ import (
 // search looks for the changes that explain one checksum.
 type search struct {
 	ctx   context.Context
-	doc   *document // what the checksum covers
-	text  *sumsearch.Text
-	file  *jsontree.Tree // the file itself
+	doc   *document       // the text that the checksum covers, with the position of each value
+	text  *sumsearch.Text // the same text, prepared for testing edits against the stored checksum
+	file  *jsontree.Tree  // the file itself
 	hints Hints
-	deep  bool
+	deep  bool // Options.Deep
 
 	tried            uint64 // the number of plausible candidates that were tested
 	triedImplausible uint64 // the number of other candidates, such as arbitrary bytes
@@ -26,14 +26,14 @@ type search struct {
 
 	places     []place
 	values     map[*Kind][]string // the values in the document, by kind
-	editBuffer []sumsearch.Edit
+	editBuffer []sumsearch.Edit   // reused for each candidate, to avoid allocations
 }
 
 // place is a name or a value in the document that may have been changed.
 type place struct {
 	*node
 	kind   *Kind
-	isName bool
+	isName bool // the place is the node's name, and not its value
 	// isVerbatim is set if the value appears literally in the text, at [contentFrom:contentTo]. That range excludes quotes.
 	isVerbatim             bool
 	contentFrom, contentTo int

@@ -106,7 +106,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		return
 	}
 	hasMembers := len(tree.Nodes) > 1
-	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob) // tree.End is the offset up to which the file could be parsed
+	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob)
 	if mayBeStateFile := hasMembers || endsInObject || fault.Reason == jsonfault.NUL; !mayBeStateFile {
 		return
 	}
@@ -116,7 +116,6 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		x.Whole = append(x.Whole, entriesOf(innerDocument(v, embedded).Top())...)
 	}
 	x.describeBreak(e.blob, fault, tree.End)
-	// x.Was is the recovered file that is offered to the user, or nil if there is none.
 	x.Was = e.validPrefix(tree)
 	if x.Was != nil {
 		const evidence = "the first %d bytes and a closing bracket form a complete file with a matching checksum"
@@ -164,7 +163,7 @@ func (e *explainer) validPrefix(tree *jsontree.Tree) []byte {
 	lastMembers := members[max(len(members)-maxMembers, 0):]
 	for _, member := range slices.Backward(lastMembers) {
 		closed := append(bytes.Clone(e.blob[:member.To]), '}')
-		if isValid, _ := e.core.Good(closed); isValid && member.To > 0 {
+		if isValid, _ := e.core.Good(closed); isValid {
 			return closed
 		}
 	}
@@ -204,7 +203,6 @@ func entriesOf(top *node) (paths []string) {
 			paths = append(paths, entriesOf(n)...)
 		}
 		for _, entry := range n.Parts {
-			// An entry is Whole if the text does not end within it.
 			if entry.Whole && !isField(entry) && n.Name != "resizeStatusEntries" {
 				paths = append(paths, entry.Path())
 			}

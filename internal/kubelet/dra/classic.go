@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// classicDoc is the state of kubelet 1.29 and 1.30. The two differ in what a
-// resource handle H is, and thereby in the checksum.
+// classicDoc is the file of kubelets up to 1.30. H is the Go type of a resource handle, which changed in 1.30. The checksum
+// covers that type, so the two forms are separate versions.
 type classicDoc[H handle] struct {
 	Version  string            `json:"version"`
 	Entries  classicClaims[H]  `json:"entries,omitempty"`
@@ -33,7 +33,7 @@ type handle interface {
 	plain() Handle
 }
 
-// bareDoc has claims without resource handles.
+// bareDoc is a classicDoc without resource handles. It is used only to compute a checksum; see [classicDoc.OwnDump].
 type bareDoc struct {
 	Version  string
 	Entries  bareClaims

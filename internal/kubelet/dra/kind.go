@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// Kind is the kind of file.
+// Kind implements [format.Kind] for dra_manager_state.
 type Kind struct{ format.Common[State] }
 
 // Name returns the name of this kind of file, which is the first part of its format IDs.
@@ -42,9 +42,9 @@ func (Kind) Signs() []string { return []string{"ClaimInfoStateList", "DRACheckpo
 func (Kind) Generations() []format.Generation[State] { return generations }
 
 const (
-	classic = "state.DRAManagerCheckpoint"
-	modern  = "state.Checkpoint"
-	// bare is how the claims were hashed before they had resource handles.
+	classic = "state.DRAManagerCheckpoint" // the kubelet's name for the Go type of the file up to 1.30
+	modern  = "state.Checkpoint"           // its name from 1.31 on
+	// bare selects the second checksum of a classic file, which leaves out the resource handles. See [classicDoc.OwnDump].
 	bare = "state.DRAManagerCheckpointWithoutResourceHandles"
 )
 
@@ -60,7 +60,7 @@ var generations = []format.Generation[State]{
 
 type uid string
 
-// types are those of all versions.
+// types describes the Go types of all versions, with the names that they have in the kubelet.
 var types = &format.Types{Names: checksum.Merge(
 	checksum.Name[uid]("types.UID"),
 	checksum.Name[NameSet]("sets.Set[string]"),

@@ -11,8 +11,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// v3 keeps its claims as a string and guards it with a CRC-32 of the string's
-// bytes. D is what a release knows of a driver.
+// v3 embeds its claims as JSON in the string Data, which is decoded into claims. Checksum is the CRC-32 of that string. D is
+// the type in which a release stores the state of one driver.
 type v3[D any] struct {
 	Data     string
 	Checksum uint32
@@ -40,7 +40,7 @@ type v3Claim[D any] struct {
 	DriverState map[string]D
 }
 
-// driver131 is what 1.31 to 1.34 know.
+// driver131 is a driver's part of a claim in kubelets 1.31 to 1.34.
 type driver131 struct {
 	Devices []device131
 }
@@ -52,7 +52,7 @@ type device131 struct {
 	CDIDeviceIDs []string
 }
 
-// driver135 is what 1.35 and 1.36 know.
+// driver135 is a driver's part of a claim in kubelets 1.35 and 1.36. Devices have gained a ShareID.
 type driver135 struct {
 	Devices []device135
 }
@@ -65,7 +65,7 @@ type device135 struct {
 	CDIDeviceIDs []string
 }
 
-// driver137 is what 1.37 knows.
+// driver137 is a driver's part of a claim from kubelet 1.37 on.
 type driver137 struct {
 	Devices            []device135
 	SkipNodeOperations []skip `json:"skipNodeOperations,omitempty"`

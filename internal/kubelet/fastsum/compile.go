@@ -7,59 +7,61 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
+// kind says which sort of JSON value a node expects. The Scanner has a method of the same name for most kinds.
 type kind uint8
 
 const (
-	never kind = iota // no text is foreseen: always refuse
+	never kind = iota // the Go type is not supported, so every input is refused
 	str
 	integer
-	object
-	mapping
+	object  // a struct
+	mapping // a map
 	list
-	octets
-	leaf
+	octets // a []byte, which the file has as base64
+	leaf   // a type that decodes itself from a string; see [Leaf]
 	pointer
 )
 
-// node says what JSON may stand in one place and what it adds to a sum. The
-// constant text before a value belongs to its node, so that it is one fragment
-// with the bracket that opens the value.
+// node describes the JSON value that the scanner expects in one place, and the constant texts that are hashed with it. The
+// constant text before the value, such as a field's name, is a part of the node. It can then be hashed in one step with the
+// bracket that opens the value.
 type node struct {
 	kind         kind
-	prefix       fragment // before a value; of a list or map, before one that is not empty
-	empty        fragment // an empty list or map
-	null         fragment // without a text, null is refused
-	closingQuote byte     // after a string or key; 0: nothing
-	closing      byte
+	prefix       fragment // hashed before the content of the value, unless empty or null applies
+	empty        fragment // hashed for an empty list or map
+	null         fragment // hashed for null; if it has no text, null is refused
+	closingQuote byte     // hashed after a string or a map key; 0 if the checksum covers a dump, which has no quotes
+	closing      byte     // the bracket that is hashed after a struct, list or map
 
-	fields           []field
-	firstFieldVaries bool // the first field is optional: what precedes a field is not constant
+	fields           []field // the fields of a struct, in the order of the JSON
+	firstFieldVaries bool    // the first field may be absent, so the scanner hashes the brace and the commas itself
 
-	sep           fragment // between the elements of a map
-	elem          *node    // of a map, the first of a list, behind a pointer
-	rest          *node    // further elements of a list
-	numericKeys   bool     // keys of a map are integers
-	sortedByValue bool     // they come in the order of their values
+	sep           fragment // hashed between two entries of a map
+	elem          *node    // the values of a map, the first element of a list, or the target of a pointer
+	rest          *node    // the elements of a list after the first
+	numericKeys   bool     // the keys of the map are integers
+	sortedByValue bool     // the keys are hashed in numeric order, and not in the order of their text
 
-	signed     bool
+	signed     bool // the integer may be negative
 	leaf       *Leaf
-	byteTables *byteTables
+	byteTables *byteTables // for octets; nil in a program without lookup tables
 }
 
 // field is one member of a nested object.
 type field struct {
-	name     string // with quotes and colon
-	optional bool
-	absent   fragment
+	name     string   // the name as it stands in the file, with quotes and colon
+	optional bool     // the field is tagged omitempty
+	absent   fragment // hashed if the file omits the field
 	node     *node
 }
 
+// compiler turns the Go types of a Document into nodes.
 type compiler struct {
 	doc         *Document
-	buildTables bool
-	built       map[string]fragment
-	hashesJSON  bool // the text that is summed is the JSON itself
-	escaped     bool // quotes in the source have a backslash
+	buildTables bool                // give each fragment a lookup table
+	built       map[string]fragment // the fragments that have a table, by their text
+	hashesJSON  bool                // the checksum covers the JSON text itself, and not a dump of the Go value
+	escaped     bool                // the JSON is embedded in a string, so each quote has a backslash
 }
 
 // fragment prepares a constant text for hashing, with a lookup table if c.buildTables is set. Equal texts share one table,

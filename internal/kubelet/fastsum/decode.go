@@ -23,27 +23,28 @@ func Decode(text string, into any) error {
 
 type decoder struct {
 	src     string
-	pos     int
-	err     error // of a type that decodes itself
-	scratch []mapEntry
+	pos     int        // the offset in src of the next byte to read
+	err     error      // the first error of a type that decodes itself
+	scratch []mapEntry // see scratchFor
 }
 
+// mapEntry has reusable variables for the key and the element of one map type.
 type mapEntry struct {
-	of        reflect.Type
+	of        reflect.Type // the map type
 	key, elem reflect.Value
 }
 
-// form is what a type looks like in JSON.
+// form has the facts about a Go type that the decoder needs.
 type form struct {
 	kind          reflect.Kind
-	decodesItself bool // it decodes itself
-	isBytes       bool
-	fields        []jsonfields.Field // as they are written
-	forms         []*form            // of the fields
-	elem          *form
+	decodesItself bool               // the type has its own JSON or text methods
+	isBytes       bool               // the type is a []byte
+	fields        []jsonfields.Field // the fields of a struct, in the order of the JSON
+	forms         []*form            // forms[i] describes the type of fields[i]
+	elem          *form              // the elements of a map or slice, or the target of a pointer
 }
 
-var forms sync.Map // by type
+var forms sync.Map // the cache of formOf, from reflect.Type to *form
 
 // formOf returns how values of type t are decoded. The results are cached.
 func formOf(t reflect.Type) *form {

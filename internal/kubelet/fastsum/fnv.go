@@ -6,13 +6,11 @@ const (
 	prime uint32 = 16777619
 )
 
-// sums are the FNV sums of two texts that differ in their beginning only, as
-// under two names of a type. The second costs next to nothing: the processor
-// computes it while it waits for the first.
+// sums are two running FNV-1a states. They hash the same text after two different Go type names, because kubelet releases
+// differ in that name. The second state costs almost no time: the processor computes it while it waits for the first.
 type sums struct{ a, b uint32 }
 
-// byte returns h after hashing c with FNV-1a. h has two states, because the hashed text starts with a Go type name that
-// differs between kubelet releases. The checksums for two such names are computed side by side.
+// byte returns both FNV-1a states after hashing c.
 func (h sums) byte(c byte) sums {
 	return sums{(h.a ^ uint32(c)) * prime, (h.b ^ uint32(c)) * prime}
 }
@@ -28,11 +26,11 @@ func (h sums) text(s string) sums {
 // fnvText returns the FNV-1a state after hashing s, starting from the state h.
 func fnvText(h uint32, s string) uint32 { return sums{a: h}.text(s).a }
 
-// fragment is a constant piece of the summed text.
+// fragment is a constant piece of the hashed text, such as the name and type of a field.
 type fragment struct {
 	text  string
-	power uint32       // prime to the length of text
-	table *[256]uint32 // nil: not built
+	power uint32       // prime to the power of len(text); set by build
+	table *[256]uint32 // set by build; if it is nil, text is hashed byte by byte
 }
 
 // build computes f.power and f.table, with which the whole of f.text can be hashed in one step. Hashing a text takes an

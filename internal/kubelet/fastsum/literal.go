@@ -1,17 +1,17 @@
 package fastsum
 
-// maxDigits is how many digits any 64-bit integer can hold.
+// maxDigits is the most digits that the scanner accepts in an integer. A number of that length cannot overflow an int64.
 const maxDigits = 18
 
-// Marks of bytes, in plain.
+// Bits in the entries of the table plain.
 const (
 	markSeparator = 2 // a comma or a plus sign
 	markLetter    = 4 // a letter, or another byte beyond '@'
 )
 
-// plain marks the bytes that stand for themselves in a JSON string that
-// encoding/json wrote: ASCII but quotes, backslashes and what HTML knows. Further
-// marks are for weighing: commas and plus signs, and letters.
+// plain is a lookup table with one entry for each byte. The entry is 0 for a byte that is not printable ASCII, or that
+// encoding/json escapes: the quote, the backslash, <, > and &. Any other entry has the bit 1, and may also have
+// markSeparator or markLetter. Those two bits decide whether a string is passed to Document.Weigh.
 const plain = "" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
 	"\x01\x01\x00\x01\x01\x01\x00\x01\x01\x01\x01\x03\x03\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x01\x00\x01\x00\x01" +

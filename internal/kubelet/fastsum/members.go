@@ -41,7 +41,8 @@ func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Valu
 	if !hasRole { // the scanner must still check that the member is spelled as a kubelet writes it
 		m.node = c.value(f.Type, "")
 	}
-	if m.optional && m.node == nil {
+	// The scanner cannot verify a file that omits a stored checksum, or the string that a checksum covers.
+	if isChecksumOrItsString := m.node == nil; m.optional && isChecksumOrItsString {
 		return fmt.Errorf("fastsum: nothing is known of the member %q", f.Name)
 	}
 	return nil

@@ -71,6 +71,7 @@ func decodeGroup(chars [4]byte) (decoded [3]byte, count int) {
 	return decoded, count
 }
 
+// decimals has the decimal text of each byte.
 var decimals = func() (all [256]string) {
 	for i := range all {
 		all[i] = strconv.Itoa(i)
@@ -78,12 +79,12 @@ var decimals = func() (all [256]string) {
 	return all
 }()
 
-// byteTables are the fragments " 0" to " 255" of a dumped list of bytes. The low
-// bits have a table of their own, which is all that the next step waits for.
+// byteTables has the lookup tables for hashing the texts " 0" to " 255", of which the dump of a []byte consists. The first
+// index is the number in the text, and the second is the low byte of the FNV-1a state before it.
 type byteTables struct {
-	low   [256][256]uint8
-	rest  [256][256]uint32
-	power [256]uint32
+	low   [256][256]uint8  // the low byte of the new state, so that the next lookup need not wait for the whole state
+	rest  [256][256]uint32 // fragment.table of each text
+	power [256]uint32      // fragment.power of each text
 }
 
 var builtByteTables = sync.OnceValue(func() *byteTables {
@@ -99,7 +100,7 @@ var builtByteTables = sync.OnceValue(func() *byteTables {
 	return t
 })
 
-// base64ValuePlusOne holds one more than the value of a character of base64.
+// base64ValuePlusOne has the value of each base64 character plus one, so that 0 marks any other byte.
 var base64ValuePlusOne = func() (values [256]uint8) {
 	for i, c := range "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/" {
 		values[c] = uint8(i + 1)

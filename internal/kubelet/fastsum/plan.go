@@ -9,31 +9,32 @@ import (
 	"github.com/kubeckpt/ckpt/checksum"
 )
 
-// Document is what a plan is compiled from: one format of a file.
+// Document describes one format of a file. [Compile] turns it into a Plan.
 type Document struct {
-	// Fresh is what a file is decoded into, a pointer to a struct. It holds
-	// what an absent member leaves.
+	// Fresh is a pointer to the empty struct that a file is decoded into. A member that the file omits keeps the value that it
+	// has there.
 	Fresh any
+	// Names are the names that the Go types have in a dump, the printed Go value that a checksum covers.
 	Names checksum.Names
-	// Sums, at most MaxSums of them.
+	// Sums are the checksums that the file stores. There are at most MaxSums.
 	Sums []Sum
-	// Inner lists the types of the document within a summed string, newest
-	// first: releases write more or fewer members into it.
+	// Inner lists the Go types that the JSON embedded in a string may have, the newest first. They differ in their fields from
+	// release to release.
 	Inner []reflect.Type
 	// Leaves are types that decode themselves from a JSON string.
 	Leaves map[reflect.Type]Leaf
-	// Transparent types decode themselves, but as their fields and tags say.
+	// Transparent types have their own UnmarshalJSON, but their JSON is just what their fields and tags imply.
 	Transparent map[reflect.Type]bool
-	// Weigh, if set, is given every string and key that holds a comma or a plus
-	// sign, or begins and ends with a digit and has no letter. If what it returns comes to more
-	// than MaxWeight, the document is refused.
+	// Weigh, if set, estimates how large a string is once it is decoded, such as the number of CPUs in "0-999999". It gets each
+	// leaf, and each other string or key that has a comma or a plus sign, or that begins and ends with a digit and has no
+	// letter. The scanner refuses a file whose total weight is above MaxWeight.
 	Weigh     func(text []byte) int
 	MaxWeight int
 }
 
 const (
-	MaxSums  = 2 // that a document may store
-	MaxHeads = 2 // of one sum
+	MaxSums  = 2 // the most checksums that a file may store
+	MaxHeads = 2 // the most type names in Sum.Heads
 )
 
 // Algorithm is how a sum is computed.
@@ -45,47 +46,48 @@ const (
 	CRC                   // CRC-32 over the bytes of a string
 )
 
-// Sum is one sum that a document stores.
+// Sum describes one checksum that a file stores.
 type Sum struct {
-	Field     string // JSON name of the number
+	Field     string // the JSON name of the member that stores the checksum
 	Algorithm Algorithm
-	// Of is the struct that is dumped: the document's own type or an embedded
-	// one, by pointer, in which Field counts as 0; or the type of a member.
+	// Of is the struct type that a Dump checksum covers. It is the type of one member, the document's own type, or a struct that
+	// the document embeds. In the last two cases, Field is hashed as 0.
 	Of reflect.Type
-	// Heads are one to MaxHeads printed types that the dump may begin with.
+	// Heads are the type names with which the dump may begin, such as "*state.CPUManagerCheckpoint". A Dump checksum has between
+	// one and MaxHeads, and is computed once for each.
 	Heads []string
-	// Member is the JSON name of the string, unless a dump is summed.
+	// Member is the JSON name of the string that a Text or CRC checksum covers.
 	Member string
 }
 
-// Leaf is a type whose JSON is a string without escapes.
+// Leaf describes a type that decodes itself from a JSON string without escapes, such as a cpuset or a quantity.
 type Leaf struct {
-	// Valid reports whether text decodes. It may say no out of caution.
+	// Valid reports whether text decodes. It may return false in case of doubt, which only makes the scanner refuse the file.
 	Valid func(text []byte) bool
-	// Dump appends the dump of the value, without its type; nil: the type never
-	// occurs in a dump.
+	// Dump decodes text and appends the dump of the value to dst, without its type name. It returns false if it cannot. Dump is
+	// nil for a type that never occurs in a dump.
 	Dump func(dst, text []byte) ([]byte, bool)
-	// Few: the same texts come again and again, so their dumps are kept.
+	// Few is set if a file has only a few distinct values of the type. The scanner then caches their dumps.
 	Few bool
 }
 
-// Plan sums documents of one format. It is safe for concurrent use.
+// Plan tells a [Scanner] how to compute the checksums of files in one format. It is safe for concurrent use.
 type Plan struct {
 	doc           Document
 	withoutTables *program
-	withTables    func() *program // with tables
-	bytesSeen     atomic.Int64    // bytes, until they have earned the tables
+	withTables    func() *program // compiles the faster program with lookup tables, on its first call
+	bytesSeen     atomic.Int64    // the bytes scanned so far; counted only up to tablesThreshold
 }
 
 // program is a compiled document.
 type program struct {
 	members    []member
 	onlyOneSum bool   // no checksum has a second type name, so only the first of the two running sums is needed
-	lastName   string // name of the last member, which is a sum
+	lastName   string // the name of the last member, which stores a checksum
 }
 
-// tablesThreshold is how many bytes a plan sums before it builds its tables: to build
-// them takes as long as to sum a tenth of that byte by byte.
+// tablesThreshold is how many bytes a plan scans before it builds its lookup tables. Building them takes as long as hashing
+// a tenth of that without tables.
 const tablesThreshold = 64 << 10
 
 // Compile returns a plan with which a [Scanner] computes the checksums of files in the format doc. Some Go types are
@@ -118,24 +120,25 @@ func (p *Plan) program(n int) *program {
 // noSum stands in place of the index of a checksum in Document.Sums.
 const noSum = -1
 
-// member is one member of the outermost object.
+// member describes one member of the file's outermost object, and its part in each checksum. The fields whose names end in
+// Sum are indexes in Document.Sums, or noSum.
 type member struct {
-	name     string // with quotes and colon
-	optional bool
-	absent   fragment // what is summed where an optional member is not there
+	name     string   // the name as it stands in the file, with quotes and colon
+	optional bool     // the member is tagged omitempty
+	absent   fragment // hashed if the file omits the member
 
-	beginsSum    int // the checksum whose dump begins here, or noSum
-	endsSum      int // the dump that ends here
-	seed         sums
-	closesStruct bool // the dump ends in a brace that is not the member's own
+	beginsSum    int  // the checksum whose dump begins with this member
+	endsSum      int  // the checksum whose dump ends with this member
+	seed         sums // for beginsSum and coveredBySum, the hash of the type name that starts the text
+	closesStruct bool // the member is the last field of the dumped struct, so a closing brace is hashed after it
 
-	node         *node    // summed in the dump
-	storesSum    int      // the sum whose number this is
-	dumpedAsZero fragment // for which the dump has this
-	bits         int      // of the number
-	coveredBySum int      // the sum over this string
-	crc          bool
-	innerTypes   []*node
+	node         *node    // describes the value; nil if storesSum or coveredBySum is set
+	storesSum    int      // the checksum that this member stores
+	dumpedAsZero fragment // hashed in place of the stored checksum, if that checksum covers its own field
+	bits         int      // the size of the Go type of the stored checksum
+	coveredBySum int      // the checksum that covers this member, a string with embedded JSON
+	crc          bool     // that checksum is a CRC-32
+	innerTypes   []*node  // a node for each type in Document.Inner
 }
 
 // compile turns doc, the description of a file format, into a program that the scanner can run. If tables is set, it

@@ -6,20 +6,20 @@ import (
 	"strconv"
 )
 
-// Scanner runs plans and holds what a run needs and finds. The zero Scanner is
-// ready; it is not for concurrent use.
+// Scanner computes the checksums of files by following a [Plan]. The zero Scanner is ready to use. It is not safe for
+// concurrent use.
 type Scanner struct {
-	// Sums are those of the last run that returned true.
+	// Sums has the result of the last call of Run. It is valid only if that call returned true.
 	Sums Sums
 
-	src           []byte
-	escaped       bool // within a string: quotes have a backslash
-	onlyOneSum    bool
-	weigh         func([]byte) int
-	weightLeft    int // weight that is left
-	dumpBytesLeft int // bytes of leaves' dumps that are left
-	buf           []byte
-	dumps         map[dumpKey]string // of leaves of which there are few
+	src           []byte             // the file
+	escaped       bool               // the scanner is within embedded JSON, where each quote has a backslash
+	onlyOneSum    bool               // see program.onlyOneSum
+	weigh         func([]byte) int   // Document.Weigh
+	weightLeft    int                // what remains of Document.MaxWeight in this run
+	dumpBytesLeft int                // what remains of maxDumpBytes in this run
+	buf           []byte             // scratch space
+	dumps         map[dumpKey]string // the cached dumps of the types that have Leaf.Few set
 }
 
 type dumpKey struct {
@@ -30,17 +30,17 @@ type dumpKey struct {
 // maxDumps bounds the dumps that a scanner keeps.
 const maxDumps = 512
 
-// maxDumpBytes bounds the dumps of leaves in one run: "0-999999" is a short text.
+// maxDumpBytes limits the total size of the dumps of leaves in one run. A text as short as "0-999999" has a huge dump.
 const maxDumpBytes = 16 << 20
 
 // Sums are the sums of a document, in the order of Document.Sums.
 type Sums [MaxSums]Found
 
-// Found is one sum of a document.
+// Found is the stored and the computed value of one checksum.
 type Found struct {
 	Stored  uint64
-	At, End int // where its digits stand
-	// Computed are the sums under Sum.Heads.
+	At, End int // the digits of Stored are the bytes [At:End] of the file
+	// Computed[i] is the checksum with the type name Sum.Heads[i]. A checksum over a string is in Computed[0].
 	Computed [MaxHeads]uint32
 }
 

@@ -22,18 +22,18 @@ type Restored[S any] struct {
 	Outcome Outcome
 	Error   string   // what the kubelet logs
 	Others  []string // other errors that it may log instead, depending on map order
-	Crashes bool     // it does not return the error but panics
+	Crashes bool     // the kubelet panics, and Error is the text of the panic
 	// OtherPolicy is set if the kubelet refuses the file only because it was written under another policy.
 	OtherPolicy bool
-	Lost        []string // paths into the content that it ignores
+	Lost        []string // the paths of the data in the file that the kubelet ignores
 	// Stops says why the kubelet does not start although it reads the file. Frees names the assigned resources
 	// that it may give to other pods. Both are judged from the file alone.
 	Stops, Frees string
 
-	Read *Version[S] // the version that it read the file as; nil if every attempt failed
-	Held *S          // its state after reading the file
+	Read *Version[S] // the version as which the kubelet read the file; nil if every attempt failed
+	Held *S          // the kubelet's state after reading the file; nil if it refuses the file
 
-	unsigned        bool // it passed without a checksum
+	unsigned        bool // the kubelet read the file although the file has no checksum
 	quotesJSONError bool // Error quotes encoding/json, whose wording depends on the Go version
 }
 
@@ -118,7 +118,6 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, resul
 	result.Outcome = Lossy
 	result.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
 	if result.Stops == "" {
-		// Stops is why the kubelet does not start without the ignored data. Frees is what it may then give to other pods.
 		result.Stops, result.Frees = j.kind.Without(j.Content, restored)
 	}
 }
@@ -157,7 +156,7 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 	logged := func(err error) string { return kind.Refusal(err, k, expectedPath(kind, k, node)) }
 	var crash Crash
 	var several OneOf
-	_, a.OtherPolicy = errors.AsType[OtherPolicy](err) // the only reason is that the file was written under another policy
+	_, a.OtherPolicy = errors.AsType[OtherPolicy](err)
 	switch {
 	case errors.As(err, &crash):
 		a.Error, a.Crashes = crash.Error(), true

@@ -11,9 +11,9 @@ import (
 
 // Damage says where and how decoding a file stopped.
 type Damage struct {
-	Reason string `json:"reason"` // empty, nul-bytes, truncated, trailing-data, syntax, type, cpu-count
+	Reason string `json:"reason"` // one of the Damage constants
 	Offset int64  `json:"offset"` // bytes before the fault
-	Error  string `json:"error"`  // encoding/json's words
+	Error  string `json:"error"`  // the message of encoding/json, or of Kind.TooLarge
 }
 
 // Reasons of a Damage. The first five are those of jsonfault.

@@ -13,9 +13,9 @@ import (
 type File[S any] struct {
 	kind     Kind[S]
 	blob     []byte
-	readings map[*Version[S]]*reading[S]
+	readings map[*Version[S]]*reading[S] // the cache of asVersion
 	scanner  fastsum.Scanner
-	identity *identity[S]
+	identity *identity[S]      // the cache of identify
 	checked  *S                // the content that Kind.Check last ran on
 	faults   []finding.Finding // the findings of that check
 

@@ -72,7 +72,8 @@ func (j *judging[S]) reportDecidingChecksum(c Checksum) {
 	case c.Stored == 0:
 		j.report(finding.NoChecksum.At(c.Field, c.Computed))
 	default:
-		isExplained := j.identified.err == nil && j.reportKubeletBug(c)
+		fileDecodes := j.identified.err == nil // reportKubeletBug needs the whole decoded document
+		isExplained := fileDecodes && j.reportKubeletBug(c)
 		if !isExplained {
 			j.reportMismatch(c)
 		}
@@ -299,7 +300,7 @@ func (j *judging[S]) anyRefused() bool {
 	})
 }
 
-// ancientRelease is release 1.13, which is too old for its refusal to need a finding.
+// ancientRelease is release 1.13. It is so old that its refusal of a file matters only if no other kubelet is selected.
 const ancientRelease = 13
 
 // reportRefusals adds one finding if kubelets refuse the file. If the user has named releases, a single refusal is

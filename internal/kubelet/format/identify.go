@@ -21,11 +21,11 @@ func (f *File[S]) Good() bool {
 	return f.AsWritten() || (f.damage() == nil && f.identify().sumMatches)
 }
 
-// identity is what a file was found to be.
+// identity is the result of searching for the version of a file.
 type identity[S any] struct {
-	identified *reading[S] // nil: nothing fits
+	identified *reading[S] // the file, read as the version that fits best; nil if no version fits
 	typeName   string      // the Go type name that the checksum is computed with
-	sumMatches bool        // the checksum matches
+	sumMatches bool        // the deciding checksum matches
 }
 
 // identify returns the file's version, and whether its checksum matches. The result is computed once and cached.

@@ -128,21 +128,22 @@ func (Common[S]) TooLarge([]byte) string { return "" }
 // Generation is a range of releases that read a kind of file with the same code. It ends where the next generation
 // starts. Restore and Refusal are called only for its first release, and the result applies to all.
 type Generation[S any] struct {
-	Since release.Minor
-	Gate  release.Gates // this code runs only with this gate on
+	Since release.Minor // the first release
+	Gate  release.Gates // the feature gate that must be on for this generation to apply, or 0
 	// Writes is the version that these kubelets write.
 	Writes *Version[S]
 	// Attempts are the versions that they try, in order.
 	Attempts []Attempt[S]
-	// FirstError: if all fail, the first attempt's error is reported, not the last's.
+	// FirstError is set if these kubelets report the error of the first attempt when all attempts fail. Otherwise they report
+	// the error of the last.
 	FirstError bool
 }
 
 // Attempt is one try to read the file as one version.
 type Attempt[S any] struct {
 	Version *Version[S]
-	Type    string   // the release's own name of the document's Go type
-	Sums    []string // type names under which the checksum is accepted; none for text
+	Type    string   // the release's name for the Go type of the file, which appears in its JSON errors
+	Sums    []string // the Go type names with which the kubelet tries the checksum; nil for a checksum over a string
 	// ZeroPasses is set if the kubelet skips the check when the stored checksum is 0 or absent.
 	ZeroPasses bool
 	// Migrate, if not nil, converts the content that was read to the newer version. left is the partly decoded
@@ -170,11 +171,11 @@ func (f FileName) Path(rootDir string) string {
 	return strings.TrimSuffix(rootDir, "/") + "/" + f.Name
 }
 
-// Node is what a kubelet knows besides the file.
+// Node has the facts about a Kubernetes node that affect how its kubelet reads a file.
 type Node struct {
 	File       string               // the name under which the file was found
-	RootDir    string               // the kubelet's --root-dir; empty: its default
-	Policy     string               // the configured one; empty: the file's
+	RootDir    string               // the kubelet's --root-dir, or empty for the default
+	Policy     string               // the policy in the kubelet's configuration; if it is empty, the file's policy is assumed
 	Containers map[string]Container // by container ID, as the runtime lists them
 }
 

@@ -84,7 +84,7 @@ func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, e
 	return stored.Legacy().Content(), rewritten.Content(), err
 }
 
-// quotedKey is a step of a path into a map.
+// quotedKey matches a map key in a path, such as ["app"].
 var quotedKey = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]?`)
 
 // Contradiction describes what a conversion loses if a file's two copies of the state differ at path. legacy is the

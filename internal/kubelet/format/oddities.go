@@ -19,12 +19,12 @@ import (
 type walker struct {
 	in           *jsontext.Decoder
 	err          error                 // ends the walk
-	transparent  map[reflect.Type]bool // types whose methods do what their tags say
-	found        []finding.Finding
-	total        int      // findings, also those past the limit
-	unknownCount int      // members that no field takes
-	newFields    []string // the paths of the first of them
-	misspelled   bool     // one of them is a known field with a damaged name
+	transparent  map[reflect.Type]bool // see Types.Transparent
+	found        []finding.Finding     // the first maxOddities findings
+	total        int                   // the number of findings, including those that found has no room for
+	unknownCount int                   // the number of JSON members that match no field of their struct
+	newFields    []string              // the paths of the first maxOddities unknown members
+	misspelled   bool                  // one of newFields looks like a known field with a damaged name
 }
 
 // maxOddities bounds the findings of one file.

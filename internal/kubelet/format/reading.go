@@ -14,26 +14,26 @@ import (
 type reading[S any] struct {
 	file            *File[S]
 	version         *Version[S]
-	storedSum       uint64            // the checksum that decides
+	storedSum       uint64            // the stored value of the deciding checksum
 	computedSums    map[string]uint64 // the computed checksum, by Go type name
 	legacyChecksum  *legacySum        // the checksum of the legacy half; nil until it is needed
 	isExactSpelling bool              // the file, or its legacy half, is exact for this version
 
-	document Document[S] // nil until somebody needs it; half-filled if err is set
-	err      error
+	document Document[S] // nil until decode has run; only partly filled if err is set
+	err      error       // why the file does not decode as this version
 	// lacksChecksum is set if the file has no checksum, so that the kubelet keeps the default checksum of an empty
 	// document.
 	lacksChecksum bool
 
-	content   *S
-	canonical *S // content as a kubelet writes it
-	innerErr  error
+	content   *S    // nil until decodedContent has run
+	canonical *S    // the cache of canonicalContent
+	innerErr  error // why the embedded JSON does not decode; for a file with two halves, that error is in err
 }
 
-// legacySum is the checksum of the older half of a file.
+// legacySum is the checksum of the legacy half of a file.
 type legacySum struct {
 	stored, computed uint64
-	at, end          int // where it stands in an exact file
+	at, end          int // its digits are the bytes [at:end] of the file; set only by File.scan
 }
 
 // decode decodes the file as r's version into r.document, unless that has been done. It stores a failure in r.err, with

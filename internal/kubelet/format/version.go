@@ -64,17 +64,17 @@ type Types = fastsum.Document
 type About struct {
 	Name   string // "v2"
 	Title  string // one line
-	Shape  string // the JSON; capitals stand for values
-	Source string // where upstream this was read
+	Shape  string // an outline of the JSON, in which words in capitals are placeholders
+	Source string // the Kubernetes source code that defines the version
 }
 
 // Sum is a stored checksum and what it covers.
 type Sum struct {
-	Field string // the member that holds it
+	Field string // the JSON name of the member that stores the checksum
 	// Member is the string or struct that the checksum covers. If it is empty, the checksum covers the whole
 	// document.
 	Member string
-	CRC    bool // CRC-32 of a text, not FNV of a dump
+	CRC    bool // the checksum is the CRC-32 of a string, and not the FNV-1a of a dump
 	// Names are the Go type names that kubelets print at the start of the dump. The first is used for writing. A
 	// checksum over a string has none.
 	Names []string
@@ -93,19 +93,19 @@ type Version[S any] struct {
 	// New returns an empty document with the same maps as the kubelet's constructor makes. That matters because
 	// nil and empty maps have different checksums.
 	New func() Document[S]
-	// Sums are the stored checksums. The first decides.
+	// Sums describes the stored checksums, at the indexes decidingSum and legacyHalfSum.
 	Sums []Sum
 	// Prefilled is set if New stores a valid checksum. A file with neither data nor checksum is then accepted as
 	// empty.
 	Prefilled bool
 
 	types           *Types
-	typ             reflect.Type  // the struct that New makes
-	selfIdentifying bool          // the document can be sure that a file is of this version
-	tagged          bool          // the file names its version
-	legacyVersion   *Version[S]   // the version of the legacy half, or nil
-	olderVariants   []*Version[S] // what earlier releases know of the document in the string
-	plan            func() *fastsum.Plan
+	typ             reflect.Type         // the struct that New makes
+	selfIdentifying bool                 // a file's members can prove that it is of this version; see reading.isCertain
+	tagged          bool                 // the document implements Tagged
+	legacyVersion   *Version[S]          // the version of the legacy half, or nil
+	olderVariants   []*Version[S]        // this version in earlier releases, whose embedded JSON has fewer fields
+	plan            func() *fastsum.Plan // calls compile once
 
 	// The kubelet's prefixes for an error in the file, and for an error in its embedded JSON.
 	fileErrorPrefix, innerErrorPrefix string
@@ -119,10 +119,12 @@ func Plain[S any](about About, types *Types, sum Sum, newDocument func() Documen
 }
 
 // Within returns a version whose content is JSON embedded in a string. The kubelet decodes that string after it has
-// checked the checksum. words is the prefix of the kubelet's error if the string does not decode. older lists the
+// checked the checksum. errorPrefix is the prefix of the kubelet's error if the string does not decode. older lists the
 // variants of this version in earlier releases, which know fewer members.
-func Within[S any](about About, types *Types, sum Sum, words string, newDocument func() InString[S], older ...*Version[S]) *Version[S] {
-	v := &Version[S]{About: about, Sums: []Sum{sum}, types: types, innerErrorPrefix: words, olderVariants: older}
+func Within[S any](
+	about About, types *Types, sum Sum, errorPrefix string, newDocument func() InString[S], older ...*Version[S],
+) *Version[S] {
+	v := &Version[S]{About: about, Sums: []Sum{sum}, types: types, innerErrorPrefix: errorPrefix, olderVariants: older}
 	v.New = func() Document[S] { return newDocument() }
 	return v.initialized()
 }
@@ -233,8 +235,8 @@ func (v *Version[S]) Covers(i int, doc Document[S]) any {
 
 // A Text is the text that a checksum covers, for one Go type name.
 type Text struct {
-	Field, TypeName, Text string
-	Sum, Stored           uint64
+	Field, TypeName, Text string // Field is the JSON name of the member that stores the checksum
+	Sum, Stored           uint64 // the checksum of Text, and the checksum in the file
 }
 
 // computeSum computes the i-th checksum of doc with the given Go type name, and returns it with the text that it covers.

@@ -7,15 +7,15 @@ import (
 	"github.com/kubeckpt/ckpt/checksum"
 )
 
-// Layout is a file as one version reads it.
+// Layout describes the structure of one version, and the checksums of a file that is read as that version.
 type Layout struct {
-	Type reflect.Type // of the document
+	Type reflect.Type // the struct that the file is decoded into
 	// Data is the member that embeds JSON in a string, or empty if there is none. Within lists the Go types of
 	// that JSON, the newest first.
 	Data   string
 	Within []reflect.Type
-	Fields []string  // members that hold checksums, the one that decides first
-	Sums   []Covered // one for each of Fields; nil unless the version is likely
+	Fields []string  // the JSON names of the checksums, the deciding one first
+	Sums   []Covered // one for each of Fields; nil unless File.Layouts lists the version as likely
 }
 
 // Layouts returns the file as each version of its kind. likely has the identified version and those that fit
@@ -91,10 +91,10 @@ func (v *Version[S]) Types() (document reflect.Type, within []reflect.Type) {
 // Covered is a checksum of a file, and what it covers.
 type Covered struct {
 	Stored, Computed uint64
-	CRC              bool
-	Covers           any            // a value that is dumped, or a text
-	Names            checksum.Names // of Go types, as kubelets print them
-	Member           string         // that has what it covers; empty: the document
+	CRC              bool           // see Sum.CRC
+	Covers           any            // the Go value whose dump is hashed, or the string with the embedded JSON
+	Names            checksum.Names // the names that the Go types have in that dump
+	Member           string         // the JSON name of the member that is covered, or empty for the whole document
 }
 
 // Covered returns the checksums of the file as version v, with the values that they cover. It returns nil if the
@@ -132,8 +132,8 @@ func (f *File[S]) As(v *Version[S]) (*S, error) {
 	return r.decodedContent()
 }
 
-// Texts returns the texts that the checksums cover when the file is read as v. If v is nil, it uses the identified
-// version.
+// Texts returns the texts that the checksums cover when the file is read as v. If v is nil, it uses the identified version.
+// The first result is the version that was used.
 func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	if v == nil {
 		r := f.identify().identified

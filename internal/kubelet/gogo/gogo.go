@@ -1,5 +1,5 @@
-// Package gogo reads protocol buffers as the code does that github.com/gogo/protobuf generates,
-// on a 64-bit machine, down to the words of its errors.
+// Package gogo reads protocol buffers in the same way as the code that github.com/gogo/protobuf generates does on a
+// 64-bit machine. Its errors have the same text.
 package gogo
 
 import (
@@ -38,10 +38,10 @@ func WrongType(wire int, field string) error {
 	return fmt.Errorf("proto: wrong wireType = %d for field %s", wire, field)
 }
 
-// Reader is a position in one message.
+// Reader reads the fields of one protobuf message.
 type Reader struct {
-	Data []byte
-	At   int
+	Data []byte // the encoded message
+	At   int    // the offset in Data of the next byte to read
 
 	fieldStart int // where the last tag begins
 }

@@ -13,36 +13,36 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// Tree is a text with the places of its values.
+// Tree is a parsed JSON text, with the position of each value.
 type Tree struct {
 	Text  []byte
-	Nodes []*Node // in the order of the text; the first is the document
-	End   int     // how far the text could be read
+	Nodes []*Node // all values in the order of the text, so the root comes first
+	End   int     // the offset up to which Text could be parsed
 }
 
-// Node is one value, and the name before it.
+// Node is one JSON value. For a member of an object, it also describes the name.
 type Node struct {
-	Name    string // a field's as its type spells it; empty for an element of a list
-	Written string // the name as the text has it
-	Value   string // a string decoded, anything else as it stands; empty if there are Parts
-	Raw     string // the value as the text has it
-	Kind    byte   // { [ " or, for numbers and words, the first byte
-	Type    reflect.Type
-	Up      *Node
-	Parts   []*Node
-	Index   int // among the parts of Up
+	Name    string       // the name; for a known field, in the letter case of the Go type; empty for an element of a list
+	Written string       // the name in the letter case of the text
+	Value   string       // the decoded content of a string, or else Raw; empty if the node has Parts
+	Raw     string       // the value as the text has it
+	Kind    byte         // the first byte of the value, such as {, [, a quote, a digit, or n for null
+	Type    reflect.Type // the Go type that the value decodes into, without pointers; nil if it is unknown
+	Up      *Node        // the object or list that contains the node; nil for the root
+	Parts   []*Node      // the members of an object, or the elements of a list
+	Index   int          // the position of the node in Up.Parts
 
-	// The name begins at Start, with its quotation mark, and ends before NameEnd.
-	// Without a name, both are From. The value ends before To.
+	// The name with its quotes is Text[Start:NameEnd], and the value is Text[From:To]. If there is no name, Start and NameEnd
+	// equal From.
 	Start, NameEnd, From, To int
 
-	Element bool // of a list
+	Element bool // the node is an element of a list
 	Key     bool // the name is the key of a map
-	Unknown bool // no field has the name
-	Whole   bool // the text does not end before the value does
+	Unknown bool // Up is a struct that has no field with this name
+	Whole   bool // the value was parsed to its end, so it is neither cut off nor broken
 }
 
-// maxNodes bounds the memory for a text of nothing but brackets.
+// Parsing stops at these limits, which bound the memory that a crafted text can take.
 const (
 	maxNodes = 1 << 20
 	maxDepth = 100
@@ -59,7 +59,6 @@ func Parse(text []byte, t reflect.Type) *Tree {
 }
 
 // Complete reports whether the text is exactly one JSON value that was read to its end.
-// t.Nodes[0] is the root, and t.End is where parsing has stopped.
 func (t *Tree) Complete() bool { return len(t.Nodes) > 0 && t.Nodes[0].Whole && t.End == len(t.Text) }
 
 // Top returns the root node. If the text has no value, it returns an empty node.
@@ -135,7 +134,7 @@ func (t *Tree) find(n *Node) (all []*Node) {
 
 type parser struct {
 	*Tree
-	text string
+	text string // Tree.Text as a string, so that slicing it copies nothing
 }
 
 func (p *parser) skipSpace() {
@@ -171,7 +170,6 @@ func (p *parser) value(n *Node, depth int) bool {
 	for n.Type != nil && n.Type.Kind() == reflect.Pointer {
 		n.Type = n.Type.Elem()
 	}
-	// The kind of a value is its first byte.
 	n.Kind = p.Text[p.End]
 	switch n.Kind {
 	case '{':
@@ -184,7 +182,6 @@ func (p *parser) value(n *Node, depth int) bool {
 		n.Whole = p.skipLiteral()
 	}
 	n.To = p.End
-	// p.text is p.Text as a string, so that slicing it copies nothing.
 	n.Raw = p.text[n.From:n.To]
 	switch {
 	case n.Kind == '"':
@@ -255,7 +252,6 @@ func (p *parser) readName(n *Node) bool {
 // resolveName sets the name and the Go type of n, a member of a JSON object. It marks n as a map key, or as unknown if
 // the object is a struct without such a field. For a known field, n.Name gets the field's own letter case.
 func (n *Node) resolveName(name string) {
-	// n.Written always keeps the name as the text spells it.
 	n.Name, n.Written = name, name
 	t := n.Up.Type
 	switch {

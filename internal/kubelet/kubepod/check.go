@@ -22,8 +22,8 @@ func CheckMetadata(metadata any, at *yamldoc.Path) error {
 	return podField("metadata").checkValue(metadata, at)
 }
 
-// removedFields are those that a known release has and the newest, which the table of messages describes, does not: the
-// first up to 1.30, and the second in 1.35. They hold no amounts, so their content is not checked.
+// removedFields are fields that older releases have, but messages.txt lacks because it describes the newest release. The
+// first existed up to 1.30, and the second in 1.35. They contain no quantities, so their content is not checked.
 var removedFields = []string{"PodResourceClaim.source", "PodSpec.workloadRef"}
 
 // podField returns the top-level field of a pod that has the given JSON name, such as "spec".

@@ -19,7 +19,7 @@ const (
 	Identifier Content = iota
 	// FreeText may be anything.
 	FreeText
-	// Malformed is the rest of a message, from a fault on.
+	// Malformed is the part of a message that could not be parsed.
 	Malformed
 )
 
@@ -99,13 +99,13 @@ func (f *field) isFreeText() bool {
 	return !f.isNumber() && f.typ != "amount" && !slices.Contains(identifyingFields, f.name)
 }
 
-// harmlessSuffixes are the endings of the text fields that no answer needs, but that hold a name or one of a few constants.
+// harmlessSuffixes are endings of field names. A text field with such a name holds a name or one of a few constants, so it
+// can be shown.
 var harmlessSuffixes = []string{"Name", "Image", "MountPath", "Policy", "Protocol", "Operator", "Effect", "Scheme", "Type", "Phase", "Kind"}
 
 // isDescriptive reports whether the field can be shown without revealing a secret. That is so if it holds a nested
 // message, a number, an amount, an identifier, a name or a constant.
 func (f *field) isDescriptive() bool {
-	// A field whose name ends in a word such as Name or Policy holds a name or one of a few constants.
 	describes := slices.ContainsFunc(harmlessSuffixes, func(ending string) bool { return strings.HasSuffix(f.name, ending) })
 	return f.nested != nil || !f.isFreeText() || describes
 }

@@ -36,7 +36,6 @@ func (o *Object) encode(dst []byte) []byte {
 				dst = appendBytes(dst, f.number, entry)
 			}
 		default:
-			// The shape plain means that the field is not a pointer, a list or a map.
 			if v != nil || f.shape == plain {
 				dst = f.encode(dst, v)
 			}

@@ -18,33 +18,37 @@ import (
 //go:embed messages.txt
 var text string
 
-// message is a type of message.
+// message describes one protobuf message type, such as PodSpec.
 type message struct {
 	name     string
 	fields   []field  // in the order of the JSON
-	byNumber []*field // in that of the protobuf
+	byNumber []*field // the same fields, sorted by their protobuf field number
 }
 
 // field is one field of a message.
 type field struct {
-	number int32
-	name   string // in Go
-	json   string // "-": its members are those of the message around it
+	number int32  // the protobuf field number
+	name   string // the name in Go
+	json   string // the name in JSON, or "-" for an embedded message, whose fields are written in its place
 	shape  shape
-	typ    string   // of the value, or of the elements: string, amount, bool, int32, int64 or a message
+	typ    string   // the type without its shape: string, bool, int32, int64, amount (the text in a Quantity) or a message
 	nested *message // the message that typ names, or nil
 }
 
-// shape says how often a field has a value.
+// shape says whether a field is a single value, a pointer, a list or a map. Each constant is the prefix that the field's
+// type has in messages.txt.
 type shape string
 
 const (
 	plain    shape = ""     // one value; an absent field has the zero value
-	pointer  shape = "*"    // one or none
-	repeated shape = "[]"   //
-	mapping  shape = "map:" // by a string
+	pointer  shape = "*"    // one value, or none
+	repeated shape = "[]"   // a list
+	mapping  shape = "map:" // a map with string keys
 )
 
+// podList returns the message PodList, from which all other messages can be reached. Its first call parses messages.txt.
+// There, a line with one word starts a message. Each following line is a field: its number, Go name, type, and optionally
+// its JSON name.
 var podList = sync.OnceValue(func() *message {
 	all := map[string]*message{}
 	get := func(name string) *message {
@@ -70,7 +74,7 @@ var podList = sync.OnceValue(func() *message {
 					f.shape, f.typ = s, rest
 				}
 			}
-			if f.typ[0] <= 'Z' {
+			if isMessage := f.typ[0] <= 'Z'; isMessage { // only the names of messages start with a capital letter
 				f.nested = get(f.typ)
 			}
 			m.fields = append(m.fields, f)

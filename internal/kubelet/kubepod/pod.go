@@ -7,12 +7,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// Object is a message: a pod, or part of one. A nil Object has nothing in it.
+// Object is a decoded protobuf message: a pod, or a part of one. The methods that get a field treat a nil Object as empty.
 type Object struct {
 	message *message
 	members []member
 }
 
+// member is the value of one field that is set in an Object.
 type member struct {
 	*field
 	value any // string, bool, int64, quantity.Quantity or *Object, and []any or map[string]any of them
@@ -22,7 +23,8 @@ type member struct {
 // and a kubelet would run out of memory decoding it.
 var ErrTooLarge = errors.New("the list of pods is too large")
 
-const maxMembers = 2_000_000 // 110 pods have some 20,000
+// maxMembers limits the number of values that Pods decodes. A list of 110 pods has about 20,000.
+const maxMembers = 2_000_000
 
 // Pods decodes a PodList in protobuf, and returns its pods. It returns the same errors as a kubelet, or [ErrTooLarge].
 func Pods(list []byte) ([]*Object, error) {

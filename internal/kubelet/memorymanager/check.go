@@ -14,8 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// maxNodes is the number of NUMA nodes that Linux can be built for. The
-// comparison of groups is not linear in it.
+// maxNodes is the most NUMA nodes that Linux can be built for. Files with more are not checked in full, because the time to
+// compare groups grows faster than the number of nodes.
 const maxNodes = 1024
 
 // Check reports what is wrong with the content of s. It tests that the numbers in each memory table add up, and that the
@@ -122,9 +122,9 @@ func sizeFormat(amounts ...uint64) func(uint64) string {
 	return words.Size
 }
 
-// group is memory of one type on a group of nodes, named by the lowest.
+// group identifies one resource on one group of NUMA nodes.
 type group struct {
-	node int
+	node int // the lowest ID in the group
 	name quantity.Resource
 }
 
@@ -336,7 +336,6 @@ func (nodes Nodes) compare(want Nodes, report func(finding.Finding)) {
 			report(finding.WrongAssignmentCount.At(path+".numberOfAssignments",
 				id, actual.NumberOfAssignments, expected.NumberOfAssignments))
 		}
-		// Cells lists the NUMA nodes of a node's group.
 		group := slices.Sorted(slices.Values(expected.Cells))
 		if !slices.Equal(slices.Sorted(slices.Values(actual.Cells)), group) {
 			report(finding.WrongGroup.At(path+".cells", id, describeGroup(id, actual.Cells), describeGroup(id, expected.Cells)))

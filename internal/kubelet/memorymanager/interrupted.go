@@ -14,10 +14,10 @@ import (
 // imbalance is the difference between the machine state and the blocks of all pods, on one group of NUMA nodes.
 // Its numbers are positive if the machine state counts more.
 type imbalance struct {
-	node        int // the first of the group
-	group       []int
-	assignments int
-	reserved    map[quantity.Resource]int64
+	node        int                         // the NUMA node on which the difference was found
+	group       []int                       // the NUMA nodes of its group, sorted
+	assignments int                         // the difference in the number of blocks
+	reserved    map[quantity.Resource]int64 // the difference in bytes, for each resource that differs
 }
 
 // isBetweenWrites reports whether the file looks as if the kubelet was killed in the middle of an update. The kubelet
@@ -37,7 +37,7 @@ func (s *State) isBetweenWrites(diff imbalance, expected Nodes) bool {
 // kubelet was killed after it had reserved a container's memory in the machine state, but before it wrote the container's
 // entry. expected is the machine state that the entries imply, and diff is how much more the file's machine state counts.
 func (s *State) countsUnlistedContainer(diff imbalance, expected Nodes) bool {
-	// diff.reserved has the surplus in bytes for each resource that differs. A missing entry cannot explain a shortfall.
+	// A missing entry cannot explain a shortfall.
 	for _, surplus := range diff.reserved {
 		if surplus < 0 {
 			return false
@@ -62,7 +62,7 @@ func (s *State) listsUncountedPod(diff imbalance) bool {
 	const timesListed = 1
 	missingAssignments := -diff.assignments
 	for pod, entry := range s.PodEntries {
-		hasContainers := len(s.Entries[pod]) > 0
+		hasContainers := len(s.Entries[pod]) > 0 // assignAll adds up only the pods in s.Entries, so no other can cause diff
 		if hasContainers && len(entry.MemoryBlocks) == missingAssignments && diff.isCoveredBy(entry.MemoryBlocks, timesListed) {
 			return true
 		}
@@ -121,7 +121,6 @@ func (s *State) imbalance(expected Nodes) (diff imbalance, ok bool) {
 func (nodes Nodes) findDifferingGroup(expected Nodes) (diff imbalance, ok bool) {
 	compared := map[int]bool{} // the NUMA nodes whose group has been compared
 	for _, id := range sorted.Keys(nodes) {
-		// Cells lists the NUMA nodes of a node's group.
 		if len(nodes[id].Cells) > maxNodes {
 			return diff, false
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
 
-// Kind is the kind of file.
+// Kind implements [format.Kind] for memory_manager_state.
 type Kind struct{ format.Common[State] }
 
 // Name returns the name of this kind of file, which is the first part of its format IDs.
@@ -41,7 +41,7 @@ func (Kind) Policy(s *State) string { return s.PolicyName }
 // kubelet's pkg/kubelet/cm/memorymanager/state/state_checkpoint.go.
 func (Kind) Generations() []format.Generation[State] { return generations }
 
-// Names of the document's type.
+// The kubelet's names for the Go type of the whole file. They appear in JSON errors, and in the text that a checksum covers.
 const (
 	plain = "state.MemoryManagerCheckpoint"
 	asV1  = "state.MemoryManagerCheckpointV1"
@@ -68,7 +68,7 @@ var generations = []format.Generation[State]{
 	}},
 }
 
-// types are those of all versions.
+// types describes the Go types of all versions, with the names that they have in the kubelet.
 var types = &format.Types{Names: checksum.Merge(
 	checksum.Name[Nodes]("state.NUMANodeMap"),
 	checksum.Name[Node]("state.NUMANodeState"),
@@ -85,7 +85,8 @@ var types = &format.Types{Names: checksum.Merge(
 // Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
-// Convert changes nothing: all versions have the same content.
+// Convert returns s unchanged, because all versions identify pods and containers in the same way. v1 cannot store
+// pod-level memory, and its Write leaves that out.
 func (Kind) Convert(s *State, _, _ *format.Version[State], _ *format.Node) (*State, error) {
 	return s, nil
 }

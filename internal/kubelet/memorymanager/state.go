@@ -16,7 +16,7 @@ type State struct {
 	PodEntries   Pods       `json:"podEntries,omitempty"`
 }
 
-// Containers is pod UID → container → blocks.
+// Containers has the memory blocks of each container, by pod UID and container name.
 type Containers map[string]map[string][]Block
 
 // Pods has the pod-level memory of each pod, by pod UID.
@@ -30,20 +30,19 @@ type Pod struct {
 // Nodes is the machine as the memory manager sees it, by NUMA node id.
 type Nodes map[int]*Node
 
-// Node is one NUMA node: how many blocks are taken from it, its memory by
-// resource name, and the nodes it forms a group with (itself included).
+// Node is the state of one NUMA node.
 type Node struct {
-	NumberOfAssignments int                          `json:"numberOfAssignments"`
+	NumberOfAssignments int                          `json:"numberOfAssignments"` // how many blocks use this node
 	MemoryMap           map[quantity.Resource]*Table `json:"memoryMap"`
-	Cells               []int                        `json:"cells"`
+	Cells               []int                        `json:"cells"` // the NUMA nodes of its group, including itself
 }
 
-// Table is one resource on one NUMA node, in bytes.
+// Table has the amounts of one resource on one NUMA node, in bytes.
 type Table struct {
 	TotalMemSize   uint64 `json:"total"`
-	SystemReserved uint64 `json:"systemReserved"`
-	Allocatable    uint64 `json:"allocatable"`
-	Reserved       uint64 `json:"reserved"`
+	SystemReserved uint64 `json:"systemReserved"` // not available to pods
+	Allocatable    uint64 `json:"allocatable"`    // Reserved plus Free
+	Reserved       uint64 `json:"reserved"`       // assigned to pods and containers
 	Free           uint64 `json:"free"`
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v1 is the machine and what each container took from it. Kubelet 1.37 writes it
-// still, as the older half of v3.
+// v1 has the machine state and the memory blocks of each container. Kubelet 1.37 still writes it, as the part of v3 that is
+// for older kubelets.
 type v1 struct {
 	PolicyName   string            `json:"policyName"`
 	MachineState Nodes             `json:"machineState"`

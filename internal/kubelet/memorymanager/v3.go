@@ -6,7 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
-// v3 repeats v1 for older kubelets and has the whole state in Data, which decides.
+// v3 contains the state twice: as the members of v1 for older kubelets, and in full as JSON in the string Data. Newer
+// kubelets use only Data, which is decoded into whole.
 type v3 struct {
 	v1
 	Data         string            `json:"data"`

@@ -24,11 +24,11 @@ type Text struct {
 	// Incomplete is set if the input has more JSON, which is broken or beyond the limits of the search.
 	Incomplete bool
 
-	edits       edits
-	fenced      bool
-	textBefore  bool // other text comes before the first file
-	textBetween bool
-	textAfter   bool
+	edits       edits // what had to be undone to get Files
+	fenced      bool  // the input has a Markdown code fence
+	textBefore  bool  // other text comes before the first file
+	textBetween bool  // other text comes between two files
+	textAfter   bool  // other text comes after the last file
 }
 
 // MaxSize is the largest input that is searched. The search makes several copies of it.

@@ -48,9 +48,9 @@ const (
 
 // scanner copies one JSON object and undoes edits on the way. It does not check the grammar.
 type scanner struct {
-	rest   []byte
+	rest   []byte // the input that has not been read yet
 	margin []byte // the prefix of the first line, which later lines may repeat
-	out    []byte
+	out    []byte // the JSON so far, with the edits undone
 	edits  edits
 }
 

@@ -11,16 +11,15 @@ const (
 	InPlacePodVerticalScalingExclusiveCPUs
 )
 
-// Gate is what is known of one gate.
+// Gate describes one feature gate.
 type Gate struct {
-	Gates
-	Name string
+	Gates // the set with only this gate
+	Name  string
 	// Letter stands for the gate in a Label.
 	Letter string
-	// Known is the first release that has the gate, Matters the first that reads
-	// files differently with it.
+	// Known is the first release that has the gate. Matters is the first release that reads its files differently with it.
 	Known, Matters Minor
-	// On is the first release in which it is on by default; 0: none so far.
+	// On is the first release in which the gate is on by default, or 0 if there is none yet.
 	On Minor
 }
 
@@ -41,7 +40,6 @@ func GateNamed(name string) (g Gate, ok bool) {
 // Names returns the names of the gates in the set.
 func (set Gates) Names() (names []string) {
 	for _, g := range gates {
-		// g.Gates has the one bit that stands for the gate g.
 		if set&g.Gates != 0 {
 			names = append(names, g.Name)
 		}
@@ -63,7 +61,6 @@ func (k Kubelet) On(gate Gates) bool { return k.Gates&gate != 0 }
 func (k Kubelet) Changed() map[string]bool {
 	changed := map[string]bool{}
 	for _, g := range gates {
-		// g.Gates is the gate's bit, and g.Matters is the first release that reads files differently with the gate.
 		isOn, affectsFiles := k.On(g.Gates), g.Matters <= k.Release
 		if affectsFiles && isOn != g.onIn(k.Release) {
 			changed[g.Name] = isOn
@@ -73,7 +70,6 @@ func (k Kubelet) Changed() map[string]bool {
 }
 
 // onIn reports whether the gate is on by default in release m.
-// g.On is the first such release, or 0 if there is none yet.
 func (g *Gate) onIn(m Minor) bool { return g.On > 0 && g.On <= m }
 
 // Label returns a short name for tables, such as "1.37[PX]". Each letter is a gate that differs from its default.
@@ -96,7 +92,6 @@ func (k Kubelet) Label() string {
 func Configured(m Minor, relevant Gates, settings map[string]bool) Kubelet {
 	k := Kubelet{Release: m}
 	for _, g := range gates {
-		// g.Matters is the first release that reads files differently with the gate.
 		if affectsFiles := g.Matters <= m; !affectsFiles {
 			continue
 		}
@@ -118,7 +113,6 @@ func Settings(m Minor, relevant Gates) (all []Kubelet) {
 	var noSettings map[string]bool
 	all = append(all, Configured(m, relevant, noSettings))
 	for _, g := range gates {
-		// g.Gates is the gate's bit, and g.Matters is the first release that reads files differently with the gate.
 		isRelevant, affectsFiles := relevant&g.Gates != 0, g.Matters <= m
 		if !isRelevant || !affectsFiles {
 			continue

@@ -38,7 +38,7 @@ func PatchOf(version string) (patch int, ok bool) {
 	return patch, err == nil
 }
 
-// Release is one row of the table.
+// Release is a minor release for which ckpt gives answers.
 type Release struct {
 	Minor
 	// Patch is the patch release whose answers were recorded for the tests.
@@ -53,6 +53,7 @@ func KnowUpTo(newest Minor) {
 	known = slices.DeleteFunc(slices.Clone(table), func(r Release) bool { return r.Minor > newest })
 }
 
+// known is table without the releases that KnowUpTo has hidden.
 var known = table
 
 var table = []Release{

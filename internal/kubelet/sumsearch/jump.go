@@ -1,12 +1,11 @@
 package sumsearch
 
-// jump is what all bytes before a place do to a state of FNV-1a. The low byte of
-// the new state depends on the low byte of the old one alone, so that it can be
-// undone as well.
+// jump is the precomputed effect that the first n bytes of the text have on an FNV-1a state. The low byte of the new state
+// depends only on the low byte of the old one, so a jump can also be undone.
 type jump struct {
-	power, inverse uint32
-	table          [256]uint32 // by the old low byte
-	lowBefore      [256]uint8  // the old low byte by the new one
+	power, inverse uint32      // fnvPrime to the power of n, and its inverse modulo 2³²
+	table          [256]uint32 // for each state from 0 to 255, the state after the n bytes
+	lowBefore      [256]uint8  // for each low byte of the new state, the low byte of the old one
 }
 
 // do returns the FNV-1a state after hashing all bytes that j covers, starting from the state h. It takes one step: the
@@ -27,10 +26,10 @@ func (j *jump) undo(h uint32) uint32 {
 }
 
 const (
-	maxJumps        = 1 << 14 // of 1.3 kB
-	maxTextForJumps = 4 << 20 // text that is hashed 256 times to prepare them
-	shortCRC        = 200     // bytes are hashed faster than multiplied
-	minSpan         = 32      // bytes between two jumps
+	maxJumps        = 1 << 14 // about the most jumps for one text; each takes 1.3 kB
+	maxTextForJumps = 4 << 20 // a longer text gets no jumps, because preparing them hashes it 256 times
+	shortCRC        = 200     // up to this many bytes, computing a CRC is faster than crcShift
+	minSpan         = 32      // the fewest bytes between two jumps
 )
 
 // Pass returns the hash's state after the bytes [a:b] of the text, starting from the state h. It avoids hashing a long

@@ -49,11 +49,11 @@ func (t *Text) Fits(edits ...Edit) bool {
 	return t.With(edits[:1]...).Fits(edits[1:]...)
 }
 
-// A Beginning is the text up to a place, with some edits made in it.
+// A Beginning is the hash of the first part of a text, with some edits applied. See [Text.With].
 type Beginning struct {
 	t     *Text
-	state uint32
-	end   int
+	state uint32 // the state of the hash after that part
+	end   int    // the offset in the unedited text at which that part ends
 }
 
 // With prepares for testing many candidates that all start with the same edits. It applies the edits, which must be

@@ -21,7 +21,7 @@ type Fix struct {
 	Reseal bool
 }
 
-// Reasons of an [Error].
+// Reasons of an [Error]. The method Error has a sentence for each.
 const (
 	Nothing     = "nothing-to-mend"
 	Unknown     = "unknown"
@@ -41,12 +41,12 @@ const (
 // Error says why a file is not repaired.
 type Error struct {
 	Reason           string
-	Chosen           *diagnosis.Explanation // the one to undo; nil: none was chosen
+	Chosen           *diagnosis.Explanation // the explanation to undo, or nil if none was chosen
 	Of               int                    // how many explanations there are
-	Lost             []int                  // the numbers of those that cannot be undone
-	Gone             []string               // what the result would lack
-	Faults           []finding.Finding      // what would be wrong with it
-	Release, Refusal string                 // a kubelet that refuses it, and its error
+	Lost             []int                  // the numbers, from 1, of the explanations that have no original file
+	Gone             []string               // the data that the repaired file would lack
+	Faults           []finding.Finding      // the faults that the repaired file would have
+	Release, Refusal string                 // a kubelet that refuses the repaired file, and its error
 }
 
 // Error describes the reason, followed by the first fault and a kubelet's refusal if there are any.

@@ -13,41 +13,43 @@ import (
 	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 )
 
-// A Document is a value in one of its versions.
+// A Document is the JSON of a value in one version of its schema.
 type Document struct {
-	Version string
+	Version string // the name of that version, such as "v2"
 	JSON    []byte
 }
 
 // A Version is the type T with its version name, and the chain of all earlier versions. It is comparable.
 type Version[T any] struct {
-	name        string
-	checksummed bool
-	verify      *func(*T) error
-	older       *older[T]
+	name        string          // empty stands for "v1"
+	checksummed bool            // set by Checksummed
+	verify      *func(*T) error // set by Verified; nil if decoded values are not checked
+	older       *older[T]       // nil for the first version of a chain
 }
 
 // older links a version of type T to the versions before it. Its functions convert from and to T.
 type older[T any] struct {
-	links  []Link
-	decode func(Document) (T, error)
-	encode func(T, *roundtrip.Cache) (Document, error)
+	links  []Link                                      // the earlier versions, the newest first
+	decode func(Document) (T, error)                   // decodes a document of any earlier version
+	encode func(T, *roundtrip.Cache) (Document, error) // encodes in the previous version; nil if that one is not written
 }
 
 // A Link describes one version of a chain, independently of its Go type.
 type Link struct {
 	Name        string
-	Checksummed bool                    // it has a checksum of its JSON within it
-	Verify      func(data []byte) error // nil unless it is Verified
+	Checksummed bool                    // the version's JSON has a member "checksum" that covers that JSON
+	Verify      func(data []byte) error // decodes data and calls the function given to Version.Verified; nil without one
+
+	// These are the functions of the same names in package roundtrip, for the version's Go type.
 	MemberNames func() []string
 	HasMember   func(name string) bool
 	Dropped     func(root string, data []byte) ([]string, error)
 }
 
-var name = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`)
+var namePattern = regexp.MustCompile(`^v[1-9][0-9]{0,8}((alpha|beta)[1-9][0-9]{0,8})?$`)
 
-// IsName reports whether a string has the form of a version's name.
-func IsName(s string) bool { return name.MatchString(s) }
+// IsName reports whether s has the form of a version's name, such as "v1" or "v2beta1".
+func IsName(s string) bool { return namePattern.MatchString(s) }
 
 // First returns the first version of a chain, which has the given name and the Go type T. This implements migrate.First.
 func First[T any](name string) Version[T] { return Version[T]{name: name} }

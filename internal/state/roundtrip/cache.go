@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	minCachedEntries = 4 // one entry of a cached map is encoded twice
-	maxCachedDepth   = 4 // structs and pointers above a cached map
+	minCachedEntries = 4 // smaller maps are not cached, because caching encodes one entry of the map twice
+	maxCachedDepth   = 4 // the most structs and pointers that may enclose a cached map
 )
 
 // A Cache remembers the entries of a value's outermost maps, so that only those that have changed are
@@ -67,9 +67,9 @@ func marshalCopies(value reflect.Value, targets []reflect.Value) ([]byte, error)
 // A largeMap is a map that is encoded entry by entry.
 type largeMap struct {
 	plan    *plan
-	value   reflect.Value
-	fields  []int    // the field indexes that lead to the map in the Go value
-	members []string // the member names that lead to the map in the JSON
+	value   reflect.Value // the whole map
+	fields  []int         // the field indexes that lead to the map in the Go value
+	members []string      // the member names that lead to the map in the JSON
 }
 
 // marshal returns the JSON of value, and sets each of targets to a separate decoded copy. It reuses the JSON of the map entries
@@ -112,7 +112,6 @@ func (m largeMap) restore(cached *entries, data []byte, targets []reflect.Value)
 	targetMaps := make([]reflect.Value, len(targets))
 	for i, target := range targets {
 		targetMaps[i] = reflect.MakeMapWithSize(m.plan.typ, m.value.Len())
-		// m.fields leads to the map in the Go value, as m.members does in the JSON.
 		fieldAt(target, m.fields).Set(targetMaps[i])
 	}
 	if err := cached.update(m.plan, m.value, targetMaps); err != nil {
@@ -233,16 +232,17 @@ func nestedSpan(data []byte, members []string) (start, end int) {
 // entries is what a Cache knows of one map.
 type entries struct {
 	byKey  map[string]*entry
-	sorted []*entry // as encoding/json writes them
-	round  int      // counts the updates
-	buffer []byte   // of join
+	sorted []*entry // the same entries sorted by key, as encoding/json writes them
+	round  int      // the number of calls of update so far
+	buffer []byte   // the last result of join, whose memory the next call reuses
 }
 
+// An entry is one cached element of a map.
 type entry struct {
 	key     string
 	json    []byte        // "key":element
-	decoded reflect.Value // invalid if it cannot be copied
-	round   int           // the last in which the map had the key
+	decoded reflect.Value // a private copy of the element as decoded from json; invalid if no copy could be made
+	round   int           // the last value of entries.round at which the map had this key
 }
 
 // update brings the cache e in line with the map m, whose type p describes. It encodes only the entries that are new or have

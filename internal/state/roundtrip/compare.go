@@ -107,7 +107,6 @@ func (c comparer) compareFields(p *plan, original, decoded reflect.Value) *loss 
 	if p.lostMethods && hasHiddenData(p, original) && !hasHiddenData(p, decoded) {
 		return &loss{reason: fmt.Sprintf("%v lacks the JSON methods of the type from which it is defined; use that type, or embed it", p.typ)}
 	}
-	// p.hasData says that the struct has a field that JSON stores, and p.marshals that it has its own method for encoding.
 	opaque := !p.hasData && !p.marshals
 	if opaque {
 		c.inOpaqueStruct = true // c is a copy, so this applies only to the fields below

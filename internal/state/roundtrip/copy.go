@@ -8,7 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// maxDepth leaves room for the file's own object within the 10,000 levels that encoding/json reads.
+// maxDepth is how deeply a value may be nested. encoding/json reads at most 10,000 levels, and the file adds its own object
+// around the value.
 const maxDepth = 9_990
 
 // copyValue makes dst a deep copy of src for encoding, in which nil maps are replaced with empty ones. It returns a loss if JSON

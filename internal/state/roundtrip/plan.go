@@ -15,36 +15,38 @@ import (
 // A plan describes how encoding/json treats a type.
 type plan struct {
 	typ       reflect.Type
-	key, elem *plan
-	fields    []field
+	key, elem *plan   // the plans of a map's keys, and of the elements of a map, slice, array or pointer; otherwise nil
+	fields    []field // all fields of a struct, so that fields[i] describes typ.Field(i)
 
 	marshals   bool // the type has its own method for encoding
 	unmarshals bool // the type has its own method for decoding
 	exact      bool // copyValue gives the same result as encoding and decoding; false if in doubt
 	needsFill  bool // the type may contain maps or raw messages; true if in doubt
 	flat       bool // an assignment makes an independent copy
-	hasData    bool // a struct with a field that is meant to be stored
+	hasData    bool // the type is a struct with a field that JSON stores; also true for any other kind of type
 	// lostMethods marks a struct that is defined from another package's type, and so lacks the JSON
 	// methods that stored its hidden fields: type Memory resource.Quantity.
 	lostMethods bool
 }
 
+// A field describes how encoding/json treats one field of a struct. The embedded plan is that of the field's type.
 type field struct {
 	*plan
-	goName, name        string
+	goName, name        string // the name in Go, and the name in JSON
 	role                role
-	inline              bool // its fields are members of the outer object
-	omitEmpty, omitZero bool
-	simpleTag           bool // it is stored, and its tag has at most a plain name and omitempty
+	inline              bool // the field is an embedded struct whose fields become members of the outer JSON object
+	omitEmpty, omitZero bool // the tag has the option omitempty, or omitzero
+	simpleTag           bool // the field is stored, and its tag has at most a plain name and omitempty
 }
 
+// A role says whether JSON stores a field of a struct, or why it does not.
 type role int
 
 const (
-	stored   role = iota
-	private       // unexported
-	excluded      // tagged "-"
-	lock          // such as a sync.Mutex
+	stored   role = iota // the field has data that JSON stores
+	private              // the field is unexported
+	excluded             // the field is tagged "-"
+	lock                 // the field has one of the types in locks, such as sync.Mutex, and so holds no data
 )
 
 var (
@@ -212,12 +214,12 @@ func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 		role:      known.roleOf(sf),
 	}
 	switch f.role {
-	case excluded: // the field is tagged "-"
+	case excluded:
 		return f, true
 	case lock:
 		return f, !sf.IsExported() // encoding/json skips an unexported lock, but writes an exported one as {}
-	case private: // the field is unexported
-		return f, !embedded
+	case private:
+		return f, !embedded // an embedded struct without stored fields is a case of doubt, so it is decoded and compared
 	}
 	f.simpleTag = simpleTag.MatchString(tag)
 	unusualEmbedding := embedded && (sf.Type.Kind() == reflect.Pointer || f.marshals)

@@ -100,8 +100,9 @@ func readBack(data []byte, into reflect.Value) error {
 
 // A loss is an error for a part of a value that encoding and decoding would change.
 type loss struct {
-	path, reason string
-	cause        error // of encoding/json or a marshaler, if any
+	path   string // where the part is within the value, such as .Pods["a"].CPUs[0]
+	reason string // why it cannot be stored
+	cause  error  // the error of encoding/json or of a marshaler, if any
 }
 
 func (l *loss) Unwrap() error { return l.cause }
@@ -137,6 +138,7 @@ func (l *loss) atKey(key reflect.Value) *loss {
 // visits keeps a walk from following a cycle.
 type visits map[visit]bool
 
+// A visit identifies a pair of pointers, maps or slices of one type by their addresses, and slices also by their length.
 type visit struct {
 	typ    reflect.Type
 	a, b   uintptr

@@ -17,18 +17,18 @@ import (
 // After its versions, a State2 file can have members for the old program, the release that had no
 // State yet. They are either an export, which that program reads, or guards, which make it fail.
 
-// exportMember lists the members of the export, and has their checksum.
+// exportMember is the name of the JSON member that stores an [Export].
 const exportMember = "exported"
 
 // guardValue can be decoded into no Go type except an interface. A string, number, map or struct does not accept a list, and no
 // typed list accepts both elements.
 const guardValue = `["moved by a newer release",0]`
 
-// An Export is the part of a file that the old program reads.
+// An Export describes the JSON members that a file has for the old program, the release that had no State yet.
 type Export struct {
-	Members  []string          `json:"members"`
-	Checksum checksum.Checksum `json:"checksum"`
-	Intact   bool              `json:"-"`
+	Members  []string          `json:"members"`  // their names, sorted
+	Checksum checksum.Checksum `json:"checksum"` // covers a compact JSON object with only these members
+	Intact   bool              `json:"-"`        // the members in the file match Checksum
 }
 
 // EncodeWithExport returns the State2 file of docs, which are given newest first, in a form that also survives a rollback to the

@@ -19,8 +19,9 @@ import (
 // EnvelopeMember is the JSON member that contains everything in a State1 file except the legacy part.
 const EnvelopeMember = "ckpt"
 
+// An envelope is the value of the member EnvelopeMember in a State1 file.
 type envelope struct {
-	Name, Boot string
+	Name, Boot string // used only to compute the seal
 	Versions   []struct {
 		Version    string
 		Generation uint64 // the same for all versions of one write
@@ -28,11 +29,13 @@ type envelope struct {
 		SHA256     string
 		FNV32a     checksum.Checksum
 	}
+	// Legacy names the members beside the envelope that are for the old program, and has their digest. It is nil if there are
+	// none.
 	Legacy *struct {
 		Members []string
 		SHA256  string
 	}
-	Seal string
+	Seal string // the SHA-256 of the envelope; see the method seal
 }
 
 // envelopeSigns recognizes a damaged envelope, so that the legacy part beside it is not taken

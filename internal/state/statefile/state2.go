@@ -115,8 +115,9 @@ const headSize = 64 // the checksums are within this many bytes of the start of 
 var (
 	memberStart = regexp.MustCompile(`"(v[1-9][a-z0-9]*)":`)
 	number      = regexp.MustCompile(`[0-9]+`)
-	// state2Start is how Encode begins. Its groups are the first member, which an export may replace, and
-	// the rest up to the name of a version, in which one byte may be damaged. A space stands for any indentation.
+	// state2Start matches the start of a State2 file. Group 1 is the member "checksum", which a file with an export may lack.
+	// Group 2 is the rest of the list of checksums and the start of the first version's name, in which one byte may be damaged.
+	// A space in the pattern stands for any white space.
 	state2Start = regexp.MustCompile(strings.ReplaceAll(`^ \{ ("checksum": \d+, )?"checksums": \[( \d+(?:, \d+)* \], "(?:.\d|v.[\d"ab]))?`, " ", `\s*`))
 	signed      = regexp.MustCompile(`^\s*\{\s*"` + sumMember + `"`)
 )
@@ -237,7 +238,7 @@ func Newest(file []byte, docs []chain.Document) []byte {
 	return file[start:end]
 }
 
-// buffers saves sumOf from allocating the size of the file.
+// buffers has the scratch buffers of sumOf, which would otherwise allocate the size of a document in each call.
 var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // sumOf returns the checksum of one version of a state. It is computed over {"checksum":0,"VERSION":JSON}. That is what a program

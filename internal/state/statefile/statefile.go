@@ -12,36 +12,40 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// A Format is a layout of the file.
+// A Format says how the versions and their checksums are arranged in a file.
 type Format int
 
 // The formats.
 const (
-	Foreign Format = iota // no State wrote it; it may still have versions, as State2 does
-	State1
-	State2
+	Foreign Format = iota // no checkpoint.State wrote the file, although it may have members that are named like versions
+	State1                // the format of earlier builds, which is only read: {"ckpt":{…,"versions":[…],"seal":…}}
+	State2                // the format that is written: {"checksum":1,"checksums":[1,2],"v1":{…},"v2":{…}}
 )
 
-// A File is what could be read of a file.
+// A File is the result of [Parse]: the parts that were found in a file, and the damage to them.
+//
+// The "old program" is a release of the same program from before it used a checkpoint.State. It reads the file after a
+// rollback.
 type File struct {
 	Format   Format
-	Versions []Version // of the last write
-	Stale    []Version // of earlier writes, which State1 keeps
-	Export   *Export   // members that the old program reads
-	Guards   []string  // members that make the old program fail
-	Others   []string  // members that a State does not write
+	Versions []Version // the versions of the last write, including damaged ones
+	Stale    []Version // the versions of earlier writes, which only a State1 file keeps
+	Export   *Export   // describes the JSON members that were written for the old program; nil if there are none
+	Guards   []string  // the names of the JSON members that make the old program fail
+	Others   []string  // the names of the JSON members that a State does not write
 	Damaged  bool      // a version of the last write is missing or not intact
 	Fault    error     // the syntax error, or why a State's file has no intact version
-	// Legacy is the part of a State1 file that is for a program of the kubelet's package, if
-	// it has changed since the State wrote it.
+	// Legacy is a JSON object with the members that a State1 file has for the old program. It is nil unless those members have
+	// changed since the State wrote them.
 	Legacy []byte
 }
 
-// A Version is the value in one of its shapes.
+// A Version is one copy of the stored value, in one version of its schema. A file can have several, such as v1 and v2, so
+// that an older release of the program can still read it.
 type Version struct {
-	Name   string
-	JSON   []byte
-	Intact bool
+	Name   string // such as "v2"
+	JSON   []byte // the encoded value
+	Intact bool   // JSON matches its checksum
 }
 
 // Version returns the version of that name, or the zero Version.
@@ -52,7 +56,7 @@ func (f File) Version(name string) Version {
 	return Version{}
 }
 
-// Intact returns the names of the versions that are as they were written.
+// Intact returns the names of those of f.Versions whose checksum matches.
 func (f File) Intact() (names []string) {
 	for _, v := range f.Versions {
 		if v.Intact {
@@ -127,6 +131,7 @@ func (f File) Check() error {
 	return nil
 }
 
+// An object has the members of a JSON object by name. Their values are not decoded.
 type object map[string]json.RawMessage
 
 // membersOf returns the members of a JSON object, or nil if text is not a JSON object.
