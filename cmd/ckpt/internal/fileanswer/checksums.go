@@ -50,18 +50,10 @@ func (b *builder) addChecksums() {
 			text += "; used by " + users
 		}
 		b.answer.Checksums = append(b.answer.Checksums, text)
-		if b.Detailed && b.hasOldTypeName(c) {
-			b.answer.OldTypeNames = append(b.answer.OldTypeNames, describeOldTypeName(c))
+		if oldName := b.describeOldTypeName(c); b.Detailed && oldName != "" {
+			b.answer.OldTypeNames = append(b.answer.OldTypeNames, oldName)
 		}
 	}
-}
-
-// describeOldTypeName gives the old type name under which the checksum c is computed, and says what it is for.
-func describeOldTypeName(c kubelet.Checksum) string {
-	if isForOlderKubelets := !c.Authoritative; isForOlderKubelets {
-		return c.TypeName + " (the old Go type name in the checksum for older kubelets, which makes a rollback possible)"
-	}
-	return c.TypeName + " (the old Go type name that this format always uses in its checksum)"
 }
 
 func checksumValue(c kubelet.Checksum) string {
@@ -110,13 +102,18 @@ func firstWriter(v *kubelet.Verdict) (first, before string) {
 	return "", ""
 }
 
-// hasOldTypeName reports whether c covers a Go type that newer kubelets have renamed. Those kubelets put the old name
-// back before they compute the checksum, so that the file stays readable in both directions.
-func (b *builder) hasOldTypeName(c kubelet.Checksum) bool {
-	if isForOlderKubelets := !c.Authoritative; isForOlderKubelets {
-		return true
-	}
+// describeOldTypeName gives the old Go type name under which the checksum c is computed, and says what it is for. Newer
+// kubelets have renamed some types, and put the old name back before they compute the checksum, so that the file stays
+// readable in both directions. The result is "" if c covers no such type.
+func (b *builder) describeOldTypeName(c kubelet.Checksum) string {
+	isForOlderKubelets := !c.Authoritative
 	coversStruct := c.TypeName != "" && c.TypeName != "string"                        // the hashed text starts with the name of the struct
 	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory // only these managers do
-	return coversStruct && renamesTypes
+	switch {
+	case isForOlderKubelets:
+		return c.TypeName + " (the old Go type name in the checksum for older kubelets, which makes a rollback possible)"
+	case coversStruct && renamesTypes:
+		return c.TypeName + " (the old Go type name that this format always uses in its checksum)"
+	}
+	return ""
 }

@@ -77,8 +77,7 @@ func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 		return
 	}
 	r.refuse = append(r.refuse, a.Release)
-	// Stops says why a kubelet does not start although it can read the file.
-	if a.Verdict == kubelet.Refused || a.Stops != "" {
+	if failsToStart(a) {
 		r.notStarting = append(r.notStarting, a.Release)
 	}
 	if wasDecoded := a.Read != ""; !wasDecoded {
@@ -111,12 +110,13 @@ func coversAll(answers []kubelet.Answer, releases []string) bool {
 	return true
 }
 
+// failsToStart reports whether the kubelet of answer a refuses the file, or reads it and then stops for another reason.
+func failsToStart(a kubelet.Answer) bool { return a.Verdict == kubelet.Refused || a.Stops != "" }
+
 // canUse reports whether the kubelet of answer a starts with the file and keeps its assignments.
 func (r *Readers) canUse(a kubelet.Answer) bool {
-	// Stops says why a kubelet does not start although it can read the file. Frees names assignments that it may give to other pods.
-	failsToStart := a.Verdict == kubelet.Refused || a.Stops != ""
-	freesAssignments := a.Frees != ""
-	if failsToStart || freesAssignments {
+	freesAssignments := a.Frees != "" // the kubelet may give them to other pods
+	if failsToStart(a) || freesAssignments {
 		return false
 	}
 	// A kubelet may start, but ignore all entries. If the user asked about that release, the answer has a warning for
