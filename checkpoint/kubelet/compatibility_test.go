@@ -29,7 +29,7 @@ func TestCompatibilityDocument(t *testing.T) {
 	for _, r := range release.All() {
 		versions = append(versions, r.Patch)
 	}
-	text += "\n## Releases\n\nThe answers of ckpt are those of kubelets " + strings.Join(versions, ", ") + ".\n"
+	text += "\n## Releases\n\nckpt models these kubelet releases: " + strings.Join(versions, ", ") + ".\n"
 	if *update {
 		err = os.WriteFile(file, []byte(text), 0o644)
 	} else if d := cmp.Diff(string(old), text); d != "" {
@@ -101,7 +101,7 @@ func (k typed[S]) compatibility(t *testing.T) string {
 		text += " |\n"
 	}
 	if k.Dispensable() {
-		notes = append(notes, "- **no**: logs the error and starts without any device assignment\n")
+		notes = append(notes, "- **no**: the kubelet refuses the file, logs the error, and starts without device assignments\n")
 	}
 	return text + "\n" + strings.Join(notes, "")
 }

@@ -87,10 +87,14 @@ var ErrNoKubelet = errors.New("there is no kubelet")
 // ErrNoKubelet. A caller that asks for particular releases gets the snapshot even then.
 func ReadKubelet(ctx context.Context, opts Options) (*node.Snapshot, error) {
 	snap, err := Read(ctx, opts)
-	if err == nil && snap.NoKubelet() && opts.Releases == nil {
-		return nil, fmt.Errorf("%w: %s does not exist", ErrNoKubelet, snap.HostDir)
+	if err != nil || !snap.NoKubelet() || opts.Releases != nil {
+		return snap, err
 	}
-	return snap, err
+	err = fmt.Errorf("%w: %s does not exist", ErrNoKubelet, snap.HostDir)
+	if rootMayBeWrong := opts.Root != "" && opts.Archive == nil; rootMayBeWrong {
+		return nil, fmt.Errorf("%w; check that %s is the root directory of a node", err, opts.Root)
+	}
+	return nil, err
 }
 
 // IsCopy reports whether snap, which was read with opts, describes a copy of a node, which ckpt cannot repair. Archives and

@@ -76,7 +76,7 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return asUndecided(err)
 	}
-	comparesNodes := nodes != nil
+	comparesNodes, secretsAreMasked := nodes != nil, anyIsCollected(nodes)
 	diffs, undecodable := comparePairs(cmd, pairs, opts)
 	// The text output can say that a file was left out, so it shows the other files. The JSON has no field for that.
 	if undecodable != nil && (len(diffs) == 0 || o.output == "json") {
@@ -97,8 +97,8 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if o.output == "json" {
-		if anyIsCollected(nodes) {
-			printNote(cmd, "possible secrets were not compared, because they are masked in an archive from ckpt collect")
+		if secretsAreMasked {
+			printNote(cmd, maskedSecretsNote)
 		}
 		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), diffs, comparesNodes, show))
 	}
@@ -111,19 +111,21 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if err := report.WriteDiffs(cmd.OutOrStdout(), diffs, show); err != nil {
 		return asUndecided(err)
 	}
-	return exitAfterWrite(code, o.printProse(cmd, whatDiffLeavesOut(nodes)))
+	return exitAfterWrite(code, o.printProse(cmd, whatDiffLeavesOut(comparesNodes, secretsAreMasked)))
 }
 
-// whatDiffLeavesOut returns the last line of ckpt diff, which says what it never compares. nodes is nil for two files.
-func whatDiffLeavesOut(nodes []*node.Snapshot) string {
-	switch {
-	case nodes == nil:
+const maskedSecretsNote = "diff cannot compare secrets that ckpt collect has masked."
+
+// whatDiffLeavesOut returns the last line of ckpt diff, which says what it has not compared.
+func whatDiffLeavesOut(comparesNodes, secretsAreMasked bool) string {
+	if !comparesNodes {
 		return "diff does not compare checksums. Use ckpt verify to check them."
-	case anyIsCollected(nodes):
-		return "diff does not compare machines, kubelet configurations, checksums, or secrets that ckpt collect has masked. " +
-			"Use ckpt verify to check each node."
 	}
-	return "diff does not compare machines, kubelet configurations or checksums. Use ckpt verify to check each node."
+	text := "diff does not compare machines, kubelet configurations or checksums. Use ckpt verify to check each node."
+	if secretsAreMasked {
+		text += " " + maskedSecretsNote
+	}
+	return text
 }
 
 // anyIsCollected reports whether any of the nodes was read from an archive of ckpt collect, in which secrets are masked.

@@ -100,6 +100,7 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	if undidWholeNode && o.output == "text" {
 		// Planning reads and assesses the node. Only that assessment is used.
 		if plan, err := job.Replan(ctx); err == nil {
+			fmt.Fprintln(cmd.OutOrStdout(), "\nAfter the undo, ckpt checked the node again:")
 			answer := report.AnswerOf(plan.Assessment.Before)
 			return asUndecided(report.WriteNode(cmd.OutOrStdout(), report.Text, answer, show))
 		}
@@ -141,7 +142,7 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 		return ""
 	}
 	if job.Needed() && o.dryRun {
-		return "Nothing was changed, because this is a dry run."
+		return "Nothing was changed, because this is a dry run. To make these changes, run the command again without --dry-run."
 	}
 	if isOrdinaryFix := !o.undo && !o.boot; isOrdinaryFix && !job.Needed() {
 		return nothingChanged

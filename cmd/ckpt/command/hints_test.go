@@ -98,7 +98,7 @@ func TestDamagedDeviceFileOfANodeWithoutRunningPods(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	n.Write("n")
-	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "This does no harm")
+	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "no running pod is affected")
 }
 
 func TestMisspeltPathFlags(t *testing.T) {

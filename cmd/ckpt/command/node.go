@@ -44,7 +44,8 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 		"the kubelet's configuration `FILE`, or \"\" for none (default: from the kubelet's flags, or "+node.ConfigFile+" if no flags are found)")
 	f.StringVar(&o.configDir, "config-dir", "", "the `DIR` with the configuration's drop-in files (default: from the kubelet's flags)")
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
-	f.StringSliceVar(&o.releases, "kubelet", nil, "check for these kubelet `RELEASES`, such as 1.36,1.37 (default: all known releases)")
+	f.StringSliceVar(&o.releases, "kubelet", nil,
+		"check for these kubelet `RELEASES`, such as 1.36,1.37 (default: the node's release, or all known releases if that is not found)")
 	completeReleases(cmd, startup.Releases(), host.Current, host.Next)
 	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)
 	f.StringVar(&o.containers, "containers", "", containersUsage)

@@ -68,8 +68,10 @@ func toldOf(a *assess.Answer) Told {
 		rows.Add("fix", a.Fix[0])
 		rows.Add("then", a.Fix[1:]...)
 	}
-	// WithSpecs is the command that asks again with a list of pods.
-	rows.Add("next", a.Next, a.WithSpecs)
+	rows.Add("next", a.Next)
+	if a.WithSpecs != "" {
+		rows.Add("next", "to get a definite answer, give ckpt the specs of the pods: "+a.WithSpecs)
+	}
 	notes.Add("note", a.Notes...)
 	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine
 	return Told{

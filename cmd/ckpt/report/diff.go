@@ -100,7 +100,10 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	}
 	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
 	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)
-	lines := append(diffFacts(old.comparableFacts(), now.comparableFacts()), describeChangedUIDs(old, now)...)
+	lines := slices.Concat(
+		diffFacts(old.containerFacts(), now.containerFacts()),
+		describeChangedUIDs(old, now),
+		diffFacts(old.nodeFacts(), now.nodeFacts()))
 	var fields []kubelet.Change // the differences to list by their paths; the lines above do not cover the policy
 	for _, c := range d.Differences {
 		if c.Path == "policyName" {
@@ -134,11 +137,11 @@ func describeChangedUIDs(old, now Holdings) (lines []string) {
 		added := slices.DeleteFunc(slices.Clone(after), func(uid string) bool { return slices.Contains(before, uid) })
 		switch {
 		case len(removed) > 0 && len(added) > 0:
-			lines = append(lines, formatChange(name+" was recreated: UID", page.And(removed...), page.And(added...)))
+			lines = append(lines, formatChange("pod "+name+" was recreated: UID", page.And(removed...), page.And(added...)))
 		case len(removed) > 0:
-			lines = append(lines, name+": another pod of this name was removed (UID "+page.And(removed...)+")")
+			lines = append(lines, "pod "+name+": another pod of this name was removed (UID "+page.And(removed...)+")")
 		case len(added) > 0:
-			lines = append(lines, name+": another pod of this name was added (UID "+page.And(added...)+")")
+			lines = append(lines, "pod "+name+": another pod of this name was added (UID "+page.And(added...)+")")
 		}
 	}
 	return lines
@@ -201,11 +204,10 @@ type fact struct {
 	bytes       uint64
 }
 
-// comparableFacts flattens the assignments into labelled values for a diff: each container's resources, the shared CPUs,
-// each NUMA node's memory and the registered devices. Empty values are left out.
-func (h Holdings) comparableFacts() (all []fact) {
+// containerFacts returns the CPUs, memory, devices and requests of each container as labelled values for a diff.
+func (h Holdings) containerFacts() (all []fact) {
 	for _, c := range h.Holders {
-		who := c.Pod
+		who := "pod " + c.Pod
 		if c.Container != "" {
 			who += ", container " + c.Container
 		}
@@ -215,6 +217,11 @@ func (h Holdings) comparableFacts() (all []fact) {
 			fact{what: who + ": devices", value: describeDevices(c.Devices)},
 			fact{what: who + ": requests", value: c.describeRequests()})
 	}
+	return withoutEmptyFacts(all)
+}
+
+// nodeFacts returns the shared CPUs, each NUMA node's memory and the registered devices as labelled values for a diff.
+func (h Holdings) nodeFacts() (all []fact) {
 	all = append(all, fact{what: "shared pool: CPUs", value: h.Shared})
 	for _, n := range h.NUMA {
 		for name, t := range n.memoryTables {
@@ -229,6 +236,10 @@ func (h Holdings) comparableFacts() (all []fact) {
 	for _, d := range h.Plugins {
 		all = append(all, fact{what: d.Resource + ": registered devices", value: fmt.Sprint(d.Registered)})
 	}
+	return withoutEmptyFacts(all)
+}
+
+func withoutEmptyFacts(all []fact) []fact {
 	return slices.DeleteFunc(all, func(f fact) bool { return f.value == "" })
 }
 

@@ -22,9 +22,9 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 		old, now []string
 		want     string
 	}{
-		{[]string{"uid-1"}, []string{"uid-2"}, "prod/db-0 was recreated: UID uid-1 → uid-2"},
-		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, "prod/db-0: another pod of this name was removed (UID uid-1)"},
-		{[]string{"uid-1"}, []string{"uid-1", "uid-2"}, "prod/db-0: another pod of this name was added (UID uid-2)"},
+		{[]string{"uid-1"}, []string{"uid-2"}, "pod prod/db-0 was recreated: UID uid-1 → uid-2"},
+		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, "pod prod/db-0: another pod of this name was removed (UID uid-1)"},
+		{[]string{"uid-1"}, []string{"uid-1", "uid-2"}, "pod prod/db-0: another pod of this name was added (UID uid-2)"},
 	} {
 		diffs := []Diff{
 			DiffOf("a/cpu_manager_state", "b/cpu_manager_state", cpuFile(tt.old...), cpuFile(tt.now...), false),

@@ -26,6 +26,11 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	}
 	var rows output.Rows
 	var nodes []int
+	if f.Verdict == admission.Rejected {
+		rows.Add("cause", describeRejection(f.Rejection, !f.HasOneContainer))
+		rows.Add("next", nextAfterRejection(f.Rejection.Cause))
+		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
+	}
 	for _, c := range f.Containers {
 		rows.Add("gets", describePlacement(c, len(f.Containers) > 1))
 		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
@@ -46,18 +51,19 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	case admission.Admitted:
 		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)
 	case admission.Rejected:
-		rejection := f.Rejection
-		cause := page.Row{Label: "cause", Text: rejection.Detail}
-		if rejection.Container != "" {
-			cause.Text = "container " + rejection.Container + ": " + rejection.Detail
-		}
-		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
-		rows.Add("next", nextAfterRejection(rejection.Cause))
-		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+rejection.Reason+".", slices.Insert(rows, 0, cause)...)
+		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+f.Rejection.Reason+".", rows...)
 	default:
 		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)
 	}
 	return writePage(w, p)
+}
+
+// describeRejection says why a pod would be rejected. withName puts the name of the container that does not fit in front.
+func describeRejection(r *admission.Rejection, withName bool) string {
+	if withName && r.Container != "" {
+		return "container " + r.Container + ": " + r.Detail
+	}
+	return r.Detail
 }
 
 // nextAfterRejection returns the step for a user whose new pod would be rejected.

@@ -99,9 +99,12 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	case f.Stop: // the files are for another release, so the installed kubelet stays stopped
 		rows.Add("next", "install kubelet "+answer.Release+" and start it")
 	}
-	if node != nil {
+	switch {
+	case node != nil:
 		writeGroup(p, answer, rows)
-	} else {
+	case f.Undo && len(f.Files) > 0:
+		p.Answer(page.Plain, "The last fix can be undone.", rows...)
+	default: // describeFiles has written a sentence for each file
 		p.Rows(rows...)
 	}
 	return writePage(w, p)
@@ -322,10 +325,11 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	}
 	var backups output.Rows
 	for _, c := range f.Files {
-		backups.Add("backup", c.Backup)
-	}
-	if f.Undo && len(backups) > 0 { // the path could be taken for the file that was put back
-		backups.Add("note", "before the undo, ckpt saved the repaired version as a new backup")
+		if f.Undo && c.Backup != "" { // the path alone could be taken for the backup that was put back
+			backups.Add("backup", "the repaired version was saved as "+c.Backup)
+		} else {
+			backups.Add("backup", c.Backup)
+		}
 	}
 	done := "Done: " + f.whatWasDone() + "."
 	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good

@@ -51,6 +51,8 @@ type nodeRow struct {
 	// problem is the one reason for the table, which may sum up several problems.
 	problem  string
 	problems []string
+	// status is shown in the table if problem is too long for it, as in "will not start".
+	status string
 	// steps say what to do, with their labels.
 	steps []page.Row
 }
@@ -104,6 +106,7 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
 	switch {
 	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
+		row.status = "has warnings"
 		n.warned = append(n.warned, a.withWarnings(row))
 	case told.Outcome == Good:
 		if len(a.Files) == 0 {
@@ -117,10 +120,13 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 		n.withoutSys++
 		n.nextWithoutSys = told.next
 	case told.Outcome == Unknown:
+		row.status = "not fully checked"
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
 	case told.Stops:
+		row.status = "will not start"
 		n.notStarting = append(n.notStarting, row)
 	default:
+		row.status = "pods are at risk"
 		n.podsAtRisk = append(n.podsAtRisk, row)
 	}
 }
@@ -183,7 +189,7 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 	case t.next != "":
 		steps.Add("next", t.next)
 	case t.podListCommand != "": // the summary ends with that command
-		steps.Add("next", "add the specs of pods with the command at the end")
+		steps.Add("next", "add --pods, as below")
 	default:
 		steps.Add("next", "check this node alone for details")
 	}
@@ -287,7 +293,7 @@ func (n *Nodes) writeSummary(unread error) error {
 	}
 	if n.podListCommand != "" {
 		p.Line()
-		p.Answer(page.Plain, "Some answers depend on the specs of pods.", page.Row{Label: "next", Text: n.podListCommand})
+		p.Answer(page.Plain, "To finish checking some nodes, ckpt needs the specs of their pods.", page.Row{Label: "next", Text: n.podListCommand})
 	}
 	return writePage(n.w, p)
 }

@@ -43,8 +43,8 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	}
 	for i, node := range nodes {
 		line := &lines[i]
-		problemWasCut := line.problem != node.problem
-		lineIsIncomplete := len(node.problems) > 1 || problemWasCut || line.fix == seeBelow
+		problemIsLeftOut := line.problem != node.problem
+		lineIsIncomplete := len(node.problems) > 1 || problemIsLeftOut || line.fix == seeBelow
 		if lineIsIncomplete {
 			line.details = append(line.details, node.problemsAndSteps()...)
 		}
@@ -64,7 +64,7 @@ func nodeTable(lines []nodeCells) *page.Table {
 // moveLongTextBelow shortens the cells of lines so that the table fits into width. lines[i] is the table line of
 // nodes[i]. A name with a path may take a third of the width; a longer one is replaced by the host name and a number,
 // and its path goes below the table. A fix may take a quarter; a longer one is replaced by seeBelow, because a command
-// must not be cut. The problem is cut to the width that remains.
+// must not be cut. The problem gets the width that remains.
 func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int) {
 	nameWidth, fixWidth := len("NODE"), len("FIX")
 	for i, node := range nodes {
@@ -81,7 +81,7 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 	const gaps = 3 * len("  ") // between the four columns
 	problemWidth := width - nameWidth - len("KUBELET") - fixWidth - gaps
 	for i, node := range nodes {
-		lines[i].problem = firstWords(node.problem, problemWidth)
+		lines[i].problem = node.problemWithin(problemWidth)
 	}
 }
 
@@ -95,24 +95,16 @@ func (r nodeRow) problemsAndSteps() []page.Row {
 	return append(rows, r.steps...)
 }
 
-// firstWords returns text if it fits into width, and otherwise as many whole words as fit before an ellipsis. If not
-// even one word fits, it returns seeBelow, which points to the details below the table.
-func firstWords(text string, width int) string {
-	if printedWidth(text) <= width {
-		return text
-	}
-	start := ""
-	for word := range strings.FieldsSeq(text) {
-		longer := start + word + " "
-		if printedWidth(longer+"…") > width {
-			break
+// problemWithin returns the most informative text for the node's problem that fits into width: the problem itself, the
+// node's status, or only a pointer to the details below the table. A sentence is never cut, because its start could
+// mislead.
+func (r nodeRow) problemWithin(width int) string {
+	for _, text := range []string{r.problem, r.status + " (" + seeBelow + ")", r.status} {
+		if printedWidth(text) <= width {
+			return text
 		}
-		start = longer
 	}
-	if start == "" {
-		return seeBelow
-	}
-	return start + "…"
+	return seeBelow
 }
 
 func printedWidth(text string) int { return termtext.Width(termtext.Sanitize(text)) }

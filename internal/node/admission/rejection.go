@@ -65,7 +65,7 @@ func rejectEmptySharedPool(what string) *Rejection {
 
 // rejectForDevices returns the device manager's rejection of a container that finds too few devices.
 func (k *Kubelet) rejectForDevices(name kubelet.ResourceName, need int64, free int) *Rejection {
-	detail := fmt.Sprintf("it needs %s, with only %d free", formatAmount(name, need), free)
+	detail := fmt.Sprintf("it needs %s, but the node has only %d free", formatAmount(name, need), free)
 	if len(k.healthy[name]) == 0 {
 		detail = describeUnhealthy(name, need)
 	}

@@ -28,7 +28,8 @@ func (an answerer) kubeadmNote(a *Answer) string {
 	editsFile := slices.ContainsFunc(a.Actions, func(action Action) bool { return action.File == node.ConfigFile })
 	if editsFile {
 		return "kubeadm upgrade overwrites " + node.ConfigFile + ". To keep the change, also make it " +
-			"in the ConfigMap kubelet-config, which applies to all nodes, or in the kubeadm patch kubeletconfiguration.yaml"
+			"in the ConfigMap kubelet-config, which applies to all nodes. For this node alone, use a patch named " +
+			"kubeletconfiguration.yaml in the directory that you give to kubeadm with --patches"
 	}
 	isInFile := func(field string) bool { return n.Source.Place(field) == config.Place{File: node.ConfigFile} }
 	setsStaticCPU := settings.StaticCPU() && isInFile("cpuManagerPolicy")
@@ -158,7 +159,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 	}
 	hasOwnNextStep := a.Gap.Next != ""
 	if !hasOwnNextStep && an.evidence().specsMaySettle() {
-		w.Notes = slices.Insert(w.Notes, 0, "to be certain, ckpt needs the specs of the pods, which kubectl gets from the API server")
+		w.Notes = slices.Insert(w.Notes, 0, "kubectl needs the API server. If that is down, give --pods a list of the pods that you saved earlier")
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}

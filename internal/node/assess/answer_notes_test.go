@@ -14,7 +14,7 @@ import (
 
 func TestAdviceOnSpecs(t *testing.T) {
 	const again = " -o json | sudo ckpt verify --root /host --pods -; " +
-		"to be certain, ckpt needs the specs of the pods, which kubectl gets from the API server"
+		"kubectl needs the API server. If that is down, give --pods a list of the pods that you saved earlier"
 	for name, c := range map[string]struct {
 		specs   inventory.Specs
 		part    gap.Part

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -108,7 +109,9 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 	switch g.Part {
 	case gap.Machine, gap.Memory:
 		return " will accept these files" + with + ", but it is unknown whether they fit the machine."
-	case gap.Pods, gap.Runtime, gap.Admission:
+	case gap.Admission:
+		return an.startPhrase(basis) + ", but it may reject some pods, so the outcome is unknown."
+	case gap.Pods, gap.Runtime:
 		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
 	case gap.Config:
 		return " cannot be judged" + with + ", because its configuration is unknown."
@@ -209,6 +212,8 @@ func summaryOf(reasons []Problem) string {
 		return "the machine has changed"
 	case areAll(reasons, finding.PolicyChanged, finding.ReservedCPUs, finding.ReservedMemory):
 		return "its state files were written for other settings"
+	case areAllDamagedFiles(reasons):
+		return fmt.Sprintf("%d state files are damaged", len(reasons))
 	}
 	return "there are problems with " + words.And(subjects...)
 }
@@ -217,6 +222,17 @@ func summaryOf(reasons []Problem) string {
 func areAll(problems []Problem, findings ...finding.Row) bool {
 	for _, p := range problems {
 		if !isOneOf(p.Problem, findings...) {
+			return false
+		}
+	}
+	return true
+}
+
+// areAllDamagedFiles reports whether each of the problems is a state file that is corrupt, truncated or empty.
+func areAllDamagedFiles(problems []Problem) bool {
+	for _, p := range problems {
+		isDamaged := p.Cause == problem.FileCorrupt || p.Cause == problem.FileTruncated || p.Cause == problem.FileEmpty
+		if !isDamaged {
 			return false
 		}
 	}

@@ -89,15 +89,21 @@ func wordBad(a *Answer) Wording {
 		} else {
 			lossHeadlines = addOnce(lossHeadlines, p.headline)
 		}
+		cause := p.cause
+		if p.causeIsGeneral && len(problems) > 1 {
+			cause = ""
+		}
 		// A headline that the first line only sums up becomes a cause, unless the details say the same.
 		isMainReason := p.Stops == a.Stops
-		if firstLineIsSummary && isMainReason && !p.sumsUpDetails {
+		needsHeadline := firstLineIsSummary && isMainReason && !p.sumsUpDetails && p.headline != ""
+		switch {
+		case needsHeadline && cause != "": // in a row of its own, the cause would look like one more problem
+			w.Causes = addOnce(w.Causes, headlineAsRow(p)+": "+cause)
+		case needsHeadline:
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
 			w.reasons = append(w.reasons, headlineAsRow(p))
-		}
-		// A general explanation is printed only if there is no other problem.
-		if !p.causeIsGeneral || len(problems) == 1 {
-			w.Causes = addOnce(w.Causes, p.cause)
+		default:
+			w.Causes = addOnce(w.Causes, cause)
 		}
 		w.Causes = addOnce(w.Causes, p.details...)
 		w.Notes = addOnce(w.Notes, p.note)
@@ -117,7 +123,7 @@ func wordBad(a *Answer) Wording {
 // pods to other CPUs", are written to follow "the kubelet will start, but". Those get "the kubelet" as their subject.
 func headlineAsRow(p Problem) string {
 	hasSubject := p.Stops || p.aboutPods
-	if hasSubject || p.headline == "" {
+	if hasSubject {
 		return p.headline
 	}
 	return "the kubelet " + p.headline

@@ -123,7 +123,7 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	step := ch.restoreStep(p.File)
 	switch {
 	case step == nil && p.Cause == problem.FileCorrupt:
-		return "unknown; no single edit explains why the checksum does not match"
+		return "the checksum does not match for an unknown reason; no single edit explains the difference"
 	case step == nil:
 		return ""
 	// step.Undone is the diagnosis of the damage that the step undoes.
@@ -131,7 +131,7 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 		return "the file has extra data at its end, possibly left from an older version after a power loss"
 	case len(step.Changes) == 1 && step.Edits() != nil: // only one value was damaged, and it can be shown
 		edit := step.Edits()[0]
-		return withPodNames(ch.Node, edit.Subject) + " changed from " + edit.Original + " to " + edit.Damaged
+		return "in the file, " + withPodNames(ch.Node, edit.Subject) + " changed from " + edit.Original + " to " + edit.Damaged
 	}
 	return step.Undone.Text
 }

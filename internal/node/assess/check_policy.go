@@ -86,8 +86,11 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 	case !isValidPolicy:
 		return Problem{headline: fmt.Sprintf("%s was written for policy %q", p.File, p.Was)}
 	case ch.asksAbout(p.Field): // the user only plans the change with --set, so the setting has not changed yet
-		cause := podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
-		return Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was), cause: cause}
+		d := Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was)}
+		if len(p.Pods) > 0 {
+			d.cause = "the policy cannot be changed safely while " + podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
+		}
+		return d
 	}
 	return Problem{headline: fmt.Sprintf("%s changed from %s to %s", p.Field, p.Was, p.Is)}
 }

@@ -16,6 +16,8 @@ type Fit struct {
 	// to happen before the answer applies.
 	Settings []string `json:"plan,omitempty"`
 	Assumes  string   `json:"assumes,omitempty"`
+	// HasOneContainer is set if the pod has a single container, so that text need not name it.
+	HasOneContainer bool `json:"-"`
 	admission.Fit
 }
 
@@ -28,6 +30,7 @@ func (f Fit) Outcome() Outcome {
 // disagree.
 func (r *Result) Fits(spec *inventory.Spec) (result Fit) {
 	result.Settings = r.Options.Settings
+	result.HasOneContainer = len(spec.Containers) == 1
 	releasesDisagree := false
 	for i, a := range r.Answers {
 		fit, assumes := a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)))

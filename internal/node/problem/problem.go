@@ -85,6 +85,9 @@ const (
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )
 
+// noPodIsAffected starts the message of a problem that is only a warning because no pod has anything to lose.
+const noPodIsAffected = "no running pod is affected, but "
+
 // Find returns the problems that result, one simulated start of a node, shows: why the kubelet stops, and what running
 // pods lose. They are in the order in which the kubelet meets them. in is the input of that simulation.
 func Find(in startup.Input, result startup.Result) (all []Problem) {
@@ -113,11 +116,9 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	}
 	for i := range all {
 		p := &all[i]
-		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
+		if in.Running.Idle() && !p.Stops {
 			p.Warning = true
-			if p.Code == finding.DevicesIgnored.Code && p.Cause != FileDirectory {
-				p.Finding.Message += ". This does no harm, because no running pod has devices"
-			}
+			p.Finding.Message = noPodIsAffected + p.Finding.Message
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)
 	}

@@ -42,7 +42,7 @@ func (s *Step) describe(file string, releases []string) string {
 func (s *Step) describeRestore() string {
 	var all []string
 	for _, e := range s.Edits() {
-		all = append(all, e.Subject+" "+e.Damaged+" → "+e.Original)
+		all = append(all, "set "+e.Subject+" back from "+e.Damaged+" to "+e.Original)
 	}
 	switch {
 	case s.Undone.Kind == kubelet.KindTrailing:

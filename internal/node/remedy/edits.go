@@ -62,12 +62,13 @@ var subjects = []struct {
 	path *regexp.Regexp
 	name string
 }{
-	{pathPattern(`entries[*][*]`), "$1, container $2: CPUs"},
-	{pathPattern(`podEntries[*](?:\.cpuSet)?`), "$1: CPUs"},
-	{pathPattern(`entries[*][*]\[.*\]\.(\w+)`), "$1, container $2: memory $3"},
-	{pathPattern(`machineState[*]\.memoryMap[*]\.(\w+)`), "NUMA node $1: $3 $2"},
-	{pathPattern(`machineState[*]\.(\w+)`), "NUMA node $1: $2"},
-	{pathPattern(`\w+[*](?:\.ContainerResources)?[*]\.(limit|request)s[*]`), "$1, container $2: $4 $3"},
+	{pathPattern(`checksum`), "the checksum"},
+	{pathPattern(`entries[*][*]`), "the CPUs of container $2 in pod $1"},
+	{pathPattern(`podEntries[*](?:\.cpuSet)?`), "the CPUs of pod $1"},
+	{pathPattern(`entries[*][*]\[.*\]\.(\w+)`), "the memory $3 of container $2 in pod $1"},
+	{pathPattern(`machineState[*]\.memoryMap[*]\.(\w+)`), "the $3 $2 of NUMA node $1"},
+	{pathPattern(`machineState[*]\.(\w+)`), "the field $2 of NUMA node $1"},
+	{pathPattern(`\w+[*](?:\.ContainerResources)?[*]\.(limit|request)s[*]`), "the $4 $3 of container $2 in pod $1"},
 }
 
 // pathPattern compiles a regular expression for a whole path, in which each [*] captures a quoted key.
@@ -75,8 +76,8 @@ func pathPattern(path string) *regexp.Regexp {
 	return regexp.MustCompile("^" + strings.ReplaceAll(path, "[*]", `\["([^"]+)"\]`) + "$")
 }
 
-// subjectOfPath names the value at a path in a state file for people, such as "UID, container app: CPUs". An
-// unknown path is returned unchanged.
+// subjectOfPath names the value at a path in a state file for people, such as "the CPUs of container app in pod
+// UID". An unknown path is returned unchanged.
 func subjectOfPath(path string) string {
 	for _, s := range subjects {
 		if s.path.MatchString(path) {

@@ -145,7 +145,7 @@ func (s *start) checkDevices() {
 	case answer.Verdict == kubelet.Lossy:
 		s.addStep(StageDevices, ignoredPathsStep(finding.DevicesIgnored, DeviceCheckpoint, answer.Lost))
 	case s.input.Directories[DeviceCheckpoint]: // a directory is in the place of the file
-		warn("the kubelet starts, but rejects each pod that asks for devices: " + answer.Error)
+		warn("the kubelet will reject each new pod that asks for devices: " + answer.Error)
 	default:
 		warn("the kubelet cannot read its device file, " + DeviceCheckpoint + ", so it forgets which pods have which devices" +
 			" (it logs: " + answer.Error + ")")

@@ -7,7 +7,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 )
 
-const compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
+const (
+	compareWithPods = "to compare the file with the running pods, run on the node: sudo ckpt verify"
+	beforeUpgrade   = "to see what to do before an upgrade, add --kubelet with the new release"
+)
 
 // describeAccepted answers for a file without an error. It calls the file valid only if a checksum confirms it, its two
 // copies of the state agree, and --strict finds no warning. The answer also says which releases cannot read the file.
@@ -30,17 +33,18 @@ func (b *builder) describeAccepted() {
 	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
 	case b.listsContainerIDs() && r.askedAllReleases: // whether the older of these releases can read it depends on the node
-		b.say("has an old format: " + MatchingChecksums(&b.Verdict) + ", but " + Kubelets(r.cannotDecode) +
-			" cannot read it, and earlier ones may not" + b.scopeSuffix())
+		b.say("is intact, but its format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
+		b.addNote(beforeUpgrade)
 	default:
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
-	if r.askedAllReleases {
+	if b.listsContainerIDs() {
+		b.adviseOnContainers()
+	} else if r.askedAllReleases {
 		b.adviseOnOtherReleases()
 	}
-	b.adviseOnContainers()
 	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
 		b.addImportantWarnings()
 	}
@@ -53,7 +57,7 @@ func (b *builder) adviseOnOtherReleases() {
 	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
 	switch {
 	case newestRefuses && len(r.acceptWithGates) == 0:
-		b.answer.Next = "to see what to do before an upgrade, add --kubelet with the new release"
+		b.answer.Next = beforeUpgrade
 	case !newestRefuses && len(r.acceptWithGates) > 0 && b.answer.Next == "":
 		// A note says that an older kubelet needs a feature gate. This step leads to the alternative, which is to convert the file.
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"

@@ -262,7 +262,9 @@ func (b *builder) describeOtherKubelet() {
 	if len(r.accept) > 0 {
 		b.addNote(Kubelets(r.accept) + " can read it")
 	}
-	b.adviseOnContainers()
+	if b.listsContainerIDs() {
+		b.adviseOnContainers()
+	}
 	b.adviseConversion(gates)
 }
 
@@ -291,20 +293,14 @@ func (b *builder) listsContainerIDs() bool { return b.finding(finding.NeedsConta
 // convert such a file only if it finds all of those containers.
 func (b *builder) adviseOnContainers() {
 	containers := b.finding(finding.NeedsContainers)
-	if containers == nil {
-		return
-	}
 	b.answer.Warnings = append(b.answer.Warnings, containers.Message)
-	if laterStep := b.answer.Next; laterStep != "" { // an answer has only one next step
-		b.addNote(laterStep)
-	}
 	// The command below does not work for standard input, and has no --root. In those cases the general hint is used.
 	isPlainPath := b.Name != "-" && b.RootFlag == ""
 	if !isPlainPath {
 		b.answer.Next = containers.Hint
 		return
 	}
-	b.answer.Next = "to check the file against the node's containers, save the output of crictl ps -a -o json " +
+	b.answer.Next = "to see whether the containers exist, save the output of crictl ps -a -o json on the node " +
 		"as containers.json, and run: ckpt verify" + kubeletFlag(b.Release) + " --containers containers.json " + termtext.ShellPath(b.Name)
 }
 
