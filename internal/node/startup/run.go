@@ -286,8 +286,9 @@ func (s *start) buildResult(successStage string) Result {
 	r.Gap = cmp.Or(r.Gap, s.machineGap()) // the first piece of missing information, if any
 	switch {
 	case len(s.possibleEnds) > 0: // the errors with which the kubelet may exit
-		r.Undecided = ""            // a known error is reported even if a later step is undecided
-		failureIsCertain := s.ended // otherwise the kubelet fails only for some of the orders in which it may check pods
+		// A start that has not ended in a fault fails only for some of the orders in which the kubelet may check pods.
+		failureIsCertain := s.ended && r.Undecided == ""
+		r.Undecided = "" // a known error is reported even if a later step is undecided
 		r.setFailure(s.possibleEnds, failureIsCertain)
 	case r.Undecided != "": // the step that was undecided has set the stage
 	case r.Gap != nil: // no check has failed, but that proves nothing while information is missing
