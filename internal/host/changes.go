@@ -5,17 +5,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
+// kubeletSocket is the socket that the kubelet creates once its CPU and memory managers have started. Its path ignores
+// --root-dir.
+const kubeletSocket = node.StateDir + "/device-plugins/kubelet.sock"
+
 // lastStart returns when a kubelet last started far enough to admit pods, even if it has ended since. It returns the
 // zero time if that is unknown.
-func lastStart(files nodeFiles) time.Time {
-	// The kubelet creates this socket after the CPU and memory managers have started. Its path ignores --root-dir.
-	return files.modTime(node.StateDir + "/device-plugins/kubelet.sock")
-}
+func lastStart(files nodeFiles) time.Time { return files.modTime(kubeletSocket) }
 
 // configPaths returns the sorted paths of the files from which the kubelet gets its configuration and flags. They include
 // the directory of drop-in files, if there is one.
@@ -68,9 +70,19 @@ func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	// If the binary is a link, an upgrade may have replaced either its target or the link itself.
 	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
 		info, err := stat(r.snap.Kubelet.Binary)
-		if r.snap.Kubelet.Binary != "" && err == nil && installTime(info).After(started) {
+		if r.snap.Kubelet.Binary == "" || err != nil {
+			continue
+		}
+		if info.ModTime().After(started) || r.isInstalledSinceStart(info) {
 			since.Binary = true
 		}
 	}
 	return since
+}
+
+// isInstalledSinceStart reports whether a file was put in its place after the kubelet created its socket. It compares the
+// change times of their inodes, because package managers set a file's modification time to when the package was built.
+func (r *reader) isInstalledSinceStart(file fs.FileInfo) bool {
+	socket, err := r.files.stat(kubeletSocket)
+	return err == nil && input.ChangeTime(file).After(input.ChangeTime(socket))
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"maps"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -49,6 +50,36 @@ func TestNewBinaryNamesRestarts(t *testing.T) {
 			t.Errorf("%s%swant %q", out, errs, want)
 		}
 	}
+}
+
+// A package manager gives a binary the modification time of its build, which can be before the kubelet's last start.
+func TestBinaryFromAPackageCountsAsNew(t *testing.T) {
+	for _, isUpgraded := range []bool{false, true} {
+		dir := t.TempDir()
+		binary, socket := dir+"/usr/bin/kubelet", "var/lib/kubelet/device-plugins/kubelet.sock"
+		built, started := time.Now().Add(-24*time.Hour), time.Now().Add(time.Minute)
+		n := pinnedControlPlane(t)
+		n.Others[socket] = ""
+		n.Write(dir)
+		setModTime(t, binary, built)
+		setModTime(t, dir+"/"+socket, started)
+		// Setting a time also updates the inode's change time, but only once the kernel's clock has ticked.
+		for isUpgraded && !changeTime(t, binary).After(changeTime(t, dir+"/"+socket)) {
+			setModTime(t, binary, built)
+		}
+		_, out, errs := runCkpt("verify", "--root", dir)
+		if strings.Contains(out, "the kubelet's binary was replaced") != isUpgraded {
+			t.Errorf("upgraded: %t, but the answer is\n%s%s", isUpgraded, out, errs)
+		}
+	}
+}
+
+func changeTime(t *testing.T, path string) time.Time {
+	var stat syscall.Stat_t
+	if err := syscall.Stat(path, &stat); err != nil {
+		t.Fatal(err)
+	}
+	return time.Unix(stat.Ctim.Unix())
 }
 
 // changeAfterStart is editAfterStart for any file. A binary counts as new from when it was put in its place.

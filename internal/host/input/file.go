@@ -32,12 +32,14 @@ type status struct {
 	mode    fs.FileMode // type bits only
 	size    int64
 	written time.Time // the modification time
+	changed time.Time // the inode's change time (ctime); zero in an archive, and outside Linux
 	public  bool      // every user may read the file
 }
 
 // statusOf extracts from info the metadata that this package uses.
 func statusOf(info fs.FileInfo) status {
-	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), public: info.Mode()&othersMayRead != 0}
+	public := info.Mode()&othersMayRead != 0
+	return status{mode: info.Mode().Type(), size: info.Size(), written: info.ModTime(), changed: systemChangeTime(info), public: public}
 }
 
 // Entry is one name in a directory, with its type if the listing shows that. If none of the flags is set, the entry is a symbolic

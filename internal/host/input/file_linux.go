@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"io/fs"
 	"slices"
 	"syscall"
 	"time"
@@ -69,7 +70,16 @@ func (d descriptor) stat() (status, error) {
 	var st syscall.Stat_t
 	_, err := retryOnEINTR(func() (int, error) { return 0, syscall.Fstat(int(d), &st) })
 	public := st.Mode&othersMayRead != 0
-	return status{mode: fileTypeOf(st.Mode), size: st.Size, written: time.Unix(st.Mtim.Unix()), public: public}, err
+	written, changed := time.Unix(st.Mtim.Unix()), time.Unix(st.Ctim.Unix())
+	return status{mode: fileTypeOf(st.Mode), size: st.Size, written: written, changed: changed, public: public}, err
+}
+
+// systemChangeTime returns the inode's change time from a result of package os, or the zero time if info has none.
+func systemChangeTime(info fs.FileInfo) time.Time {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return time.Unix(st.Ctim.Unix())
+	}
+	return time.Time{}
 }
 
 // The offsets of the fields in the kernel's struct linux_dirent64. It has the inode (8 bytes), a position (8), the length

@@ -2,7 +2,14 @@
 
 package input
 
-import "os"
+import (
+	"io/fs"
+	"os"
+	"time"
+)
+
+// systemChangeTime returns the zero time. Kubelets whose start ckpt simulates run only on Linux.
+func systemChangeTime(fs.FileInfo) time.Time { return time.Time{} }
 
 // openFile opens path for reading, without waiting for the writer of a pipe.
 func openFile(path string) (file, error) {

@@ -33,6 +33,16 @@ func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
 	return fileInfoOf(path, found)
 }
 
+// ChangeTime returns when the file was last created, written or renamed, or had its attributes changed (its ctime).
+// Unlike the modification time, a program cannot set it. info must come from Stat or Lstat. The result is zero for a file
+// in an archive, and outside Linux.
+func ChangeTime(info fs.FileInfo) time.Time {
+	if own, ok := info.(fileInfo); ok {
+		return own.changed
+	}
+	return time.Time{}
+}
+
 // Readlink returns the target of a symbolic link, or "" if path is not a link or cannot be read. It always returns "" while
 // r records or replays files for ckpt collect (r.Tap), because a recording does not keep the targets of links.
 func (r *Reader) Readlink(path string) string {
