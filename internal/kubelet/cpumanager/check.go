@@ -25,7 +25,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		report(finding.NoPolicy.At("policyName"))
 	}
 	if !s.isConsistent() {
-		c := checker{report: report, policy: s.PolicyName, allValid: true}
+		c := checker{report: report, allValid: true}
 		c.check(s)
 	}
 }
@@ -104,7 +104,6 @@ func (o *cpuOwners) claim(list string, owner uint16) bool {
 // checker reports the faults of a state that is not consistent.
 type checker struct {
 	report   func(finding.Finding)
-	policy   string
 	holders  []holder
 	allValid bool // the default cpuset and all assigned cpusets are valid
 }
