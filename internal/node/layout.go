@@ -37,7 +37,8 @@ type Layout struct {
 	Unused []UnusedArgs
 	// Omitted are optional configuration files that may exist on the node although a copy of the node lacks them.
 	Omitted []string
-	Vendor  config.Vendor
+	// Vendor is how this distribution's kubelet differs from the upstream one.
+	Vendor config.Vendor
 	// Process is the kubelet that runs now; nil: none was seen.
 	Process *Process
 
@@ -49,8 +50,8 @@ type Layout struct {
 
 	// Deleted are the state files that the node deletes when it starts the kubelet.
 	Deleted []Deletion
-	// Copied are the files or directories that the node copies among the kubelet's drop-ins at
-	// each start, by their destination.
+	// Copied lists the files or directories that the node copies into the kubelet's directory of drop-ins at each start.
+	// It maps each destination to its source.
 	Copied map[string]string
 	// GatedDropIns is set if the node gives its kubelet drop-ins only from some release on.
 	GatedDropIns *GatedDropIns
@@ -96,7 +97,8 @@ func (a Args) Strings() (words []string) {
 
 // Process is a running kubelet.
 type Process struct {
-	// Ready is when the kubelet had started its managers. It is zero if the kubelet was not seen listening.
+	// Started is when the process started. Ready is when it created its socket, by which time it had started its managers.
+	// Ready is zero if the kubelet was not seen listening. Started may then be zero too.
 	Started, Ready time.Time
 	// Current is set if it has the binary and the arguments that the next start will have.
 	Current bool
@@ -118,7 +120,8 @@ type When string
 
 // The conditions of a deletion.
 const (
-	Always         When = "always"
+	Always When = "always"
+	// OnPolicyChange means that the file is deleted if it was written under another policy than the configured one.
 	OnPolicyChange When = "policy-change"
 	// IfUnfit means that the file is deleted if it does not decode, or does not match the configuration or the machine.
 	IfUnfit When = "unfit"

@@ -37,22 +37,24 @@ type Snapshot struct {
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
 	NoDir   bool
-	// StrayPods is set if pods run, and none has its directory in Dir.
+	// StrayPods is set if the running pods seem to have been started by a kubelet with another state directory: none of
+	// them has its own directory in Dir, or in the default StateDir.
 	StrayPods bool
 	// Live is set for a running system, as opposed to a copy. SOS is set for an sos report.
 	Live, SOS bool
 	// Collected is set for an archive from ckpt collect, in which secrets are masked.
 	Collected bool
 	Booted    time.Time // zero: unknown
-	// UnusedMemory is how many bytes are outside the working set; 0: unknown.
+	// UnusedMemory is how many bytes of the node's memory are available: MemFree plus Inactive(file) in /proc/meminfo. It
+	// is 0 if that is unknown.
 	UnusedMemory uint64
-	// ReservedCgroups are those on which the kubelet can enforce its reservations.
+	// ReservedCgroups is the state of the cgroups that kubeReservedCgroup and systemReservedCgroup name.
 	ReservedCgroups ReservedCgroups
 
 	// Pods are the names of pods by UID. HadPods is set if the node has the logs of any pod.
 	Pods    map[string]Pod
 	HadPods bool
-	// Drivers are the checkpoints of DRA drivers, by their path for this process.
+	// Drivers are the checkpoints of DRA drivers. The key is the path by which this process reaches the file.
 	Drivers map[string]dradriver.Checkpoint
 	// ClaimEvidence are the sockets and CDI files of the claims in dra_manager_state.
 	ClaimEvidence dradriver.Evidence

@@ -94,16 +94,16 @@ type phase int
 // Pods leave while the old kubelet runs. The machine and the configuration come before the state
 // files, so that ckpt fix adapts the files to the corrected node.
 const (
-	reviving phase = iota
+	reviving phase = iota // a stopped kubelet is brought up, because the drain needs one
 	draining
-	stopping
-	stoppingStatic // they may be the control plane, which the steps before need
-	editing
-	repairing
-	starting
-	resumingStatic // they may be the control plane, which the later steps need
-	restarting
-	resuming
+	stopping       // pods that a drain leaves running are stopped by hand
+	stoppingStatic // static pods are stopped last, because they may be the control plane, which the steps before need
+	editing        // the configuration or the machine is changed; this is also the phase of any other action
+	repairing      // ckpt fix runs, or a state file is deleted
+	starting       // the kubelet is started or restarted
+	resumingStatic // static pods return first, because they may be the control plane, which the later steps need
+	restarting     // pods are recreated, so that they get new assignments
+	resuming       // the other pods that were stopped by hand return
 	uncordoning
 )
 

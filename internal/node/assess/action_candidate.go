@@ -50,7 +50,7 @@ type proof int
 const (
 	byTrust    proof = iota // the candidate is not verified
 	byChange                // the problem is gone after the actions
-	byEviction              // the problem is gone, or the next candidate deals with what is left of it
+	byEviction              // the problem is gone after the eviction; if it is not, the plan gets a further step for it
 	byFix                   // the problem is gone after ckpt fix
 )
 

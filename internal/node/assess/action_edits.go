@@ -90,8 +90,9 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 func placeOf(n *node.Snapshot, field string) config.Place {
 	place := n.Source.Place(field)
 	hasNoPlace := place == config.Place{}
-	mayHaveConfigFile := n.Origin == node.Presumed || n.Source.Dir != nil // Dir is the directory of drop-ins
-	if hasNoPlace && !mayHaveConfigFile {
+	// In these two cases the place stays empty, and persistentLocation names kubeadm's usual file or a new drop-in.
+	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
+	if hasNoPlace && !isCommandLineUnknown && !hasDropInDir {
 		place.Flag = config.FlagFor(field)
 	}
 	return place

@@ -85,8 +85,9 @@ func wholeCores(snap *node.Snapshot, within cpuset.CPUSet, count int) cpuset.CPU
 // unassignedCPUs returns the online CPUs that are assigned to no pod. If the machine is unknown, it returns the shared pool of
 // cpu_manager_state.
 func unassignedCPUs(n *node.Snapshot) cpuset.CPUSet {
-	free := cpuset.New(n.Machine.Online()...)
-	if st := n.CPUState(); st != nil && free.IsEmpty() {
+	online := cpuset.New(n.Machine.Online()...)
+	isMachineUnknown := online.IsEmpty()
+	if st := n.CPUState(); st != nil && isMachineUnknown {
 		return cpulist.Set(st.DefaultCPUSet)
 	}
 	held, _ := n.Holders(startup.CPUManagerState)
@@ -94,7 +95,7 @@ func unassignedCPUs(n *node.Snapshot) cpuset.CPUSet {
 	for _, h := range held {
 		assigned = append(assigned, cpulist.Of(h.CPUs)...)
 	}
-	return free.Difference(cpuset.New(assigned...))
+	return online.Difference(cpuset.New(assigned...))
 }
 
 // strictlyReservedCPUs returns the CPUs that cpu_manager_state lists neither as shared nor as assigned, which with

@@ -15,19 +15,19 @@ import (
 // readmissionCheck is for running pods that a starting kubelet rejects or moves.
 type readmissionCheck struct{ baseCheck }
 
-// admissionFields are the settings behind rejections.
+// admissionFields maps the cause of a rejection to the configuration field that brings it about, if there is one.
 var admissionFields = map[admission.Cause]string{
 	admission.WholeCores:  "cpuManagerPolicyOptions." + admission.OptionWholeCores,
 	admission.Misaligned:  "topologyManagerPolicy",
 	admission.PodLevelOff: "featureGates." + startup.GatePodLevel,
 }
 
-// The causes of losses that no rejection's cause describes.
+// Values of a problem's Cause that this check uses besides those of [admission.Cause].
 const (
-	unpinned            = "unpinned"
-	replacedAndMoved    = "replaced-and-moved"
-	replacedAndRejected = "replaced-and-rejected"
-	lockedOut           = "locked-out" // a static pod that does not run is rejected
+	unpinned            = "unpinned"              // a container starts without its exclusive CPUs or memory
+	replacedAndMoved    = "replaced-and-moved"    // a static pod restarts with a new UID, and gets other assignments
+	replacedAndRejected = "replaced-and-rejected" // a static pod restarts with a new UID, and is rejected
+	lockedOut           = "locked-out"            // a static pod that has not started yet is rejected
 )
 
 // find returns the problems of the pods that a starting kubelet rejects, moves or leaves unpinned when it admits them.
@@ -58,9 +58,9 @@ func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem
 	pod, rejection := startup.Holder{Pod: loss.Pod}, loss.Rejection
 	known := ch.pods().Pod(loss.Pod)
 	switch {
-	case loss.Replaced && rejection == nil: // a static pod restarts with a new UID, and gets other assignments
+	case loss.Replaced && rejection == nil:
 		row, p.Cause = finding.StaticPodReplaced, replacedAndMoved
-	case loss.Replaced: // a static pod restarts with a new UID, and is rejected
+	case loss.Replaced:
 		row, p.Cause = finding.StaticPodReplaced, replacedAndRejected
 		pod.Why = rejection.String()
 	case loss.Unpinned:

@@ -13,7 +13,11 @@ import (
 type disabledManagerCheck struct{ baseCheck }
 
 // gatedManagers are the managers that a kubelet does not create without a feature gate, by their file.
-var gatedManagers = map[string]struct{ gate, holds, needed string }{
+var gatedManagers = map[string]struct {
+	gate   string
+	holds  string // what pods have from the manager, as messages name it
+	needed string // what a container lacks if it restarts without the manager
+}{
 	startup.DRAManagerState:    {startup.GateDRA, "resource claims", "devices"},
 	startup.MemoryManagerState: {startup.GateMemoryManager, "guaranteed memory", "NUMA affinity"},
 }

@@ -16,9 +16,12 @@ import (
 // evictionRule says when a kubelet evicts pods for lack of memory. It applies one threshold twice: to what is available
 // on the node, and to what is left below the limit of all pods. All amounts are in bytes.
 type evictionRule struct {
+	// threshold is the higher of the hard and the soft eviction threshold for memory. thresholdField is the configuration
+	// field that has it, such as evictionHard.memory.available.
 	threshold      uint64
 	thresholdField string
-	// limitsPods is set if the cgroup of all pods is limited to the machine's memory minus reserved.
+	// limitsPods is set if the cgroup of all pods is limited to the machine's memory minus reserved, which is the memory
+	// in kubeReserved and systemReserved.
 	limitsPods bool
 	reserved   uint64
 	// availableHugepages are those that the kubelet mistakes for available memory, as it does up to 1.36.
@@ -170,7 +173,9 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 // isInForce reports whether the running kubelet already evicts pods by this rule, so that a restart brings no new risk.
 func (ch checker) isInForce(rule evictionRule) bool {
 	n := ch.Node
-	if !n.Kubelet.StartedAsConfigured || len(n.AskedGates) > 0 {
+	// Feature gates that the user only asks about are mixed into n.Configured, which then differs from what the kubelet has.
+	knowsRunningConfig := n.Kubelet.StartedAsConfigured && len(n.AskedGates) == 0
+	if !knowsRunningConfig {
 		return false
 	}
 	runningRelease := cmp.Or(n.Kubelet.Release, ch.Start.Release)

@@ -215,15 +215,16 @@ func (ch checker) fixAction(p problem.Problem) Action {
 // is unknown and the repair depends on it, the flag has the placeholder RELEASE.
 func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	installed := ch.Node.Kubelet.Minor()
-	isUnknown := installed == ""
+	knowsInstalled := installed != ""
+	asksAboutOtherRelease := len(ch.Node.Releases) > 0 && ch.Start.Release != installed
 	// A copy of the node's files may not show the release, but ckpt fix will find it on the node.
-	willBeFound := isUnknown && !ch.Planned && ch.Copied && ch.lacksLiveEvidence()
+	willBeFound := !knowsInstalled && !ch.Planned && ch.Copied && ch.lacksLiveEvidence()
 	switch {
 	case willBeFound:
 		return ""
-	case len(ch.Node.Releases) > 0 && ch.Start.Release != installed:
+	case asksAboutOtherRelease:
 		return " --kubelet " + ch.command.versionAsked(ch.Start.Release)
-	case !isUnknown:
+	case knowsInstalled:
 		return ""
 	case ch.Node.IsBroken(p.File) && ch.onlyRestores(p): // undoing damage works the same for all releases
 		return ""

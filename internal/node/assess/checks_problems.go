@@ -14,8 +14,8 @@ type Problem struct {
 	problem.Problem
 	Actions []Action
 
-	headline string   // a clause for the first line
-	cause    string   // only if it says more than the headline
+	headline string   // a clause for the answer's first line, such as "will stop 5 pods"
+	cause    string   // why the problem occurs; "" if there is nothing to add to the headline
 	details  []string // more causes, a line each
 	// sumsUpDetails is set if the headline says nothing that the details do not.
 	sumsUpDetails bool
@@ -27,7 +27,8 @@ type Problem struct {
 	losers []startup.Holder
 	// gates are the problems of the feature gates that the headline is about.
 	gates []problem.Problem
-	note  string
+	// note is printed among the answer's notes. It can be an alternative to the problem's actions, for example.
+	note string
 }
 
 // Message describes the problem without the rest of its answer.
@@ -77,6 +78,7 @@ func isConfigProblem(p problem.Problem) bool {
 	return isOneOf(p, finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs, finding.ReservedSum)
 }
 
+// readmissionFindings report what happens to pods when a restarted kubelet admits them again.
 var readmissionFindings = []finding.Row{
 	finding.PodRejected, finding.PodLevelMoved, finding.InitMemory, finding.PodUnpinned, finding.StaticPodReplaced,
 }
@@ -119,7 +121,7 @@ func idOf(p problem.Problem) problemID {
 // problem shows.
 type obstacle struct {
 	problem.Problem
-	// at is the scenario in which it shows.
+	// at is the scenario in which the problem shows: the node as it is, or as some simulated actions leave it.
 	at         checker
 	candidates []candidate
 }

@@ -28,7 +28,8 @@ type Result struct {
 	// Main is the answer that decides the outcome. If the outcome depends on the node's release, and that is unknown,
 	// Main is a separate answer with an empty Release.
 	Main *Answer
-	// Denied is the file for which root is needed, if nothing can be said without it.
+	// Denied is the path of a configuration or state file that ckpt has no permission to read. It is set only if the
+	// outcome is unknown.
 	Denied string
 
 	Report
@@ -42,7 +43,7 @@ type Result struct {
 	Unchanged []startup.Result
 }
 
-// Patience is how long callers let the search for what damaged a file run.
+// Patience is the time limit that callers should set on the search for what has damaged a state file.
 const Patience = 5 * time.Second
 
 // Node simulates the next start of the kubelet on the node in snap, and returns whether it starts, what pods lose, and

@@ -17,7 +17,8 @@ import (
 // FixOptions say how far ckpt fix may go.
 type FixOptions struct {
 	Flags, PodList string // see Options
-	AllowLoss      bool
+	// AllowLoss is the flag --allow-loss: the user accepts changes that take something from pods.
+	AllowLoss bool
 	// Boot limits the changes to those without which the kubelet does not start.
 	Boot bool
 }
@@ -66,6 +67,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 // losses, as ckpt verify would.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
+	// ch.Planned is also set if the user names a release while a kubelet of unknown version runs. That does not count here.
 	isForOtherRelease := ch.Planned && ch.Node.Kubelet.Version != ""
 	f := &Fix{Before: before, After: before, Plan: plan, Planned: isForOtherRelease}
 	if len(plan.Changes) == 0 {

@@ -22,18 +22,20 @@ import (
 type Scenario struct {
 	Options
 	Node  *node.Snapshot
-	Start startup.Result // its simulated start
-	// Plan is what ckpt fix would do. If it is nil, Find makes it when it is needed.
+	Start startup.Result // the simulated start of the release on Node
+	// Plan is what ckpt fix --allow-loss would do. It is nil until fixPlan has called Find to make it, and stays nil if
+	// no plan can be made.
 	Plan *remedy.Plan
 	Find func(startup.Input) *remedy.Plan
-	// Planned is set if another release or configuration is asked about than the node has.
+	// Planned is set if the user asks about a change that is yet to be made: another release (--kubelet) or another
+	// configuration (--set). It has nothing to do with Plan.
 	Planned bool
 
-	mismatched bool           // some containers do not have what the files say
-	undeleted  *node.Snapshot // Node before it deletes state files; nil if that is the same
-	origin     *Scenario      // the scenario before any action; nil if that is this one
-	evicted    bool           // pods have been taken off the node
-	drained    bool           // the node has been drained
+	mismatched bool           // the result has mismatches: running containers or claims differ from the state files
+	undeleted  *node.Snapshot // Node with the state files that it deletes before a start; nil stands for Node itself
+	origin     *Scenario      // the scenario before any simulated action; nil stands for this scenario itself
+	evicted    bool           // a simulated action has taken pods off the node, by a drain or by hand
+	drained    bool           // one of the simulated actions is a drain
 	cache      scenarioCache
 }
 

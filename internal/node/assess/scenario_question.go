@@ -9,7 +9,7 @@ import (
 
 // Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
 type Options struct {
-	// Settings are the changes in the snapshot's configuration that are only being asked about.
+	// Settings are the user's --set changes, as field=value. The snapshot's Config includes them, but the node does not.
 	Settings []string
 	// File is the base name of the only state file that is asked about, or "" for all files.
 	File string
@@ -21,16 +21,16 @@ type Options struct {
 	// Copied is set if ckpt reads a copy of the node, so that ckpt fix has to be run elsewhere. Several is set if the
 	// node is one of many. Commands are then printed without "on the node".
 	Copied, Several bool
-	// LastResort ends [Advice.Instead] with deleting a refused file, as deprecated callers expect.
+	// LastResort adds the deletion of a refused file as the last item of [Advice.Instead], as deprecated callers expect.
 	LastResort bool
 	// Flags are the flags with which another command finds this node, with a space before each. PortableFlags are those
 	// of them that mean the same on the node itself.
 	Flags, PortableFlags string
 	// PodList is the value of --pods. That flag is not part of Flags, PortableFlags or Question.
 	PodList string
-	// Versions are the kubelets that are asked about, as they were given.
+	// Versions are the values of --kubelet as the user typed them, which may be with a patch number.
 	Versions []string
-	// Question is the command that was run, or "" if it cannot be repeated.
+	// Question is the ckpt command line that the user ran, or "" if it cannot be repeated.
 	Question string
 }
 

@@ -12,10 +12,14 @@ func respell(n *node.Snapshot, m config.Misspelling) {
 	n.Config = n.Source.Config()
 }
 
-// pinningPolicy is the setting with which a manager pins containers.
-type pinningPolicy struct{ field, off, on, holds string }
+// pinningPolicy describes the setting that makes the CPU or memory manager pin containers.
+type pinningPolicy struct {
+	field   string // the configuration field, such as cpuManagerPolicy
+	off, on string // the field's values that turn pinning off and on
+	holds   string // what a pinned pod has, as messages name it
+}
 
-// pinningPolicies are by the manager's file.
+// pinningPolicies maps the state files of the CPU and memory managers to their settings. It has no other files.
 var pinningPolicies = map[string]pinningPolicy{
 	startup.CPUManagerState:    {"cpuManagerPolicy", config.CPUPolicyNone, config.CPUPolicyStatic, "exclusive CPUs"},
 	startup.MemoryManagerState: {"memoryManagerPolicy", config.MemoryPolicyNone, config.MemoryPolicyStatic, "guaranteed memory"},
@@ -83,7 +87,7 @@ func (s *Scenario) gateTurnedOff(gate string) bool {
 // maxMisspellings bounds the misspelt fields whose correction is simulated.
 const maxMisspellings = 4
 
-// A respelling is a misspelt field, and the scenario with its right name.
+// A respelling is a misspelt field of the configuration, and the scenario that results if the field's name is corrected.
 type respelling struct {
 	config.Misspelling
 	corrected *Scenario

@@ -18,17 +18,18 @@ const maxPlans = 64
 // candidates to a copy of the node, assesses that copy, and continues with the remaining problems. Candidates come in
 // the order of preference, so the first plan that it finds is usually the best.
 type search struct {
+	// node is the scenario from which the search starts, before any action.
 	node checker
 	// prepared holds the scenario after each list of actions, since many plans differ only in what they leave
 	// to ckpt fix.
 	prepared map[string]*Scenario
-	// known holds the obstacles of each scenario.
+	// known caches the result of the method obstacles for each scenario.
 	known map[*Scenario][]obstacle
 	// accessForDrain is findAccessForDrain, which runs only once a candidate needs a kubelet.
 	accessForDrain func() ([]Action, bool)
-	// tried counts the plans, and effort weighs them by effortOf.
+	// tried is the number of plans that were simulated. effort is the sum of their effortOf, which maxPlans limits.
 	tried, effort int
-	// onlyFree leaves out the plans that have any price.
+	// onlyFree limits the search to plans whose price is zero, so that they have no drawback at all.
 	onlyFree bool
 	// leavesCPUsOffline leaves out the plans that bring CPUs online.
 	leavesCPUsOffline bool
@@ -41,12 +42,13 @@ type trial struct {
 	// prepared is the node before ckpt fix, and fixed the node after it.
 	prepared, fixed checker
 	// fix is the run of ckpt fix that the plan needs, and written has the files that it writes. Both are nil if the
-	// plan needs no fix.
+	// plan needs no fix. written is also nil as long as the fix has not been simulated.
 	fix     *Action
 	written *remedy.Plan
 	// open are the obstacles that no step deals with yet.
 	open []obstacle
-	// costsOnReturn is rejectionsOnReturn, once no obstacle is open.
+	// costsOnReturn has a sentence for each pod that the plan stops for a while, and that may be rejected when it comes
+	// back. It is set only once the plan is complete.
 	costsOnReturn []string
 }
 
@@ -293,7 +295,7 @@ func (t *trial) chooseFix() bool {
 func (t *trial) runFix() bool {
 	before := t.prepared
 	if before.fixPlan() == nil {
-		return true // ckpt fix cannot be planned, so the steps that need it are marked as untested
+		return true // without a plan, chooseFix has let only untested fixes pass, and those are assumed to work
 	}
 	written := *before.Plan
 	if !t.fix.AllowLoss { // leave out the changes that ckpt fix makes only with that flag, as PlanFix does

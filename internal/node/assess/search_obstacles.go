@@ -10,8 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// obstacles returns the problems that have to be solved in a scenario, each with its possible solutions. Besides the
-// present problems, they include those that show only once damaged state files are restored. The result is cached.
+// obstacles returns the problems that have to be solved in a scenario, each with its possible solutions. If one of them
+// is about a file, that file may be damaged and hide further problems. The result then also has the problems that show
+// once the damaged state files are restored. The result is cached.
 func (x *search) obstacles(at checker) []obstacle {
 	all, known := x.known[at.Scenario]
 	if known {

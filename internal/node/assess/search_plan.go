@@ -10,7 +10,7 @@ import (
 // plan is a way to solve a node's problems: the candidate that was chosen for each of them so far.
 type plan struct {
 	steps []step
-	// met are the obstacles that showed on the way, each once.
+	// met are all obstacles that were open at any point while the plan was built, each once. The answer lists them.
 	met []obstacle
 }
 
@@ -106,7 +106,7 @@ type price struct {
 	losses      int // problems that cost running pods something
 	overrides   int // --set changes that are taken back
 	concessions int // settings that are given up
-	evictions   int // drains, and what is stopped besides
+	evictions   int // actions that take pods off the node: drains, and stopping pods by hand
 }
 
 // sparesPods reports whether a plan with this price solves every problem, takes nothing from a pod, and evicts none.

@@ -20,7 +20,8 @@ type solution struct {
 	actions  []Action
 	// costs say what the actions take from running pods.
 	costs, notes []string
-	// notesOnActions are those notes, of the problems too, that only quote actions.
+	// notesOnActions are those notes of the solution and of its problems that only quote actions. An answer that is worded
+	// without its instructions leaves these notes out too.
 	notesOnActions []string
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
@@ -225,7 +226,8 @@ func (out *solution) addRiskOfStart(t *trial) (needsConsent bool) {
 	doubt := t.fixed.evidence().gap()
 	isRisky := t.fixRisksRunningPods()
 	if doubt == nil {
-		return isRisky && len(t.fixed.harmfulProblems()) > 0
+		hasKnownHarm := len(t.fixed.harmfulProblems()) > 0
+		return isRisky && hasKnownHarm
 	}
 	if isRisky || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
 		out.costs = append(out.costs, possibleImpact(doubt))
@@ -262,6 +264,7 @@ func (out *solution) preferEvidence(lossy Action, n *node.Snapshot) []Action {
 // lossyChanges returns the changes of the trial's ckpt fix that take something from pods, in the files that are asked
 // about. It returns nil if no fix was simulated, or if missing evidence blocks it.
 func (t *trial) lossyChanges() []remedy.Change {
+	// needsEvidence makes an exception for a problem that is solved just by undoing damage. The zero problem never gets that.
 	var noParticularProblem problem.Problem
 	if t.written == nil || t.prepared.needsEvidence(noParticularProblem) {
 		return nil

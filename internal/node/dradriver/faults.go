@@ -7,11 +7,11 @@ type FaultKind int
 
 // The kinds of faults.
 const (
-	DriverGone FaultKind = iota
-	CDIUnresolvable
-	Forgotten // the driver's checkpoint lacks the claim
-	CheckpointCorrupt
-	Dropped // the kubelet's checkpoint lacks the claim
+	DriverGone        FaultKind = iota // the kubelet needs the driver, but its socket is missing or nothing listens there
+	CDIUnresolvable                    // one of the claim's CDI devices is undefined, or has conflicting definitions
+	Forgotten                          // the driver's checkpoint lacks the claim
+	CheckpointCorrupt                  // the driver's checkpoint is corrupt
+	Dropped                            // the kubelet's checkpoint lacks the claim
 )
 
 // Fault is something wrong with a claim.
@@ -63,8 +63,10 @@ func installedDriverHasPrepared(s Status) bool {
 // devices or its record in the driver, although nothing is wrong.
 //
 // waitsForDriver says that one of the claim's drivers is gone. While the kubelet waits for that driver, another may already have
-// released its part of the claim. A missing record counts too, because some drivers start empty after a boot, and get a claim
-// again when its pod starts.
+// released its part of the claim.
+//
+// The result is also true if the driver's checkpoint lacks the claim. Some drivers start with an empty checkpoint after a boot,
+// and record the claim again when its pod starts.
 func mayBeChanging(s Status, e Evidence, waitsForDriver bool) bool {
 	return e.Settling || waitsForDriver || s.Checkpoint == RecordPreparing || s.Checkpoint == RecordMissing
 }

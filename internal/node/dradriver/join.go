@@ -21,7 +21,8 @@ const (
 	SocketPresent Socket = "present"
 	SocketStale   Socket = "stale" // nothing listens, as after the driver was killed
 	SocketMissing Socket = "missing"
-	// SocketUnwatched is in the default registry, while the kubelet has another --root-dir.
+	// SocketUnwatched is a socket in the default plugins_registry, which the kubelet does not watch because it has another
+	// --root-dir.
 	SocketUnwatched Socket = "unwatched"
 )
 
@@ -33,8 +34,8 @@ type Evidence struct {
 	InvalidCDIFiles []string
 	// Unread are CDI files and checkpoints of drivers that are too large, or cannot be read.
 	Unread []string
-	// Settling is set if the kubelet may be about to prepare or release claims: it runs and a driver has just started or
-	// changed its files, or it has prepared none since the boot.
+	// Settling is set if the kubelet may be about to prepare or release claims. That is so if dra_manager_state is older
+	// than the boot. It is also so if the kubelet runs, and the directory of a driver or of CDI files has just changed.
 	Settling bool
 }
 
@@ -69,7 +70,7 @@ type Status struct {
 	// Devices are those in the driver's checkpoint, for a claim that only the driver has.
 	Devices []string `json:"-"`
 
-	hasDevices  bool // the driver has returned some
+	hasDevices  bool // dra_manager_state lists devices that the driver has returned for the claim
 	needsDriver bool // the kubelet calls the driver before the claim's last pod can end
 }
 

@@ -32,6 +32,7 @@ func (s *scanner) conclude() {
 			s.Findings = append(s.Findings, f)
 			continue
 		}
+		// The loop goes from the newest finding to the oldest, so s.Findings has only newer ones than f at this point.
 		isCurrent := !f.Resolved && !slices.ContainsFunc(s.Findings, f.isSupersededBy)
 		if isCurrent && s.Unknown == nil {
 			s.Unknown = f

@@ -34,7 +34,8 @@ type Report struct {
 	Harmless []*Finding
 	// Dropped is set if there were too many findings, so that older ones were left out.
 	Dropped bool
-	// Unknown is the last failure of rank Unknown or Reasonless, unless the kubelet has started or failed since.
+	// Unknown is the newest failure of the kubelet that the catalogue has no text for. It is nil if there is none, or if
+	// the kubelet has since started, or failed with a known message.
 	Unknown *Finding
 }
 
@@ -50,25 +51,30 @@ type Finding struct {
 	MorePods bool
 	Count    int
 	Newest   Place
-	// Resolved is set if the kubelet, or the pods which it held up, are known to have started since.
+	// Resolved is set if the failure is known to be over: the kubelet that it stopped, or each pod that it blocked, has
+	// started since.
 	Resolved bool
 	// Cut is set if the line is truncated, and the complete line would give more information.
 	Cut bool
-	// Unattributed is set if other programs use its words too, and the text does not say who wrote them.
+	// Unattributed is set if the message could be from another program, because nothing shows that the kubelet wrote it.
 	Unattributed bool
 
 	// newestFor has the newest place for each of Pods.
 	newestFor map[string]Place
-	// isVague is set if no line had both the cause and all values.
+	// isVague is set if every occurrence of the message lacks the cause of the failure, or some of the message's values.
 	isVague bool
 	// isSummary is set if systemd only says that the unit has failed, which any other failure in the text explains.
 	isSummary bool
-	// isUnordered is set if Newest is in doubt, for lack of times.
+	// isUnordered is set if it is uncertain which occurrence is the newest, because their times cannot be compared.
 	isUnordered bool
 }
 
-// Limits of a report, and of each map of a scanner.
-const maxFindings, maxPods, maxTracked = 100, 10, 10_000
+// These limits bound the scanner's memory.
+const (
+	maxFindings = 100    // in a report
+	maxPods     = 10     // that one finding lists
+	maxTracked  = 10_000 // events in one latestEvents
+)
 
 // Read scans a log, a pasted line or kubectl's output to its end, and reports the known messages in it. If reading
 // fails, it returns the error together with what it has found so far.
@@ -239,7 +245,7 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 	}
 	if isResize {
 		*f = Finding{Entry: &message.ResizeWaits, Effect: message.Harmless, Newest: f.Newest}
-	} else if isAmbiguous && (f.Cut || mayBeResize(f.Values)) {
+	} else if isAmbiguous && (f.Cut || mayBeResize(f.Values)) { // a truncated line may lack the values that mayBeResize needs
 		f.Effect = message.MayReject
 	}
 }

@@ -42,13 +42,13 @@ type pattern struct {
 	text   message.Text
 	entry  *message.Entry
 	effect message.Effect
-	// isShort is set for the first words of a message, which stand for it in a line that is cut.
+	// isShort is set if text is only the first words of a message, from Entry.Short. They identify it in a truncated line.
 	isShort bool
-	length  int // of all phrases
+	length  int // the number of letters and digits in all phrases
 	// phrases are the literal parts of the text. gaps[i] comes before phrases[i], and the last gap after all of them.
 	phrases [][]byte
 	gaps    []gap
-	// anchor is the phrase that is looked for; the others are then sought around it.
+	// anchor is the index of the longest phrase. The search looks for that phrase first, and then for the others around it.
 	anchor int
 }
 
@@ -56,7 +56,8 @@ type pattern struct {
 // and the punctuation around them.
 type gap struct {
 	names []string
-	// before and after are the punctuation of the text around the values, which skeletons lack.
+	// before is the punctuation that follows the previous phrase in the catalogue's text, and after is the punctuation that
+	// precedes the next phrase. The phrases themselves have no punctuation.
 	before, after string
 }
 
@@ -97,9 +98,11 @@ func catalogueKey(letters []byte) uint16 {
 	return uint16(letters[0])<<12 ^ uint16(letters[1])<<8 ^ uint16(letters[2])<<4 ^ uint16(letters[3])
 }
 
+// keyLength is the number of letters that catalogueKey hashes.
 const keyLength = 4
 
-// catalogue has the patterns by the key of their anchors, so that most places in a log need one look-up.
+// catalogue returns all patterns, indexed by the catalogueKey of their anchors. A single look-up then rules out most
+// positions in a text.
 var catalogue = sync.OnceValue(func() [][]*pattern {
 	byKey := make([][]*pattern, 1<<16)
 	for _, topic := range message.Topics() {
@@ -120,12 +123,14 @@ var catalogue = sync.OnceValue(func() [][]*pattern {
 // match is an occurrence of a pattern in a record.
 type match struct {
 	*pattern
-	starts []int // of its phrases in the skeleton
+	starts []int // the offset of each phrase in the record's letters
 }
 
-// Limits of the search: the letters and digits of one value, such as a list of every second CPU, and the
-// anchors that are tried in one record.
-const maxValue, maxAnchors = 2048, 64
+// These limits bound the time of the search.
+const (
+	maxValue   = 2048 // letters and digits in one value, which can be as long as a list of every second CPU
+	maxAnchors = 64   // anchors that are tried in one record
+)
 
 // findMatches returns the known messages that occur in letters, which is a text reduced to its lower-case letters and digits. It
 // first looks for the longest phrase of a message, its anchor, and then for the other phrases around that. To bound its time, it

@@ -42,8 +42,9 @@ func (r *record) pod() string {
 
 // subject tracks which pod is being described in the output of kubectl describe, or of kubectl get -o yaml or json.
 type subject struct {
+	// pod is the pod that is being described, as namespace/name or by name alone. It is "" if there is none.
 	pod string
-	// name is that of the previous record. It is the pod's if a namespace comes next.
+	// name is the value of the previous record if that was a name field. It is the pod's name if a namespace comes next.
 	name string
 	// isDescribed is set in the output of kubectl describe, where indented fields are variables or volumes.
 	isDescribed bool
@@ -82,7 +83,8 @@ func (s *subject) endsAt(r *record) bool {
 	return r.afterEmptyLine && (s.inEvents || describedEvent.Match(start))
 }
 
-// nameField leaves out the suffix that the name of an event adds to that of its pod.
+// nameField matches a name or namespace field in kubectl's output. Its groups are the indentation, the field and the
+// value. The value leaves out the suffix that the name of an event adds to that of its pod.
 var nameField = regexp.MustCompile(`^(\s*)"?([Nn]ame|[Nn]amespace)"?: +"?(` + dnsName + `?)(?:\.[0-9a-f]{16})?(?:["\s]|$)`)
 
 // follow keeps track of which pod kubectl is printing, so that an error further down can be attributed to that pod. r

@@ -24,7 +24,8 @@ var (
 	// hostAndProgram finds the host and the program at the end of the prefix of a journal or, without a process ID, of syslog.
 	hostAndProgram = regexp.MustCompile(`(?:(?:\s([\w.-]+) )?([\w.()/-]+)\[\d+\]|:\d\d\S* ([\w.-]+) ([\w.-]+)): [\s>]*$`)
 	kubeletProgram = regexp.MustCompile(`kubelet|kubenswrapper`)
-	// kubeletSource matches the klog headers of lines whose words other programs use too, such as kube-proxy.
+	// kubeletSource matches a klog header that names one of two source files of the kubelet. That identifies the kubelet in
+	// lines whose words other programs, such as kube-proxy, use too.
 	kubeletSource = regexp.MustCompile(`^[IE][\d :.]+(?:codec|state_checkpoint)\.go:`)
 	// sharedProgram matches the programs that contain a kubelet among other components.
 	sharedProgram = regexp.MustCompile(`kubelite|hyperkube|k3s|rke2|k0s|^` + unnamed + `$`)
@@ -80,12 +81,12 @@ func (r *record) speaker() (who speaker, isFatal bool) {
 	}
 	isFatal, hasKubeletWords := r.isFatalError()
 	_, program := r.process()
-	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out. namesOtherProgram is also true
-	// for the kubelet's own name, but the first case below takes care of that.
+	if kubeletProgram.MatchString(program) {
+		return kubelet, isFatal
+	}
+	// A program such as k3s contains a kubelet, so its name does not rule the kubelet out.
 	namesOtherProgram := program != "" && !sharedProgram.MatchString(program)
 	switch {
-	case kubeletProgram.MatchString(program):
-		return kubelet, isFatal
 	case !namesOtherProgram && kubeletSource.Match(head(r.text)): // klog's header names a source file of the kubelet
 		return kubelet, isFatal
 	case hasKubeletWords && !namesOtherProgram:

@@ -12,7 +12,7 @@ import (
 const (
 	blanks = " \t\n"
 	quotes = `"'` + "`"
-	// maxName bounds a value of one word.
+	// maxName bounds the length of a value that is not free text. It also bounds how far freeText looks for an error's end.
 	maxName = 4096
 	// maxFreeText bounds the error within a message. It is generous, since the reason comes last in a chain of errors.
 	maxFreeText = 1200

@@ -32,7 +32,8 @@ type Entry struct {
 	// ID names it in JSON, and never changes.
 	ID    string
 	Texts []Text
-	// Short are the first words of Texts, where nothing else prints those. They identify a line that is cut.
+	// Short are the first words of some Texts, which identify the message in a truncated line. Only words that nothing
+	// else prints can be listed.
 	Short []Text
 	// Says is a clause that puts the message in plain words. It may use the values of the texts,
 	// those that Derive adds, and {file}, the state file that the line names.
@@ -42,9 +43,11 @@ type Entry struct {
 	Cause string
 	// Narrow returns a more exact cause for the values of one message, or "" if they allow none.
 	Narrow func(Values) string
-	Next   Text
-	Codes  []finding.Row
-	Rank   Rank
+	// Next and Codes replace those of the entry's [Topic], if they are set.
+	Next  Text
+	Codes []finding.Row
+	Rank  Rank
+	// Derive adds further values for Says, which it computes from those of a message. It may be nil.
 	Derive func(Values)
 	// DelaysEnd is set if it keeps a pod from ending rather than from starting.
 	DelaysEnd bool
@@ -97,7 +100,8 @@ const (
 	// Common messages name a cause in words that other programs print too. They count only if the line shows that
 	// they are the kubelet's own failure, or that they are about a pod's resources.
 	Common
-	// Wrapper is what a kubelet puts around a cause. It counts if no cause is recognised, so it must be true of all.
+	// Wrapper messages say which step has failed, and a kubelet puts them around the error that says why. A wrapper is
+	// reported if that error is not recognised, so its entry must be true whatever the error is.
 	Wrapper
 	// Unknown and Reasonless are the ranks of the two entries below, which are in no topic.
 	Unknown

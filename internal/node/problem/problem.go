@@ -23,7 +23,7 @@ type Problem struct {
 	// Warning is set if the kubelet starts and no pod loses anything. Consequence is set if the problem only follows
 	// from another problem.
 	Warning, Consequence bool
-	// Uncertain is set if the order of pods or a device plugin decides whether it happens.
+	// Uncertain is set if the problem may not occur, for example because it depends on the order in which pods are admitted.
 	Uncertain bool
 	// Finding reports the problem to programs. It is zero if the file's own findings already report it.
 	Finding kubelet.Finding
@@ -42,12 +42,13 @@ type Problem struct {
 	Pods []startup.Holder
 	// Waiting are the UIDs among Pods that lack only entries for containers that have not started.
 	Waiting []string
-	// Memory is what differs by NUMA node and type.
+	// Memory lists the differences between memory_manager_state and the node, for each NUMA node and type of memory.
 	Memory []startup.MemoryChange
-	Gate   config.GateStatus
+	// Gate says why the release does not know a feature gate, or which other gates a gate or a policy option needs.
+	Gate config.GateStatus
 	// Resource is the type of memory whose reservations do not add up.
 	Resource string
-	// Ignored is what this kubelet ignores of the file.
+	// Ignored names the part of File that this kubelet ignores, as a phrase for messages.
 	Ignored string
 	// Text is the reason, in the kubelet's words.
 	Text string
@@ -61,7 +62,7 @@ const (
 	CPUsNew      Cause = "cpus-new"
 	CPUsGone     Cause = "cpus-gone"
 	CPUsOffline  Cause = "cpus-offline"
-	CPUsLost     Cause = "cpus-lost"     // they are unassigned, and not in the default cpuset either
+	CPUsLost     Cause = "cpus-lost"     // the file neither assigns nor shares these CPUs, and they do not seem new
 	CPUsReserved Cause = "cpus-reserved" // they are strictly reserved, so the file must not list them
 	CPUsIgnored  Cause = "cpus-ignored"  // they are pod-level CPUs, which this kubelet ignores
 	HalfWritten  Cause = "half-written"  // the kubelet was probably killed between two writes

@@ -67,6 +67,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 		}
 	}
 	if settings.StaticMemory() {
+		// Unlike the CPU file, this one is checked for missing entries only while pods run: podsMissingMemory has no other evidence.
 		if f.input.IsMissing(memoryFile) {
 			add(finding.FileMissing, memoryFile, f.podsLosingMemoryFile())
 		} else if st := f.input.IntactMemoryState(); st != nil && f.input.Running.HasRunningPods() && f.shouldListAllPods(memoryFile) {

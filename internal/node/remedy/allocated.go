@@ -11,7 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// allocatesRequestsOnly are the releases whose allocated_pods_state has no whole specs.
+// allocatesRequestsOnly are the releases that store only the resources of pods in allocated_pods_state, not whole pod specs.
 var allocatesRequestsOnly = kubelet.Span{To: "1.37"}
 
 // rebuildAllocated proposes a replacement for a lost or damaged allocated_pods_state. It is made from

@@ -57,7 +57,8 @@ func describeValue(path, value string) string {
 	return value
 }
 
-// subjects name the values at some paths. [*] stands for a key.
+// subjects say in words what the values at some paths of a state file are. In a path, [*] matches any key. In a name, $1,
+// $2 and so on stand for those keys and the path's other groups, in order.
 var subjects = []struct {
 	path *regexp.Regexp
 	name string

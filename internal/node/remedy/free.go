@@ -22,8 +22,12 @@ import (
 func (p *planner) freeUnused(changes map[string]*Change) {
 	cpuChange, memoryChange := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
 	startIfKept, err := p.simulateWith(p.input.Files)
-	if err != nil || !startIfKept.Starts || p.input.Running == nil {
-		return // findPlan reports an error
+	if err != nil {
+		return // findPlan reports it
+	}
+	knowsCgroups := p.input.Running != nil
+	if !startIfKept.Starts || !knowsCgroups {
+		return
 	}
 	pods := p.input.Inventory()
 	hasNoCgroup := func(uid string) bool { return pods.Pod(uid) != nil && pods.Pod(uid).Observed == nil }

@@ -44,7 +44,7 @@ func (p *planner) computeLosses(c *Change) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
 	}
 	if mayDropEntries && !Frees(c) {
-		c.amendBasis(p.omittedFinishedPods(oldVerdict.Content, newContent))
+		c.amendBasis(p.omittedPodsWithoutCgroup(oldVerdict.Content, newContent))
 	}
 }
 
@@ -89,7 +89,7 @@ func (p *planner) computeRestarts(c *Change) {
 }
 
 // amendBasis updates the reasoning (Basis) that the plan prints for the change, once the pods that lose by it are
-// known. omitted are the UIDs of finished pods whose entries the change drops, which the reasoning names too.
+// known. omitted are the UIDs of pods without a cgroup whose entries the change drops, which the reasoning names too.
 func (c *Change) amendBasis(omitted []string) {
 	// The step to amend is the last one that repairs the file. A final Assign step only adds entries to its result.
 	step := &c.Steps[len(c.Steps)-1]
@@ -168,9 +168,9 @@ func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	return restartsWithoutMemory || runsWithoutEntry
 }
 
-// omittedFinishedPods returns the UIDs of the pods that have no cgroup, and whose entries a change drops from a CPU or
+// omittedPodsWithoutCgroup returns the UIDs of the finished or waiting pods whose entries a change drops from a CPU or
 // memory file. before and after are the file's content without and with the change.
-func (p *planner) omittedFinishedPods(before, after any) (omitted []string) {
+func (p *planner) omittedPodsWithoutCgroup(before, after any) (omitted []string) {
 	const anyContainer = holdings.WholePod
 	podsWithoutCgroup := slices.Concat(p.input.Running.Finished, p.input.Running.Waiting)
 	for _, uid := range podsWithoutCgroup {
@@ -203,9 +203,9 @@ func hasEntryFor(content any, pod, container string) bool {
 	return false
 }
 
-// hasContainerEntry reports whether the entries of one pod include the named container or, if name is empty, any
-// container.
+// hasContainerEntry reports whether the entries of one pod include the named container or, if name is
+// holdings.WholePod, any container.
 func hasContainerEntry[V any](containers map[string]V, name string) bool {
 	_, has := containers[name]
-	return has || (name == "" && len(containers) > 0)
+	return has || (name == holdings.WholePod && len(containers) > 0)
 }

@@ -99,8 +99,8 @@ func (c *Change) joinSteps(textOf func(Step) string) string {
 // Step is one remedy applied to a file, such as undoing its damage or adapting it to the machine. A Change has one or
 // more.
 type Step struct {
-	Does  string `json:"does"`  // one of the constants
-	What  string `json:"what"`  // the same in words, with the UIDs of pods
+	Does  string `json:"does"`  // the kind of remedy, such as Restore
+	What  string `json:"what"`  // what the step does, in words; pods are named by their UIDs
 	Basis string `json:"basis"` // the evidence for the step, in words
 	// Changes are the values that differ, by path.
 	Changes []kubelet.Change `json:"changes"`
@@ -243,12 +243,13 @@ var mattersWhenIdle = []string{startup.PodStatusManager, startup.AllocatedPods, 
 type planner struct {
 	ctx         context.Context
 	input       startup.Input
-	fileOnly    bool // nothing is known but one file
-	restoreOnly bool
-	// last is the latest simulated start, and lastFiles are its files.
+	fileOnly    bool // input has a single state file, and nothing else of its node
+	restoreOnly bool // the planner may only undo damage
+	// last caches the latest start that simulateWith has simulated, and lastFiles are the state files of that start.
 	last      startup.Result
 	lastFiles startup.Files
-	// restored are the files without their damage.
+	// restored collects the files of Plan.Restored: each with its damage undone as far as possible, and not adapted to the
+	// node. It is nil if the planner works on a single file.
 	restored startup.Files
 	// mayAdapt is set if files may be adapted to the configuration. That requires a configuration that the kubelet
 	// accepts.
@@ -258,7 +259,7 @@ type planner struct {
 	// waiting are the pods with containers that need entries and do not run, and assigned is what they get.
 	waiting  []admission.WaitingPod
 	assigned admission.NewEntries
-	// displaced are the pods that may be rejected because their unused entries go to others.
+	// displaced are the UIDs of the pods that the kubelet may reject only because freeUnused has dropped entries.
 	displaced []string
 }
 
