@@ -184,18 +184,18 @@ type adoptSummary struct {
 
 // adoptedFile says whether ckpt adopt adapted one state file to the machine, and how or why not.
 type adoptedFile struct {
-	File     string           `json:"file"`
-	Adopted  bool             `json:"adopted"` // or would be
-	Change   string           `json:"change,omitempty"`
-	Reason   string           `json:"reason,omitempty"`
-	Refused  bool             `json:"refused"`
-	Changes  []kubelet.Change `json:"changes"`
-	Out      string           `json:"out,omitempty"`
+	File     string           `json:"file"`             // the name, without a directory
+	Adopted  bool             `json:"adopted"`          // the file can be adapted; Out says whether it was written
+	Change   string           `json:"change,omitempty"` // the adaptation in words
+	Reason   string           `json:"reason,omitempty"` // why the file is not adapted
+	Refused  bool             `json:"refused"`          // the kubelet does not start, and the file cannot be adapted
+	Changes  []kubelet.Change `json:"changes"`          // the fields that change
+	Out      string           `json:"out,omitempty"`    // the path of the file, if it was written and stays so
 	Backup   string           `json:"backup,omitempty"`
-	Restored bool             `json:"restored,omitempty"`
-	Error    string           `json:"error,omitempty"`
-	Before   *startup.Result  `json:"before,omitempty"`
-	After    *startup.Result  `json:"after,omitempty"`
+	Restored bool             `json:"restored,omitempty"` // the write was rolled back
+	Error    string           `json:"error,omitempty"`    // why the file was not written
+	Before   *startup.Result  `json:"before,omitempty"`   // the simulated start with the old file; nil unless Adopted
+	After    *startup.Result  `json:"after,omitempty"`    // the same with the adapted file
 }
 
 // writeText says for each file whether it was adapted, and how. It then names any kubelet that will still not start.

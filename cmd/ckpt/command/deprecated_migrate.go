@@ -23,11 +23,11 @@ type migrateOptions struct {
 	destination
 	fileFlags
 	//lint:ignore SA1019 The deprecated command forwards to it.
-	to        kubelet.Target
+	to        kubelet.Target // --kubelet or --format, with --gates
 	allowLoss bool
 
-	opts  kubelet.Options
-	isDir bool
+	opts  kubelet.Options // for reading the source files; parseFlags sets it
+	isDir bool            // PATH is a directory; parseFlags sets it
 }
 
 func newMigrate(env Env) *cobra.Command {
@@ -167,7 +167,7 @@ func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, ca
 		if f.code != exitGood {
 			continue
 		}
-		losesData := len(f.Losses) > 0 || len(f.Gaps) > 0 // a gap is a value that the target needs and the source lacks
+		losesData := len(f.Losses) > 0 || len(f.Gaps) > 0
 		if losesData && !o.allowLoss {
 			code, cause = exitBad, errors.New("something would be lost; --allow-loss writes all the same")
 		}
@@ -177,7 +177,6 @@ func (o *migrateOptions) checkCanWrite(files []*migratedFile) (code exitCode, ca
 
 // hasNewError reports whether the converted file has an error that its source did not have.
 func (f *migratedFile) hasNewError() bool {
-	// Then has the findings that only the converted file has.
 	return slices.ContainsFunc(f.Then, func(x kubelet.Finding) bool { return x.Severity == kubelet.SeverityError })
 }
 
@@ -187,8 +186,8 @@ func (o *migrateOptions) writeMigrated(cmd *cobra.Command, all []*migratedFile) 
 	var changes []rewrite.File
 	var changed []*migratedFile
 	for _, f := range all {
-		// Same says that the conversion changes nothing. Out differs from File if the target reads the file under another name.
-		upToDate := f.Same && o.inPlace && f.Out == f.File
+		replacesSource := o.inPlace && f.Out == f.File // false if the target reads the file under another name
+		upToDate := f.Same && replacesSource
 		targetReadsIt := f.Unused == ""
 		if targetReadsIt && !upToDate {
 			changes = append(changes, rewrite.File{Path: f.Out, Old: f.old, New: f.new, Why: "ckpt migrate for kubelet " + f.Release})
@@ -284,30 +283,30 @@ type loss = migrate.Loss
 
 // migratedFile is one file of ckpt migrate: its converted bytes, what the conversion loses, and whether it was written.
 type migratedFile struct {
-	File        string            `json:"file"`
-	Out         string            `json:"out"`
+	File        string            `json:"file"` // the path of the source
+	Out         string            `json:"out"`  // the path to which the result is written
 	Kind        kubelet.Kind      `json:"kind"`
-	From        string            `json:"from"`
-	To          string            `json:"to"`
-	Release     string            `json:"release"`
-	Gates       []string          `json:"gates"`
-	Same        bool              `json:"same"`
-	Losses      []loss            `json:"losses"`
-	Gaps        []loss            `json:"gaps"`
+	From        string            `json:"from"`    // the source's format
+	To          string            `json:"to"`      // the result's format
+	Release     string            `json:"release"` // the kubelet release that would write the result
+	Gates       []string          `json:"gates"`   // the feature gates that must be turned on for that release
+	Same        bool              `json:"same"`    // the result has the same bytes as the source
+	Losses      []loss            `json:"losses"`  // data of the source that the target does not get
+	Gaps        []loss            `json:"gaps"`    // values that the target needs and the source lacks
 	Differences []kubelet.Change  `json:"differences"`
-	Findings    []kubelet.Finding `json:"findings"` // in the source
-	Then        []kubelet.Finding `json:"then"`     // only in the result
-	Verdict     kubelet.Outcome   `json:"verdict"`
+	Findings    []kubelet.Finding `json:"findings"` // the errors and warnings of the source
+	Then        []kubelet.Finding `json:"then"`     // the findings that only the result has
+	Verdict     kubelet.Outcome   `json:"verdict"`  // what the target does with the result
 	Written     bool              `json:"written"`
 	Backup      string            `json:"backup,omitempty"`
-	Restored    bool              `json:"restored,omitempty"`
-	Unused      string            `json:"unused,omitempty"` // why the target does not read the file
-	Info        string            `json:"info,omitempty"`
+	Restored    bool              `json:"restored,omitempty"` // the write was rolled back
+	Unused      string            `json:"unused,omitempty"`   // why the target does not read the file, which is then not written
+	Info        string            `json:"info,omitempty"`     // a note for the user
 	Error       string            `json:"error,omitempty"`
 
 	source   kubelet.Verdict
-	old, new []byte
-	code     exitCode
+	old, new []byte   // the bytes that the write replaces (nil for a new file), and the result
+	code     exitCode // exitGood unless reading or converting the file has failed
 }
 
 // writeText says for each file whether and how it was converted. Rows below that list the findings before and after the

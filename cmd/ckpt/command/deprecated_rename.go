@@ -40,7 +40,6 @@ func stateFileAt(path string) (kubelet.File, bool) {
 // stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
 	release := cmp.Or(o.to.Release, f.Release)
-	// Unused says why the target release does not read the file.
 	isSkipped := f.Unused != ""
 	if release == "" || isSkipped {
 		return
@@ -82,7 +81,6 @@ func (o *migrateOptions) checkOtherFileIsOlder(f *migratedFile, otherPath, other
 	// order is negative if f is older than the other file, and 0 if both have the same time.
 	order, err := compareModTimes(f.File, otherPath)
 	otherMayBeCurrent := err == nil && order <= 0
-	// f.Same says that f is already as the target release writes it, so that it is not rewritten.
 	isRewrittenAlone := !o.isDir && !f.Same && f.code == exitGood
 	if isRewrittenAlone && otherMayBeCurrent {
 		const reason = "it lies beside this file and is not older: migrate the directory, which compares them"
@@ -133,7 +131,7 @@ func compareModTimes(a, b string) (int, error) {
 func (f *migratedFile) skipWithoutLoss(why string) {
 	f.Unused = why
 	f.Losses, f.Gaps, f.Differences = nil, nil, nil
-	f.Findings, f.Then = nil, nil // those before and after the conversion
+	f.Findings, f.Then = nil, nil
 	f.Error, f.code = "", exitGood
 }
 

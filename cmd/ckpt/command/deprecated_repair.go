@@ -141,21 +141,21 @@ func (o *repairOptions) exitCodeFor(file report.File, result *repairSummary) exi
 type repairSummary struct {
 	SchemaVersion int                   `json:"schemaVersion"`
 	File          string                `json:"file"`
-	Repaired      bool                  `json:"repaired"`
-	Reason        string                `json:"reason,omitempty"`
+	Repaired      bool                  `json:"repaired"`         // a repair was found, even if this is a dry run
+	Reason        string                `json:"reason,omitempty"` // a code for a refusal, such as undo.Nothing
 	Error         string                `json:"error,omitempty"`
-	Explanations  []kubelet.Explanation `json:"explanations"`
-	Undone        *kubelet.Explanation  `json:"undone,omitempty"`
-	LegacyToo     bool                  `json:"legacyToo,omitempty"`
-	Half          bool                  `json:"half,omitempty"`
-	Faults        []kubelet.Finding     `json:"faults,omitempty"`
-	Certified     []kubelet.Checksum    `json:"certified,omitempty"`
-	Exact         bool                  `json:"exact"`
+	Explanations  []kubelet.Explanation `json:"explanations"`        // the possible causes of the damage
+	Undone        *kubelet.Explanation  `json:"undone,omitempty"`    // the explanation that was undone; nil after --reseal
+	LegacyToo     bool                  `json:"legacyToo,omitempty"` // the copy for older kubelets had the same damage
+	Half          bool                  `json:"half,omitempty"`      // only that copy is left, and it may lack data
+	Faults        []kubelet.Finding     `json:"faults,omitempty"`    // the errors that the result still has
+	Certified     []kubelet.Checksum    `json:"certified,omitempty"` // the checksums that were computed anew
+	Exact         bool                  `json:"exact"`               // the file's own text was edited, as in every repair
 	Changes       []kubelet.Change      `json:"changes"`
-	Gone          []string              `json:"gone"`
-	Kubelets      []kubelet.Answer      `json:"kubelets"`
+	Gone          []string              `json:"gone"`     // the data that the result lacks, in words
+	Kubelets      []kubelet.Answer      `json:"kubelets"` // what each kubelet does with the result
 	DryRun        bool                  `json:"dryRun"`
-	Out           string                `json:"out,omitempty"`
+	Out           string                `json:"out,omitempty"` // the path that was written
 	Backup        string                `json:"backup,omitempty"`
 }
 
@@ -207,7 +207,6 @@ func (s *repairSummary) writeText(p *page.Page) {
 	case s.DryRun:
 		sentence = " can be repaired"
 	}
-	// Some files contain the state twice. Half says that only the copy for older kubelets was left, which may lack data.
 	faultsRemain := s.Half || len(s.Faults) > 0
 	if s.Repaired && faultsRemain {
 		sentence += " only in part"
@@ -215,7 +214,7 @@ func (s *repairSummary) writeText(p *page.Page) {
 	if s.Undone != nil {
 		rows.Add("undone", fmt.Sprintf("%s (%s)", s.Undone.Text, s.Undone.Confidence))
 	}
-	for _, c := range s.Certified { // the checksums that were computed anew
+	for _, c := range s.Certified {
 		rows.Add("resealed", fmt.Sprintf("%s is now %d: a kubelet believes whatever the file says", c.Field, c.Stored))
 	}
 	addChanges(&rows, s.Changes)

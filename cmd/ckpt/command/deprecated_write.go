@@ -18,10 +18,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 )
 
-// destination is where repair, migrate and adopt put their result, and how they report it.
+// destination holds the flags that say where the deprecated repair, migrate and adopt write their result, and how they
+// report it.
 type destination struct {
 	console
-	out                   string
+	out                   string // the path of --output, or stdoutPath
 	inPlace, dryRun, json bool
 }
 

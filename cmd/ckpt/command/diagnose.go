@@ -17,8 +17,8 @@ func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, asses
 
 // diagnosisFlags control the search for the cause of a file's damage.
 type diagnosisFlags struct {
-	with string
-	deep bool // of the deprecated --deep
+	with string // --with: the directory with the node's other state files
+	deep bool   // the deprecated --deep: try more kinds of damage, without a time limit
 }
 
 func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {

@@ -19,7 +19,7 @@ type dumpOptions struct {
 	rootFlag
 	console
 	kind   string
-	as     string
+	as     string // --as: a format, such as cpu/v2
 	output string
 }
 

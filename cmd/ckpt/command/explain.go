@@ -239,7 +239,8 @@ func podNamesForFile(ctx context.Context, where host.Options, file string) (func
 	if !inKubeletDir && where.Pods == "" && where.Containers == "" {
 		return podNames(), nil // there is no source of names
 	}
-	// Outside a kubelet's directory, nodeRoot is the whole path. A file has no node below it, so only the two lists have names.
+	// If file is not in a kubelet's directory, nodeRoot is the path of file itself. host.Read finds no node there, and
+	// so takes names only from --pods and --containers.
 	where.Root = path.Join(where.Root, nodeRoot)
 	n, err := host.Read(ctx, where)
 	if err != nil {
@@ -274,13 +275,13 @@ func driverCheckpoints(n *node.Snapshot) (all []report.Driver) {
 }
 
 // whoPrinter answers the question of --cpu, --numa or --pod for single files. It first prints the
-// verdict of each bad file, and then one answer from all files together.
+// verdict of each file that is not good, and then one answer from all files together.
 type whoPrinter struct {
 	w        io.Writer
 	who      report.Who
 	show     report.Options
-	contents []any
-	faulty   bool
+	contents []any // the decoded files so far, from which Close answers
+	hasFault bool  // the outcome of some file was not good
 }
 
 // File takes one input file of explain --cpu, --numa or --pod. It prints the file's verdict if that is not good, and
@@ -291,7 +292,7 @@ type whoPrinter struct {
 // each gets its own verdict and answer immediately.
 func (p *whoPrinter) File(f report.File) error {
 	if f.Outcome(false /* strict */) != assess.Good {
-		p.faulty = true
+		p.hasFault = true
 		if err := p.printVerdict(f); err != nil {
 			return err
 		}
@@ -313,7 +314,7 @@ func (p *whoPrinter) File(f report.File) error {
 // Close answers --cpu, --numa or --pod from the contents of all files that were passed to File. It prints nothing if a
 // file was not good and no file had readable content.
 func (p *whoPrinter) Close() error {
-	if p.faulty && len(p.contents) == 0 {
+	if p.hasFault && len(p.contents) == 0 {
 		return nil
 	}
 	return p.printHolders(p.contents...)

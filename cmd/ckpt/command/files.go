@@ -56,14 +56,15 @@ type printer interface {
 // judgeOptions say how files are judged.
 type judgeOptions struct {
 	opts   kubelet.Options
-	strict bool // warnings count
-	// settings are the flags about a node, as they apply to a file without one.
+	strict bool // a warning makes a file bad
+	// settings say what flags such as --set and --machine mean for a file that is judged without its node.
 	settings fileSettings
-	// judgeLogs makes a log that shows a fault bad. Otherwise it is only not a state file.
+	// judgeLogs is set by ckpt explain. A log is then scanned in full, and gives exit code 1 if it shows a fault.
+	// Without judgeLogs, a log is only recognised, so that the answer can say that it is not a state file.
 	judgeLogs bool
 	// onNode assesses a file as part of its node. If it is nil, every file is judged alone.
 	onNode func(name string) (*assess.Result, error)
-	// diagnose adds the explanations of a file's damage; it may be nil.
+	// diagnose searches for the cause of a file's damage. If it is nil, there is no search.
 	diagnose diagnoser
 	// findPasted looks for state files within pasted text. It needs diagnose.
 	findPasted bool
@@ -149,7 +150,7 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 			*f.Driver = f.Driver.Masked()
 		}
 	}
-	f.CheckState(blob)
+	f.CheckState(blob) // also for a driver's file, since a driver may write its checkpoint with a checkpoint.State
 }
 
 // mayBeProgramState reports whether f, which looks like a kubelet's file, may really belong to another program.

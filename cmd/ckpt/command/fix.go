@@ -20,7 +20,7 @@ type fixOptions struct {
 	console
 	yes, allowLoss, dryRun, undo, boot bool
 	output                             string
-	// paths are the PATH arguments, unless the directory of a node has become --root.
+	// paths are the PATH arguments. If PATH is the directory of a node, resolvePaths moves it to --root and clears paths.
 	paths []string
 }
 

@@ -115,6 +115,7 @@ func flagForHelp(f *pflag.Flag) *pflag.Flag {
 	return &listed
 }
 
+// untypedValue hides the type of a flag's value from pflag. flagForHelp says why.
 type untypedValue struct{ pflag.Value }
 
 func (untypedValue) Type() string { return "" }

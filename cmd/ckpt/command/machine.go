@@ -64,6 +64,7 @@ func (o *machineOptions) run(cmd *cobra.Command, _ []string) error {
 		m.Lost = read.Lost.Error()
 	}
 	// A copy of /sys may lack the cores or the memory of the NUMA nodes. Fail then, instead of describing them as empty.
+	// A copy without any NUMA node can be described: it is shown as a machine without NUMA, whose CPU packages count as nodes.
 	unreadErr := cmp.Or(read.Unknown.Cores, read.Unknown.Memory)
 	hasNUMANodes := !read.NoNUMA
 	if unreadErr != nil && hasNUMANodes {
@@ -110,8 +111,8 @@ func onePath(cmd *cobra.Command, args []string) error {
 
 // machineFlags say where to read the description of the machine.
 type machineFlags struct {
-	description     string
-	sysDir, procDir string
+	description     string // --machine: the path of a file that describes the machine
+	sysDir, procDir string // --sysfs and --procfs
 }
 
 func (o *machineFlags) addFlags(cmd *cobra.Command) {

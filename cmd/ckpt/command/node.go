@@ -28,9 +28,9 @@ type nodeFlags struct {
 	machineFlags
 	config, configDir string
 	kubeletFlags      string
-	releases, gates   []string
-	containers, pods  string
-	only              string
+	releases, gates   []string // the values of --kubelet and --gates, not yet validated
+	containers, pods  string   // the paths of the lists that --containers and --pods name
+	only              string   // --only: "cpu" or "memory", or "" to check all state files
 	// readAllFiles reads all state files even with --only, since each has evidence about the others.
 	readAllFiles bool
 	// noConfig and noFlags are set if the user gave an empty --config or --kubelet-flags.

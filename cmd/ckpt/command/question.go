@@ -131,6 +131,8 @@ func withFileName(opts kubelet.Options, path string) kubelet.Options {
 	return opts
 }
 
+// policiesOf lists the policies of the CPU manager and the memory manager, as their state files spell them. Other kinds
+// of files have no policy.
 var policiesOf = map[kubelet.Kind][]string{
 	kubelet.CPU:    {config.CPUPolicyNone, config.CPUPolicyStatic},
 	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic, config.MemoryPolicyBestEffort},
@@ -153,7 +155,8 @@ func policyNames() []string {
 	return []string{config.CPUPolicyNone, config.CPUPolicyStatic, config.MemoryPolicyBestEffort}
 }
 
-// kindNames is computed once, as the help of most commands lists them.
+// kindNames returns the kinds of state files, such as cpu, which are the values of --kind. The list is computed only
+// once, because the help of most commands has it.
 var kindNames = sync.OnceValue(func() []string {
 	var names []string
 	for _, f := range kubelet.Formats() {

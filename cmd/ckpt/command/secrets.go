@@ -31,14 +31,13 @@ func maskKubeletFlags(cmd *cobra.Command, _ []string) error {
 	return flags.Value.Set(secret.Line(flags.Value.String()))
 }
 
-// maskWatcher passes output on unchanged, and notes whether it has a mask that it does not explain.
+// maskWatcher passes output on unchanged. It records whether the output has masked text, and whether the output
+// mentions --show-secrets. The watchers of standard output and standard error share these two flags.
 type maskWatcher struct {
 	io.Writer
 	hasMask, mentionsShowSecrets *atomic.Bool
 }
 
-// Write passes p on unchanged. It records whether p has masked text, and whether p mentions --show-secrets. From these
-// two facts, watchForMasks decides whether the user needs a note about that flag.
 func (w maskWatcher) Write(p []byte) (int, error) {
 	text := string(p)
 	if secret.HasMask(text) {

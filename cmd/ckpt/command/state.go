@@ -17,8 +17,8 @@ import (
 type stateOptions struct {
 	rootFlag
 	fileFlags
-	as      string
-	secrets bool
+	as          string // --as: a kubelet release, such as 1.37
+	showSecrets bool
 }
 
 func newState() *cobra.Command {
@@ -42,7 +42,7 @@ code 1.`,
 	o.rootFlag.addFlags(cmd)
 	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this kubelet `RELEASE` does, such as 1.37")
 	o.fileFlags.addFlags(cmd)
-	showSecretsFlag(cmd, &o.secrets)
+	showSecretsFlag(cmd, &o.showSecrets)
 	completeFlag(cmd, "as", releaseNames())
 	return cmd
 }
@@ -82,7 +82,7 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 // printSorted prints state as indented JSON with sorted keys. It is masked, unless --show-secrets is given.
 func (o *stateOptions) printSorted(cmd *cobra.Command, state any) error {
 	mask := "" // the text that replaces secrets in pod objects; "" keeps them
-	if !o.secrets {
+	if !o.showSecrets {
 		state = secret.Content(state)
 		mask = secret.Hidden
 	}

@@ -15,15 +15,15 @@ type verifyOptions struct {
 	console
 	repeatFlags
 	policy, kind string
-	set          []string
+	set          []string // the FIELD=VALUE pairs of --set
 	steps        bool
 	output       string
 	strict       bool
-	table        *fileTable // of the deprecated -o table and -o wide
-	asPreflight  bool       // fills the fields that only the deprecated command has
+	table        *fileTable // nil unless the deprecated -o table or -o wide is given
+	asPreflight  bool       // the command is the deprecated preflight, whose output has some more fields
 
-	// commandLine repeats this call. nodeOptions sets it, since nodes are assessed in parallel and
-	// visiting the flags is not safe for that.
+	// commandLine is the current command as a shell line, for answers that suggest running it again. nodeOptions builds it
+	// in advance, because nodes are assessed in parallel, and visiting the flags is not safe for concurrent use.
 	commandLine string
 }
 

@@ -25,7 +25,7 @@ type fileNodes struct {
 	snap  *node.Snapshot
 	// skippedNode is set once a flag has kept a file from being judged with its node.
 	skippedNode bool
-	// settings are the flags about a node, for the files that have none. flagsForFiles sets them.
+	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
 	settings fileSettings
 }
 

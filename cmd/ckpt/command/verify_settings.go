@@ -21,7 +21,8 @@ import (
 // fileSettings says what the flags about a node mean for a file that is checked without one. A flag either changes how
 // the file is judged, or is reported as unchecked. Otherwise a valid file could pass for a good node.
 type fileSettings struct {
-	// policies has the policy that --set gives to each kind of file, and policyFlags the name of that setting.
+	// policies has the policy that --set gives to each kind of file. policyFlags has the flag that gave it, such as
+	// "--set cpuManagerPolicy".
 	policies, policyFlags map[kubelet.Kind]string
 	// policy is the value of --policy.
 	policy string

@@ -13,13 +13,14 @@ const (
 	Bad
 )
 
-// sgr holds the parameters of the "select graphic rendition" sequence by style.
+// sgr has, for each style, the parameters of the ANSI sequence "select graphic rendition". The entries after Bad are
+// the colours that Series returns.
 var sgr = [...]string{Plain: "", Strong: "1", Faint: "2", Good: "32", Caution: "33", Bad: "31",
 	"1;36", "1;35", "1;32", "1;33", "1;34"}
 
 // Series returns the colour for item n of a series, such as the pods on a map, counted from 0. The colours repeat.
 func Series(n int) Style {
-	const first = Bad + 1 // in the table sgr, the colours for series follow the named styles
+	const first = Bad + 1
 	colours := len(sgr) - int(first)
 	return first + Style(n%colours)
 }

@@ -36,12 +36,12 @@ type Told struct {
 
 	// These fields are zero in a Told that a caller has built.
 	fullSentence   string   // Sentence with all its reasons
-	reason         string   // the one reason in Sentence, if the outcome is bad
+	reason         string   // the one reason that Sentence gives, if the outcome is bad
 	next           string   // the step that gets missing evidence
-	causes         []string // those that fullSentence does not have
+	causes         []string // the causes that fullSentence does not name
 	noteRows       int      // how many of the last Rows are notes
-	group          int      // equal for releases whose answers are printed as one
-	podListCommand string   // the command that asks again with a list of pods
+	group          int      // equal for releases whose answers are printed as one; counted from 1
+	podListCommand string   // the command that repeats the check with a list of pods
 	startIsUnknown bool     // it is not known whether the kubelet starts
 }
 
@@ -103,9 +103,7 @@ func AnswerOf(r *assess.Result) NodeAnswer {
 		a.Undecided = r.Denied + " cannot be read: permission denied"
 		return a
 	}
-	// Both fields say that the node's own release is unknown, so that each release was checked.
 	a.OwnUnknown = r.AnyRelease
-	// Plan has the settings of --set, and Now has the simulated starts without those settings.
 	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sorted.Keys(r.Snapshot.Files)}
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
@@ -202,7 +200,7 @@ func (a *NodeAnswer) overallOutcome() assess.Outcome {
 	if a.result != nil { // the assessment also covers what is not part of one release's answer, such as warnings with --strict
 		outcome = a.result.Outcome
 	}
-	if a.Undecided != "" { // Undecided says why some or all of the input was not read
+	if a.Undecided != "" {
 		return assess.Worse(outcome, assess.Unknown)
 	}
 	return outcome

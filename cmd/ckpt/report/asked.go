@@ -4,9 +4,9 @@ import "github.com/kubeckpt/ckpt/internal/text/termtext"
 
 // asked holds the parts of the user's command line that suggested commands repeat.
 type asked struct {
-	// Sudo is the command that was given, as root and without its paths. It is empty if that is not known.
+	// Sudo is the user's command with sudo in front, and without its paths. It is empty if the command is not known.
 	Sudo string
-	// Flags describe the node of the files, with a space before each. --root is not among them.
+	// Flags are the flags that describe the files' node, such as --config, with a space before each. --root is not among them.
 	Flags string
 	// Release is the value of --kubelet for a suggested ckpt fix. It may be empty.
 	Release string

@@ -18,8 +18,8 @@ import (
 // Diff is the differences between the decoded contents of two state files.
 type Diff struct {
 	SchemaVersion int              `json:"schemaVersion"`
-	A             string           `json:"a"` // their names
-	B             string           `json:"b"`
+	A             string           `json:"a"` // the name of the first file
+	B             string           `json:"b"` // the name of the second file
 	Kind          kubelet.Kind     `json:"kind"`
 	Same          bool             `json:"same"`
 	Differences   []kubelet.Change `json:"differences"`
@@ -27,8 +27,8 @@ type Diff struct {
 	// only one file, or of both files in different ways.
 	HalvesDiffer bool `json:"halvesDiffer,omitempty"`
 
-	old, now any    // contents
-	missing  string // A or B, if that file does not exist
+	old, now any    // the decoded contents of A and B
+	missing  string // the name of the file that one of two nodes lacks, or ""
 }
 
 // DiffOf compares the files named a and b, whose verdicts are old and now. halvesDiffer says that the files differ in
@@ -94,7 +94,6 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 // describeChanges returns a line for each changed assignment, memory total, pod UID and policy. If none of those has
 // changed, it lists the fields that differ by their paths.
 func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool) []string {
-	// missing is the path of the file that one of the two nodes lacks.
 	if d.missing != "" {
 		return []string{d.missing + " does not exist"}
 	}

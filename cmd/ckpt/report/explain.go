@@ -134,7 +134,7 @@ func (f File) causeIsKnown() bool {
 	})
 }
 
-// maxAlike is the number of findings with one code that a page shows.
+// maxAlike is the largest number of findings with the same code that a page lists. The rest are only counted.
 const maxAlike = 5
 
 // addFindings adds a row for each of the file's findings, the worst first, followed by its hint. If consecutive

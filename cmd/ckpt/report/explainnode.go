@@ -43,7 +43,6 @@ func (e Explained) write(p *page.Page) {
 	releaseIsSimulated := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
 	if onlyReleaseFails && releaseIsSimulated {
-		// Answers has the simulated starts, and Told has the same answers in words.
 		start, told := &e.Answers[0], &e.Told[0]
 		beforeNotes := len(told.Rows) - told.noteRows // the notes are the last rows, and stay last
 		told.Rows = slices.Insert(told.Rows, beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})

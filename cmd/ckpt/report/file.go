@@ -53,7 +53,8 @@ type Options struct {
 	Color bool
 	// ShowSecrets prints values that are not known to be harmless.
 	ShowSecrets bool
-	// Content adds the decoded content of each file to its JSON object.
+	// Content is set for ckpt explain. It adds to each file's JSON object the decoded content, the explanations of any
+	// damage, and any pasted state files and log messages.
 	Content bool
 	// Strict makes a warning count as a fault, and so shows all warnings.
 	Strict bool

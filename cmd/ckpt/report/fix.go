@@ -30,13 +30,13 @@ type Fix struct {
 	Undo        bool // the files are restored to their state before the last fix
 	DryRun      bool
 	Refused     bool // the plan would harm pods, verify advises something else, or the user declined
-	Written     bool
+	Written     bool // the files were written, and not only planned
 
 	// Services are the kubelet's unit and the units that stop with it. The default is kubelet.service.
 	// StartCommand starts them.
 	Services     []string
 	StartCommand string
-	// Obstacle keeps the unit from starting, and Remedy is the command that removes the obstacle.
+	// Obstacle says what keeps the unit from starting, or is empty. Remedy is the command that removes the obstacle.
 	Obstacle, Remedy string
 	Resume           bool // an earlier fix did not get the kubelet running
 	// Active is set if the unit was started and stayed up. Running is set if its kubelet was seen to load the files.
@@ -307,7 +307,6 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	if f.DryRun {
 		return f.writeForecast(w, o)
 	}
-	// Active says that the kubelet's service was started and stayed up. Running adds that the kubelet was seen to load the files.
 	cameUp := f.Active && f.Err == nil
 	if !f.Written && !cameUp {
 		return nil
@@ -339,7 +338,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	case f.Obstacle != "" && nodeHasNoFault: // only the obstacle keeps the kubelet from starting
 		p.Answer(page.Plain, done, backups...)
 		f.writeBlocked(p, kubeletRows)
-	case node == nil, !f.Written: // there is no new answer for a node
+	case node == nil, !f.Written: // the fix was for single files or only started the kubelet, so no node has a new answer
 		p.Answer(page.Good, done, append(backups, kubeletRows...)...)
 	default: // the answer for the repaired node follows
 		p.Answer(page.Plain, done, backups...)

@@ -25,14 +25,14 @@ type fileObject struct {
 	Kubelets      []kubelet.Answer   `json:"kubelets"`
 	Findings      []kubelet.Finding  `json:"findings"`
 
-	Written []string        `json:"written"`
+	Written []string        `json:"written"` // the releases that write this format
 	Damage  *kubelet.Damage `json:"damage,omitempty"`
 	Failure *Failure        `json:"failure,omitempty"`
 	Content any             `json:"content,omitempty"`
 
 	Explanations []kubelet.Explanation `json:"explanations,omitzero"`
 
-	Owner string `json:"owner,omitempty"` // of a file that is not the kubelet's
+	Owner string `json:"owner,omitempty"` // the program that wrote the file, if that is not the kubelet
 
 	StateFile *StateFile `json:"stateFile,omitempty"`
 
@@ -43,7 +43,8 @@ type fileObject struct {
 	Log     *logObject       `json:"log,omitempty"`
 	LogNode *explainedObject `json:"node,omitempty"`
 
-	// The answer is left out for the files within a node's object, which has its own.
+	// The remaining fields are the file's answer. They are left out for the files within the JSON of a node, because the
+	// node has an answer of its own.
 	Outcome string          `json:"outcome,omitempty"`
 	Answer  string          `json:"answer,omitempty"`
 	Causes  []string        `json:"causes,omitzero"`
@@ -59,7 +60,7 @@ const schemaVersion = 1
 func fileObjectOf(f File, o Options) fileObject {
 	obj := verdictObjectOf(f, o)
 	// For a log, ckpt explain has an answer for each message in the field "log". The file as a whole then needs none.
-	isExplainedLog := f.isOnlyALog() && o.Content // only ckpt explain sets Content
+	isExplainedLog := f.isOnlyALog() && o.Content
 	if isExplainedLog {
 		return obj
 	}

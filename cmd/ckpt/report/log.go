@@ -55,7 +55,7 @@ func isAboutPods(f *logscan.Finding) bool {
 type logObject struct {
 	Lines    int             `json:"lines"`
 	Messages []messageObject `json:"messages"`
-	// Dropped is set if older messages are missing.
+	// Dropped is set if the log has too many messages, so that older ones are left out.
 	Dropped      bool         `json:"dropped,omitempty"`
 	UnknownError *errorObject `json:"unknownError,omitempty"`
 }
@@ -64,19 +64,19 @@ type logObject struct {
 type messageObject struct {
 	ID       string         `json:"id"`
 	Effect   message.Effect `json:"effect"`
-	Answer   string         `json:"answer"`
+	Answer   string         `json:"answer"` // a sentence that says what the message means
 	Cause    string         `json:"cause"`
 	Next     string         `json:"next,omitempty"`
-	Text     string         `json:"text"`
-	Values   message.Values `json:"values"`
+	Text     string         `json:"text"`   // the message as it is in the log
+	Values   message.Values `json:"values"` // its variable parts, such as paths and amounts
 	Pods     []string       `json:"pods"`
-	Codes    []string       `json:"codes"`
+	Codes    []string       `json:"codes"` // the codes of the findings that can cause the message
 	Count    int            `json:"count"`
-	Line     int            `json:"line"`
+	Line     int            `json:"line"` // Line, Time and Host are those of its last occurrence
 	Time     string         `json:"time,omitempty"`
 	Host     string         `json:"host,omitempty"`
-	Cut      bool           `json:"cut,omitempty"`
-	Resolved bool           `json:"resolved"`
+	Cut      bool           `json:"cut,omitempty"` // the line is truncated
+	Resolved bool           `json:"resolved"`      // the kubelet or the pods have started since
 }
 
 // errorObject is the JSON of a fatal error in a log that is not a known message.
@@ -288,8 +288,8 @@ func (f File) writeLog(p *page.Page, o Options) {
 	}
 }
 
-// ownCommand matches the start of a command of ckpt in the catalogue.
-var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
+// ckptCommand matches "sudo ckpt" and the name of the subcommand, at the start of a suggested command.
+var ckptCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 
 // commandForLogNode adapts a suggested ckpt command, such as "sudo ckpt verify", to the node that the log f is from.
 // Commands of other programs are returned unchanged.
@@ -298,8 +298,7 @@ var ownCommand = regexp.MustCompile(`^sudo ckpt \w+`)
 // node". If the node was checked, the command gets the flags that locate it. In that case, a bare command such as
 // "sudo ckpt verify" gives "", because ckpt explain prints the node's answer below the log's messages anyway.
 func (f File) commandForLogNode(command string, o Options) string {
-	// ownCommand matches "sudo ckpt" and the name of the subcommand.
-	ckptPrefix := ownCommand.FindString(command)
+	ckptPrefix := ckptCommand.FindString(command)
 	switch {
 	case ckptPrefix == "":
 		return command
@@ -340,7 +339,7 @@ func maskNote(quote string) page.Row {
 	return noteIf(strings.Contains(quote, secret.Hidden), "words that may be secret are masked; --show-secrets shows them")
 }
 
-// whereKubeletLogsNote says where a kubelet logs, for a text that lacks its lines.
+// whereKubeletLogsNote says where to find the kubelet's log. It is for input that lacks the kubelet's own lines.
 const whereKubeletLogsNote = "journalctl -u kubelet shows the kubelet's log. With k3s, use -u k3s or -u k3s-agent. " +
 	"With RKE2, read /var/lib/rancher/rke2/agent/logs/kubelet.log"
 

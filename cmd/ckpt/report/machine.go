@@ -14,9 +14,9 @@ import (
 // Machine is a machine's topology, with the problems that came up when it was read.
 type Machine struct {
 	machine.Machine
-	NoNUMA bool
-	Lost   string   // why the topology is not known
-	Untold string   // why the topology of some CPUs is not known
+	NoNUMA bool     // the kernel lists no NUMA node, so each CPU package counts as one
+	Lost   string   // the error that makes the kubelet discard the whole topology, or ""
+	Untold string   // not set or read by ckpt
 	Notes  []string // what was skipped while reading
 }
 
@@ -56,7 +56,7 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 	var rows output.Rows
 	rows.Add("offline", cpuList(m.Offline))
 	rows.Add("note", m.Notes...)
-	if m.Lost != "" { // the reason why the kubelet discards the topology
+	if m.Lost != "" {
 		rows.Add("problem", "the kubelet cannot read the CPU topology: "+m.Lost)
 		rows.Add("impact", "the kubelet finds no NUMA nodes and no CPUs")
 	}

@@ -20,29 +20,31 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// The map fits 80 columns: a NUMA node with few cores shows the number of each CPU, and a
-// larger one that of every eighth.
 const (
+	// fewCores is the largest number of cores for which a NUMA node shows the number of each CPU. A larger node shows
+	// that of every eighth, so that the map fits 80 columns.
 	fewCores = 16
+	// barWidth is the number of characters in a bar of memory.
 	barWidth = 16
-	letters  = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	// letters are the marks of pods, in the order in which they are given out.
+	letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 )
 
 // These marks are for resources that do not belong to one pod with a letter.
 var (
-	markFree       = page.Faint.Say(".")
-	markReserved   = page.Plain.Say("#")
-	markUnassigned = page.Caution.Say("?")
-	markConflict   = page.Bad.Say("!")
-	markMorePods   = page.Plain.Say("*")
-	markHeld       = page.Plain.Say("=")
+	markFree     = page.Faint.Say(".")   // a shared CPU, or free memory or a free device
+	markReserved = page.Plain.Say("#")   // reserved for the system
+	markUnknown  = page.Caution.Say("?") // a CPU that no state file lists
+	markConflict = page.Bad.Say("!")     // assigned to several pods at once
+	markMorePods = page.Plain.Say("*")   // assigned to a pod for which no letter is left
+	markHeld     = page.Plain.Say("=")   // assigned, but the map cannot show to which pod
 )
 
 // nodeMap draws the NUMA nodes of a machine with their cores, threads and memory.
 type nodeMap struct {
 	Holdings
-	marks map[string]page.Span // by pod UID
-	used  map[page.Span]bool   // for the legend
+	marks map[string]page.Span // the letter of each pod, by UID
+	used  map[page.Span]bool   // the marks that have been drawn, which the legend lists
 }
 
 // newNodeMap returns a map of h. It gives a coloured letter to each pod that the map shows, which is one with exclusive
@@ -133,7 +135,7 @@ func (m *nodeMap) legend() (legend []page.Span) {
 		means string
 	}{
 		{markReserved, "reserved"}, {markFree, "shared or free"}, {markHeld, "assigned"},
-		{markUnassigned, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"},
+		{markUnknown, "unknown"}, {markConflict, "two pods"}, {markMorePods, "more pods"},
 	} {
 		if m.used[key.mark] {
 			legend = append(legend, key.mark, page.Faint.Say(" "+key.means), page.Span{Text: "  "})
@@ -237,7 +239,7 @@ func (m *nodeMap) cpuMark(cpu int) page.Span {
 	case cpulist.Contains(m.Shared, cpu), allCPUsAreShared:
 		return markFree
 	}
-	return markUnassigned
+	return markUnknown
 }
 
 // drawMemory draws a bar for the memory of NUMA node n, and one for each size of hugepages. Each bar shows who uses that

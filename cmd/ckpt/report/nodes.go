@@ -37,18 +37,19 @@ type Nodes struct {
 	notStarting []nodeRow            // the nodes whose kubelet does not start
 	podsAtRisk  []nodeRow            // the nodes whose kubelet starts, but whose pods may lose something
 	warned      []nodeRow            // the nodes that only have warnings
-	unknown     map[string][]nodeRow // by reason
+	unknown     map[string][]nodeRow // the nodes whose answer is unknown, by the reason; without those in withoutSys
 	// names and paths count how many nodes have each name and path, including the nodes that are not listed.
 	names, paths map[string]int
 }
 
 // nodeRow is one node in the table that Nodes writes.
 type nodeRow struct {
-	name       string // as it is shown if no other node has it
-	host, path string
-	nth        int // its number among the nodes with this path; concatenated archives can have several
-	release    string
-	// problem is the one reason for the table, which may sum up several problems.
+	name    string // the host name, followed by the name of the node's directory or archive unless that contains it
+	host    string // only the host name
+	path    string // the path of the node's directory or archive
+	nth     int    // its number among the nodes with this path; concatenated archives can have several
+	release string
+	// problem is the text for the table, which may sum up several problems. problems lists them for the details below it.
 	problem  string
 	problems []string
 	// status is shown in the table if problem is too long for it, as in "will not start".
@@ -59,7 +60,6 @@ type nodeRow struct {
 
 // uniqueName returns the node's name. If other nodes share that name, it adds the path.
 func (n *Nodes) uniqueName(r nodeRow) string {
-	// n.names counts the nodes that have each name. r.name may include the node's directory, while r.host is only the host name.
 	if n.names[r.name] == 1 {
 		return r.name
 	}
@@ -70,7 +70,6 @@ func (n *Nodes) uniqueName(r nodeRow) string {
 // uniquePath returns a path that identifies the node. Several nodes can have the same path, as in archives that were
 // concatenated. Each of those gets a number, as in "PATH #2".
 func (n *Nodes) uniquePath(r nodeRow) string {
-	// n.paths counts the nodes that have each path, and r.nth is the number of this node among them.
 	if n.paths[r.path] == 1 {
 		return r.path
 	}
@@ -211,7 +210,8 @@ func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
 	return row
 }
 
-// maxEqualRows is how many nodes are listed that are unknown for the same reason. More are counted.
+// maxEqualRows limits the table rows for nodes whose answer is unknown for the same reason. If there are more such
+// nodes, none of them gets a row, and the summary only counts them.
 const maxEqualRows = 3
 
 // unknownNodes describes the nodes whose answer is unknown. Each normally gets a table row in rows. If more than
@@ -371,7 +371,7 @@ func (n *Nodes) mainSentence(unknown int, wholeInputRead bool) string {
 		return n.someKubelets(good, wholeInputRead) + " will start, judging by their state files and resource settings"
 	case good > 0:
 		return n.someKubelets(good, wholeInputRead) + " will start"
-	case n.withoutSys > 0 && len(n.podsAtRisk) == 0:
+	case n.withoutSys > 0 && len(n.podsAtRisk) == 0: // if pods are at risk, the summary starts with their count instead
 		return n.someKubelets(n.withoutSys, wholeInputRead) + " will accept their files, if the files fit the machine"
 	}
 	return ""

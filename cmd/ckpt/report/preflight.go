@@ -21,7 +21,8 @@ type Preflight struct {
 	Now  []startup.Result
 	// Files are the names of the state files that were found.
 	Files []string
-	// Undecided says why there are no answers. It is empty if there are answers.
+	// Undecided says why some or all of the input could not be read, or is empty. There may be answers all the same, for
+	// the part that was read.
 	Undecided string
 }
 

@@ -18,9 +18,9 @@ import (
 // ckpt_file_valid, so that a node without the feature does not alert.
 type promPrinter struct {
 	w                               io.Writer
-	valid, info, findings, accepted *metricFamily // the samples of a family must be contiguous
-	versions                        *metricFamily // nil unless a checkpoint.State wrote a file
-	seen                            map[string]bool
+	valid, info, findings, accepted *metricFamily   // the samples of a family must be contiguous
+	versions                        *metricFamily   // nil unless a checkpoint.State wrote a file
+	seen                            map[string]bool // the names of the files so far, escaped as labels
 }
 
 func newPromPrinter(w io.Writer) *promPrinter {
@@ -143,4 +143,5 @@ func escapeLabel(s string) string {
 	return strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(termtext.Truncate(termtext.Sanitize(s), maxLabel))
 }
 
+// maxLabel is the length at which the value of a label is truncated.
 const maxLabel = 256

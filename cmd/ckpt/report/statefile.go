@@ -18,14 +18,15 @@ type StateFile struct {
 	Corrupt  bool           `json:"corrupt"`
 	Versions []StateVersion `json:"versions"`
 
-	problem error
+	problem error // why the file is corrupt, or nil
 }
 
-// StateVersion is one version in a [StateFile].
+// StateVersion describes one encoding of the value in a [StateFile]. Such a file can store the value in several versions
+// of the program's schema, each with its own checksum.
 type StateVersion struct {
-	Name  string `json:"name"`
-	Bytes int    `json:"bytes"`
-	OK    bool   `json:"ok"`
+	Name  string `json:"name"`  // such as "v2"
+	Bytes int    `json:"bytes"` // the size of the encoded value
+	OK    bool   `json:"ok"`    // its checksum matches
 	Stale bool   `json:"stale"` // left from an earlier write
 }
 

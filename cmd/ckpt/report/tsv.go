@@ -14,7 +14,8 @@ import (
 // container's output in the pod's status.
 const maxTSV = 1900
 
-// tsvRow is one line of the form TSV.
+// tsvRow is one line of -o tsv, for a node or a file. effect is "stops", "loses" or "warns" for a bad node, and is
+// otherwise empty.
 type tsvRow struct {
 	name                          string
 	outcome                       assess.Outcome

@@ -21,9 +21,9 @@ type NodeAnswer struct {
 	Preflight
 	Node *node.Snapshot
 	Name string
-	// Told are the answers in words, for the kubelets in Preflight.Answers, and
-	// FileVerdicts are the files on their own.
-	Told         []Told
+	// Told has the answer for each release in words. Told[i] belongs to the simulated start Preflight.Answers[i].
+	Told []Told
+	// FileVerdicts has the verdict on each state file by itself, without the node. Only JSON shows them.
 	FileVerdicts []File
 	// Notes apply to the node with any kubelet release.
 	Notes []kubelet.Finding
@@ -111,11 +111,11 @@ func (t Told) outcomeStyle() page.Style {
 	return map[Outcome]page.Style{Good: page.Good, Bad: page.Bad, Unknown: page.Caution}[t.Outcome]
 }
 
-// releaseGroup is an answer that is the same for several releases.
+// releaseGroup is an answer that is the same for one or more releases. Told is that of the newest of them.
 type releaseGroup struct {
 	Told
-	subject  string
-	releases []string
+	subject  string   // the words before Sentence, such as "kubelets 1.36–1.37"
+	releases []string // oldest first
 }
 
 // groupReleases groups the kubelet releases that have the same answer, so that each answer is printed only once. The
@@ -204,7 +204,7 @@ type nodeObject struct {
 	Answers      []answerJSON `json:"answers"`
 	Outcome      string       `json:"outcome"`
 	Gaps         []gapObject  `json:"gaps"`
-	// UncheckedRejections are the reasons to reject a pod that no answer rules out.
+	// UncheckedRejections are the reasons for which a kubelet can reject a pod, and which ckpt does not simulate.
 	UncheckedRejections []string `json:"uncheckedRejections,omitempty"`
 }
 
@@ -224,9 +224,9 @@ type answerJSON struct {
 	Fix     []string        `json:"fix"` // in order
 	Actions []assess.Action `json:"actions"`
 	Costs   []string        `json:"costs,omitempty"` // the impact of the actions on running pods
-	// Simulated is set if a simulation has shown that the actions end well.
+	// Simulated is set if a simulation has shown that the actions solve all problems, with only the impact in Costs.
 	Simulated bool `json:"simulated,omitempty"`
-	// UncheckedSettings are those of --set and --gates that were not simulated.
+	// UncheckedSettings are the values of --set and --gates that were not simulated.
 	UncheckedSettings []string `json:"uncheckedSettings,omitempty"`
 	// Basis is the evidence that the kubelet starts.
 	Basis assess.Basis `json:"basis,omitempty"`

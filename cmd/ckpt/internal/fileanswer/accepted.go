@@ -55,10 +55,11 @@ func (b *builder) describeAccepted() {
 func (b *builder) adviseOnOtherReleases() {
 	r := b.readers
 	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
+	namesGates := len(r.acceptWithGates) > 0 // the answer already names feature gates with which some releases read the file
 	switch {
-	case newestRefuses && len(r.acceptWithGates) == 0:
+	case newestRefuses && !namesGates:
 		b.answer.Next = beforeUpgrade
-	case !newestRefuses && len(r.acceptWithGates) > 0 && b.answer.Next == "":
+	case !newestRefuses && namesGates && b.answer.Next == "":
 		// A note says that an older kubelet needs a feature gate. This step leads to the alternative, which is to convert the file.
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}

@@ -26,14 +26,16 @@ func (b *builder) adviseChoice(byHand string, withCommand assess.Action) {
 	b.advise(withCommand)
 }
 
-// These say what ckpt fix will do. Without the node, it is often unknown whether a file can be repaired.
+// These phrases start the advice to run ckpt fix, and give its purpose. Two of them say "or replace", because without
+// the node it is often unknown whether a file can be repaired.
 const (
 	toRestore = "to restore the original content"
 	toRepair  = "to repair or replace the file"
 	toConvert = "to convert or replace the file"
 )
 
-// AsksFirst follows the purpose of ckpt fix on a node. It tells the reader that starting the command is safe.
+// AsksFirst follows a phrase such as toRepair in the advice to run ckpt fix on a node. It tells the reader that starting
+// the command is safe.
 const AsksFirst = " (ckpt shows its plan and asks first)"
 
 // adviseFixOnNode appends the step of running ckpt fix for the file's whole node. purpose starts the step's text, as in

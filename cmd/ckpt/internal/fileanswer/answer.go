@@ -21,7 +21,7 @@ type File struct {
 	// Explanations say what may have damaged the file, the best first. Secrets in them are already masked. The list is
 	// empty if no diagnosis has run.
 	Explanations []kubelet.Explanation
-	// ReadError says why the file could not be read, and ReadReason is the stable word for that.
+	// ReadError says why the file could not be read. ReadReason is the input.Reason for that, such as "permission".
 	ReadError, ReadReason string
 	// Driver is set for the checkpoint of a DRA driver.
 	Driver *dradriver.Checkpoint
@@ -37,8 +37,8 @@ type File struct {
 
 // ProgramState describes a file that a checkpoint.State has written.
 type ProgramState struct {
-	Format   string
-	Versions []string // without those that are left from an earlier write
+	Format   string   // the layout of the file, as in report.StateFile
+	Versions []string // the names of the versions that the last write has stored, such as "v2"
 	Corrupt  bool
 }
 
@@ -64,7 +64,8 @@ type Answer struct {
 	// Valid is set if the sentence calls the file valid. A good outcome alone does not mean that: some kubelets accept
 	// a file without a checksum, or one that is partly corrupt.
 	Valid bool
-	// Checksums describe the file's checksums. Unless the question is detailed, the sentence covers those that match.
+	// Checksums describe the checksums that do not match or were not checked. For a detailed question, they also describe
+	// those that match.
 	Checksums []string
 	// OldTypeNames describe the old Go type names under which checksums are computed. They are kept apart from Checksums,
 	// because beside a checksum that does not match, such a name would be taken for the cause.

@@ -33,7 +33,8 @@ const notChecked = "not checked, because the file cannot be decoded"
 // addChecksums describes the checksums that do not match. For a detailed question, it describes all of them.
 func (b *builder) addChecksums() {
 	v := &b.Verdict
-	if v.Damage != nil && v.Damage.Reason != kubelet.DamageEmpty { // the file may have a checksum, but it does not decode
+	isUndecodable := v.Damage != nil
+	if isUndecodable && v.Damage.Reason != kubelet.DamageEmpty { // an empty file has no checksum that could go unchecked
 		b.answer.Checksums = []string{notChecked}
 	}
 	for _, c := range v.Checksums {

@@ -11,7 +11,6 @@ func (b *builder) describePartlyCorrupt() {
 	r, sums := b.readers, b.Verdict.Checksums
 	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
 	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
-	// cannotDecode has the releases that fail at the format or a checksum, and notStarting has all that stop with an error.
 	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
 	switch {
 	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair
@@ -51,7 +50,7 @@ func (b *builder) adviseOnOlderCopy() {
 	}
 	release := newestFixable(b.readers.cannotDecode)
 	switch {
-	case release == "": // no release that reads the broken copy was asked about
+	case release == "": // no release that was asked about fails at the broken copy, or ckpt fix cannot write for it
 		b.answer.Next = beforeRollback
 	case b.readers.askedAllReleases && b.canBeRestoredHere(): // ckpt fix FILE restores both copies
 		b.adviseRepair("" /* release */)

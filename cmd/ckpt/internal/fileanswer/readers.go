@@ -14,10 +14,13 @@ import (
 // Readers says which kubelet releases can use a file and which cannot. Unless a field says otherwise, that is with the
 // feature gates that the user gave, or else with the default gates.
 type Readers struct {
+	// accept has the releases that can use the file, as canUse defines it, and refuse has those that cannot. Both start
+	// with the oldest. If askedAllReleases is set, releases whose start ckpt does not simulate are normally left out.
 	accept, refuse []string
 	// notStarting has the releases in refuse that stop with an error. The others start, but lose assignments.
 	notStarting []string
-	// acceptWithGates has the releases that accept the file only with other gates, by [gateNames].
+	// acceptWithGates has the releases that accept the file only with other gates. The key is a phrase from [gateNames],
+	// such as "the feature gate A".
 	acceptWithGates map[string][]string
 	// ignore has the releases that ignore a part of the file, by the name of that part.
 	ignore map[string][]string

@@ -239,10 +239,10 @@ func (b *builder) askedPolicy() string {
 // describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
 func (b *builder) describeOtherKubelet() {
 	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
-	// r.refuse has the releases that cannot use the file. r.cannotDecode has those of them that fail at its format or checksum.
 	gates := r.gatesThatHelpAll()
+	refusedOnlyForContent := len(r.refuse) > 0 && len(r.cannotDecode) == 0 // and not for its format or checksum
 	switch {
-	case b.listsContainerIDs() && len(r.cannotDecode) == 0 && len(r.refuse) > 0:
+	case b.listsContainerIDs() && refusedOnlyForContent:
 		b.say(b.intactPrefix() + Kubelets(r.refuse) + " cannot read it unless the containers that it lists still exist")
 	case gates != "":
 		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read it only with " + gates)

@@ -10,7 +10,8 @@ type wrongField struct {
 	name string
 	// jsonType is the type of the value as encoding/json names it, such as "array".
 	jsonType string
-	// number is set if the field takes a number, but not this one.
+	// number is the value as it is written, if it is a number that the field's numeric type cannot hold, such as 1.5
+	// for an integer. Otherwise it is empty.
 	number string
 	goType string
 }
@@ -27,7 +28,7 @@ func parseTypeError(decodeError string) *wrongField {
 
 // summary says in a few words what is wrong with the field's value, for the first line of an answer.
 func (f *wrongField) summary() string {
-	if f.number != "" { // number is set if the field takes a number, but not this one
+	if f.number != "" {
 		return "a number is invalid"
 	}
 	return "a value has the wrong type"
@@ -35,7 +36,6 @@ func (f *wrongField) summary() string {
 
 // cause names the field, and says what is wrong with its value.
 func (f *wrongField) cause() string {
-	// f.number is set only if the field takes a number, but not this one.
 	field := "the field " + f.name
 	switch {
 	case strings.ContainsAny(f.number, ".eE"):

@@ -32,7 +32,8 @@ func WriteJSON(w io.Writer, value any) error {
 	return enc.Encode(value)
 }
 
-// Start is the JSON of a simulated start, with the state that the kubelet then has. Names and order are a contract.
+// Start is the JSON of a simulated start, with the state that the kubelet then has. The names and the order of its
+// fields must not change.
 type Start struct {
 	startup.Result
 	CPUState    *kubelet.CPUState    `json:"cpuState,omitempty"`
