@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -98,7 +99,7 @@ func TestDamagedDeviceFileOfANodeWithoutRunningPods(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	n.Write("n")
-	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "no running pod is affected")
+	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "harmless for now")
 }
 
 func TestMisspeltPathFlags(t *testing.T) {
@@ -187,4 +188,36 @@ func TestNextOfAnOlderRelease(t *testing.T) {
 func TestUnsimulatedSettingHasANextStep(t *testing.T) {
 	madeHere(t).Write("node")
 	says(t, "verify --root node --set failSwapOn=false", exitUndecided, "ckpt does not simulate failSwapOn", "try the change on a test node first")
+}
+
+func TestRootWithoutAKubelet(t *testing.T) {
+	madeHere(t).Write("copies/n")
+	says(t, "verify --root copies", exitUndecided, "there is no kubelet", "check that copies is the root directory of a node")
+}
+
+// The README selects three fields of the JSON with jq, and shows their values.
+func TestFieldsThatTheReadmeShowsToScripts(t *testing.T) {
+	t.Chdir("../../..")
+	_, out, _ := run(0, nil, "verify", "-o", "json", "examples/broken-node")
+	var answer struct {
+		Outcome string `json:"outcome"`
+		Answers []struct {
+			Answer string   `json:"answer"`
+			Fix    []string `json:"fix"`
+		} `json:"answers"`
+	}
+	if err := json.Unmarshal([]byte(out), &answer); err != nil || len(answer.Answers) == 0 {
+		t.Fatalf("error %v, or no answer in\n%s", err, out)
+	}
+	selected, err := json.MarshalIndent(struct {
+		Outcome string   `json:"outcome"`
+		Answer  string   `json:"answer"`
+		Steps   []string `json:"steps"`
+	}{answer.Outcome, answer.Answers[0].Answer, answer.Answers[0].Fix}, "", "  ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if readme, err := os.ReadFile("README.md"); err != nil || !bytes.Contains(readme, selected) {
+		t.Errorf("error %v, or the README does not show\n%s", err, selected)
+	}
 }

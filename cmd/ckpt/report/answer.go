@@ -39,6 +39,7 @@ type Told struct {
 	reason         string   // the one reason that Sentence gives, if the outcome is bad
 	next           string   // the step that gets missing evidence
 	causes         []string // the causes that fullSentence does not name
+	impact         []string // what pods may lose by the fix
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one; counted from 1
 	podListCommand string   // the command that repeats the check with a list of pods
@@ -86,6 +87,7 @@ func toldOf(a *assess.Answer) Told {
 		noteRows:       len(notes),
 		reason:         a.Reason,
 		causes:         a.CausesBeyondReasons(),
+		impact:         a.Costs,
 		next:           a.Next,
 		fullSentence:   a.SentenceWithReasons,
 		podListCommand: a.WithSpecs,

@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Diff is the differences between the decoded contents of two state files.
@@ -134,16 +135,31 @@ func describeChangedUIDs(old, now Holdings) (lines []string) {
 		}
 		removed := slices.DeleteFunc(slices.Clone(before), func(uid string) bool { return slices.Contains(after, uid) })
 		added := slices.DeleteFunc(slices.Clone(after), func(uid string) bool { return slices.Contains(before, uid) })
-		switch {
-		case len(removed) > 0 && len(added) > 0:
-			lines = append(lines, formatChange("pod "+name+" was recreated: UID", page.And(removed...), page.And(added...)))
-		case len(removed) > 0:
-			lines = append(lines, "pod "+name+": another pod of this name was removed (UID "+page.And(removed...)+")")
-		case len(added) > 0:
-			lines = append(lines, "pod "+name+": another pod of this name was added (UID "+page.And(added...)+")")
+		if change := describeUIDChange(removed, added); change != "" {
+			lines = append(lines, "pod "+name+change)
 		}
 	}
 	return lines
+}
+
+// describeUIDChange says what has happened to a pod whose name is in both files, given the UIDs that only the old file has
+// and those that only the new file has. The text follows the pod's name. It is "" if no UID differs.
+func describeUIDChange(removed, added []string) string {
+	recreated := words.Plural(len(added), " was recreated", " was recreated more than once")
+	switch {
+	case len(removed) > 0 && len(added) > 0:
+		return recreated + " (" + listUIDs("old", removed) + "; " + listUIDs("new", added) + ")"
+	case len(added) > 0:
+		return recreated + " (" + listUIDs("new", added) + "); the file still has the old pod's entry too"
+	case len(removed) > 0:
+		return ": the entry of another pod with this name was removed (" + listUIDs("old", removed) + ")"
+	}
+	return ""
+}
+
+// listUIDs returns a phrase such as "old UID a" or "new UIDs b and c".
+func listUIDs(age string, uids []string) string {
+	return age + words.Plural(len(uids), " UID ", " UIDs ") + page.And(uids...)
 }
 
 func (h Holdings) uidsByPodName() map[string][]string {

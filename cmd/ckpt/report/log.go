@@ -184,13 +184,13 @@ func sentenceStart(f *logscan.Finding) string {
 	case f.Resolved && f.Effect == message.Blocks:
 		return pods + " had to wait, but started later: "
 	case f.Resolved:
-		return "the kubelet did not start, but has started since: "
+		return "the kubelet has started since this earlier error: "
 	case f.Effect == message.Stops && f.Unattributed:
 		return "if this error comes from the kubelet, the kubelet did not start: "
 	case f.Effect == message.Stops:
 		return "the kubelet did not start: "
 	case f.Effect == message.Ignores:
-		return "the kubelet kept running, but "
+		return "the kubelet reported a problem that does not stop it: "
 	case f.Effect == message.Rejects:
 		return "the kubelet did not admit " + pods + ": "
 	case f.Effect == message.MayReject:
@@ -270,11 +270,15 @@ func (f File) writeLog(p *page.Page, o Options) {
 		if isFault(found) {
 			style = page.Bad
 		}
+		next := f.commandForLogNode(m.Next, o)
+		if found.Resolved && f.LogNode == nil { // a log cannot show that all is well now
+			next = "to confirm that the problem is gone, run on the node: sudo ckpt verify"
+		}
 		headline, errorText := splitAnswer(found, m)
 		p.Answer(style, headline,
 			page.Row{Label: "error", Text: errorText},
 			page.Row{Label: "cause", Text: m.Cause},
-			page.Row{Label: "next", Text: f.commandForLogNode(m.Next, o)},
+			page.Row{Label: "next", Text: next},
 			page.Row{Label: "then", Text: removeCommand(found)},
 			page.Row{Label: "log", Text: m.Text},
 			f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text))

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Nodes writes the answers for several nodes. Forms for programs are written as the answers come. Text is a summary and
@@ -54,6 +55,8 @@ type nodeRow struct {
 	problems []string
 	// status is shown in the table if problem is too long for it, as in "will not start".
 	status string
+	// impact says what pods may lose if the user takes the steps.
+	impact []string
 	// steps say what to do, with their labels.
 	steps []page.Row
 }
@@ -170,6 +173,7 @@ func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
 		// The table has room for one text. The first of these that is not empty is used.
 		problem:  cmp.Or(told.reason, strings.Join(told.Problems, ", and "), a.Undecided),
 		problems: told.Problems,
+		impact:   told.impact,
 		steps:    a.stepsForTable(told),
 	}
 }
@@ -347,8 +351,8 @@ func (n *Nodes) summary(unread error) string {
 	if unread != nil {
 		sentences = append(sentences, unreadInputClause(unread))
 	}
-	for i, text := range sentences { // add the capital letter and the full stop
-		sentences[i] = strings.ToUpper(text[:1]) + text[1:] + "."
+	for i, text := range sentences {
+		sentences[i] = words.Capitalise(text) + "."
 	}
 	return strings.Join(sentences, " ")
 }

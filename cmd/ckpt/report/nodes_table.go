@@ -31,10 +31,10 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	for _, node := range nodes {
 		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem}
 		switch {
+		case len(node.steps) > 1, len(node.impact) > 0: // a fix is never shown without its impact
+			line.fix = seeBelow
 		case len(node.steps) == 1:
 			line.fix = node.steps[0].Text
-		case len(node.steps) > 1:
-			line.fix = seeBelow
 		}
 		lines = append(lines, line)
 	}
@@ -85,13 +85,14 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 	}
 }
 
-// problemsAndSteps returns a row for each problem of a node, and for each step of its fix.
+// problemsAndSteps returns a row for each problem of a node, for the impact of its fix, and for each step of that fix.
 func (r nodeRow) problemsAndSteps() []page.Row {
 	var rows output.Rows
 	rows.Add("problem", r.problems...)
 	if len(rows) == 0 { // no list of problems, so use the one reason that the table shows
 		rows.Add("problem", r.problem)
 	}
+	rows.Add("impact", r.impact...)
 	return append(rows, r.steps...)
 }
 
@@ -99,7 +100,7 @@ func (r nodeRow) problemsAndSteps() []page.Row {
 // node's status, or only a pointer to the details below the table. A sentence is never cut, because its start could
 // mislead.
 func (r nodeRow) problemWithin(width int) string {
-	for _, text := range []string{r.problem, r.status + " (" + seeBelow + ")", r.status} {
+	for _, text := range []string{r.problem, r.status} {
 		if printedWidth(text) <= width {
 			return text
 		}

@@ -38,6 +38,9 @@ func TestTableOfNodesFits(t *testing.T) {
 				t.Errorf("terminal of %d columns: the line is too long: %s", terminal, line)
 			}
 		}
+		if strings.Count(table, "will not start  ") != 2 || strings.Contains(table, "the machine") {
+			t.Errorf("terminal of %d columns: want a status in place of each long problem:\n%s", terminal, table)
+		}
 		for _, want := range []string{"node-2, node-3:\n", " " + command + "\n", " " + longPath + "\n"} {
 			if strings.Count(details, want) != 1 {
 				t.Errorf("terminal of %d columns: want %q once below the table:\n%s", terminal, want, &out)
@@ -46,5 +49,22 @@ func TestTableOfNodesFits(t *testing.T) {
 		if !strings.Contains(strings.Join(strings.Fields(details), " "), longProblem) || strings.Contains(details, "node-1") {
 			t.Errorf("terminal of %d columns: want the long problem below the table, and no short one:\n%s", terminal, &out)
 		}
+	}
+}
+
+func TestTableOfNodesShowsNoFixWithoutItsImpact(t *testing.T) {
+	var out strings.Builder
+	nodes := NewNodes(&out, Text, Options{})
+	told := Told{Outcome: Bad, Stops: true, Release: "1.36", Problems: []string{"CPUs 4-7 are gone"},
+		Fix: []string{"sudo ckpt fix"}, impact: []string{"3 pods may be rejected"}}
+	if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []Told{told}}, "node-1"); err != nil {
+		t.Fatal(err)
+	}
+	if err := nodes.Close(nil); err != nil {
+		t.Fatal(err)
+	}
+	table, details, _ := strings.Cut(out.String(), "\n\n")
+	if strings.Contains(table, "ckpt fix") || !strings.Contains(details, "impact   3 pods may be rejected\n  fix      sudo ckpt fix\n") {
+		t.Errorf("want the fix only below the table, after its impact:\n%s", &out)
 	}
 }

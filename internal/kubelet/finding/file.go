@@ -90,7 +90,7 @@ var (
 	Refused         = Row{"refused", Error, "kubelet %s refuses the file: %s",
 		"the file is intact; use a release that reads it, or change the setting that the kubelet's error names"}
 	Crash           = Row{"kubelet-crash", Error, Refused.Message, Fix}
-	NeedsContainers = Row{"needs-containers", Info, "kubelets 1.18–1.36 can read the file, but only if all the containers that it lists still exist",
+	NeedsContainers = Row{"needs-containers", Info, "kubelets 1.18–1.36 can read the file only if all the containers that it lists still exist",
 		"to check the file against the node's containers, save the output of crictl ps -a -o json, and pass that file to --containers"}
 	StartsEmpty = Row{"kubelet-starts-empty", Warning, "a kubelet that refuses this file logs the error and starts without it",
 		"running containers keep their devices, but the kubelet may assign the same devices to other pods; " +

@@ -86,9 +86,6 @@ const (
 	Overcommitted Cause = "overcommitted" // more is reserved than there is
 )
 
-// noPodIsAffected starts the message of a problem that is only a warning because no pod has anything to lose.
-const noPodIsAffected = "no running pod is affected, but "
-
 // Find returns the problems that result, one simulated start of a node, shows: why the kubelet stops, and what running
 // pods lose. They are in the order in which the kubelet meets them. in is the input of that simulation.
 func Find(in startup.Input, result startup.Result) (all []Problem) {
@@ -117,9 +114,11 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	}
 	for i := range all {
 		p := &all[i]
-		if in.Running.Idle() && !p.Stops {
+		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
 			p.Warning = true
-			p.Finding.Message = noPodIsAffected + p.Finding.Message
+			if harmsNewPods := p.Cause == FileDirectory; !harmsNewPods {
+				p.Finding.Message = "harmless for now, because no pod is running: " + p.Finding.Message
+			}
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)
 	}

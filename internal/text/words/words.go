@@ -5,6 +5,8 @@ package words
 import (
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // And joins names as a sentence does: "a", "a and b", "a, b and c".
@@ -36,6 +38,15 @@ func Size(bytes uint64) string {
 	}
 	s := strconv.FormatFloat(float64(bytes)/float64(uint64(1)<<(10*unit)), 'f', 2, 64)
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".") + units[unit]
+}
+
+// Capitalise returns a clause with its first letter in upper case, so that it can start a sentence.
+func Capitalise(clause string) string {
+	first, size := utf8.DecodeRuneInString(clause)
+	if size == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + clause[size:]
 }
 
 // Plural chooses between the singular and the plural for a count.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 const (
@@ -32,22 +33,27 @@ func (b *builder) describeAccepted() {
 		b.answer.Next = beforeRollback
 	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")
-	case b.listsContainerIDs() && r.askedAllReleases: // whether the older of these releases can read it depends on the node
-		b.say("is intact, but its format is too old for " + Kubelets(r.cannotDecode) + b.scopeSuffix())
-		b.addNote(beforeUpgrade)
 	default:
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
-	if b.listsContainerIDs() {
-		b.adviseOnContainers()
-	} else if r.askedAllReleases {
+	if r.askedAllReleases {
 		b.adviseOnOtherReleases()
 	}
 	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
 		b.addImportantWarnings()
 	}
+}
+
+// describeOldFormat answers for a file without an error that names containers by their IDs. It is not called valid,
+// because the containers on its node decide whether a kubelet can convert it.
+func (b *builder) describeOldFormat() {
+	needsContainers := b.finding(finding.NeedsContainers).Message
+	b.say(b.intactPrefix() + "its format is old. " + words.Capitalise(needsContainers) + ". " +
+		words.Capitalise(Kubelets(b.readers.cannotDecode)) + " cannot read it at all")
+	b.answer.Next = b.stepToCheckContainers()
+	b.addNote(beforeUpgrade)
 }
 
 // adviseOnOtherReleases adds the next step for an accepted file that some releases cannot read. Nothing needs to be done

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -38,6 +39,8 @@ func (b *builder) describeStateFile() {
 		b.describePartlyCorrupt()
 	case b.hasSeverity(kubelet.SeverityError):
 		b.describeOtherKubelet()
+	case b.listsContainerIDs() && b.readers.askedAllReleases && b.answer.Outcome != assess.Bad:
+		b.describeOldFormat()
 	default:
 		b.describeAccepted()
 	}
@@ -263,7 +266,8 @@ func (b *builder) describeOtherKubelet() {
 		b.addNote(Kubelets(r.accept) + " can read it")
 	}
 	if b.listsContainerIDs() {
-		b.adviseOnContainers()
+		b.answer.Warnings = append(b.answer.Warnings, b.finding(finding.NeedsContainers).Message)
+		b.answer.Next = b.stepToCheckContainers()
 	}
 	b.adviseConversion(gates)
 }
@@ -289,19 +293,16 @@ func (b *builder) adviseConversion(gates string) {
 // IDs, and the user has not said with --containers which of them exist.
 func (b *builder) listsContainerIDs() bool { return b.finding(finding.NeedsContainers) != nil }
 
-// adviseOnContainers adds a warning and a next step for a file that names containers by their IDs. A newer kubelet can
-// convert such a file only if it finds all of those containers.
-func (b *builder) adviseOnContainers() {
-	containers := b.finding(finding.NeedsContainers)
-	b.answer.Warnings = append(b.answer.Warnings, containers.Message)
+// stepToCheckContainers returns the next step for a file that names containers by their IDs. A newer kubelet can convert
+// such a file only if it finds all of those containers.
+func (b *builder) stepToCheckContainers() string {
 	// The command below does not work for standard input, and has no --root. In those cases the general hint is used.
 	isPlainPath := b.Name != "-" && b.RootFlag == ""
 	if !isPlainPath {
-		b.answer.Next = containers.Hint
-		return
+		return b.finding(finding.NeedsContainers).Hint
 	}
-	b.answer.Next = "to see whether the containers exist, save the output of crictl ps -a -o json on the node " +
-		"as containers.json, and run: ckpt verify" + kubeletFlag(b.Release) + " --containers containers.json " + termtext.ShellPath(b.Name)
+	return "to see whether the containers exist, save the output of crictl ps -a -o json on the node as containers.json, " +
+		"and run: ckpt verify" + kubeletFlag(b.Release) + " --containers containers.json " + termtext.ShellPath(b.Name)
 }
 
 // explainStrict explains a file that is bad only because of --strict. Each warning becomes a cause, and the first hint
