@@ -144,10 +144,13 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	if job.Needed() && o.dryRun {
 		return "Nothing was changed, because this is a dry run. To make these changes, run the command again without --dry-run."
 	}
-	if isOrdinaryFix := !o.undo && !o.boot; isOrdinaryFix && !job.Needed() {
-		return nothingChanged
+	if isOrdinaryFix := !o.undo && !o.boot; !isOrdinaryFix || job.Needed() {
+		return ""
 	}
-	return ""
+	if job.Plan.Refusal == repair.Loss || job.Plan.Refusal == repair.OtherAdvice {
+		return "Nothing was changed, because the repair first needs another step or your consent, as described above."
+	}
+	return nothingChanged
 }
 
 // reportOfJob converts a job to the form that package report prints.

@@ -145,7 +145,8 @@ func (h Holdings) describeNUMANode(n NUMANode) string {
 }
 
 // localParts returns a copy of each holder with only those of its CPUs, memory and devices that are on this NUMA node.
-// Holders that have nothing here are left out.
+// Holders that have nothing here are left out. The copies are only for the text tables, so they keep a holder's names and
+// status, but not its UID, requests or limits.
 func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
 	for _, c := range holders {
 		part := Holder{Pod: c.Pod, Container: c.Container, Status: c.Status, NotStarted: c.NotStarted, CPUs: n.localCPUs(c.CPUs)}

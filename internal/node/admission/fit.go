@@ -208,7 +208,7 @@ func (k *Kubelet) poolWithout(hasLeft func(*resident) bool) pool {
 func (k *Kubelet) FitInTurn(pods []*Pod) []*Rejection {
 	k.resetSimulation()
 	free := k.poolWithoutGonePods()
-	used := k.totalRequestBounds().least
+	used := k.totalRequestBounds().least // with the least that the other pods may request, a lack of room is certain
 	rejections := make([]*Rejection, len(pods))
 	for i, pod := range pods {
 		a := attempt{Kubelet: k, pod: pod, free: free}

@@ -145,7 +145,7 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 		// This checks whether cpu_manager_state lists the first of the problem's pods, which stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		if hasCPUs && !admission.KeepsPartialCores(ch.Start.Release) {
-			d.cause = "up to 1.36, a starting kubelet checks running pods as if they had no CPUs yet"
+			d.cause = "up to 1.36, a starting kubelet admits each running pod again, as if the pod had no CPUs yet"
 		}
 	}
 	return d

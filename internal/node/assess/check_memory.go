@@ -22,7 +22,7 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 		if p.Code == finding.MemoryChanged.Code {
 			return Problem{headline: "the machine's NUMA nodes or hugepage sizes have changed"}
 		}
-		return Problem{headline: p.File + " contradicts itself"}
+		return Problem{headline: p.File + " contradicts itself", cause: "the assignments in the file do not match its totals for the NUMA nodes"}
 	}
 	if p.Code == finding.ReservedMemory.Code {
 		m := p.Memory[0]

@@ -56,14 +56,10 @@ func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
 	return pods
 }
 
-// describe names the pinned pods that the kubelet ignores now that their manager's policy is off. The
-// cause is the finding's message, or just the policy's value if the state file is missing.
+// describe names the pinned pods that the kubelet ignores now that their manager's policy is off.
 func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
-	d := Problem{headline: "ignores the " + pinningPolicies[p.File].holds + " of " + podsPhrase(ch.Node, p.Pods), cause: p.Finding.Message}
-	if _, fileExists := ch.Node.Files[p.File]; !fileExists {
-		d.cause = p.Field + " is " + p.Is
-	}
-	return d
+	headline := "ignores the " + pinningPolicies[p.File].holds + " of " + podsPhrase(ch.Node, p.Pods)
+	return Problem{headline: headline, cause: p.Field + " is " + p.Is}
 }
 
 // candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on

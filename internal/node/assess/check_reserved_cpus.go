@@ -80,8 +80,7 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	case releaseReservesOtherFreeCPUs(p):
 		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, p.Better)
 	case isNewlyStrict(p):
-		return fmt.Sprintf("%s %s strictly reserved, and %s not before",
-			reserved, words.Plural(count, "is", "are"), words.Plural(count, "was", "were"))
+		return fmt.Sprintf("%s %s now strictly reserved, but still in the shared pool of %s", reserved, words.Plural(count, "is", "are"), p.File)
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",
 			notShared, words.Plural(len(p.CPUs), "is", "are"), p.File)

@@ -45,13 +45,18 @@ func (p *Problem) Message() string {
 // kubelet starts. An example is "once it starts, the kubelet may move pods to other CPUs: cpu_manager_state is
 // missing".
 func (p *Problem) lossOnceStarted() string {
-	loss := "once it starts, the kubelet " + p.headline
-	if p.aboutPods { // the headline has its own subject
-		loss = "once the kubelet starts, " + p.headline
-	}
 	causes := addOnce(nil, p.cause)
 	causes = addOnce(causes, p.details...)
-	return loss + ": " + strings.Join(causes, "; ")
+	return p.headlineOnceStarted() + ": " + strings.Join(causes, "; ")
+}
+
+// headlineOnceStarted returns the headline of a problem that harms pods as a complete clause, for a node whose kubelet does
+// not start yet.
+func (p *Problem) headlineOnceStarted() string {
+	if p.aboutPods { // the headline has its own subject
+		return "once the kubelet starts, " + p.headline
+	}
+	return "once it starts, the kubelet " + p.headline
 }
 
 // Affected returns the UIDs of the pods that the problem or its repair is about, sorted.

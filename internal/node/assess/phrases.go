@@ -121,7 +121,7 @@ var holderKinds = map[kubelet.Kind]string{
 }
 
 // lossClause says what pods lose if their entries in file are gone, such as
-// "prod/db may have to share memory with other pods". If pods is empty, the subject is a general one, such as
+// "prod/db may lose guaranteed memory to other pods". If pods is empty, the subject is a general one, such as
 // "pods with guaranteed memory".
 func lossClause(n *node.Snapshot, file string, pods []startup.Holder) string {
 	return cmp.Or(podsPhrase(n, pods), holderKinds[kubelet.KindOfName(file)]) + " " + problem.Loss(file)

@@ -94,21 +94,21 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 	case x.node.Node.Kubelet.Running:
 		return nil, true
 	case x.node.Planned:
-		return x.accessThroughInstalledKubelet()
+		return x.canDrainWithInstalledKubelet()
 	}
 	// A copy of the node's files does not show whether the kubelet runs. It may, unless its simulated start fails.
 	mayRun := x.node.lacksLiveEvidence() && x.node.Start.Error == ""
 	return nil, mayRun
 }
 
-// accessThroughInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
+// canDrainWithInstalledKubelet reports whether the node can be drained before a planned upgrade or change of settings,
 // although no kubelet is seen running. A drain needs a kubelet, and only the installed one with its present settings is
 // available before the change.
 //
 // If that kubelet cannot start, for example because of a corrupt state file, it has to be repaired first. The drain is
 // then possible only if a simulation finds a repair that costs nothing. needs are the actions of that repair, followed
 // by starting the kubelet.
-func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool) {
+func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
 	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
 		return nil, true
@@ -119,11 +119,12 @@ func (x *search) accessThroughInstalledKubelet() (needs []Action, possible bool)
 	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return nil, false
 	}
-	needs = slices.DeleteFunc(repair.actions(), Action.isFix)
+	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below, with an effect
 	if slices.ContainsFunc(needs, x.node.edit.editsAskedField) {
 		return nil, false // the repair and --set would give one field two values, which cannot be simulated
 	}
-	// The search normally simulates ckpt fix last. This run comes before the drain, so its action has to write the files.
+	// The action of ckpt fix normally has no effect on the simulated node, because the search simulates it last. Here the drain
+	// follows, and needs the repaired files.
 	if runsFix := repair.written != nil; runsFix {
 		fix := *repair.fix
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }

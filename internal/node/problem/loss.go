@@ -12,8 +12,8 @@ import (
 // kubelet restarts. It admits them again as if they had nothing, and moves containers
 // to other CPUs, but not to other memory.
 var lossByKind = map[kubelet.Kind]string{
-	kubelet.CPU:       "may get other CPUs, or be stopped if none fit",
-	kubelet.Memory:    "may have to share memory with other pods",
+	kubelet.CPU:       "may get other CPUs, or be stopped if no suitable CPUs are free",
+	kubelet.Memory:    "may lose guaranteed memory to other pods",
 	kubelet.Device:    "may lose their devices to other pods",
 	kubelet.DRA:       "cannot restart a container, and will not release claimed devices when deleted",
 	kubelet.Allocated: "may have a pending resize, which the kubelet would grant even if it then has to reject other pods",

@@ -25,7 +25,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 			// These are the pods whose entries may have been lost. There are none if the interrupted write explains the totals.
 			step.losers = p.input.PodsUnlistedInMemory(st)
 			if step.losers != nil {
-				step.Basis = "the node has traces of pods that may have the memory which the file does not account for"
+				step.Basis = "the file counts memory as used without naming a pod, and pods that it does not list may be using that memory"
 			}
 			return p.propose(step, rebuilt)
 		case f.Severity == kubelet.SeverityError:

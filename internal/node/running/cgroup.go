@@ -265,7 +265,7 @@ func (r *reader) readContainer(p *pod, dir, id string) {
 		err = r.addRunningContainer(p, dir, id)
 	}
 	if err != nil && !r.isRemoved(dir) { // a container that has ended while it was read does not matter
-		p.markUnknown("container %.12s: %v", id, err)
+		p.markUnknown("container %.12s cannot be inspected (%v)", id, err)
 	}
 }
 
