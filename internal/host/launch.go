@@ -62,7 +62,7 @@ func (r *reader) readLaunch() config.Line {
 	}
 	name := cmp.Or(strings.TrimSpace(line.Hostname), found.Hostname)
 	if secret.IsHostName(name) { // only a well-formed name is safe in the commands that ckpt prints
-		r.snap.Name = strings.ToLower(name)
+		r.snap.Name = strings.ToLower(name) // the kubelet also converts the name to lower case
 	}
 	r.snap.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
 	r.snap.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.opts.kubeletListens(r.snap.Dir) })

@@ -28,7 +28,8 @@ func recordOrReplay[T any](r *reader, fact *T, read func() T) T {
 // readManifest loads ckpt-collect.json if the root has that file, which means that the node is the output of ckpt collect.
 // From then on, r answers from the facts and files that were collected. It does nothing on a running system.
 func (r *reader) readManifest() error {
-	// A running system, which has /proc/1, is read as it is even if it has a manifest.
+	// A running system is read as it is, even if it has a manifest. An empty root means this machine, and any other running
+	// system shows itself by its /proc/1.
 	if r.opts.Root == "" || !exists(r.files.root, manifestFile) || isDir(r.files.root, "/proc/1") {
 		return nil
 	}

@@ -13,8 +13,8 @@ import (
 // Flags, configuration files and the checkpoints of drivers are masked before they enter the snapshot. So no answer can
 // quote a secret from them, and a node and its collected archive get the same answer.
 
-// maskLaunch returns found, the description of how the kubelet is launched, with possible secrets in its arguments masked.
-// With Options.ShowSecrets it leaves the arguments alone.
+// maskLaunch returns found, the description of how the kubelet is launched, with possible secrets masked in its arguments and
+// in the names of the vendor's flags. With Options.ShowSecrets it masks neither.
 //
 // It always clears a host name or a kubeconfig path that is not well formed. Both appear in the commands that ckpt suggests,
 // where other text could reveal a secret or change the command.

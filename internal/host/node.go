@@ -189,6 +189,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	r.readAcceptedLosses()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() startup.PluginSockets { return findPluginSockets(r.files) })
 	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
+	// That the kubelet has started with the node's own configuration says nothing about a configuration that the caller gives.
 	if !r.opts.isConfigOverridden() {
 		r.snap.Kubelet.StartedAsConfigured = recordOrReplay(r, &r.facts.StartedAsConfigured, r.startedAsConfigured)
 	}
@@ -241,10 +242,10 @@ func ParseRelease(version string, keywords ...string) (release string, known boo
 }
 
 // resolveReleases returns releases without duplicates. It replaces the keyword Current by the installed release, and Next
-// by the release after that. It fails if a keyword is used and ckpt does not know the installed release.
+// by the release after that. It fails if a keyword stands for a release that ckpt does not know or cannot determine.
 //
-// If the installed release is the newest that ckpt knows, Next is left out. That is an error only if no other release
-// remains.
+// The exception is Next on a node with the newest release that ckpt knows: Next is then left out. That is an error only if
+// no other release remains.
 func resolveReleases(releases []string, installed string) (resolved []string, err error) {
 	known := startup.Releases()
 	nextIsUnknown := false
@@ -305,7 +306,7 @@ func (r *reader) readUserFile(path string) ([]byte, error) {
 	}
 	blob, outsideErr := r.opts.readOutsideRoot(path)
 	if outsideErr != nil {
-		return nil, err
+		return nil, err // this machine was only a fallback, so report why the file could not be read inside the root
 	}
 	r.addNote("%s is not inside %s, so it was read from this machine", path, r.opts.Root)
 	return blob, nil

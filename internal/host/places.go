@@ -75,7 +75,8 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 // adds the nodes and archives below the directory, or an error if there are none.
 //
 // If dir is a plain folder of state files, such as those attached to a bug report, it adds nothing and returns false: the
-// caller should treat them as single files.
+// caller should treat them as single files. It does the same if no node or archive lies below dir, but a file in dir may be a
+// state file.
 func (p *Places) addDir(dir string) (added bool) {
 	if named, ok := p.namedNode(dir); ok {
 		p.matches = append(p.matches, match{node: named})
@@ -222,7 +223,8 @@ func displayName(file string) string {
 	return strconv.Quote(file)
 }
 
-// All yields the nodes in the order of the paths. Each archive is read when its turn comes.
+// All yields the nodes in the order of the paths. Each archive is read when its turn comes. Whatever could not be searched or
+// read is yielded as a Place with Err set, and the iteration goes on.
 func (p *Places) All(yield func(Place) bool) {
 	for _, m := range p.matches {
 		if m.err != nil || !m.isArchive() { // an error, or a node in a directory

@@ -51,11 +51,11 @@ func (i Item) Load(buf []byte) (Contents, error) {
 //
 // The path "-" stands for standard input, and may appear only once. A directory stands for the well-known files
 // (Reader.Known) in it, in the order of that list. If it has none of them, it stands for its regular files and links to
-// regular files, sorted by name, without hidden files and subdirectories. Any other path is yielded as it is, even if it
-// cannot be read; Load then reports the error.
+// regular files, sorted by name, without hidden files and subdirectories. Backups are left out too, unless the directory has
+// nothing else. Any other path is yielded as it is, even if it cannot be read; Load then reports the error.
 //
-// Files are looked up as the sequence is consumed, and are opened only by Load, so memory does not grow with their number.
-// Iterating again repeats all lookups, but standard input is then at its end.
+// Files are looked up as the sequence is consumed, and are opened only by Load. Only the listing of one directory is in memory
+// at a time. Iterating again repeats all lookups, but standard input is then at its end.
 func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for i, path := range paths {

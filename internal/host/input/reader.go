@@ -117,7 +117,7 @@ func (r *Reader) readFile(path string, buf []byte) (Contents, error) {
 }
 
 // readOpen reads the open file f into buf, and counts its size against r's quota; path is for error messages. If buf is nil
-// and f is a member of an archive, the result shares its bytes with the archive, and the caller must not change them.
+// and f is a member of an archive, the result may share its bytes with the archive, and the caller must not change them.
 func (r *Reader) readOpen(path string, f file, buf []byte) (Contents, error) {
 	contents := Contents{Bytes: buf[:0]}
 	stat, err := statRegular(path, f)
@@ -176,7 +176,8 @@ func (r *Reader) Open(path string) (File, error) {
 }
 
 // open looks path up, and opens it if checkType accepts its file type. Another process may replace the file with a symbolic
-// link after the lookup. In that case open starts again, so that the new link is also resolved within r.Root.
+// link after the lookup. In that case open starts again, so that the new link is also resolved within r.Root. It gives up
+// after maxLinks retries, so that a process that keeps replacing the file cannot make it loop forever.
 func (r *Reader) open(path string, checkType func(path string, mode fs.FileMode) error) (file, error) {
 	for retries := 0; ; retries++ {
 		found, err := r.findPlace(path)

@@ -213,7 +213,7 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry,
 			files[listed.Name] = &archiveEntry{kind: fs.ModeDir}
 			continue
 		}
-		// The copy shows every other entry as a link. That makes the Reader look the entry up, which records its real type.
+		// The copy shows all remaining entries as links. That makes the Reader look each one up, which records its real type.
 		files[listed.Name] = &archiveEntry{kind: fs.ModeSymlink}
 	}
 	return files, err

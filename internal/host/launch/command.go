@@ -197,7 +197,7 @@ func (l *launch) unwrapCommand(c command) []command {
 	sh := shell.New(c.env, args, l.readSourcedFile)
 	sh.Run(script.Text, script.File)
 	var all []command
-	env := sh.Vars()
+	env := sh.Vars() // every command gets the variables as they are at the end of the script, and not at its own line
 	for _, inner := range sh.Commands {
 		mayNotRun := c.conditional || inner.Conditional
 		scripted := command{argv: inner.Argv, env: env, setting: c.setting, conditional: mayNotRun, scripted: true}

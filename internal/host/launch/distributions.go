@@ -96,7 +96,10 @@ const (
 )
 
 // readTalos sets the kubelet's arguments and version from its container, and records which state files Talos deletes.
-// If the container does not run, the version stays unknown, and --config is the only known argument.
+// It also sets l.ManualStop, because ckpt cannot stop the kubelet of Talos.
+//
+// If the container's spec cannot be read, as when the container does not run, the version stays unknown and --config is the only
+// known argument. The container is then listed in l.Omitted.
 func (l *launch) readTalos() {
 	l.Origin = node.FromService
 	l.startsKubelet = true

@@ -123,7 +123,8 @@ func (l *launch) fromProcess(p *process) {
 }
 
 // compareWithProcess compares the running kubelet p, which may be nil, with the kubelet that would start next. It records in
-// l.Process when p started, and whether p has the same binary and flags.
+// l.Process when p started, and whether p has the same binary and flags. l.Process stays nil if p is a program that embeds the
+// kubelet, such as k3s, because the command line of such a process is not the kubelet's.
 //
 // It also learns from p which flags the binary accepts. A vendor's kubelet may have flags that upstream lacks. If p runs the
 // same binary and has got past its startup, such flags are evidently valid, and are added to l.Vendor.Flags.

@@ -267,6 +267,8 @@ func configMentionsPolicy(h Host) bool {
 
 // openRCServices returns the OpenRC services in /etc/init.d that start a kubelet, or whose name says that they should. A
 // service in the default runlevel gets the rank enabled, and any other the lower rank installed.
+//
+// Only scripts whose names match mayLaunch are examined, and at most maxServices of them.
 func (l launch) openRCServices() (all []candidate) {
 	names, _ := l.host.Names("/etc/init.d")
 	names = slices.DeleteFunc(names, func(name string) bool { return !mayLaunch.MatchString(name) })

@@ -42,6 +42,7 @@ func (l *launch) readSnap(c command) {
 		mount = other
 	}
 	l.Distribution = app.distribution
+	// The snap's metadata is the fallback for the version, in case the binary cannot be read or shows none.
 	meta, _ := l.host.Read(mount + "/meta/snap.yaml")
 	l.readVersion(mount + "/" + app.binary)
 	if l.Version == "" {

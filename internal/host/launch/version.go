@@ -35,8 +35,9 @@ func IsVendorBuild(version string) bool {
 // ScanVersion returns the Kubernetes version that is linked into a binary, or "" if there is none. Of several version
 // strings it prefers one with the suffix of k3s, RKE2 or k0s, and otherwise takes the first. The binary is not run, as
 // it may be anybody's.
-func ScanVersion(binary io.Reader) (first string) {
+func ScanVersion(binary io.Reader) string {
 	binary = io.LimitReader(binary, MaxBinary)
+	var first string
 	buf := make([]byte, 16<<10)
 	kept := 0 // bytes at the start of buf that are left from the previous chunk
 	for {
@@ -137,7 +138,9 @@ func (l *launch) findVersion(p *process) {
 		l.findUsualBinary()
 		l.Guessed = l.Version != "" && l.host.Exists("/proc/1") // on a running system, nothing confirms that the binary is in use
 	}
-	if l.Origin != node.Presumed { // a service or a process was found, so the node does have a kubelet
+	// l.versionErr is reported only if the version stays unknown. If a service or a process was found, the node does have a
+	// kubelet, so the reason must say that only its binary is missing.
+	if l.Origin != node.Presumed {
 		l.versionErr = cmp.Or(l.versionErr, errors.New("the kubelet's binary was not found"))
 	}
 	if l.Version == "" {

@@ -173,7 +173,8 @@ func loadGap(s storedGap) gap.Gap {
 	return gap.Gap{Part: s.Part, Path: s.Path, Err: errors.New(s.Reason), Next: s.Next}
 }
 
-// storeObservation converts what was observed of the running pods to the form that is stored in ckpt-collect.json.
+// storeObservation converts what was observed of the running pods to the form that is stored in ckpt-collect.json. Transient is
+// not stored, because it only asks for a live node to be read again.
 func storeObservation(v running.Observation) storedObservation {
 	return storedObservation{
 		Pods:           collections.MapSlice(v.Pods, storePod),

@@ -107,7 +107,7 @@ func Decode(text []byte) (Manifest, error) {
 // memory that decoding takes. It stops above maxCPUs.
 func countCPUs(doc []byte) (cpus int) {
 	d := json.NewDecoder(bytes.NewReader(doc))
-	d.UseNumber()
+	d.UseNumber() // otherwise a number that is too large for a float64 would be an error, and would end the count early
 	for cpus <= maxCPUs {
 		token, err := d.Token()
 		if err != nil {
