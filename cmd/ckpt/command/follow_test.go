@@ -254,7 +254,7 @@ func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
 	_, answer, _ := runCkpt("verify", "--root", dir)
-	if !strings.Contains(answer, "this was accepted") || strings.Contains(answer, "  fix ") || strings.Contains(answer, "contradicts") {
+	if !strings.Contains(answer, "this risk was accepted") || strings.Contains(answer, "  fix ") || strings.Contains(answer, "contradicts") {
 		t.Errorf("verify says\n%swant only the accepted loss, and no further fix", answer)
 	}
 	if _, plan, _ := runCkpt("fix", "--root", dir, "--allow-loss", "--dry-run"); strings.Contains(plan, "  change ") {
@@ -268,7 +268,7 @@ func TestAcceptedLossMayStillBeAvoided(t *testing.T) {
 		n.Offline[10] = true
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
-	if _, answer, _ := runCkpt("verify", "--root", dir); !strings.Contains(answer, "this was accepted") || !strings.Contains(answer, "chcpu -e 10") {
+	if _, answer, _ := runCkpt("verify", "--root", dir); !strings.Contains(answer, "this risk was accepted") || !strings.Contains(answer, "chcpu -e 10") {
 		t.Errorf("verify says\n%swant the accepted loss, and the advice to bring CPU 10 online", answer)
 	}
 }
