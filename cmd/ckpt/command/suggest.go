@@ -67,7 +67,8 @@ func didYouMean(what string) string {
 }
 
 // closestName returns the name with the smallest edit distance from word, or "" if even that is too far: one to three
-// typing errors are allowed, by the word's length. An abbreviation of a name counts as one error.
+// typing errors are allowed, by the word's length. A word of two or more letters that is the start of a name counts as
+// one error, however much of the name is missing.
 func closestName(word string, names []string) (found string) {
 	word = strings.ToLower(word)
 	maxErrors := min(len(word)/3+1, 3)

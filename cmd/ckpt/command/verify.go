@@ -183,7 +183,8 @@ func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) repor
 	if o.pods != input.Stdin { // --pods FILE is repeated too, but --pods - would need a pipe before the command
 		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil /* node */, false /* runsOnNode */)
 	}
-	// ckpt fix accepts --kubelet only with one release, whose start ckpt can simulate.
+	// ckpt fix accepts --kubelet only with one release, whose start ckpt can simulate. The error only means that some
+	// release cannot be simulated. known is then empty, and the suggested command gets no --kubelet.
 	if known, _ := parseSimulatedReleases(releases); len(known) == 1 {
 		show.Asked.Release = known[0]
 	}

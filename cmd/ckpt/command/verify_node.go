@@ -199,7 +199,7 @@ func (o *verifyOptions) nodeOptions(cmd *cobra.Command) (where host.Options, err
 
 // assessNode reads one node and assesses it. options come from the command line, and location says which directory or
 // archive has the node. oneOfSeveral says that the command checks other nodes too, which changes the commands that the
-// answer suggests.
+// answer suggests. With --steps, assessNode also prints notes on how the node was read.
 func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Options, oneOfSeveral bool) (*assess.Result, error) {
 	options.Archive, options.Root, options.Bare = location.Archive, location.Root, location.Bare
 	snap, err := readNode(cmd.Context(), options)
@@ -243,7 +243,7 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 		Several:       oneOfSeveral,
 		Brief:         oneOfSeveral && o.output == string(report.Text), // the node gets only a line in a table
 		Copied:        where.IsCopy(snap, o.root),
-		LastResort:    o.asPreflight, // only the deprecated preflight command asks for that advice
+		LastResort:    o.asPreflight, // only the deprecated preflight command advises deleting a refused file
 		PortableFlags: o.portableArgs(),
 		PodList:       o.pods,
 		Versions:      o.releases,

@@ -39,11 +39,11 @@ func writeCommands(page *strings.Builder, commands []*cobra.Command) {
 				return
 			}
 			value, usage := pflag.UnquoteUsage(f)
-			long := strings.TrimSpace("--" + f.Name + " " + value)
+			synopsis := strings.TrimSpace("--" + f.Name + " " + value)
 			if f.Shorthand != "" {
-				long = "-" + f.Shorthand + ", " + long
+				synopsis = "-" + f.Shorthand + ", " + synopsis
 			}
-			fmt.Fprintf(page, ".TP\n.B %s\n%s\n", escapeRoff(long), escapeRoff(usage))
+			fmt.Fprintf(page, ".TP\n.B %s\n%s\n", escapeRoff(synopsis), escapeRoff(usage))
 		})
 		writeCommands(page, c.Commands())
 	}

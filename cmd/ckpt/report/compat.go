@@ -52,10 +52,12 @@ func (s *Start) Advised() bool { return s.assessStart().AdvisesFix() }
 // Outcome returns the outcome of the fix. It is Bad if the fix failed, was refused or blocked, left a file broken,
 // found a backup that it cannot restore, or is a dry run with work to do. Otherwise it is the node's outcome after the
 // plan, or Good for a fix of single files. ckpt fix does not use this method for its exit code.
+//
+// A fix is blocked if something keeps the kubelet's service from starting. An undo never counts as blocked.
 func (f *Fix) Outcome() Outcome {
-	blocked := f.Obstacle != "" && !f.Undo // something keeps the kubelet's service from starting
-	wouldWrite := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Path != "" })
-	leftBroken := slices.ContainsFunc(f.Files, func(f Fixed) bool { return f.Left != "" }) // Left says what is still wrong
+	blocked := f.Obstacle != "" && !f.Undo
+	wouldWrite := slices.ContainsFunc(f.Files, func(file Fixed) bool { return file.Path != "" })
+	leftBroken := slices.ContainsFunc(f.Files, func(file Fixed) bool { return file.Left != "" }) // Left says what is still wrong
 	switch {
 	case f.Err != nil, blocked, f.Refused, leftBroken, len(f.Unlogged) > 0:
 		return Bad

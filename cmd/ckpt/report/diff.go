@@ -43,6 +43,7 @@ func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
 	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
 	hiddenPodsDiffer := mayHidePods && sumsDiffer
 	if len(d.Differences) == 0 && hiddenPodsDiffer {
+		// The pods themselves cannot be shown, so the change has the state of each file, such as "ok" and "corrupt".
 		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
 	}
 	d.Same = len(d.Differences) == 0 && !halvesDiffer

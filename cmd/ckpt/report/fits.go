@@ -25,7 +25,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 		}{schemaVersion, f})
 	}
 	var rows output.Rows
-	var nodes []int
+	var numaNodes []int // those on which any container would get CPUs, memory or devices
 	if f.Verdict == admission.Rejected {
 		rows.Add("cause", describeRejection(f.Rejection, !f.HasOneContainer))
 		rows.Add("next", nextAfterRejection(f.Rejection.Cause))
@@ -33,7 +33,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	}
 	for _, c := range f.Containers {
 		rows.Add("gets", describePlacement(c, len(f.Containers) > 1))
-		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
+		numaNodes = slices.Concat(numaNodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
 	}
 	if f.Assumes != "" {
 		rows.Add("note", "this assumes that "+f.Assumes)
@@ -49,7 +49,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	name = cmp.Or(name, "the pod")
 	switch f.Verdict {
 	case admission.Admitted:
-		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(nodes)+".", rows...)
+		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(numaNodes)+".", rows...)
 	case admission.Rejected:
 		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+f.Rejection.Reason+".", rows...)
 	default:

@@ -256,8 +256,10 @@ func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo system
 // is no such advice.
 //
 // ckpt fix does not start a kubelet that somebody else has stopped. If that kubelet can now start safely, the advice is
-// the start command. If files were written, but the service cannot start and a start would not be safe yet either, the
-// advice is to wait until ckpt verify finds no more problems.
+// the start command. That advice is not given if the files were prepared for another release than the installed one.
+//
+// If files were written, but the service cannot start and a start would not be safe yet either, the advice is to wait
+// until ckpt verify finds no more problems.
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
 	if node == nil {

@@ -174,7 +174,8 @@ func addEntry(h *Holder, e holdings.Entry) {
 	}
 }
 
-// pluginsOf counts the registered, assigned and free devices of each registered resource, sorted by name.
+// pluginsOf counts the registered, assigned and free devices of each registered resource, sorted by name. An
+// assigned device counts even if it is not registered, so the assigned and free ones can add up to more than are registered.
 func pluginsOf(s *kubelet.DeviceState) (plugins []Plugin) {
 	held := map[string]map[string]bool{}
 	for e := range holdings.Entries(s) {
@@ -215,6 +216,9 @@ func formatQuantities(list kubelet.ResourceList) map[string]string {
 
 // classifyCPUs divides the CPUs of each of the machine's NUMA nodes into exclusive, reserved and shared ones, and
 // stores those lists in the NUMANode that nodeByID returns.
+//
+// A CPU gets the first of those classes that fits. The order matters, because the shared pool in the state file
+// normally includes the reserved CPUs. A CPU that fits no class appears only in the list of all the node's CPUs.
 func (h *Holdings) classifyCPUs(machine *machine.Machine, nodeByID func(int) *NUMANode) {
 	for _, m := range machine.Nodes {
 		var all, exclusive, reserved, shared []int

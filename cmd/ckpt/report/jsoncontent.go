@@ -46,7 +46,8 @@ type jsonAllocResp struct {
 }
 
 // deviceContent converts a device checkpoint for JSON, and decodes each plugin's response (AllocResp). Unless o shows
-// secrets, the responses' variables and annotations are masked, and their raw bytes are left out.
+// secrets, the responses' raw bytes are left out, and the values of their variables and annotations are masked. A
+// value stays readable if it has only small numbers and harmless words, such as the file's own device IDs.
 func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), collections.EmptyIfNil(s.RegisteredDevices)}
 	mask := secret.DeviceWords(s).Mask

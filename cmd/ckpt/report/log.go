@@ -228,7 +228,8 @@ func nextCommand(f *logscan.Finding) string {
 
 // removeCommand returns the kubectl command that deletes the pods that a log message reports as rejected, or "" for any
 // other message. The command selects only failed pods, because a healthy pod may since have taken the name of a
-// rejected one. If the message has several pods, the command is for the namespace of the last.
+// rejected one. Unless the message names exactly one pod, the command deletes all failed pods of a namespace. With
+// several pods, that is the namespace of the last.
 func removeCommand(f *logscan.Finding) string {
 	if f.Effect != message.Rejects {
 		return ""
@@ -348,7 +349,7 @@ const whereKubeletLogsNote = "journalctl -u kubelet shows the kubelet's log. Wit
 	"With RKE2, read /var/lib/rancher/rke2/agent/logs/kubelet.log"
 
 // writeUnknownError writes e, a fatal error in the log f that is not among the messages that ckpt knows. It suggests
-// ckpt verify, unless the error may come from a program other than the kubelet.
+// ckpt verify, unless the error may come from a program other than the kubelet, or the node's answer follows anyway.
 func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	found := f.Log.Unknown
 	next := ""

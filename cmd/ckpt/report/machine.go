@@ -67,16 +67,16 @@ func MachineTable(w io.Writer, m Machine, o Options) error {
 
 // describeHugepages lists the hugepages of a NUMA node, with the sizes that have none last.
 func describeHugepages(all []machine.Hugepages) string {
-	var some, none []string
+	var phrases, sizesWithoutPages []string
 	for _, h := range all {
 		if h.NumPages > 0 {
-			some = append(some, fmt.Sprintf("%d of %s", h.NumPages, page.Size(h.PageSizeKiB*1024)))
+			phrases = append(phrases, fmt.Sprintf("%d of %s", h.NumPages, page.Size(h.PageSizeKiB*1024)))
 		} else {
-			none = append(none, page.Size(h.PageSizeKiB*1024))
+			sizesWithoutPages = append(sizesWithoutPages, page.Size(h.PageSizeKiB*1024))
 		}
 	}
-	if len(none) > 0 {
-		some = append(some, "none of "+page.And(none...))
+	if len(sizesWithoutPages) > 0 {
+		phrases = append(phrases, "none of "+page.And(sizesWithoutPages...))
 	}
-	return strings.Join(some, ", ")
+	return strings.Join(phrases, ", ")
 }

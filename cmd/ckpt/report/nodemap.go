@@ -124,8 +124,8 @@ func (m *nodeMap) drawNodes(p *page.Page) {
 	m.drawNodesWithoutCPUs(p, withoutCPUs)
 }
 
-// legend returns the line that explains the marks on the map. It lists only the marks in m.used, so the map must have
-// been drawn before.
+// legend returns the line that explains the marks on the map. It has one entry for the letters of all pods. Of the
+// other marks, it lists only those in m.used, so the map must have been drawn before.
 func (m *nodeMap) legend() (legend []page.Span) {
 	if len(m.marks) > 0 {
 		legend = append(legend, page.Plain.Say("A-Z"), page.Faint.Say(" a pod in the table  "))
@@ -281,7 +281,8 @@ func (m *nodeMap) memorySegments(numaNode int, resource kubelet.ResourceName, ta
 }
 
 // memoryBar returns a bar of barWidth characters for totalBytes, in which each segment's mark is repeated in proportion
-// to its size. The running total is rounded, and not each segment, so that rounding errors do not add up.
+// to its size. The running total is rounded up, and not each segment, so that rounding errors do not add up. A small
+// segment may therefore get no character. The marks that do appear are recorded in m.used.
 func (m *nodeMap) memoryBar(segments []memorySegment, totalBytes float64) (bar []page.Span) {
 	totalBytes = max(totalBytes, 1) // avoids a division by zero
 	bytesSoFar, widthSoFar := 0.0, 0

@@ -79,7 +79,8 @@ func (b *builder) scopeSuffix() string {
 	return " (not checked against a node)"
 }
 
-// addImportantWarnings adds the warnings that are likely to affect running pods.
+// addImportantWarnings adds the warnings that are likely to affect running pods. If a CPU or device is assigned
+// twice, it also replaces the next step with a check on the node.
 func (b *builder) addImportantWarnings() {
 	for _, x := range b.Verdict.Findings {
 		if x.Severity != kubelet.SeverityWarning {

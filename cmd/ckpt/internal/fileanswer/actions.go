@@ -44,7 +44,8 @@ func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNod
 
 // adviseRepair adds the step that repairs a damaged file. release is the kubelet to repair it for, or "" for the
 // default. ckpt fix FILE is advised only for a copy whose original content the diagnosis has found for certain. Other
-// repairs need ckpt fix on the node, because only the running containers show what the file has lost.
+// repairs need ckpt fix on the node, because only the running containers show what the file has lost. The exception is
+// a copy that was damaged by pasting it as text, which gets the hint of that finding as its step.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
 	isCopy := !b.isInKubeletDir()

@@ -30,7 +30,9 @@ func MatchingChecksums(v *kubelet.Verdict) string {
 
 const notChecked = "not checked, because the file cannot be decoded"
 
-// addChecksums describes the checksums that do not match. For a detailed question, it describes all of them.
+// addChecksums describes the checksums that do not match. For a detailed question, it describes all of them, and
+// says which were computed under an old type name. If the file, or a part of it, cannot be decoded, the answer says
+// that the checksum was not checked.
 func (b *builder) addChecksums() {
 	v := &b.Verdict
 	isUndecodable := v.Damage != nil

@@ -106,7 +106,8 @@ func (b *builder) describeProgramState() {
 	}
 }
 
-// describeForeign answers for a file whose name and content do not show which state file it is.
+// describeForeign answers for a file that cannot be checked as any kind of state file. If ckpt recognises the content,
+// such as the start of a state file or a kubelet configuration, the answer says what it is.
 func (b *builder) describeForeign() {
 	fault := b.firstFinding(kubelet.SeverityError)
 	switch {

@@ -40,6 +40,7 @@ func (b *builder) describeStateFile() {
 	case b.hasSeverity(kubelet.SeverityError):
 		b.describeOtherKubelet()
 	case b.listsContainerIDs() && b.readers.askedAllReleases && b.answer.Outcome != assess.Bad:
+		// A file without an error can be bad only because of --strict. describeAccepted has the sentence for that case.
 		b.describeOldFormat()
 	default:
 		b.describeAccepted()
@@ -57,7 +58,8 @@ func (b *builder) describeWrongKind() {
 }
 
 // describeDamaged answers for a state file that cannot be decoded. The sentence names the kind of damage. The cause comes
-// from the diagnosis if that has found one, and otherwise from the decoder.
+// from the diagnosis if that has found one, and otherwise from the decoder. For an empty file or NUL bytes, the usual
+// reason for such damage replaces the decoder's error. A compressed file only gets the advice to unpack it.
 func (b *builder) describeDamaged() {
 	if compressed := b.finding(finding.Compressed); compressed != nil {
 		b.say("is compressed" + b.consequence())
@@ -136,7 +138,9 @@ func (b *builder) describeKubeletBug() {
 	b.adviseFixOnNode(toRepair, b.Release)
 }
 
-// describeCorrupt answers for a file that every kubelet refuses because of its checksum.
+// describeCorrupt answers for a file that every kubelet refuses because of its checksum. A file with an unknown field
+// is not called corrupt, because a newer or patched kubelet may have included that field in the checksum. That doubt
+// does not apply if the diagnosis is certain of what has damaged the file.
 func (b *builder) describeCorrupt() {
 	if unknownField := b.finding(finding.Unverifiable); unknownField != nil && !b.causeIsCertain() {
 		b.say("cannot be verified: it has an unknown field, and known kubelets refuse its checksum")
@@ -239,7 +243,9 @@ func (b *builder) askedPolicy() string {
 	return "another policy"
 }
 
-// describeOtherKubelet answers for an intact file that was written for another release or other feature gates.
+// describeOtherKubelet answers for a file that kubelets refuse because it was written for another release or other
+// feature gates. The file need not be intact: it may have no checksum, or a broken copy for older kubelets. The verdict
+// must have a finding of severity error.
 func (b *builder) describeOtherKubelet() {
 	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
 	gates := r.gatesThatHelpAll()
