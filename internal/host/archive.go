@@ -258,7 +258,9 @@ func (a *archive) makeRoom() bool {
 }
 
 // yieldRemaining is called at the end of an archive. It searches what is still in memory like a directory, and yields the
-// nodes that it finds, or an error if there are none. It returns false if the consumer has stopped.
+// nodes that it finds. It also yields an error for each part that may be a node but cannot be checked. If the archive has no
+// node at all, not even one that was yielded earlier, it yields a single error that says so. It returns false if the consumer
+// has stopped.
 func (a *archive) yieldRemaining() bool {
 	if rootNode, ok := a.nodeAtRoot("/"); ok {
 		return a.takeAndYield(rootNode)

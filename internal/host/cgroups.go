@@ -56,8 +56,10 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 }
 
 // reservedCgroupNames returns the distinct values of kubeReservedCgroup and systemReservedCgroup. It takes them from both
-// the node's own configuration and the simulated one, which has the user's --set options applied. It leaves out a value
-// that is masked as a possible secret, or would be masked when printed.
+// the node's own configuration and the simulated one, which has the user's --set options applied.
+//
+// It leaves out a value that is masked as a possible secret, because that is not the cgroup's real name. It also leaves out a
+// value that would be masked when printed, because ckpt collect stores the path of each faulty cgroup in its archive.
 func (r cgroupReader) reservedCgroupNames() (names []string) {
 	release := r.snap.Kubelet.Release
 	if release == "" { // assume the newest release
@@ -114,7 +116,8 @@ func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.Cgro
 	}
 	// Before it checks this cgroup, the kubelet creates the cgroup of all pods. That step enables every controller for all
 	// cgroups at the top level. So a controller counts as lacking only if it is already enabled for the top level, which
-	// cgroup.subtree_control shows, and this cgroup still does not have it.
+	// cgroup.subtree_control shows, and this cgroup still does not have it. If that file is missing, there is no evidence that
+	// the step will add anything, so the controllers that were found lacking above are reported.
 	topLevelControllers, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
 	if err == nil {
 		lacking = lackingControllers(enabled, strings.Fields(string(topLevelControllers)))

@@ -60,7 +60,8 @@ func (r *reader) knowsLastStart() bool {
 	return r.snap.Live && r.opts.Archive == nil && !lastStart(r.files).IsZero()
 }
 
-// changesAfter returns which of the kubelet's binary and configuration files were modified after the time started.
+// changesAfter returns which of the kubelet's binary and configuration files were modified after the time started. The binary
+// also counts if it has an older modification time, but was installed while the kubelet was already running.
 func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	for _, path := range r.configPaths() {
 		if r.files.modTime(path).After(started) {

@@ -60,6 +60,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 		return nil, fmt.Errorf("there is no kubelet: %s does not exist", snap.HostDir)
 	}
 	safeName := cmp.Or(unsafeInName.ReplaceAllString(snap.Name, "_"), "node")
+	// The name is shortened so that it fits into a file name of 255 bytes, even with a prefix and an extension.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
 		masked := r.maskFile(ctx, name, content)
@@ -71,7 +72,7 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	slices.Sort(collection.Masked)
 	metadata := manifest.Manifest{Masked: collection.Masked, Facts: r.facts, Index: recording.Index()}
 	collection.Archive, err = packArchive(metadata, collection.Top, recording)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil { // cancelling cuts the diagnosis in maskState short without an error, so it is reported here
 		return collection, ctx.Err()
 	}
 	return collection, err
@@ -121,6 +122,7 @@ func packArchive(m manifest.Manifest, top string, recording *input.Recording) ([
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	w := tar.NewWriter(z)
+	// The tar writer rounds to the nearest second, which could give a time in the future.
 	now := time.Now().Truncate(time.Second)
 	if err := w.WriteHeader(&tar.Header{Name: top + "/", Typeflag: tar.TypeDir, Mode: 0o700, ModTime: now}); err != nil {
 		return nil, err

@@ -119,8 +119,10 @@ func (r *reader) readConfigFile() {
 	}
 	name := cmp.Or(r.opts.Config, r.snap.Source.Line.Config, node.ConfigFile)
 	read := r.files.readFile
-	namedByCaller := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
-	if namedByCaller { // only such a file may be outside the node's root
+	// Only a file that the caller has named may be outside the node's root. The usual path is always read from the node,
+	// because outside the root it would be the configuration of this machine's own kubelet.
+	mayBeOutsideRoot := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
+	if mayBeOutsideRoot {
 		read = r.readUserFile
 	}
 	blob, err := read(name)
@@ -175,6 +177,7 @@ func (r *reader) recordConfigError(name string, err error) (kubeletError string)
 // to read it with err. op is the system call that the message names. It returns "" if the kubelet might succeed where ckpt
 // has failed, for example because only a copy of the node lacks the file.
 func (r *reader) kubeletOpenError(op, name string, err error) string {
+	// A file that the node generates may be written anew before the kubelet reads it.
 	if !r.snap.Live || r.snap.IsGenerated(name) {
 		return ""
 	}

@@ -202,7 +202,8 @@ func hasPinnedContainer(p running.Pod) bool {
 }
 
 // runsWithCurrentConfig reports whether a kubelet runs with the binary, flags and configuration files that
-// the next start will have.
+// the next start will have. The result is false if the kubelet's release is unknown. It is also false if the caller has replaced
+// a part of the configuration, because the running kubelet shows nothing about that part.
 func (ch crossChecker) runsWithCurrentConfig() bool {
 	process := ch.snap.Process
 	// process.Current is set if the process has the binary and the flags of the next start. process.Ready is zero if the
@@ -220,7 +221,8 @@ func (ch crossChecker) runsWithCurrentConfig() bool {
 
 // checkVendorSettings adds a gap if a vendor's build of the kubelet gets a flag or feature gate that the upstream kubelet
 // lacks. ckpt cannot tell whether such a build accepts the setting or exits. Settings that the build is known to accept do
-// not count. The check is skipped if the caller has named the release to simulate.
+// not count. The check is skipped if the caller has named the release to simulate, because that is how a user says that the
+// kubelet is not patched.
 func (ch crossChecker) checkVendorSettings() {
 	if !launch.IsVendorBuild(ch.snap.Kubelet.Version) || ch.opts.isReleaseNamed() {
 		return

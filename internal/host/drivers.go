@@ -139,9 +139,10 @@ func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver 
 // If a claim seems lost, both files are read a second time. The claim stays in checkpoints only if the driver has it both times,
 // and the kubelet has it neither time. The keys of claimed are the drivers that the kubelet's claims name.
 func (r driverReader) omitClaimsInFlight(checkpoints map[string]dradriver.Checkpoint, claimed map[string][]string) {
-	if !r.snap.Kubelet.Running {
+	if !r.snap.Kubelet.Running { // claims are prepared and released only while the kubelet runs
 		return
 	}
+	// A file that cannot be read the second time counts as having no claims.
 	lookAgain := sync.OnceValues(func() (*kubelet.DRAState, map[string]dradriver.Checkpoint) {
 		time.Sleep(writeTime) // up to 1.30, the kubelet records a claim only after the driver has recorded it
 		blob, _ := r.files.readFile(path.Join(r.snap.Dir, startup.DRAManagerState))

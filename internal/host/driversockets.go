@@ -22,7 +22,8 @@ const registrationTimeout = 2 * time.Second
 // registryDir returns the directory in which plugins of all kinds put a socket, so that the kubelet finds them.
 func registryDir(snap *node.Snapshot) string { return path.Join(snap.Dir, "plugins_registry") }
 
-// driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown.
+// driverSockets returns the state of each DRA driver's socket. It leaves out the drivers for which that is unknown. If the
+// kubelet's plugin registry cannot be listed, it is unknown for all drivers, because any of them may have a socket there.
 func (r driverReader) driverSockets(ctx context.Context, drivers []string) map[string]dradriver.Socket {
 	registry, err := r.files.socketsIn(registryDir(r.snap))
 	if err != nil {
@@ -109,7 +110,7 @@ func (r driverReader) unwatchedDrivers() (drivers []string) {
 		return nil
 	}
 	watched, err := r.files.socketsIn(registryDir(r.snap))
-	if err != nil {
+	if err != nil { // any driver may then have a socket in the registry that the kubelet watches
 		return nil
 	}
 	unwatched, _ := r.files.socketsIn(node.StateDir + "/plugins_registry")

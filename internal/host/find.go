@@ -44,7 +44,7 @@ func NodeOfFile(opts Options, file string) (owner Options, onNode string, ok boo
 	}
 	if prefix != "" { // the file is PREFIX/var/lib/kubelet/NAME, so PREFIX is the root of its node
 		opts.Root, _ = NewFileReader(opts.Root, nil).Resolve(prefix)
-		if opts.Root == "" {
+		if opts.Root == "" { // Resolve has failed
 			return opts, "", false
 		}
 	}

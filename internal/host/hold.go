@@ -56,6 +56,7 @@ func contentToHold(header *tar.Header, content io.Reader) (held input.Held, err 
 		// An essential file, such as a state file, is kept whole up to its size limit. The Gap stays empty for a readable file.
 		held.Gap = input.GapIfUnreadable(header, maxState)
 	default:
+		// Any other file may be the kubelet's binary, so the limit is high. largeContentToHold applies a lower limit to text.
 		held.Gap = input.GapIfUnreadable(header, launch.MaxBinary)
 	}
 	if held.Gap != "" {

@@ -146,6 +146,7 @@ func shrinkToBar(marks []page.Span) []page.Span {
 }
 
 // drawDevices draws a bar for each resource, with a pod's letter for each assigned device and a dot for each free one.
+// If the bar is too short for all devices, it shows a selection of them. The count after the bar always covers all devices.
 func (m *nodeMap) drawDevices(p *page.Page, all []NUMADevices) {
 	for _, d := range all {
 		var marks []page.Span

@@ -50,7 +50,7 @@ func (n *npdPrinter) summaryLine() string {
 	}
 	n.worst.Name = baseName(n.worst.Name) // the line should be short
 	_, sentence := n.worst.Sentence()
-	if n.worst.OnNode != nil {
+	if n.worst.OnNode != nil { // the file was checked on its node, so the node's answer replaces that of the file alone
 		nodeAnswer := AnswerOf(n.worst.OnNode)
 		sentence = nodeAnswer.Line()
 	}

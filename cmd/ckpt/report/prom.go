@@ -34,6 +34,7 @@ func newPromPrinter(w io.Writer) *promPrinter {
 
 // addFile adds the file's samples to the metrics that close writes. A file name that was seen before is skipped.
 func (m *promPrinter) addFile(f File) error {
+	// Names are compared as labels, because escapeLabel shortens long names. Two files with one label would give duplicate series.
 	name := escapeLabel(f.Name)
 	if m.seen[name] {
 		return nil

@@ -63,6 +63,7 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	foldCPUs := marks != nil // below a map, the table should be no wider than the map
 	for _, c := range h.Holders {
 		pod := cmp.Or(c.Pod, "(unknown)")
+		// addPinnedRows prints the names as they are, so it gets a copy of the holder with the labels in their place.
 		labelled := Holder{Pod: pod, Container: c.containerLabel(), CPUs: c.CPUs, Memory: c.Memory}
 		addPinnedRows(pinned, marks[c.UID], labelled, foldCPUs)
 		devices = append(devices, c.deviceRows(marks[c.UID], pod)...)

@@ -38,7 +38,8 @@ type NodeAnswer struct {
 	prefix string         // printed before the first line
 }
 
-// WriteNode writes the answer for a node in the given format. o affects only text, which is also the default.
+// WriteNode writes the answer for a node in the given format. An unknown format is treated as Text. The options o affect
+// only the format Text.
 func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 	switch form {
 	case JSON:

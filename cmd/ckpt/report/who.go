@@ -171,7 +171,8 @@ func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
 // without a namespace is not unique.
 //
 // If the whole node was read, and not only its state files, sentences come first that say why a container has only
-// shared CPUs or memory, or that there is no such pod.
+// shared CPUs or memory, or that there is no such pod. If there are neither such sentences nor assignments, it says that the
+// pod has nothing exclusive.
 func (h Holdings) writePod(p *page.Page, q Who) {
 	var selected Holdings
 	uids := map[string]bool{}

@@ -30,7 +30,9 @@ const maxKept = 16 << 20
 const recordOverhead = 100
 
 // List asks containerd, at the Unix socket with this path, for the containers of the given pods, ended ones included.
-// It returns a record of each, with secrets removed from its OCI spec.
+// It returns a record of each, with secrets removed from its OCI spec. It fails if the records take more than maxKept bytes.
+//
+// If podUIDs is empty, the request has no filter, and containerd lists the containers of all pods.
 func List(ctx context.Context, socket string, podUIDs []string) (all []running.Record, err error) {
 	var filters []byte // the request: one filter for each pod, of which a container must match any
 	for _, uid := range podUIDs {

@@ -124,7 +124,7 @@ func (a *Archive) newFileEntry(h *tar.Header, content Held) *archiveEntry {
 			return entry
 		}
 		*entry = *target
-		entry.Priority = content.Priority
+		entry.Priority = content.Priority // the priority depends on the path, so the link keeps its own
 	}
 	return entry
 }
