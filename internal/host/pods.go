@@ -25,6 +25,7 @@ func (r *reader) readPodsAndContainers() error {
 			r.snap.Pods[uid] = node.Pod{Namespace: namespace, Name: name}
 		}
 	}
+	// A log directory shows that a pod was on this node. Keep these pods apart, before names from other sources are added.
 	r.loggedPods = maps.Clone(r.snap.Pods)
 	r.snap.HadPods = len(r.snap.Pods) > 0
 	if r.opts.Containers != "" {
@@ -46,12 +47,12 @@ func (r *reader) readPodsAndContainers() error {
 // readAllocatedPodNames adds to Snapshot.Pods the pod names that the kubelet's files of allocated and actuated resources
 // record from release 1.38 on. Some of those pods may be gone.
 //
-// These files can also contain environment variables, which may be secrets. If one does and every user may read it, its
-// path is stored in Snapshot.Exposed.
+// These files can also contain environment variables, which may be secrets. If a file has such variables and every user
+// may read that file, its path is stored in Snapshot.Exposed.
 func (r *reader) readAllocatedPodNames() {
-	for _, name := range []string{startup.ActuatedPods, startup.AllocatedPods} {
-		state, _ := r.snap.Input.Content(name).(*kubelet.AllocatedState)
-		file := path.Join(r.snap.Dir, name)
+	for _, fileName := range []string{startup.ActuatedPods, startup.AllocatedPods} {
+		state, _ := r.snap.Input.Content(fileName).(*kubelet.AllocatedState)
+		file := path.Join(r.snap.Dir, fileName)
 		if state == nil && r.opts.Only != "" { // readState may have skipped the file
 			blob, _ := r.files.readFile(file)
 			state, _, _ = kubelet.ReadAllocated(blob)
@@ -81,7 +82,7 @@ func hasEnvironment(pod kubelet.PodResources) bool {
 }
 
 // ParseContainers parses the output of crictl ps -o json, and returns the pod UID and name of each container by its ID.
-// Unless pods is nil, it also adds the names of the pods to that map, by UID.
+// Unless pods is nil, it also adds the names of the pods to that map, by UID. A name that the map already has is kept.
 func ParseContainers(blob []byte, pods map[string]node.Pod) (map[string]kubelet.ContainerRef, error) {
 	var list struct {
 		Containers []struct {

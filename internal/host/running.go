@@ -172,7 +172,7 @@ func (r runningReader) missingDevices() (missing []string) {
 	if state == nil {
 		return nil
 	}
-	_, err := r.files.stat("/dev/null")
+	_, err := r.files.stat("/dev/null") // every real /dev has this file
 	devVisible := err == nil
 	for _, entry := range state.PodDeviceEntries {
 		for _, file := range holdings.DeviceFiles(entry.AllocResp) {

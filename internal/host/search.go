@@ -230,14 +230,14 @@ func isHidden(name string) bool { return strings.HasPrefix(path.Base(name), ".")
 
 // searchFile examines a file that the search has met outside of any node. If the file is an archive, it returns a match for
 // that archive. For a state file or an unreadable file, it returns a match with an error, so that the user learns that the
-// file was not checked. It returns nil for any other file.
+// file was not checked. It returns nil for any other file, and for a hidden file that is not an archive.
 func (s *search) searchFile(file string) []match {
 	if IsArchive(file) {
 		return []match{{archive: file}}
 	}
 	isArchive, err := s.hasArchiveContent(file)
 	switch {
-	case isArchive && !isStateName(path.Base(file)):
+	case isArchive && !isStateName(path.Base(file)): // the exact name of a state file counts for more than the content
 		return []match{{archive: file}}
 	case isHidden(file): // such as an editor's lock or swap file
 		return nil

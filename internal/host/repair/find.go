@@ -94,6 +94,7 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
+	// The default directory will do even for a kubelet that uses another. The sockets there do not affect whether the unit has failed.
 	service := &systemd{unit: unit, kubelet: rewrite.Kubelet{Root: root, Dir: filepath.Join(root, node.StateDir)}}
 	state, err := service.State(ctx)
 	if err != nil {

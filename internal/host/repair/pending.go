@@ -43,7 +43,7 @@ func (j *Job) readPending() *pending {
 
 // writePending records that this job has to start the kubelet, so that the next run does it if this one is killed.
 func (j *Job) writePending() error {
-	_, lastReady := j.kubelet().Ready()
+	_, lastReady := j.kubelet().Ready() // readPending compares this time, to see whether a kubelet has come up since
 	blob, err := json.Marshal(pending{LastReady: lastReady, Dependents: j.Steps.Dependents})
 	if err != nil {
 		return err

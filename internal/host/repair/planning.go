@@ -82,8 +82,9 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 // setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now, without the
 // fix. A job uses this to decide whether it may start the kubelet when it has written nothing.
 //
-// p.Harm stays nil if the pods lose nothing. It also stays nil if there is nothing to write and the user has allowed losses,
-// because the start is then all that the user asks for. The returned error means that the node could not be assessed.
+// p.Harm stays nil if the pods lose nothing. It also stays nil if the plan is for the installed release, has nothing to write,
+// and the user has allowed losses, because the start is then all that the user asks for. If the effect of the start is not known,
+// p.Harm is set only if pods may be running. The returned error means that the node could not be assessed.
 func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOptions) (err error) {
 	installed := p.Assessment.Before
 	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet
@@ -213,7 +214,7 @@ func unchangedItem(path string, blob []byte, releases []string) Item {
 // state files; otherwise it covers just the file at that path. If the log of fixes has nothing to undo, the plan's Unlogged
 // lists the backups that the log does not know.
 func Undo(opts host.Options, onlyPath string) (plan Plan, err error) {
-	plan = Plan{Scope: LastFix, Harm: errUnchecked}
+	plan = Plan{Scope: LastFix, Harm: errUnchecked} // an undo does not assess the node, so the effect of a start is not known
 	if onlyPath == "" {
 		plan.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
 	} else {

@@ -57,7 +57,7 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 	}
 	if state.Phase.isDown() {
 		// If the service cannot be started, for example because it is masked, the files are still written, and the operator is
-		// told what is in the way. That is not reported for files that are converted for another release, which need no start.
+		// told what is in the way. After a conversion for another release, no start is planned, so the obstacle does not matter.
 		if constraints.NoStart != nil && !j.Plan.OtherRelease {
 			steps.Start, steps.Obstacle = false, constraints.NoStart
 		}
@@ -86,6 +86,8 @@ func (j *Job) mayControlService() bool {
 // If there are files to write, a service that is not down is stopped for the write, and normally started afterwards. A
 // service that is already down is started only if it has failed, or if an interrupted run of ckpt fix has stopped it. A
 // service that an operator has stopped stays down.
+//
+// If there is nothing to fix, a failed or interrupted service is started too, unless the start would fail or may harm pods.
 func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 	steps := Steps{Dependents: dependents}
 	if interruptedRun := j.readPending(); interruptedRun != nil {

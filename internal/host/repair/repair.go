@@ -146,7 +146,7 @@ func (j *Job) Apply(ctx context.Context) error {
 // runSteps stops the service, writes the files and starts the service, as far as j.Steps ask for each.
 //
 // A job must not leave the kubelet down halfway. So a job that stops or starts the service ignores the cancellation of ctx, and
-// tries the start even if the stop or the write has failed.
+// tries the start even if the stop or the write has failed. The start is skipped if the kubelet still runs after a failed stop.
 func (j *Job) runSteps(ctx context.Context) (err error) {
 	// The pending file tells the next run of ckpt fix to start the kubelet, in case this process is killed.
 	if j.Steps.Start {
@@ -345,6 +345,7 @@ func (j *Job) checkStartIsHarmless(ctx context.Context) error {
 	if harm == nil {
 		return nil
 	}
+	// The error must not say that the kubelet was left stopped if something else has started it meanwhile.
 	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
 		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
 	}

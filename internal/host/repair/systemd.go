@@ -79,10 +79,10 @@ func (s *systemd) phaseOf(ctx context.Context, properties map[string]string) Pha
 		return Stopping
 	case hasLoadedFiles:
 		return Running
-	case activeState == "activating" || s.kubelet.Visible(): // its process or sockets are there, but it is not ready yet
+	case activeState == "activating" || s.kubelet.Visible(): // systemd or the kubelet itself shows that the start is not complete
 		return Starting
 	}
-	return Active
+	return Active // the unit runs, but ckpt sees no process or socket of the kubelet that would tell more
 }
 
 // isRunByStartOf reports whether systemd runs this process as part of starting one of the units, as with ExecStartPre.
@@ -267,7 +267,8 @@ func runCommand(ctx context.Context, limit time.Duration, program string, args .
 	defer cancel()
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = time.Second // otherwise a child process that keeps the output open could block ckpt beyond the limit
 	detachFromTerminal(cmd)
 	out, err := cmd.Output()
 	if err == nil {

@@ -34,6 +34,7 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	plan := Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}
 	kubeletDir, isStateFile := rewrite.KubeletDir(filepath.Join(parent, name))
 	if isStateFile {
+		// With this scope, FindService recognizes the kubelet by its directory, even if the files do not exist yet.
 		plan.Scope, plan.Dir = WholeNode, kubeletDir
 	}
 	job := &Job{Root: root, Plan: plan, Progress: func(string) {}, writeOnly: true}

@@ -28,7 +28,7 @@ func checkNotProtected(path string) error {
 		state, command = "immutable", "chattr -i"
 	case has(unix.STATX_ATTR_APPEND):
 		state, command = "append-only", "chattr -a"
-	case has(unix.STATX_ATTR_MOUNT_ROOT) && !isDir:
+	case has(unix.STATX_ATTR_MOUNT_ROOT) && !isDir: // files can still be renamed within a mounted directory
 		state, command = "a mount point", "umount"
 	default:
 		return nil

@@ -74,8 +74,8 @@ func logsReplacementOf(entries []Entry, content []byte) bool {
 	return false
 }
 
-// FixedAtBoot reports whether ckpt fix --boot wrote what the file at path now contains. The caller passes that content as the
-// second argument. FixedAtBoot goes by the last change of that file in the log.
+// FixedAtBoot reports whether ckpt fix --boot wrote current, which is the present content of the file at path. It goes by the
+// last change of that file in the log, and skips changes that were logged but never made.
 //
 // If fixed is true, revert is the write that would restore the content from before that change. revert is nil all the same if
 // the change was itself an undo, or if its backup is gone.

@@ -13,8 +13,8 @@ import (
 // trialSuffix ends the names of the files that Rehearse writes. If a crash leaves one behind, the next run removes it.
 const trialSuffix = ".ckpt-trial"
 
-// CheckAttributes returns an error if not even root could replace one of the files or the log, because it or its directory is
-// immutable or append-only, or because it is a mounted file. It writes nothing.
+// CheckAttributes returns an error if not even root could replace one of the files or the log. That is so if the file is a mount
+// point, or if the file, its directory or the directory of its backups is immutable or append-only. CheckAttributes writes nothing.
 func (d *Dir) CheckAttributes(files []File) error {
 	paths := []string{filepath.Join(d.Path, Log)}
 	for _, f := range files {
@@ -30,9 +30,10 @@ func (d *Dir) CheckAttributes(files []File) error {
 	return nil
 }
 
-// Rehearse returns an error if [Dir.Replace] would fail now, for any other reason than a running kubelet. It writes
-// all that Replace would, under other names, and removes it again. So it also finds a full disk, a read-only
-// directory, and an owner or label that cannot be kept.
+// Rehearse returns an error if [Dir.Replace] would be unable to write the files now. It writes all that Replace would, under
+// other names, and removes it again. So it finds a full disk, a read-only directory, and an owner or label that cannot be kept.
+//
+// Unlike Replace, it does not check whether a kubelet is running, or whether a file has changed since it was read.
 func (d *Dir) Rehearse(files []File) error {
 	if err := d.CheckAttributes(files); err != nil {
 		return err

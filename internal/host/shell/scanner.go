@@ -211,7 +211,7 @@ func (s *scanner) skipHereDocuments() {
 		size, ended := 0, false
 		for line := range strings.Lines(s.rest) {
 			size += len(line)
-			if strings.Trim(line, "\t\n") == delimiter {
+			if strings.Trim(line, "\t\n") == delimiter { // <<- allows tabs before the delimiter, and is not told apart from <<
 				ended = true
 				break
 			}
@@ -339,6 +339,7 @@ func (s *scanner) lookUp(name string) []Word {
 			return []Word{s.args[index]}
 		}
 	}
+	// An argument that is missing or cannot be trusted is treated like an unset variable from here on.
 	if _, isSet := s.env[name]; !isSet && s.mayRunLater() {
 		return []Word{{Text: Unknown}}
 	}

@@ -245,11 +245,11 @@ func (s *Shell) addCommand(argv []Word, conditional bool) {
 }
 
 // tryAssign evaluates a word of the form NAME=VALUE or NAME+=VALUE, and reports whether the word has that form. If
-// conditional is set, the assignment may not run, so the variable becomes Unknown.
+// mayNotApply is set, the assignment may not run or may hold for one command only, so the variable normally becomes Unknown.
 //
 // Two things mark the script as unsupported: setting IFS, which changes how words are split, and a word with an unknown
 // beginning, which could be anything.
-func (s *Shell) tryAssign(w Word, conditional bool) bool {
+func (s *Shell) tryAssign(w Word, mayNotApply bool) bool {
 	if !assignment.MatchString(w.Text) {
 		if strings.HasPrefix(w.Text, Unknown) {
 			s.unsupported = true
@@ -263,10 +263,10 @@ func (s *Shell) tryAssign(w Word, conditional bool) bool {
 		value = s.Var(name).Text + value
 	}
 	// A script may run tmp=$(mktemp) under a condition, and later rm "$tmp". With an Unknown tmp, that rm might delete a state
-	// file. But tmp can only be empty or a temporary path, so it keeps its value whether or not the assignment runs.
+	// file. But tmp can only be empty or a temporary path, so it gets the new value as if the assignment always ran.
 	old := s.env[name].Text
 	onlyHoldsTemporaryPath := isTemporary(value) && (old == "" || isTemporary(old))
-	isUncertain := conditional && !onlyHoldsTemporaryPath
+	isUncertain := mayNotApply && !onlyHoldsTemporaryPath
 	if isUncertain || !s.spendBudget(len(value)) {
 		value = Unknown
 	}

@@ -116,8 +116,11 @@ func Guess(b []byte) Kind {
 // arrayStart matches the start of a JSON array, but not a shell prompt or a timestamp in brackets.
 var arrayStart = regexp.MustCompile(`^\[\s*([\[\]{"]|-?\d+\s*[,\]]|$)`)
 
-// guessText tells JSON, YAML, markup, other text and binary data apart by the start of a file. A NUL or an invalid
-// character later in the file is left to the decoder, which reports its offset.
+// guessText tells JSON, YAML, markup, other text and binary data apart by b, the start of a file. It also recognizes gzip data
+// that follows some lines of text.
+//
+// A file that begins like JSON counts as JSON even if it has a NUL or an invalid character later. That fault is left to the
+// decoder, which reports its offset.
 func guessText(b []byte) Kind {
 	text := bytes.TrimLeft(b, " \t\r\n")
 	if len(text) == 0 {
@@ -190,7 +193,7 @@ func looksLikeYAML(text []byte) bool {
 		line = bytes.TrimPrefix(line, []byte("- "))
 		key, value, found := bytes.Cut(line, []byte(":"))
 		startsWithKey := found && yamlKey.Match(key) && (len(value) == 0 || value[0] == ' ')
-		// A second colon is not valid YAML, but is common in the error messages of a shell.
+		// YAML allows ": " in a value only within quotes or brackets. Such a line is more likely an error message of a shell.
 		hasSecondColon := bytes.Contains(value, []byte(": "))
 		return startsWithKey && !hasSecondColon
 	}
