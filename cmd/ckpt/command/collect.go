@@ -90,6 +90,7 @@ func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
 func createFile(name string, content []byte) error {
 	draft, err := os.CreateTemp(filepath.Dir(name), ".ckpt-")
 	if err != nil {
+		// Unwrap drops the path of the temporary file from the message, because the user knows only name.
 		return fmt.Errorf("%q cannot be created: %w", name, errors.Unwrap(err))
 	}
 	defer os.Remove(draft.Name())

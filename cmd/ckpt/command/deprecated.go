@@ -104,6 +104,7 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 		if !*quick {
 			return nil
 		}
+		// --quick has no effect on how files are checked. It only causes this error or the note below.
 		if len(o.releases) > 0 || len(o.gates) > 0 || o.policy != "" || o.containers != "" {
 			return errors.New("--quick excludes --kubelet, --gates, --policy and --containers: use ckpt verify without it")
 		}

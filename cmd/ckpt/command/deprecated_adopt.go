@@ -71,7 +71,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	in := snap.Input
-	// The result has a simulated start for each release, and checkFlags allows only one release.
+	// Start simulates one start for each release. checkFlags allows only one release, so before has one element.
 	before, err := startup.Start(in)
 	if err != nil {
 		return asUndecided(err)

@@ -65,7 +65,7 @@ func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	if err := o.parseTarget(); err != nil {
 		return err
 	}
-	o.inPlace = o.inPlace || o.isDir
+	o.inPlace = o.inPlace || o.isDir // after the checks above, only a dry run of a directory can lack --in-place
 	o.opts, err = o.fileFlags.kubeletOptions(r)
 	// The gates and the release describe the target, not the file that is read.
 	o.to.Gates = o.opts.Gates
@@ -93,7 +93,7 @@ func (o *migrateOptions) parseTarget() (err error) {
 	if err != nil {
 		return err
 	}
-	o.releases = []string{o.to.Release}
+	o.releases = []string{o.to.Release} // so that kubeletOptions checks --gates against the target release
 	return nil
 }
 

@@ -39,6 +39,7 @@ func stateFileAt(path string) (kubelet.File, bool) {
 //
 // stateFile says which of the kubelet's files f is, and earlier are the files that were converted before f.
 func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFile kubelet.File, earlier []*migratedFile) {
+	// With --format, the conversion chooses the release. If that conversion has failed, release is empty.
 	release := cmp.Or(o.to.Release, f.Release)
 	isSkipped := f.Unused != ""
 	if release == "" || isSkipped {

@@ -61,7 +61,7 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 	if err := o.checkFlags(cmd, path); err != nil {
 		return err
 	}
-	var source rootFlag
+	var source rootFlag // it stays empty, because repair has no --root
 	opts, err := o.fileFlags.kubeletOptions(source.newReader(cmd))
 	if err != nil {
 		return err

@@ -46,7 +46,10 @@ func (o *destination) addFileFlags(cmd *cobra.Command) {
 const stdoutPath = "-"
 
 // checkDestination checks that the flags say where to write the result for the input file at path. That takes either
-// --output or --in-place; a dry run needs neither. It also changes an --output such as /dev/stdout to "-".
+// --output or --in-place; a dry run needs neither.
+//
+// It changes an --output such as /dev/stdout to "-", and refuses the name of any other file descriptor. Except in a dry
+// run, it also refuses an --output that is the input file itself.
 func (o *destination) checkDestination(path string) error {
 	switch name := fileDescriptorName(o.out); name {
 	case "": // an ordinary file

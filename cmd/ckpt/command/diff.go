@@ -64,7 +64,7 @@ be read.`,
 }
 
 // run runs ckpt diff: it compares two files or two nodes, prints the differences, and ends with exit code 1 if there
-// are any.
+// are any. If a file cannot be decoded, the exit code is 3, even if other files differ.
 func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	a, b := args[0], args[1]
 	flags := fileFlags{kind: o.kind}
@@ -253,8 +253,9 @@ func nodeAt(cmd *cobra.Command, root, dir string) (where host.Options, isNode bo
 }
 
 // compareFiles decodes a pair of files, of which one may be missing, and returns their differences. Some formats store
-// their state twice, with a legacy half for older kubelets. That half is not compared, but a note is printed if it
-// contradicts the rest of its file.
+// their state twice, with a legacy half for older kubelets. The values in that half are not compared, but a note is
+// printed if it contradicts the rest of its file. The files count as different unless they have such contradictions in
+// the same fields.
 func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {

@@ -82,7 +82,8 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	if err := o.printTexts(cmd.OutOrStdout(), texts); err != nil {
 		return asUndecided(err)
 	}
-	// A file can have two checksums, in different JSON fields. Only the one that the newest kubelet checks decides.
+	// A file can have two checksums, in different JSON fields. The exit code depends only on the one that the newest
+	// kubelet checks, which kubelet.Texts lists first.
 	decidingField := texts[0].Field
 	for _, t := range texts {
 		if t.Field == decidingField && t.Sum == t.Stored {

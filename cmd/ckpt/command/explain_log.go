@@ -64,7 +64,8 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 		defer file.Close()
 		in = &cancellableReader{ctx: cmd.Context(), r: file}
 	}
-	// The start of the input shows whether it is a log. It must be long enough to hold any pasted state file.
+	// The start of the input shows whether it is a log. The search for pasted state files takes up to paste.MaxSize
+	// bytes. One more byte is read, so that the search skips a longer input instead of taking its start for all of it.
 	head, err := io.ReadAll(io.LimitReader(in, paste.MaxSize+1))
 	if err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func pipeAsStdin(cmd *cobra.Command, paths []string) (newPaths []string, closePi
 		return paths, func() {}
 	}
 	// The inherited descriptor is used as it is, because opening a pipe anew can wait for a writer.
-	descriptor, _ := strconv.Atoi(filepath.Base(paths[i]))
+	descriptor, _ := strconv.Atoi(filepath.Base(paths[i])) // isShellPipe accepts only a path that ends in a number
 	pipe := os.NewFile(uintptr(descriptor), paths[i])
 	cmd.SetIn(&cancellableReader{ctx: cmd.Context(), r: pipe})
 	newPaths = slices.Clone(paths)

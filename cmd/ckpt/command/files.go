@@ -185,7 +185,9 @@ func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, 
 	how.showSecrets = o.showSecrets
 	workers := workerCount()
 	if how.diagnose != nil {
-		workers = 1 // a diagnosis may print its progress
+		// A diagnosis may print its progress, which must not mix with the output for other files. With one worker, inOrder
+		// starts on a file only after the previous file has been printed.
+		workers = 1
 	}
 	code := assess.Good
 	status := newProgress(o.env, "files", fractionDone(r.Expand(paths)))
@@ -249,6 +251,7 @@ func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Ve
 		case input.Missing, input.DanglingLink:
 			v.State = kubelet.StateMissing
 		case input.Directory, input.NoFiles:
+			// A directory may have taken the place of a state file. Its name then shows which kind of file the kubelet expects.
 			opts.FileName = name
 			v = kubelet.JudgeDirectory(opts)
 		}

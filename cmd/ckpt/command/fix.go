@@ -77,7 +77,8 @@ restored.`,
 // run checks the flags and runs ckpt fix.
 //
 // --boot is meant to run just before the kubelet starts, where a failure or a hang would keep the kubelet down. So with
-// --boot, the fix does not ask, has a time limit, and prints its error instead of returning it.
+// --boot, the fix does not ask, has a time limit, and prints its error instead of returning it. Only a wrong number of
+// releases or paths is still returned as an error.
 func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	if len(o.releases) > 1 {
 		return fmt.Errorf("fix prepares the files for one release, but --kubelet names %d", len(o.releases))
@@ -194,8 +195,8 @@ func (o *fixOptions) newPlanner(where host.Options) func(context.Context) (repai
 // planFiles plans the repair of the files at paths, each by itself and without its node. With --kubelet, the plan also
 // converts them for that release. It refuses archives and standard input.
 //
-// A file may be intact and still not fit its node. So if a file in a kubelet's directory needs no change, a note says
-// how to check it against the node.
+// A file may be intact and still not fit its node. So if the plan does not change a file in a kubelet's directory,
+// a note says how to check that file against the node.
 func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan, error) {
 	plan := repair.ForFiles()
 	releases, err := parseSimulatedReleases(o.releases)
@@ -215,8 +216,8 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan,
 		}
 		_, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path)
 		added := plan.Items[len(plan.Items)-1]
-		needsNoChange := added.Steps == nil
-		if onNode && needsNoChange {
+		staysUnchanged := added.Steps == nil
+		if onNode && staysUnchanged {
 			printNote(cmd, path+" was checked without its node; to adapt it to the node too, run fix without PATH")
 		}
 	}

@@ -57,7 +57,8 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 			job.Plan.Refusal = repair.NotConfirmed
 			fmt.Fprintln(out, nothingChanged)
 		}
-		jobErr = job.Recheck(ctx) // the node may have changed while ckpt waited for the answer
+		// The node may have changed while ckpt waited for the answer. Recheck does nothing if the user has refused the plan.
+		jobErr = job.Recheck(ctx)
 	}
 	if jobErr == nil && job.Needed() && !o.dryRun { // Needed is false if the user has not confirmed the plan
 		releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
@@ -84,7 +85,8 @@ func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 
 // reportResult prints how a job ended, and returns the error that carries the exit code. jobErr is the error from
 // preparing or applying the job, or nil. After an undo for the whole node, it also prints the node's new answer,
-// because the undo may have broken the node again.
+// because the undo may have broken the node again. That answer is printed only as text, and a bad answer does not make
+// the command fail.
 func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
 	ctx := cmd.Context()
 	if err := o.printResult(cmd, job, jobErr, show); err != nil {
@@ -262,7 +264,9 @@ func rerunArgs(cmd *cobra.Command, paths []string) string {
 			value = strings.Join(list.GetSlice(), ",")
 		}
 		switch {
-		case f.Name == "yes", f.Name == "pods": // left out
+		case f.Name == "yes", f.Name == "pods":
+			// These are added later where they are wanted, because --pods - needs a pipe in front of the whole command,
+			// and --yes belongs only in a command that is meant not to ask.
 		case f.Value.Type() == "stringArray": // such a flag is not split at commas, so it is repeated for each value
 			for _, one := range f.Value.(pflag.SliceValue).GetSlice() {
 				words = append(words, "--"+f.Name, termtext.ShellWord(one))

@@ -35,7 +35,8 @@ func (o *fixOptions) resolvePaths(cmd *cobra.Command) (files []string, err error
 	return nil, cmd.Flags().Set("root", found.Root) // sets o.root, and makes suggested commands repeat the flag
 }
 
-// stateFilesIn returns the state files in a directory that is not part of a node.
+// stateFilesIn returns the state files in a directory that is not a whole node, and prints a note that each file is
+// checked alone. It fails if the directory has no such files. It also fails with --undo, which takes a node or one file.
 func (o *fixOptions) stateFilesIn(cmd *cobra.Command, dir string) (files []string, err error) {
 	if o.undo {
 		return nil, asUndecided(fmt.Errorf("%q is not the directory of a node: name the file to restore, as in ckpt fix --undo %s",

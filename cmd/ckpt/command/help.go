@@ -51,6 +51,7 @@ func printUsage(cmd *cobra.Command) error {
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&help, "\nRun \"%s COMMAND --help\" for more information about a command.\n", cmd.CommandPath())
 	}
+	// Despite its name, OutOrStderr returns the writer given to SetOut if there is one, and New sets that to standard output.
 	_, err := io.WriteString(cmd.OutOrStderr(), help.String())
 	return err
 }

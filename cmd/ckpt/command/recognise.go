@@ -47,7 +47,7 @@ var unpackers = map[sniff.Kind]string{sniff.Gzip: "gzip", sniff.XZ: "xz", sniff.
 // recogniseMistake adds a finding if the named file is one that users often give in place of a state file: a
 // compressed copy, or the kubelet's configuration.
 func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
-	if isStateFile := v.Damage == nil && v.Kind != kubelet.Unknown; isStateFile {
+	if decodesAsStateFile := v.Damage == nil && v.Kind != kubelet.Unknown; decodesAsStateFile {
 		return
 	}
 	if program := unpackers[sniff.Guess(blob)]; program != "" {

@@ -47,7 +47,7 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answe
 		if writeErr != nil {
 			return asUndecided(writeErr)
 		}
-		if r.every == 0 || isUsageError(answerErr) {
+		if r.every == 0 || isUsageError(answerErr) { // isUsageError is also true for the context's error after Ctrl-C
 			return answerErr
 		}
 		if exit, ok := errors.AsType[*exitError](answerErr); ok && exit.err != nil { // it has a message, and not just a code
@@ -63,6 +63,9 @@ func (r *repeatFlags) run(cmd *cobra.Command, paths []string, isText bool, answe
 
 // answerOnce calls answer, and returns its error as answerErr. With --write, what answer prints replaces the content of
 // that file, and writeErr says why that failed. A usage error leaves the file as it is.
+//
+// If answer fails in another way and prints nothing, the error is written to the file instead. That is done only if isText
+// says that the output is for people. A file for programs then keeps its old content.
 func (r *repeatFlags) answerOnce(cmd *cobra.Command, isText bool, answer func() error) (answerErr, writeErr error) {
 	if r.file == "" {
 		return answer(), nil

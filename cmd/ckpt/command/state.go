@@ -61,7 +61,8 @@ func (o *stateOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if opts.Gates == nil {
-		opts.Gates = map[string]bool{} // that release's defaults, and no other setting
+		// With nil, Judge would also try other settings of the gates. An empty map asks only about the release's defaults.
+		opts.Gates = map[string]bool{}
 	}
 	blob, err := o.readBytes(cmd, path)
 	if err != nil {
