@@ -17,7 +17,8 @@ import (
 )
 
 // readState reads the state files that are there, and the backups of cpu_manager_state, into Snapshot.Input. An
-// unreadable file, or an unusable kubelet directory, adds a gap.
+// unreadable file, or an unusable kubelet directory, adds a gap. If Options.Only names a kind of file, the other kinds are
+// skipped, unless Options.Whole is set.
 func (r *reader) readState() {
 	in := &r.snap.Input
 	in.Files = startup.Files{}
@@ -53,8 +54,8 @@ func (r *reader) readState() {
 // out a backup that cannot be read.
 func (r *reader) readCPUStateBackups() startup.Files {
 	backups := startup.Files{}
-	// A reader that knows the names of state files and backups would list only the state files, so clear those names.
 	files := r.files.root.WithQuota(maxState, "backups")
+	// Expand prefers the files in Known, and leaves out names that contain BackupMark. Either would hide the backups.
 	files.Known = nil
 	files.BackupMark = ""
 	for item := range files.Expand([]string{r.files.pathInRoot(r.snap.Dir)}) {

@@ -55,7 +55,7 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 			continue
 		}
 		spec := *manifest.spec
-		// The pod's name is that in the manifest, followed by the node's name.
+		// The manifest has a name such as etcd, but the kubelet appends the node's name and calls the pod etcd-node1.
 		spec.Name = name.Name
 		notYetStarted := allIdentified && len(uids[name]) == 0
 		if notYetStarted { // so the pod has no UID
@@ -124,7 +124,7 @@ func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[no
 // The second result says how the manifest has changed since the pod was created. That matters if somebody has edited the
 // manifest while the kubelet was down, because the next kubelet will then replace the pod.
 //   - Edited: the manifest's containers or requests are no longer those of the pod.
-//   - Rewritten: ckpt sees no difference, but the file is newer than the pod.
+//   - Rewritten: ckpt sees no difference, but the file is newer than the pod and than the kubelet's last start.
 //   - Unedited: there is no sign of a change.
 func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, evidence inventory.Evidence) (
 	string, inventory.ManifestState,
@@ -151,6 +151,7 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 	if manifestGivesOtherUID {
 		return "", ""
 	}
+	// A manifest that is older than the kubelet's last start has already been read by that kubelet.
 	writtenSinceLastStart := editMayBePending && manifest.written.After(lastStart(r.files))
 	if writtenSinceLastStart && r.isNewerThanPod(manifest, uid, evidence.Cgroups[uid]) {
 		return uid, inventory.Rewritten

@@ -91,7 +91,8 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	return all, nil
 }
 
-// readDistances returns a NUMA node's distances to all nodes; nil if its distance file cannot be read.
+// readDistances returns the distances from the NUMA node in dir to all nodes. As in cadvisor, a missing or unreadable file
+// gives nil and no error, while a file with invalid content is an error.
 func (r *reader) readDistances(dir string) ([]int, error) {
 	node := r.openAttributes(dir)
 	defer node.close()

@@ -161,7 +161,7 @@ func cpuPath(id int) string  { return fmt.Sprintf("%s/cpu%d", cpuDir, id) }
 // the directories of the nodes, and then for a link to a node in the CPU's own directory.
 //
 // If the node of a CPU stays unknown, it uses the ID of the CPU's package instead, and marks the cores and the memory as
-// unknown.
+// unknown. It also sets s.NoNUMA if /sys shows no node at all.
 func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	cpusOfNode := map[int][]int{}
 	for _, nodeID := range append(s.numberedEntries(nodeDir, "node"), s.readIDList(nodeDir+"/online")...) {
@@ -188,7 +188,7 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	}
 	s.Unknown.Cores, s.Unknown.Memory = err, err
 	for _, cpu := range unplaced { // use the CPU's package as its node, as on a kernel without NUMA
-		core, _ := s.readCoreID(cpuPath(cpu))
+		core, _ := s.readCoreID(cpuPath(cpu)) // a CPU whose package cannot be read goes to node 0
 		cpusOfNode[core.pkg] = append(cpusOfNode[core.pkg], cpu)
 	}
 	return cpusOfNode

@@ -27,7 +27,7 @@ func (l *loader) loadEnvironment() {
 	for _, s := range l.settings["UnsetEnvironment"] {
 		for rest := s.value; rest != ""; {
 			var word string
-			word, rest, _ = cutWord(rest, inEnvironment)
+			word, rest, _ = cutWord(rest, inEnvironment) // an error leaves both results empty, so the rest of the line is ignored
 			// NAME=VALUE unsets the variable only if it has that value.
 			if name, value, hasValue := strings.Cut(word, "="); !hasValue || l.Env[name].Text == value {
 				delete(l.Env, name)

@@ -138,6 +138,7 @@ func (u *Units) Load(name string) *Service {
 		}
 	}
 	for _, s := range l.settings["WorkingDirectory"] { // the last one wins; "-" only makes the directory optional
+		// If a specifier cannot be expanded, the directory is left empty, and no error is recorded.
 		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
 	}
 	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {

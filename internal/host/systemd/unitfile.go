@@ -41,8 +41,8 @@ func isUsed(section, key string) bool {
 	return section == "[Service]" || isDependency
 }
 
-// parseUnit returns the settings in the [Service] section of a unit file or drop-in, and its dependencies. text is the content of
-// file. At the first invalid line, it returns the settings so far and an error.
+// parseUnit parses text, the content of the unit file or drop-in at the path file. It returns all settings in the [Service]
+// section, and Wants and Requires from the [Unit] section. At the first invalid line, it returns the settings so far and an error.
 func parseUnit(file, text string) (settings []setting, _ *Error) {
 	section := ""
 	for number, line := range logicalLines(text) {

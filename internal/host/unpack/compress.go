@@ -82,6 +82,7 @@ func commonError(err error) error {
 	case xz.ErrMemlimit, zstd.ErrWindowSizeExceeded, zstd.ErrDecoderSizeExceeded:
 		return errWindow
 	case gzip.ErrHeader, xz.ErrFormat, zstd.ErrMagicMismatch:
+		// The format was recognised by the start of the input, so a bad header is taken to be data after the first stream.
 		return ErrTrailing
 	case gzip.ErrChecksum, zip.ErrChecksum, xz.ErrData, zstd.ErrCRCMismatch:
 		return ErrChecksum

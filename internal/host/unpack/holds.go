@@ -17,6 +17,7 @@ var documentMembers = []string{"[Content_Types].xml", "mimetype", "META-INF/MANI
 func IsArchive(src io.Reader) bool {
 	members, err := NewReader(src)
 	if notTar, ok := errors.AsType[notTarError](err); ok {
+		// The decompressed content may be a log, or something that is packed in a way that NewReader does not support.
 		contentKind := sniff.Kind(notTar)
 		return contentKind.IsPacked()
 	}

@@ -21,7 +21,7 @@ func divideByUnit(number string, binary bool) (string, bool) {
 		if err != nil || exponent < -maxExponent || exponent > maxExponent {
 			return "", false
 		}
-		n.SetScale(n.Scale() - inf.Scale(exponent))
+		n.SetScale(n.Scale() - inf.Scale(exponent)) // the scale counts decimal places, so this multiplies n by 10^exponent
 	}
 	unit := inf.NewDec(1000, 0)
 	if binary {

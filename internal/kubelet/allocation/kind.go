@@ -107,7 +107,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 		return nil, s.broken // the list of whole pods does not decode
 	}
 	restored := *s
-	restored.whole = readsWholePods
+	restored.whole = readsWholePods // also for an older file, whose entries such a kubelet migrates to whole pods
 	switch {
 	case k.Release < 32:
 		restored.Lists = withoutNils(s.Lists)
@@ -211,7 +211,8 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 	}
 }
 
-// Example returns a sample state for kubelet k, with one container. From 1.33 on, its pod also has pod-level resources.
+// Example returns a sample state for kubelet k, with one container. From 1.33 on, its pod also has pod-level resources and
+// the size limit of an emptyDir volume, even if k does not know these fields yet. [Kind.Restore] drops them for such a kubelet.
 func (Kind) Example(k release.Kubelet) *State {
 	const pod = format.ExamplePod
 	cpu, _ := quantity.Parse("500m")
@@ -231,9 +232,9 @@ func (Kind) Example(k release.Kubelet) *State {
 	}}}
 }
 
-// Convert returns s in the form of the version to. v3 and v4 record the resources of whole pods (s.Pods). v2 records only
-// those of containers (s.Containers), so a conversion to v2 drops the rest, such as pod-level resources. v1 records
-// requests but no limits (s.Lists), so a conversion from or to v1 fails unless the state is empty.
+// Convert returns s in the form of the version to. v3 and v4 record the resources of containers, pod-level resources and the
+// limits of emptyDir volumes (s.Pods). v2 records only the resources of containers (s.Containers), so a conversion to v2 drops
+// the rest. v1 records requests but no limits (s.Lists), so a conversion from or to v1 fails unless the state has no pods.
 func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
 	toV3OrV4 := to.Name == "v3" || to.Name == "v4"
 	isEmpty := len(s.Lists)+len(s.Containers)+len(s.Pods) == 0

@@ -34,6 +34,8 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 // up to the highest one belongs to exactly one pod or to the default cpuset, and all cpusets are written as a kubelet
 // writes them. False only means that the full check is needed.
 func (s *State) isConsistent() bool {
+	// The test of owners below would miss these cases. It accepts an empty default cpuset, and does not read the baselines or
+	// s.Containers.
 	noSharedCPUs := s.DefaultCPUSet == "" && len(s.Entries) > 0
 	hasOddBaselines := len(s.Baselines) > 0 && !areCanonical(s.Baselines)
 	namesContainersByID := len(s.Containers) > 0
@@ -210,8 +212,8 @@ func (c *checker) reportOverlaps(defaults cpuset.CPUSet) {
 	}
 }
 
-// reportUnassigned reports the CPUs below the highest one that are in no set. They may be offline, reserved with
-// strict-cpu-reservation, or belong to a missing entry. The file alone does not show which.
+// reportUnassigned reports the gaps in the file's CPU numbers: the CPUs that are in no cpuset, although a higher CPU is. They may
+// be offline, reserved with strict-cpu-reservation, or belong to a missing entry. The file alone does not show which.
 func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 	known := defaults.Union(collections.MapSlice(c.holders, func(h holder) cpuset.CPUSet { return h.set })...)
 	var gaps []string
