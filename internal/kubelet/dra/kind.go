@@ -138,7 +138,8 @@ func (c *Claim) mostRepeated() (device string, times int) {
 	return device, times
 }
 
-// Example returns a sample state for kubelet k, which has one claim with one device.
+// Example returns a sample state for kubelet k, which has one claim with one device. From release 1.31 on, the sample
+// includes the newest fields, ShareID and SkipNodeOperations, even if k does not know them.
 func (Kind) Example(k release.Kubelet) *State {
 	pods := NameSet{format.ExamplePod: {}}
 	if k.Release < 31 {

@@ -218,8 +218,9 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 		return &node{}
 	}
 	n := &node{kind: object, closing: '}'}
-	// Each field normally hashes the brace or the separator before it, as a part of its constant text. If it is not known
-	// which field comes first, the scanner must hash those itself.
+	// Each field normally hashes the brace or the separator before it, as a part of its constant text. The scanner must
+	// hash those itself if the struct has no field, or if it is not known which field comes first. The first field can be
+	// missing only from JSON, because a printed Go value shows every field.
 	lead, separator := pre+"{", c.separator()
 	n.firstFieldVaries = len(fields) == 0 || (c.hashesJSON && fields[0].OmitEmpty)
 	if n.firstFieldVaries {

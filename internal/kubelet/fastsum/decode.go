@@ -185,6 +185,7 @@ func (d *decoder) list(f *form, v reflect.Value) {
 		d.pos++
 		return
 	}
+	// Each round moves past an element and the byte after it, so the list ends when that byte was the closing bracket.
 	for d.src[d.pos-1] != ']' {
 		n := v.Len()
 		v.Grow(1)
@@ -293,6 +294,7 @@ func (d *decoder) skipValue() {
 		if depth > 0 {
 			continue
 		}
+		// A number or a word such as null has no closing mark, so only the byte that follows shows where a value ends.
 		if d.pos == len(d.src) || strings.IndexByte(",}]", d.src[d.pos]) >= 0 {
 			return
 		}

@@ -116,7 +116,8 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 }
 
 // leaf adds the JSON string at offset i to the running checksums h. Its Go type decodes itself, like a cpuset. leaf
-// returns where the string ends and the new checksums. The offset is -1 if the string is invalid or too large.
+// returns where the string ends and the new checksums. The offset is -1 if the string has an escape, does not decode,
+// or exceeds the budget for printed values. leaf also charges the string to s.weightLeft, which Run checks after the scan.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {
@@ -150,6 +151,7 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 
 // sumDump decodes text as the type typ, prints that Go value as the kubelet does, and adds the result to the running
 // checksums h. It returns false if text does not decode, or if the printed values of this run exceed their size budget.
+// A value that is found in the cache is not printed again, and does not count against that budget.
 func (s *Scanner) sumDump(typ *Leaf, text []byte, h sums) (sums, bool) {
 	if cached, ok := s.dumps[dumpKey{typ, string(text)}]; ok {
 		return h.text(cached), true

@@ -168,6 +168,7 @@ func compile(doc Document, tables bool) (*program, error) {
 		}
 		p.members = append(p.members, m)
 	}
+	// The scanner rules out other formats quickly by looking for a checksum at the end of the file (see endsWithNumber).
 	last := p.members[len(p.members)-1]
 	if last.storesSum == noSum || last.optional {
 		return nil, fmt.Errorf("fastsum: the last member of %T is no sum", doc.Fresh)

@@ -41,7 +41,9 @@ func (s *Scanner) sumNull(n *node, i int, h sums) (int, sums) {
 	return i + len("null"), n.null.add(h)
 }
 
-// isOmittable reports whether the value at i is one that omitempty leaves out.
+// isOmittable reports whether the value at i looks like one that omitempty leaves out. It does not know the Go type, so it
+// also reports true for a pointer to an empty value, which encoding/json does write. That only makes the scanner refuse
+// the file, which is then decoded instead.
 func (s *Scanner) isOmittable(i int) bool {
 	switch s.at(i) {
 	case '{':

@@ -101,7 +101,8 @@ func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) er
 }
 
 // restore simulates kubelet k of generation g reading the file, and fills in result. That includes the data that the
-// kubelet ignores, and whether it still starts. full is the file's whole content, or nil if it does not decode.
+// kubelet ignores, and whether it still starts. full is the file's whole content, with each value in the form that a
+// kubelet writes, so that a different spelling does not count as lost data. It is nil if the file does not decode.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, result *Restored[S]) {
 	restored, err := j.runAttempts(g, k, result)
 	result.setOutcome(j.kind, restored, err, k, &j.Node)

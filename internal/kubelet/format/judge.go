@@ -117,6 +117,7 @@ func (j *judging[S]) findVersion() {
 	}
 	j.Version = j.identified.version
 	if j.identified.err == nil {
+		// If the embedded JSON does not decode, j.Content stays nil. restoreAttempt later reports that as a kubelet's error.
 		j.Content, _ = j.identified.decodedContent()
 		if j.Content != nil {
 			j.Policy = j.kind.Policy(j.Content)
@@ -148,6 +149,7 @@ func (j *judging[S]) state() State {
 	generations := j.kind.Generations()
 	for _, a := range j.Kubelets {
 		for _, try := range generationOf(generations, a.Kubelet).Attempts {
+			// Compare the names, because the variants of a version in different releases are separate values with one name.
 			triesVersion = triesVersion || try.Version.Name == j.Version.Name
 			triesLegacy = triesLegacy || try.Version == j.Version.legacyVersion
 		}

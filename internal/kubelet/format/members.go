@@ -7,7 +7,8 @@ import (
 )
 
 // copyMembers copies each JSON member of the struct from to the member of the same name in the struct into. For a member
-// whose two types are incompatible, it calls onMismatch with the name and the source value instead.
+// whose two types are incompatible, it calls onMismatch with the name and the source value instead. It skips members
+// that into does not have, and maps that are empty but not nil.
 func copyMembers(into, from reflect.Value, onMismatch func(name string, source reflect.Value)) {
 	for _, sourceField := range jsonfields.ByName(from.Type()) {
 		targetField := jsonfields.Find(into.Type(), sourceField.Name)
@@ -39,6 +40,8 @@ func firstEntriesOnly(v reflect.Value) reflect.Value {
 	case v.Kind() == reflect.Slice && v.Len() > 0 && !isBytes(v):
 		return v.Slice(0, 1)
 	case v.Kind() == reflect.Map && v.Len() > 0 && v.Type().Key().Kind() == reflect.String:
+		// A kubelet writes the keys in ascending order, so the lowest key comes first in the file. An entry without content,
+		// such as null, is of no use as a sample, because it may decode as the other type too.
 		var lowestKey reflect.Value
 		for it := v.MapRange(); it.Next(); {
 			isLower := !lowestKey.IsValid() || it.Key().String() < lowestKey.String()

@@ -106,7 +106,7 @@ func (w *walker) members(t reflect.Type, path string) {
 
 // noteUnknown records keys, the unknown members of the JSON object at path, which decodes into the struct t. present is
 // the set of the object's member names. noteUnknown sets w.misspelled if a key looks like a damaged name of an absent
-// field.
+// field. Once the walker has recorded maxOddities keys, further keys are only counted, and are not checked for misspellings.
 func (w *walker) noteUnknown(t reflect.Type, path string, keys []string, present map[string]bool) {
 	w.unknownCount += len(keys)
 	for _, key := range keys {

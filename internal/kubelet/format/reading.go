@@ -38,6 +38,9 @@ type legacySum struct {
 
 // decode decodes the file as r's version into r.document, unless that has been done. It stores a failure in r.err, with
 // the prefix that a kubelet adds. It also sets r.lacksChecksum.
+//
+// If the version stores the state twice, decode handles the embedded JSON too. For any other version, that is left to
+// decodedContent.
 func (r *reading[S]) decode() {
 	if r.document != nil {
 		return
@@ -173,7 +176,7 @@ func (r *reading[S]) reusableInner() any {
 	if storesStateTwice := r.version.legacyVersion != nil || exact.version.legacyVersion != nil; storesStateTwice {
 		return nil
 	}
-	exact.decodedContent() // fills exact.document
+	exact.decodedContent() // fills exact.document, and decodes the JSON that it embeds
 	exactDoc, hasEmbeddedJSON := exact.document.(InString[S])
 	if !hasEmbeddedJSON {
 		return nil

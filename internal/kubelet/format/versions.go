@@ -98,7 +98,7 @@ type Covered struct {
 }
 
 // Covered returns the checksums of the file as version v, with the values that they cover. It returns nil if the
-// file does not decode as v.
+// file does not decode as v, unless v embeds JSON in a string. For such a version, it uses whatever could be decoded.
 func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	r := f.asVersion(v)
 	r.decode()

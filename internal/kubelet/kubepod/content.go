@@ -66,8 +66,8 @@ func (f *field) eachText(value []byte, visit func([]byte, Content)) {
 }
 
 // eachField calls visit for each field of the protobuf message b, with its field number and its bytes. For a varint,
-// value is nil. It stops at the first field that is malformed or has another wire type, and returns the bytes from that
-// field on. It returns nil if it has read all of b.
+// value is nil. It stops at the first field that is malformed or whose wire type is neither varint nor bytes, and returns
+// the bytes from that field on. It returns nil if it has read all of b.
 func eachField(b []byte, visit func(number int32, value []byte)) (rest []byte) {
 	for r := (gogo.Reader{Data: b}); r.At < len(b); {
 		rest = b[r.At:]

@@ -40,7 +40,7 @@ func (Kind) Check(s *State, report func(finding.Finding)) {
 		return
 	}
 	for _, id := range sorted.Keys(s.MachineState) {
-		if node := s.MachineState[id]; node != nil {
+		if node := s.MachineState[id]; node != nil { // checkAssignments reports a null node
 			node.check(id, report)
 		}
 	}
@@ -195,7 +195,8 @@ func (t *tally) add(blocks []Block, machine Nodes) bool {
 
 // subtract compares the NUMA node id with t, which has the sums of all pods' memory blocks. It subtracts the node's
 // reserved memory from the sum for the node's group. In a healthy file, every sum is 0 once all nodes are subtracted.
-// subtract returns false if the node's numbers contradict each other or the blocks.
+// subtract returns false if the node's numbers contradict each other or the blocks. It also returns false unless the
+// node lists its group in ascending order, because t identifies a group by its first node.
 func (t *tally) subtract(id int, node *Node) bool {
 	if node.NumberOfAssignments != t.assignments[id] {
 		return false
@@ -210,6 +211,7 @@ func (t *tally) subtract(id int, node *Node) bool {
 	}
 	for name, table := range node.MemoryMap {
 		g := group{node: members[0], name: name}
+		// The first comparison rules out a sum that equals Allocatable only because it overflows.
 		addsUp := table.Reserved <= table.Allocatable && table.Free+table.Reserved == table.Allocatable
 		if !addsUp || table.Reserved > t.reserved[g] {
 			return false
@@ -269,8 +271,8 @@ func (node *Node) withoutAssignments(id int) *Node {
 	return empty
 }
 
-// assignAll reserves the blocks of every pod of s on the NUMA nodes. If some blocks cannot be assigned, it reports why,
-// goes on with the others, and returns false.
+// assignAll reserves the blocks of every pod in s.Entries on the NUMA nodes. A pod that is only in s.PodEntries is left out.
+// If the blocks of a pod or container cannot be assigned, assignAll reports why, goes on with the others, and returns false.
 func (nodes Nodes) assignAll(s *State, report func(finding.Finding)) bool {
 	allAssigned := true
 	for _, pod := range sorted.Keys(s.Entries) {
@@ -290,9 +292,10 @@ func (nodes Nodes) assignAll(s *State, report func(finding.Finding)) bool {
 	return allAssigned
 }
 
-// assignBlocks reserves the memory of each block on its NUMA nodes, filling one node after the other. It reports a
-// finding and returns false if a block names an unknown node or resource, or too many nodes. Memory that does not fit
-// is left out without a finding.
+// assignBlocks reserves the memory of each block on its NUMA nodes, filling one node after the other. Memory that does
+// not fit is left out without a finding. On each of those nodes, it also counts one assignment and records the group.
+//
+// It reports a finding and returns false at the first block that names an unknown node or resource, or too many nodes.
 func (nodes Nodes) assignBlocks(blocks []Block, path string, report func(finding.Finding)) bool {
 	for i, block := range blocks {
 		at := fmt.Sprintf("%s[%d]", path, i)
