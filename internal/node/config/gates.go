@@ -46,7 +46,7 @@ func validateGates(release, prefix string, configured map[string]bool) (refusal 
 	// The kubelet visits the gates in random order, so it may print any one of several lines.
 	var foundSoFar []string
 	refusal.Lines = appendGateLines(refusal.Lines, prefix, foundSoFar, faults)
-	if len(refusal.Lines) == MaxLines { // too many orders to list, so give one as an example
+	if len(refusal.Lines) == MaxLines { // the list may have been cut short, so give only one line as an example
 		refusal.Lines = refusal.Lines[:1]
 		refusal.Own = true // the kubelet may log a different text
 	}

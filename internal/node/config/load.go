@@ -159,6 +159,8 @@ type loader struct {
 // load builds the loader's configuration from a source in the order of cmd/kubelet/app/server.go: flags, the file,
 // drop-ins, and the flags again. It returns the error with which the kubelet fails to load them. Invalid feature gates
 // are no error here, but are recorded in the configuration's Refusals.
+//
+// It also applies the changes from [Source.Change] and, at the very end, the vendor's patches.
 func (l *loader) load(s Source) error {
 	l.version = fullVersionOf(l.release, s.Versions)
 	l.vendor = s.Vendor
@@ -306,7 +308,7 @@ func (l *loader) setDefaults() {
 }
 
 // loadMain decodes the main configuration file into the loader's configuration. With kindIsOptional, the
-// file need not declare its kind and apiVersion.
+// file need not declare its kind and apiVersion. A duplicate key is not an error, but is recorded in l.config.Strict.
 func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 	if err := f.checkReadable("kubelet"); err != nil {
 		return err

@@ -168,7 +168,8 @@ func (s setting) sibling(field string) setting {
 // setting returns the value of a field such as "logging.format" in the configuration, or its default if it is not set.
 func (e *Effective) setting(field string) setting { return setting{Effective: e}.sibling(field) }
 
-// lookUp returns the value of a field such as "logging.format"; nil if it is not set.
+// lookUp returns the value of a field such as "logging.format", or nil if the field is not set. The fields in the switch
+// below are an exception: they never yield nil, so [Effective.Violations] checks their rules even if they are not set.
 func (c *Config) lookUp(field string) any {
 	// A Config that was built in code, and not decoded, has nothing in c.fields. So the fields below are read from the
 	// typed fields of the struct, which every Config has.

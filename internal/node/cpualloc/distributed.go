@@ -165,8 +165,9 @@ func (d *distributor) spendBudget() bool {
 // free CPUs would be spread afterwards. It also says which nodes give the remainder, the CPUs that are still needed after
 // each node has given an equal share.
 //
-// If the nodes have too few free CPUs, the choice is empty. It is an error if the search is too large, or if the kubelet
-// would hang.
+// The choice is empty if the nodes have too few free CPUs in total, or if one of them cannot give its share. If only the
+// remainder cannot be placed, the choice has the nodes, and its balance is math.MaxFloat64. It is an error if the search
+// is too large, or if the kubelet would hang.
 func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.spendBudget() {
 		return choice{}, errTooMany
@@ -316,6 +317,7 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 	takeFrom := func(node, count int) {
 		freeOnNode := a.freeIn(byNode, d.ids[node])
+		// takePacked can return an error only with the uncore option, which takeDistributed has turned off.
 		if cpus, _ := d.takePacked(freeOnNode, count, a.takeOptions); cpus != nil {
 			a.takeCPUs(cpulist.New(cpus)) // as a set, so that no CPU counts twice
 		}

@@ -179,7 +179,7 @@ func (a *accumulator) groupSize(level, id int) int {
 // many.
 //
 // From 1.38 on (a.exact), the kubelet looks for whole groups once. Older releases look again before they try each
-// group.
+// group, as long as they still need at least the CPUs of an average group.
 func (a *accumulator) takeUncore() {
 	order := a.visitOrder(byUncore)
 	if a.exact {
@@ -200,7 +200,9 @@ func (a *accumulator) takeUncore() {
 //
 // Like the kubelet, it works out how many whole cores that takes, and looks only at that many cores, those with the
 // lowest IDs. If their free CPUs are not exactly the number needed, for example because one core is partly in use, it
-// takes nothing. Where the kubelet would divide by zero, it records a crash.
+// takes nothing. With a.roundsUp and an odd need, the cores may have one CPU too many, which then stays free.
+//
+// Where the kubelet would divide by zero, it records a crash.
 func (a *accumulator) takePartOfUncore(uncore int) {
 	threadsPerCore := a.cpusPerCore()
 	if threadsPerCore == 0 {

@@ -69,7 +69,9 @@ func NewTopology(m *machine.Machine) *Topology {
 	for i, cpu := range t.CPUs {
 		t.places[i] = places[cpu]
 	}
-	for level := range t.members { // computed on demand, because most starts select no CPUs
+	// Sockets and cores are grouped only on demand, because most starts of a kubelet select no CPUs. NUMA nodes and uncore
+	// caches are grouped right away, in order to count them.
+	for level := range t.members {
 		t.members[level] = sync.OnceValue(func() map[int][]int { return groupCPUs(t.places, level) })
 	}
 	t.NumNodes, t.numUncores = len(t.members[byNode]()), len(t.members[byUncore]())

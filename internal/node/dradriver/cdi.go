@@ -67,7 +67,8 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 type CDIDirectory map[string][]string
 
 // FindCDIDevice looks up a CDI device ID in the container runtime's directories, and returns whether and in which files
-// it is defined. Two definitions in one directory are a conflict, whatever the other directories have.
+// it is defined. Two definitions in one directory are a conflict, whatever the other directories have. If several
+// directories define the device once each, the result names only the file in the first of them.
 //
 // allFilesRead says whether dirs cover every CDI file. Only then is a device that was not found known to be undefined.
 func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice {

@@ -165,7 +165,7 @@ var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}
 //   - a blank file or broken JSON, which gives a corrupt checkpoint.
 func ReadInDriverDir(blob []byte) *Checkpoint {
 	if !json.Valid(blob) {
-		// Some drivers may write other formats, such as YAML.
+		// A driver may write another format, such as YAML. So the file counts as corrupt only if it is blank or begins like JSON.
 		text := bytes.Trim(blob, " \t\r\n\x00")
 		if len(text) == 0 || text[0] == '{' {
 			return &Checkpoint{Corrupt: true, Claims: []Claim{}}
@@ -209,8 +209,10 @@ func isCorrupt(state statefile.File, file object) bool {
 	return !checksumsMatch(file) // the driver has computed its own checksums
 }
 
-// checksumsMatch reports whether all checksums in a driver's checkpoint are right. The one at the top level covers v1,
+// checksumsMatch reports whether the checksums in a driver's checkpoint are right. The one at the top level covers v1,
 // and each later version has its own. A driver computes each over its JSON with 0 in the checksum's place.
+//
+// The top-level checksum is skipped if ckpt cannot tell what it covers. A file without any checksum passes.
 func checksumsMatch(file object) bool {
 	if file.topChecksumCoversV1() && !isChecksumOf(file["checksum"], `{"checksum":0,"v1":`+string(file["v1"])+`}`) {
 		return false

@@ -22,8 +22,10 @@ type Fault struct {
 
 // Faults returns what is wrong with the claims: a driver that is gone although the kubelet will need it, a CDI device
 // that does not resolve, a driver's checkpoint that is corrupt, or a claim that only one of the kubelet and the driver
-// has recorded. It leaves out claims that may be in the middle of being prepared or released. hasProcess reports
-// whether a pod is known to have a running process.
+// has recorded. hasProcess reports whether a pod is known to have a running process.
+//
+// A claim that may be in the middle of being prepared or released is not checked for its CDI devices or its record in the
+// driver, unless one of its pods has a process.
 func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faults []Fault) {
 	// The kubelet prepares a claim before a pod's first process starts, and releases it after the last one has ended. So a
 	// claim that is in use must be fully prepared.

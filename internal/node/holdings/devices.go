@@ -43,14 +43,14 @@ func missingDevices(st *kubelet.DeviceState, o *Observed) (found []Mismatch) {
 	if st == nil || len(o.MissingDevices) == 0 {
 		return nil
 	}
-	exists := map[string]bool{}
+	hasCgroup := map[string]bool{}
 	// Pods are the Guaranteed pods with a cgroup, and Shared are those of the other QoS classes.
 	for _, p := range slices.Concat(o.Pods, o.Shared) {
-		exists[p.UID] = true
+		hasCgroup[p.UID] = true
 	}
 	for _, e := range st.PodDeviceEntries {
 		for _, file := range DeviceFiles(e.AllocResp) {
-			if _, missing := slices.BinarySearch(o.MissingDevices, file); missing && exists[e.PodUID] {
+			if _, missing := slices.BinarySearch(o.MissingDevices, file); missing && hasCgroup[e.PodUID] {
 				found = append(found, Mismatch{Kind: NoDeviceFile, Pod: e.PodUID, Container: e.ContainerName, DeviceFile: file})
 			}
 		}

@@ -33,8 +33,9 @@ type Recorded struct {
 	PlatformCPUs cpuset.CPUSet
 }
 
-// Covers reports whether the state files account for a Guaranteed pod: they have the entries that it needs, or show
-// that it needs none.
+// Covers reports whether the state files account for a Guaranteed pod: they have an entry for the pod, or show that it
+// needs none. Under the Static memory policy, the entry must be in memory_manager_state. Covers does not check that each
+// of the pod's containers has an entry.
 func (rec Recorded) Covers(uid string) bool {
 	resources, isAdmitted := rec.Allocated[uid]
 	if isAdmitted && rec.seemsPodLevel(uid) { // its containers need no entries of their own

@@ -174,8 +174,8 @@ func (inf *Inferred) addCPUAmbiguity(a Assignment, format string, args ...any) {
 // certainlyShared returns the CPUs that are certainly in the shared pool: those that all containers without exclusive
 // CPUs have in common. Their cpusets can differ, because the kubelet updates them one by one when the pool changes.
 //
-// The result is empty if the containers do not show where the pool is. That is so if none has a usable cpuset, or if
-// their cpusets have no CPU in common.
+// A cpuset is skipped if it is empty, which stands for all CPUs, or if it is outdated. The result is empty if no cpuset
+// remains, or if the remaining ones have no CPU in common.
 func (inf *Inferred) certainlyShared() (common cpuset.CPUSet) {
 	isFirst := true
 	for _, set := range inf.sharedSets {

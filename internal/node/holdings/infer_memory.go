@@ -13,7 +13,8 @@ import (
 // containerd's record of a container leaves them out.
 //
 // The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. Those
-// limits are totals for the pod. If they are unknown, or if several containers may share them, an ambiguity is recorded.
+// limits are totals for the pod. If they are unknown, an ambiguity is recorded. If the pod has several containers and their
+// assignments do not add up to the limits, an ambiguity is recorded too, and the assignment loses all its memory blocks.
 func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range inf.Assignments {
 		a := &inf.Assignments[i]

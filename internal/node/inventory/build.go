@@ -23,7 +23,8 @@ type Sources struct {
 	Specs    Specs
 }
 
-// Build merges the sources into one list of pods, sorted by UID, each with its presence and its containers.
+// Build merges the sources into one list of pods, sorted by UID, each with its presence and its containers. The pods'
+// cgroups and directories add pods to the list only if src.Observed lists all pods of the node.
 func Build(src Sources) *Inventory {
 	inv := &Inventory{Complete: src.Observed.ListsAllPods(), InitUnlisted: src.InitUnlisted}
 	pods := map[string]*Pod{}

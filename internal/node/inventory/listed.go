@@ -20,8 +20,8 @@ type Evidence struct {
 // AddListed adds the specs from a list of the API server's pods. It adds only pods that the node has, or is about to
 // start. It sets s.Listed if the list agrees with the node, and s.ListFault otherwise.
 //
-// The caller must add the specs from static pod manifests first. A mirror pod contributes only its status, because
-// admission plugins may have changed the rest.
+// The caller must add the specs from static pod manifests first. If a static pod's manifest is known, its mirror pod
+// contributes only the status, because admission plugins may have changed the rest. Otherwise the whole mirror pod is used.
 func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 	if s.ByUID == nil {
 		s.ByUID = map[string]*Spec{}
@@ -45,7 +45,8 @@ func (s *Specs) AddListed(listed []*Spec, node Evidence) {
 }
 
 // whyIncomplete compares the API server's list of pods with the node's cgroups. It returns the reason why the list may be out of
-// date or of another node, or "" if the two agree. disputed are the UIDs of the pods on which they disagree.
+// date or of another node, or "" if the two agree. Only the first reason is returned, and disputed are the UIDs of the
+// pods to which that reason applies.
 func (node Evidence) whyIncomplete(listed []*Spec) (why string, disputed []string) {
 	if node.Cgroups == nil {
 		return "it cannot be compared with the node's cgroups", nil
@@ -108,7 +109,7 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 
 // withoutStaleStatus returns spec if the node confirms the pod's status in it. The status comes from the API server, and
 // may be out of date, for example if the kubelet has been down for a while. If it is not confirmed, the result is a copy
-// in which the state of every container is unknown.
+// in which the state of every container is unknown. If a container runs, the copy does not count as finished either.
 //
 // observed is the pod's cgroup. cgroupsKnown says whether the node's cgroups could be read; if so, a nil observed means
 // that the pod has no cgroup.

@@ -60,7 +60,7 @@ func ParseManifest(text []byte) (*Spec, error) {
 }
 
 // ParseStaticPod reads a file of the kubelet's staticPodPath as the kubelet does: it reads only the first document, and
-// ignores unknown fields. The Spec has a UID only if the file sets one.
+// ignores unknown fields. Like [ParseManifest], it refuses invalid resources. The Spec has a UID only if the file sets one.
 func ParseStaticPod(text []byte) (*Spec, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize
