@@ -84,7 +84,9 @@ var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
 // isSpeltRight reports whether the record's original text really has the matched message. The search ignores case,
-// spaces and punctuation, so a match can have the right letters by accident.
+// spaces and punctuation, so a match can have the right letters by accident. The message must therefore begin at the
+// start of a word. If the message is a status such as OutOfmemory, it must also stand where kubectl prints a status,
+// or be pasted alone.
 func (r *record) isSpeltRight(m match) bool {
 	from, to := r.span(m, 0) // of the message's first phrase
 	if startsWithinWord := from > 0 && isAlphanumeric(r.text[from-1]); startsWithinWord {

@@ -222,7 +222,7 @@ var (
 	podUID      = regexp.MustCompile(`\bpodUID"?[=:]"([0-9a-f-]{32,36})"`)
 )
 
-// classifyDenial corrects f, a finding that says a pod was rejected, if the record r may only be about a resize that
+// classifyDenial corrects f, a finding that says a pod was rejected, if the record r may instead be about a resize that
 // has to wait. A kubelet sends new pods and resizes through the same admission. Only from 1.36 on does its log say
 // which of the two was denied.
 //
@@ -241,6 +241,8 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
 			isResize = true
 		}
+		// f takes the place of the pod's newest denial. In a log with the newest line first, a resize would otherwise
+		// look older than the denial that was read before it, and hasVerdictSince would ignore it.
 		f.Newest = s.denials.add(processAndPod, f.Newest)
 	}
 	if isResize {

@@ -157,7 +157,7 @@ func findMatches(letters []byte) (found []match) {
 func (p *pattern) locate(letters []byte, anchorAt int) []int {
 	starts := make([]int, len(p.phrases))
 	starts[p.anchor] = anchorAt
-	// Two phrases are separated by a value, which has at most maxValue letters. Search backward first, then forward.
+	// A value separates two phrases. To bound the time, a phrase must lie within maxValue letters of its neighbour.
 	for i := p.anchor - 1; i >= 0; i-- {
 		to := starts[i+1]
 		from := max(0, to-maxValue)

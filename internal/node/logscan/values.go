@@ -157,7 +157,8 @@ var (
 // their names, and text is the rest of the record r after the message's last literal phrase. No phrase marks where the
 // message ends, so each value is one word, unless it is quoted, a list or free text.
 //
-// It returns the part of text that has the values, for the quotation. It stops at a value that may be truncated.
+// It returns the part of text that has the values, for the quotation. It stops at a value that may be truncated. That
+// value is not stored, but the returned text still ends with it.
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
 	// These characters are skipped before each value. They include the message's own punctuation, except for a dash,
 	// with which a value may begin.
@@ -186,7 +187,8 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 			value, _, _ = strings.Cut(value, "=")
 		}
 		unread = fromValue[len(value):]
-		endsAtCut := r.isTruncated && unread == "" && !strings.HasSuffix(value, `"`)
+		hasClosingQuote := strings.HasSuffix(value, `"`) // so the value is complete, even at the end of a truncated record
+		endsAtCut := r.isTruncated && unread == "" && !hasClosingQuote
 		if value == "" || endsAtCut || hasCutMark([]byte(value)) {
 			break
 		}

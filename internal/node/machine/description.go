@@ -159,7 +159,8 @@ func (d description) listNodes() ([]describedNode, error) {
 	return d.regular.expandNodes()
 }
 
-// offlineCPUs returns the CPUs in "offline" and "offlineSet".
+// offlineCPUs returns the CPUs in "offline" and "offlineSet". It fails if "offlineSet" is not a valid list of CPUs. The
+// numbers in "offline" are left for checkOffline to validate.
 func (d description) offlineCPUs() (map[int]bool, error) {
 	off := make(map[int]bool)
 	for _, cpu := range d.Offline {
@@ -169,7 +170,7 @@ func (d description) offlineCPUs() (map[int]bool, error) {
 		return off, nil
 	}
 	for part := range strings.SplitSeq(d.OfflineSet, ",") {
-		cpus, _ := cpulist.Parse(strings.TrimSpace(part), MaxCPUs)
+		cpus, _ := cpulist.Parse(strings.TrimSpace(part), MaxCPUs) // a malformed or oversized part gives no CPUs
 		if len(cpus) == 0 || slices.Max(cpus) >= MaxCPUs {
 			return nil, fmt.Errorf("offlineSet: %q in %q is not a CPU below %d or a range of them", part, termtext.Clip(d.OfflineSet), MaxCPUs)
 		}
@@ -180,8 +181,8 @@ func (d description) offlineCPUs() (map[int]bool, error) {
 	return off, nil
 }
 
-// checkNodes returns an error for NUMA nodes that no machine can have: duplicate or out-of-range IDs and CPUs, a
-// core without threads, or more memory than an int64 holds.
+// checkNodes returns an error for NUMA nodes that no machine can have: too many nodes, duplicate or out-of-range IDs
+// and CPUs, a core without threads, invalid hugepages, or more memory in total than an int64 holds.
 func checkNodes(nodes []describedNode) error {
 	if len(nodes) > MaxNodes {
 		return fmt.Errorf("there are %d NUMA nodes, but Linux supports at most %d", len(nodes), MaxNodes)

@@ -15,6 +15,9 @@ import (
 
 // FileWarnings returns warnings about faults in state files that do not keep the kubelet from starting. It covers the
 // files that every simulated start in results accepts. If onlyFile is the name of a file, the other files are skipped.
+//
+// It leaves out findings that are only informational, and the faults that [Find] judges. All other faults become
+// warnings, even those that are errors for the file alone, because the kubelet accepts the file.
 func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (all []kubelet.Finding) {
 	if blob, found := in.Files[onlyFile]; found {
 		in.Files = startup.Files{onlyFile: blob}

@@ -87,7 +87,11 @@ const (
 )
 
 // Find returns the problems that result, one simulated start of a node, shows: why the kubelet stops, and what running
-// pods lose. They are in the order in which the kubelet meets them. in is the input of that simulation.
+// pods lose. in is the input of that simulation. The kubelet's errors and warnings come first, in the order in which it
+// meets them. The losses that it does not log follow.
+//
+// If no pod runs, a problem that does not stop the kubelet is only a warning. A problem that follows from another one
+// is marked as a Consequence.
 func Find(in startup.Input, result startup.Result) (all []Problem) {
 	in.Releases = []string{result.Release}
 	f := &finder{input: &in, results: []startup.Result{result}}
@@ -116,6 +120,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 		p := &all[i]
 		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
 			p.Warning = true
+			// With a directory in place of the device checkpoint, the kubelet rejects new pods that ask for devices.
 			if harmsNewPods := p.Cause == FileDirectory; !harmsNewPods {
 				p.Finding.Message = "harmless for now, because no pod is running: " + p.Finding.Message
 			}

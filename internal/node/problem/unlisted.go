@@ -77,6 +77,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	if f.input.IsMissing(startup.DRAManagerState) {
 		add(finding.FileMissing, startup.DRAManagerState, f.addAdmittedPods(nil, hasClaims))
 	}
+	// An extended resource need not be a device, so requests for one count only if the node is known to have a device plugin.
 	if f.input.IsMissing(startup.DeviceCheckpoint) && f.input.PluginSockets == startup.SocketsFound {
 		pods, _ := f.input.PodsRequestingDevices()
 		add(finding.FileMissing, startup.DeviceCheckpoint, pods)

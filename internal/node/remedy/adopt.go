@@ -98,13 +98,15 @@ func (p *planner) adopt(a *Adoption) error {
 	if err := p.checkAdoptable(a, &verdict); err != nil {
 		return err
 	}
-	step := p.adaptToNode(a.File)
 	// If the file was written under the policy none (None for memory), the operator has since turned on the static
 	// policy. Such a file cannot be adapted, so it is replaced by the one that the static policy starts with.
 	policyTurnedOn := strings.EqualFold(verdict.Policy, "none")
+	var step *Step
 	if policyTurnedOn {
 		step = p.replaceWithEmpty(a.File)
 		a.Change = AdoptPolicy
+	} else {
+		step = p.adaptToNode(a.File)
 	}
 	if step == nil {
 		return fmt.Errorf("no change that keeps all assignments helps: %s", a.Before.Error)

@@ -106,6 +106,7 @@ func (p *planner) whyAllocationUnknown(pod *inventory.Pod) string {
 
 // mayHaveLostHugePages reports whether a pod may have hugepages that actuated_pods_state does not record. A resize
 // leaves only CPU and memory in that file, so any container with just those two limits may have had hugepages too.
+// The exception is a pod whose cgroup is known to allow no hugepages.
 func mayHaveLostHugePages(pod *inventory.Pod) bool {
 	if pod.Observed != nil && pod.Observed.HugePages != nil {
 		limits := slices.Collect(maps.Values(pod.Observed.HugePages))

@@ -134,7 +134,7 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 	st.Entries = cloneEntries(st.Entries)
 	for pod, containers := range sorted.All(p.assigned.Memory) {
 		for name, blocks := range sorted.All(containers) {
-			if st.Entries[pod][name] == nil {
+			if isNew := st.Entries[pod][name] == nil; isNew { // otherwise assignWaiting has changed the size of an existing entry
 				step.Evidence = append(step.Evidence, Evidence{pod, name, byAdmission})
 			}
 			setEntry(st.Entries, pod, name, blocks)
@@ -150,10 +150,10 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 }
 
 // waitingPodsAtRisk returns the pods with a container that does not run, and would still lack an entry if file had
-// newContent. It maps the UID of each to the reason.
+// newContent. It also returns the pods that the kubelet may reject because assignWaiting has left no room for an init
+// container that no file lists. It maps the UID of each pod to the reason.
 func (p *planner) waitingPodsAtRisk(file string, newContent any) map[string]string {
 	atRisk := map[string]string{}
-	// p.assigned is the result of assignWaiting. Cramped lists, for each kind of file, the pods to which this reason applies.
 	for _, uid := range p.assigned.Cramped[kubelet.KindOfName(file)] {
 		atRisk[uid] = "it may have init containers that nothing lists, and no room is left for them"
 	}

@@ -40,19 +40,20 @@ func (s *Step) describe(file string, releases []string) string {
 
 // describeRestore lists the values that are set back, or says in words what is undone.
 func (s *Step) describeRestore() string {
-	var all []string
-	for _, e := range s.Edits() {
-		all = append(all, "set "+e.Subject+" back from "+e.Damaged+" to "+e.Original)
-	}
-	switch {
-	case s.Undone.Kind == kubelet.KindTrailing:
+	switch s.Undone.Kind {
+	case kubelet.KindTrailing:
 		return "remove the extra data after the end of the JSON"
-	case s.Undone.Kind == kubelet.KindTruncated:
+	case kubelet.KindTruncated:
 		return "add the missing end"
-	case len(all) == 0:
+	}
+	var edits []string
+	for _, e := range s.Edits() {
+		edits = append(edits, "set "+e.Subject+" back from "+e.Damaged+" to "+e.Original)
+	}
+	if len(edits) == 0 { // a list of values cannot show this damage
 		return "undo this damage: " + s.Undone.Text
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(edits, "; ")
 }
 
 // describeCPUAdaptation says which CPUs pods lose by the step, and which CPUs enter or leave the shared pool.

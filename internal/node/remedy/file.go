@@ -14,9 +14,9 @@ const maxChance = 1e-3
 // restore proposes the file as it was before the damage, or returns nil if that cannot be determined. It starts from
 // the candidates that the diagnosis finds: contents that differ slightly from the damaged file, and match its checksum.
 //
-// If there is only one candidate and its diagnosis is certain, restore takes it. Otherwise a candidate may match the
-// checksum by accident. restore then drops each candidate for which an accident is too likely, or which is itself
-// faulty. It succeeds only if exactly one candidate remains.
+// If there is only one candidate, its diagnosis is certain and no part of it can be missing, restore takes it. Otherwise
+// a candidate may be incomplete, or match the checksum by accident. restore then drops each candidate for which an
+// accident is too likely, or which is itself faulty. It succeeds only if exactly one candidate remains.
 func (p *planner) restore(file string) *Step {
 	damaged := p.input.Files[file]
 	candidates := p.input.Diagnose(p.ctx, file)

@@ -14,8 +14,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// freeUnused drops the CPU and memory entries of all pods without a cgroup, if the kubelet then rejects fewer pods. It
-// adds that as a step to changes, which are by file name. This keeps a repair from being worse than deleting the files.
+// freeUnused drops the CPU and memory entries of all pods without a cgroup, if fewer pods are then at risk. Static
+// pods count first, so one of them may be saved at the cost of several other pods. freeUnused adds its steps to changes,
+// which are by file name. This keeps a repair from being worse than deleting the files.
 //
 // The kubelet itself keeps such entries until it has heard from the API server. But the API server may be one of the
 // pods that are rejected because of them.

@@ -43,6 +43,7 @@ func (p *planner) computeLosses(c *Change) {
 	for pod, why := range sorted.All(losers) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
 	}
+	// A change that frees entries keeps its reasoning, which names the pods that the kubelet would otherwise reject.
 	if mayDropEntries && !Frees(c) {
 		c.amendBasis(p.omittedPodsWithoutCgroup(oldVerdict.Content, newContent))
 	}
@@ -53,7 +54,7 @@ func (p *planner) computeLosses(c *Change) {
 // newContent is the file's content after the change.
 func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]string) {
 	waiting := p.waitingPodsAtRisk(c.File, newContent)
-	if Frees(c) {
+	if Frees(c) { // the pods that freeUnused has put at risk by dropping entries lose by the change too
 		for _, pod := range p.displaced {
 			waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
 		}
@@ -68,7 +69,8 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 
 // computeRestarts corrects the list of pods that lose something by c, a change of actuated_pods_state. A kubelet
 // resizes each container whose entry is lost to the size that it already has. That harms only the pods whose resize
-// policy restarts the container, so only those stay in c.Loses.
+// policy restarts the container, so those pods replace c.Loses. The list stays as it is if no pod runs, or if the kubelet
+// is not known to start.
 func (p *planner) computeRestarts(c *Change) {
 	if !c.Lossy() || !p.input.Running.HasRunningPods() {
 		return
