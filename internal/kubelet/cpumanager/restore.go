@@ -49,6 +49,8 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 
 // asParsedBy returns a copy of s in which each cpuset that kubelet k parses is written as a kubelet writes it. For
 // example, "3,1,2" becomes "1-3". If a cpuset is invalid, asParsedBy returns that kubelet's error.
+//
+// s.PodEntries needs no parsing here, because those cpusets were already parsed when the file was decoded.
 func (s *State) asParsedBy(k release.Kubelet) (*State, error) {
 	parse, cpuWord := cpuset.Parse, "cpu" // the kubelet's spelling in its error
 	switch {

@@ -111,7 +111,7 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 func (Kind) ToWrite(content, _ *State) *State { return content }
 
 // Lost returns the paths of the data in full that is missing from held, the state that a kubelet restores. It names each
-// dropped entry by its index.
+// dropped entry by its index. Each path starts with "Data.", because the file has the state in its member Data.
 func (Kind) Lost(full, held *State) (paths []string) {
 	for _, path := range format.Lost(full, held) {
 		if path != "PodDeviceEntries" {

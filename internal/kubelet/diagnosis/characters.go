@@ -85,7 +85,8 @@ func (s *search) tryCharacterEdits(p *place) {
 	s.tried += insertions + replacements + removalsAndSwaps
 	s.triedImplausible += 2 * length * byteValues // any byte inserted or replaced
 	if !p.isVerbatim {
-		// The checksum covers another spelling of the value, so each candidate must be converted and hashed in full.
+		// The checksum covers another spelling of the value, so each candidate must be converted and hashed in full. That
+		// work grows with the square of the value's length, so a very long value is not searched.
 		const maxLength = 1000
 		if len(current) < maxLength {
 			s.trySingleEdits(p, current, len(current))

@@ -27,7 +27,7 @@ func (s *search) cpuSets() *cpuSets {
 		if p.Name == "defaultCpuSet" {
 			all.defaultIndex = len(all.places)
 		}
-		set, _ := parseCPUs(p.Value)
+		set, _ := parseCPUs(p.Value) // an invalid list may be the damaged one, so keep it with the CPUs that could be read
 		all.places, all.sets = append(all.places, p), append(all.sets, set)
 		all.inSeveral = union(all.inSeveral, intersection(all.inAny, set))
 		all.inAny = union(all.inAny, set)
@@ -59,7 +59,8 @@ func (c *cpuSets) likelyCPUCounts() []int {
 			counts = append(counts, countWithout)
 		}
 	}
-	// The damage may also have removed the highest CPUs, so add the sizes of common machines.
+	// The damage may also have removed the highest CPUs, so add the sizes of common machines. A size below all counts
+	// so far would not have room for the CPUs of the undamaged sets.
 	least := slices.Min(counts)
 	for _, count := range commonCPUCounts {
 		if count >= least && count <= maxGrowth*countInFile && !slices.Contains(counts, count) {
@@ -73,7 +74,8 @@ func (c *cpuSets) likelyCPUCounts() []int {
 func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, formatCPUs(old)) }
 
 // tryCPUBalance uses the fact that each CPU of a machine belongs to exactly one set. It tries the edits that put missing
-// CPUs back into a set, or remove CPUs that are in two sets.
+// CPUs back into a set, or remove CPUs that are in two sets or that the machine lacks. The file does not record how many
+// CPUs the machine has, so this is repeated for each likely number. Last, it tests whether an entry was added by hand.
 func (s *search) tryCPUBalance() {
 	c := s.cpuSets()
 	if len(c.places) == 0 {
@@ -135,6 +137,7 @@ func (s *search) tryMovedCPUs() {
 	if c.defaultIndex < 0 {
 		return
 	}
+	// Both loops pass the default cpuset to tryWith, because it comes before the other sets in the text.
 	defaultSet := c.sets[c.defaultIndex]
 	// CPUs that are now in the default cpuset may have belonged to any other set.
 	for _, moved := range c.likelySubsets(defaultSet) {
@@ -161,6 +164,9 @@ const maxPiece = 16
 
 // likelySubsets returns the parts of a set that are likely to be assigned together. These are the whole set, ranges
 // of consecutive CPUs with and without their sibling threads, and ranges of every second CPU.
+//
+// The number of results is limited. A large set gives only the ranges at the ends of each run of consecutive CPUs, and no
+// ranges of every second CPU. Once there are more than maxSubsets results, the remaining candidates are left out.
 func (c *cpuSets) likelySubsets(set *big.Int) []*big.Int {
 	const maxSmallSet, maxSubsets = 96, 4000
 	if isEmpty(set) {
@@ -228,7 +234,8 @@ func everySecondCPU(set *big.Int) (subsets []*big.Int) {
 }
 
 // tryOtherCPUs tries less likely originals for each cpuset: with another set added or removed, with one CPU added or
-// removed, and with one number changed. In a deep search or on a small machine, it also tries every range.
+// removed, and with one number changed. It also tries every range of CPUs if the search is deep, or if the file has few
+// enough CPUs and cpusets.
 func (s *search) tryOtherCPUs() {
 	const maxCombinations, maxRanges = 400_000, 2_000_000
 	c := s.cpuSets()
@@ -244,6 +251,7 @@ func (s *search) tryOtherCPUs() {
 			s.tryOldSet(p, union(current, other))
 			s.tryOldSet(p, subtract(current, other))
 		}
+		// cpuCount is the first CPU above those in the file. Try it too, because the damage may have removed the highest CPU.
 		for cpu := 0; cpu <= cpuCount && !s.stopped(); cpu++ {
 			toggled := new(big.Int).SetBit(current, cpu, current.Bit(cpu)^1)
 			s.tryOldSet(p, toggled)

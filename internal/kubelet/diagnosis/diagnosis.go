@@ -151,8 +151,10 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 	return e.trees[t]
 }
 
-// Explain returns what may have happened to a file, the best explanation first. It returns nothing for a valid
-// file, and one explanation of KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
+// Explain returns what may have happened to a file, the best explanation first. It returns one explanation of
+// KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
+//
+// Explain returns nothing for a file whose checksums all match, unless the file has two copies of the state that differ.
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
 	decidingSumMatches, allSumsMatch := core.Good(blob)

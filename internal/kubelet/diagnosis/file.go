@@ -92,7 +92,7 @@ func (e *explainer) parts(v Version) []part {
 
 // explainFieldName tests whether the name of a field was damaged. In place of each unknown name, it tries the known
 // fields that the object lacks. The search in the checksummed text cannot find this, because the decoder drops
-// unknown fields.
+// unknown fields. Each candidate requires decoding the file again, so it gives up after e.decodeBudget candidates.
 func (e *explainer) explainFieldName(versions []Version) {
 	budget := e.decodeBudget()
 	known := topLevelFieldNames(versions)
@@ -152,7 +152,8 @@ func commonEndsLength(a, b string) int {
 	return prefixLength + len(a[suffixStart:])
 }
 
-// explainChecksumDigit tests whether the content is intact and one digit of the stored checksum was changed.
+// explainChecksumDigit tests whether the content is intact and one digit of the stored checksum was changed, inserted or
+// removed. It also finds a checksum that has the right digits but does not decode, such as one in quotes.
 func (e *explainer) explainChecksumDigit(versions []Version) {
 	for _, v := range versions {
 		stored := e.tree(v.Type).Top().Part(v.Fields[decidingSumIndex])

@@ -135,6 +135,7 @@ func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
 	for _, data := range []string{withExtraMembers, sameAsLegacy} {
 		rebuilt := h
 		rebuilt.data = data
+		// The rebuilt file can be tested only if the stored checksum of the newer copy was found.
 		if h.dataSum != "" && e.proposeIfAllSumsMatch(rebuilt.file(), evidence) {
 			return true
 		}
@@ -152,6 +153,7 @@ func (e *explainer) proposeLegacyFromData(h twoHalves) bool {
 	const evidence = "the copy for newer kubelets is intact and still has the original content"
 	rebuilt := h
 	rebuilt.legacyMembers = h.sharedMembers
+	// The rebuilt file can be tested only if the stored checksum of the older copy was found.
 	if h.legacySum != "" && e.proposeIfAllSumsMatch(rebuilt.file(), evidence) {
 		return true
 	}

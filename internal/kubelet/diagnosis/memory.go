@@ -79,6 +79,7 @@ func (s *search) tryMemoryBalance() {
 		reserved, free := numberIn(t.reserved), numberIn(t.free)
 		hugePages := t.hugePagesWithin(tables)
 		inBlocks, assignments := t.usageBy(blocks)
+		// With a damaged number, a subtraction can wrap around. The result is just one more candidate to test against the checksum.
 		candidates := []change{
 			numberChange(t.total, allocatable+system+hugePages),
 			numberChange(t.system, total-allocatable-hugePages),
@@ -202,8 +203,8 @@ var usualAmounts = sync.OnceValue(func() (list []string) {
 	return list
 })
 
-// nearAmount yields likely originals of an amount: the value in another unit, a few pages more or less, with two
-// digits swapped, and all of usualAmounts.
+// nearAmount yields likely originals of an amount: the value multiplied or divided by a common factor, the value
+// plus or minus up to 64 bytes, pages, MiB or GiB, the value with two digits swapped, and all of usualAmounts.
 func nearAmount(value string, yield func(string)) {
 	n, _ := strconv.ParseUint(value, 10, 64)
 	for _, factor := range []uint64{2, 4, 8, 10, 1000, 1024, 1e6, mib} {
@@ -229,7 +230,7 @@ func nearAmount(value string, yield func(string)) {
 	}
 }
 
-// tryMultiples tries multiples of 1 MiB and of 1 MB as the original of each amount.
+// tryMultiples tries the multiples of 1 MiB and of 1 MB, up to about 64 GiB, as the original of each amount.
 func (s *search) tryMultiples() {
 	const multiples = 1 << 16
 	s.eachPlace(func(p *place) {

@@ -82,6 +82,9 @@ func (p podDraft) with(name, value string) podDraft {
 // podsForLostCPUs guesses the entry of a pod that was removed from a CPU manager's state. The CPUs of such a pod are
 // left in no cpuset, so each candidate divides those CPUs among some of the container names in the hints. For example,
 // the CPUs 2 and 3 give {"app":"2-3"} and {"app":"2","log":"3"}, among others. The candidates are returned as JSON.
+//
+// Only CPUs below the highest one in the file can be recognised as lost. There are no candidates if the file has no
+// default cpuset, or if more than maxLostCPUs are lost.
 func (s *search) podsForLostCPUs() (pods []string) {
 	const maxCandidates, maxLostCPUs = 20_000, 64
 	c := s.cpuSets()
@@ -162,8 +165,8 @@ func (a amounts) add(blocks []block) {
 	}
 }
 
-// unassignedMemory returns the memory that the tables count as reserved, but that no block accounts for. It leaves out
-// NUMA nodes with a block that spans several nodes, because the amount is unknown there.
+// unassignedMemory returns the memory that the tables count as reserved, but that no block accounts for. If a block spans
+// several NUMA nodes, its resource is left out for those nodes, because the file does not record how the block is divided.
 func unassignedMemory(tables []table, blocks []block) amounts {
 	rest := amounts{}
 	for _, t := range tables {

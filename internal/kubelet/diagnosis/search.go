@@ -211,7 +211,8 @@ func (s *search) recordOldValue(p *place, old string) {
 }
 
 // groupBySchema returns the nodes that include accepts, in one group for each field of the file. For example, the
-// cpusets of all containers form one group.
+// cpusets of all containers form one group. The root and the pieces of a base64 string are left out, because they are
+// not the value of a field or an entry in the file.
 func (s *search) groupBySchema(include func(*node) bool) (list [][]*node) {
 	groupIndex := map[string]int{}
 	for _, n := range s.doc.Nodes {

@@ -130,6 +130,7 @@ func (d *document) restoreField(c change) (change, bool) {
 		return c, false
 	}
 	parent := d.Find(c.at.Up)
+	// The field is inserted together with a comma, so the object must already have another member.
 	isFilledStruct := parent != nil && len(parent.Parts) > 0 && parent.Type != nil && parent.Type.Kind() == reflect.Struct
 	if !isFilledStruct {
 		return c, false

@@ -100,6 +100,8 @@ var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 
 // explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
 // complete before that point. It records nothing for a file that is empty or does not look like a state file.
+//
+// The explanation includes an original only if the start of the file and a closing bracket form a valid file.
 func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
 	v, tree := closestVersion(e.blob, versions)
 	if fault.Reason == jsonfault.Empty || len(tree.Nodes) == 0 {

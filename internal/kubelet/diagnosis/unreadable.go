@@ -126,7 +126,8 @@ func (s *search) tryNear(p *place, damaged string) {
 }
 
 // explainSyntaxError tries single-byte edits that may mend a JSON syntax error, and stops at the first one with which
-// the checksum matches. The parser often notices the damage late, so the edits are not only at the error.
+// the checksum matches. The parser often notices the damage late, so edits before the error are tried too. Each edit
+// copies and parses the file again, so a very large file is not searched.
 func (e *explainer) explainSyntaxError([]Version) {
 	const maxFileSize = 4 << 20
 	bytesRead, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))

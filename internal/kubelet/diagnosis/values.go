@@ -63,7 +63,8 @@ func (s *search) tryNullAndEmpty() {
 	}
 }
 
-// tryWithoutEntries tests whether entries were added, by removing each entry and each run of consecutive entries.
+// tryWithoutEntries tests whether entries were added, by removing each entry and each run of up to maxRun consecutive
+// entries. An entry is a member of a map or an element of a list.
 func (s *search) tryWithoutEntries() {
 	const maxRun = 64
 	for _, parent := range s.doc.Nodes {

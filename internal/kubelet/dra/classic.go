@@ -95,6 +95,8 @@ func (d *classicDoc[H]) Others(yield func(any, string) bool) {
 	yield(&c, "the checksum covers a nil list of claims, but the kubelet reads it back as an empty list")
 }
 
+// Content returns the claims of the file. An empty list stays empty rather than nil, because [State.MarshalJSON] tells by
+// a non-nil State.Claims that the state is from a kubelet up to 1.30.
 func (d *classicDoc[H]) Content() *State {
 	if d.Entries == nil {
 		return &State{}
@@ -116,6 +118,7 @@ func (d *classicDoc[H]) Content() *State {
 }
 
 func (d *classicDoc[H]) Write(s *State) error {
+	// The file omits an empty list of claims, and the kubelet reads it back as empty. A nil list would have another checksum.
 	d.Entries = classicClaims[H]{}
 	for _, c := range s.Claims {
 		d.Entries = append(d.Entries, classicClaim[H]{
