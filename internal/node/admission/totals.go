@@ -206,6 +206,8 @@ func (k *Kubelet) totalRequestBounds() bounds {
 // otherwise. before is what was allocatable earlier. Only resources that have shrunk since then are checked.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
 	total := k.totalRequestBounds()
+	// Without a recorded request, a pod's memory normally has no upper bound, so any shrinking would give an unknown answer.
+	// The estimate supplies a bound from the runtime's records where it can.
 	total.most[memory] = k.totalMemoryEstimate().most
 	total.most.add(k.unseenOverhead())
 	for _, name := range k.overcommittedResources(total.most) {
@@ -300,7 +302,7 @@ func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
 		for _, name := range c.overcommitted {
 			if c.mostRequested[p][name] > 0 && usedWithBatch[name] > c.kubelet.allocatable[name] {
 				anyRejected = true
-				if p.rejection == nil { // keep the first
+				if p.rejection == nil { // an earlier rejection, by a resource manager or for another resource, stays
 					p.rejection = c.kubelet.rejectForTotal(name, c.leastTotal[name])
 				}
 			}

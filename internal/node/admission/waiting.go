@@ -56,7 +56,8 @@ func ReadsUnstartedAsZero(in *startup.Input) bool {
 }
 
 // WaitingPods returns the pods that need CPU or memory entries for containers that are not running. It ignores damaged
-// state files, and returns nil if no pods are running. The input must select exactly one release.
+// state files, and returns nil if no pods are running. A pod that is being deleted is left out, because the kubelet starts
+// none of its containers. The input must select exactly one release.
 func WaitingPods(in *startup.Input) (pods []WaitingPod) {
 	if !in.Running.HasRunningPods() {
 		return nil
@@ -308,7 +309,8 @@ func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inve
 	case listed && !f.listsInitContainers: // such a release lists only containers that are not init containers
 		return inventory.App
 	// Each of these shows an init container: it has completed, a later container has taken over its memory, or it runs
-	// while the pod's other container has to wait for it.
+	// while the pod's other container has to wait for it. An app container can complete too. It does not run again either,
+	// so taking it for an init container cannot make two running containers share CPUs.
 	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && mustRunInTurn(p):
 		return inventory.Init
 	}

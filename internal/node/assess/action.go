@@ -214,7 +214,8 @@ func onlineAction(snap *node.Snapshot, cpus []int) Action {
 // known effect, such as the final ckpt fix, change nothing. It returns nil if the start can then no longer be
 // simulated.
 func afterActions(s *Scenario, actions []Action) *Scenario {
-	// The effects of actions change the map of files, so the copy needs its own.
+	// An action may keep the node from deleting a state file, so the copy starts with all files, and the deletions are decided
+	// again afterwards. The effects of actions change the map of files, so the copy needs its own.
 	snap := withFiles(s.beforeDeletion(), startup.Files{})
 	maps.Copy(snap.Files, s.beforeDeletion().Files)
 	var edits []config.Edit

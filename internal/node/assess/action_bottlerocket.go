@@ -64,6 +64,7 @@ func deletesBottlerocketSetting(a Action) bool {
 
 // bottlerocketInstruction returns the instruction that makes an edit on Bottlerocket, such as "with apiclient set
 // settings.kubernetes.max-pods to 50".
+// If the edit would have to delete a setting, the instruction is to replace the node.
 func (ed editor) bottlerocketInstruction(a Action) string {
 	group, key, nested := strings.Cut(a.Field, ".")
 	name, value := "settings.kubernetes."+bottlerocketNames[group], strconv.Quote(a.Value)

@@ -27,6 +27,7 @@ func (ed editor) set(field, value string) Action {
 // not be the one that decides the field's value now. The instruction is worded for the kind of place: a Bottlerocket
 // setting, a flag, or a YAML file.
 func (ed editor) setAt(place config.Place, field, value string) Action {
+	// a.Value is the value as --set takes it, without YAML's quotes. Only an instruction for a YAML field keeps the quotes.
 	a, where := editAction(ed.Node, SetConfig, place, field, strings.Trim(value, `"`))
 	group, key, nested := strings.Cut(field, ".")
 	isFlag := a.Flag != ""

@@ -109,9 +109,10 @@ func (ed editor) strictlyReservedCPUs() cpuset.CPUSet {
 }
 
 // smallerReservations returns candidates that lower the largest CPU reservation. They are for a kubelet that picks the
-// reserved CPUs itself, and picks excessCPUs that are not in the shared pool. The first candidate lowers the
-// reservation by that number. In case the kubelet still picks such CPUs, the second halves the lowered amount, and the
-// third reserves at most one CPU.
+// reserved CPUs itself. excessCPUs is how many of the picked CPUs are not in the shared pool.
+//
+// The first candidate lowers the reservation by that number. In case the kubelet still picks such CPUs, the second halves
+// the lowered amount, and the third reserves at most one CPU. A candidate that would reserve nothing is left out.
 func (ed editor) smallerReservations(excessCPUs int) (all []candidate) {
 	const oneCPU = 1000 // all amounts are in thousandths of a CPU
 	const milliScale, inThousandths = -3, true

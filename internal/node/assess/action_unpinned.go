@@ -20,16 +20,16 @@ func (ev evictor) pinningAdvice() (note string, actions []Action) {
 	}
 	note = "the memory of " + namedPods(ev.Node, pods) + " is not pinned to NUMA nodes until " +
 		words.Plural(len(pods), "the pod is", "the pods are") + " recreated"
-	// Unpinned memory is no reason to delete a pod for good.
-	var managed, withoutController []startup.Holder
+	// Unpinned memory is no reason to delete a pod for good, so a pod that is known not to come back gets no delete command.
+	var mayComeBack, withoutController []startup.Holder
 	for _, h := range pods {
 		if pod := ev.podBeforeActions(h.Pod); pod.Controller() == inventory.NoController && !pod.IsStatic() {
 			withoutController = append(withoutController, h)
 		} else {
-			managed = append(managed, h)
+			mayComeBack = append(mayComeBack, h)
 		}
 	}
-	actions = ev.recreateEach(managed)
+	actions = ev.recreateEach(mayComeBack)
 	if withoutController != nil {
 		theyHave := words.Plural(len(withoutController), "it has", "they have")
 		text := "recreate " + namedPods(ev.Node, withoutController) + " by hand, since " + theyHave + " no controller"

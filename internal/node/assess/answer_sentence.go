@@ -68,8 +68,8 @@ func mainReason(a *Answer) string {
 }
 
 // goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
-// assignments only if ckpt has compared those with the containers. Unless the running kubelet is the basis, the line
-// also says what the prediction rests on.
+// assignments only if ckpt has compared those with the containers. A line about the whole node also says what the
+// prediction rests on, unless the running kubelet is the basis. A new node that may have pods always gets that qualifier.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
 	switch {

@@ -48,7 +48,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 		return
 	}
 	a.FirstLine = fixedFirstLine(" is not running: " + why + ".")
-	a.Causes, a.Next = nil, readLog
+	a.Causes, a.Next = nil, readLog // the only cause would repeat the first line
 }
 
 // qualifyBySettings amends the answer a if --set or --gates changes something that ckpt does not simulate, and that can
@@ -101,7 +101,7 @@ func (an answerer) withdrawAllClear(a *Answer, why, next string) {
 		a.Basis = ""
 	}
 	a.Wording = an.wordAnswer(a)
-	if before.Gap != nil {
+	if before.Gap != nil { // an answer has only one gap, so the replaced one becomes a note
 		a.Notes = addOnce(a.Notes, uncheckedNote(before.Gap))
 	}
 	if before.Outcome == Good {

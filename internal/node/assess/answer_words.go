@@ -65,6 +65,7 @@ func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
 	if an.File != "" || !an.hasStaticPolicy() {
 		return nil
 	}
+	// If the kubelet starts and the answer names no gap, a reader would assume that the running pods were checked too.
 	seemsToVouchForPods := a.Gap == nil && !a.Stops
 	if g := an.Node.Gaps.Find(gap.Cgroups); g != nil && seemsToVouchForPods {
 		if mayHavePods := an.Node.HadPods || hasAssignments(an.Node); mayHavePods {
@@ -80,6 +81,7 @@ func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
 // wordBad returns the text of a bad answer apart from its first line: the causes, costs, instructions and notes.
 func wordBad(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
+	// The headlines become w.Clauses, in which those that stop the kubelet come first.
 	var stopHeadlines, lossHeadlines []string
 	problems := mergeGateProblems(a.Problems)
 	firstLineIsSummary := len(mainReasons(a)) > 1
@@ -134,7 +136,7 @@ func headlineAsRow(p Problem) string {
 // uncheckedNote returns the note that says what a gap has kept from being checked, such as
 // "not checked against the machine: REASON".
 func uncheckedNote(g *gap.Gap) string {
-	if isDoubtAboutPods(g) {
+	if isDoubtAboutPods(g) { // these pods were checked, and the error itself says what may happen to them
 		return "as the node is now, " + g.Err.Error()
 	}
 	switch g.Part {

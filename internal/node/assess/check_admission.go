@@ -142,7 +142,8 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	case admission.InitMemory:
 		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
 	case admission.WholeCores:
-		// This checks whether cpu_manager_state lists the first of the problem's pods, which stands for all of them.
+		// The release is to blame only if the pod has its CPUs already, because later releases exempt such a pod from
+		// full-pcpus-only. The first of the problem's pods stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		if hasCPUs && !admission.KeepsPartialCores(ch.Start.Release) {
 			d.cause = "up to 1.36, a starting kubelet admits each running pod again, as if the pod had no CPUs yet"

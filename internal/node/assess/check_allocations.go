@@ -20,6 +20,7 @@ func (ch lostAllocationsCheck) find() []problem.Problem {
 	if !isAboutRunningKubelet || in.Only != "" {
 		return nil
 	}
+	// If only allocated_pods_state is missing, the pods in actuated_pods_state prove the loss, and package problem reports it.
 	bothAreMissing := in.IsMissing(file) && in.IsMissing(startup.ActuatedPods)
 	if !bothAreMissing || !in.UsesAllocatedPods() || len(in.PodsAwaitingResize()) == 0 {
 		return nil

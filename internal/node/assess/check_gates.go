@@ -83,7 +83,8 @@ func gatesCause(gates []problem.Problem) string {
 	if gates[0].Cause != problem.GateUnknown {
 		return ""
 	}
-	// Gates have the same cause if they resemble the same name, and were all removed or all added in the same release.
+	// Gates have the same cause if they resemble the same name, and have the same history. Either all were removed, no matter
+	// when, or all were added in the same release.
 	first, count := gates[0].Gate, len(gates)
 	wasRemoved := first.Always // Always marks a gate that was removed with its feature turned on for good
 	for _, p := range gates {

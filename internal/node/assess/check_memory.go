@@ -25,7 +25,7 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 		return Problem{headline: p.File + " contradicts itself", cause: "the assignments in the file do not match its totals for the NUMA nodes"}
 	}
 	if p.Code == finding.ReservedMemory.Code {
-		m := p.Memory[0]
+		m := p.Memory[0] // of several changed reservations, only the first is named
 		before, now := formatAmount(m.Was), formatAmount(m.Is)
 		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, before, now)}
 	}
@@ -37,6 +37,7 @@ const slightChange = 256 << 20
 
 // describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed. A single change is
 // the headline. Several changes get a summary as the headline, and are listed below it if there are at most two.
+// Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages are gone.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	const maxListed = 2
 	clauses := memoryChangeClauses(p.Memory)

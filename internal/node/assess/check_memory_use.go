@@ -125,6 +125,9 @@ func (e evidence) evictionGap() *gap.Gap {
 // doubtAboutNodeMemory returns an error if the kubelet may evict pods because the node's available memory is below the
 // rule's threshold, and otherwise nil. The eviction is not certain: ckpt takes the free memory from /proc/meminfo, and
 // the kubelet may count more memory than that as available.
+//
+// A rule that the running kubelet already applies causes no such doubt. If the free memory is unknown, there is a doubt
+// only if the threshold was raised.
 func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	free, threshold := e.Node.UnusedMemory, readableBytes(rule.threshold)
 	if isFreeUnknown := free == 0; isFreeUnknown {
@@ -138,6 +141,7 @@ func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	if hasEnough || e.isInForce(rule) {
 		return nil
 	}
+	// Mention hugepages if they make the difference: the node would have enough memory if this kubelet counted them as available.
 	if free+hugepageBytes(e.Node) >= rule.threshold {
 		return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free outside hugepages",
 			threshold, readableBytes(free))

@@ -33,6 +33,8 @@ func (ch reservedMemorySumCheck) describe(p problem.Problem) Problem {
 // candidates returns edits that make the total of reservedMemory (p.Was) equal what kubeReserved, systemReserved and
 // evictionHard require (p.Is). Restoring the reservedMemory that memory_manager_state records is preferred. The other
 // edits adjust one side of the equation, and the side that has changed since that file was written is tried first.
+//
+// If a reservation has the suffix m where Mi was meant, correcting that is the only candidate.
 func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 	if correction := ch.correctMilliSuffix(p.Resource); correction != nil {
 		return correction
@@ -42,8 +44,9 @@ func (ch reservedMemorySumCheck) candidates(p problem.Problem) []candidate {
 	recorded := recordedReservations(ch.Node)
 	recordedTotal := recorded.total(p.Resource)
 	var restore []candidate
-	// The recorded value is worth restoring if it has the required total. It is also if reservedMemory and the other
-	// reservations were removed together. A later step of the search then raises the others to match it.
+	// The recorded value is worth restoring if it has the required total. A larger value is restored too if
+	// reservedMemory is now empty, which suggests that it was removed together with other reservations. A later step of
+	// the search then raises those reservations to match it.
 	allWereLost := total == 0 && recordedTotal > required
 	if recordedTotal == required || allWereLost {
 		restore = ch.edit.reservedMemoryEdits(recorded)
