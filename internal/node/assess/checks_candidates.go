@@ -22,7 +22,8 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 }
 
 // standardCandidates returns the possible solutions that most problems share, the preferred one first: ckpt fix, the
-// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help.
+// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help. If the problem stops the
+// kubelet and ckpt fix may be impossible to simulate, an untested fix can take the place of the eviction and the loss.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	fixMayHelp := p.File != "" || ch.plannedChange(p) != nil
 	if !fixMayHelp {
@@ -61,8 +62,10 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 
 // lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first. If
 // the problem stops the kubelet, the solution is ckpt fix --allow-loss. Deleting the state file is added if ckpt fix
-// has no repair for it. If the kubelet starts in spite of the problem, the last solution is to restart the affected
-// pods.
+// has no repair for it.
+//
+// If the kubelet starts in spite of the problem, ckpt fix --allow-loss is offered only if it can limit the harm. The
+// last solution is then to restart the affected pods.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	change := ch.plannedChange(p) // nil if ckpt fix has no solution
 	// If the kubelet starts anyway, ckpt fix --allow-loss helps only by rebuilding the file or dropping unused entries.

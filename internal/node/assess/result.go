@@ -99,6 +99,9 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 // chooseMainAnswer sets r.Main to the answer that decides the outcome, and r.Outcome to that outcome. The main answer
 // is the worst one. Among equally bad ones it is that of the node's own release, or else the newest. If the outcome is
 // unknown because ckpt may not read a file, r.Denied is set to that file.
+//
+// If the node's release is unknown and the releases have different outcomes, the main answer is a separate one with an
+// unknown outcome, or an answer about a broken file.
 func (r *Result) chooseMainAnswer() {
 	outcomesDiffer := false
 	for i := range r.Answers {

@@ -30,7 +30,8 @@ type Advice struct {
 }
 
 // adviceFor returns the advice for JSON output on one problem: the instruction, its alternatives, and the cost of
-// deleting the problem's file. If several releases have the problem, the advice is that of the newest.
+// deleting the problem's file. If several releases have the problem, the advice is that of the newest. For a problem that
+// is only a warning, the instruction is the hint of its finding.
 func (r *Result) adviceFor(o *occurrence) Advice {
 	advice := Advice{Code: o.Code, Path: o.DistinguishingPath(), Releases: o.releaseNames(), Instead: []string{}, Lost: []startup.Holder{}}
 	actions, note := o.actionsAndNote()

@@ -33,7 +33,8 @@ type Fix struct {
 }
 
 // PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
-// Without o.AllowLoss, the plan leaves out lossy changes that the kubelet does not need in order to start.
+// Without o.AllowLoss, the plan leaves out lossy changes that the kubelet does not need in order to start. It can
+// still have a lossy change that rebuilds a file or frees unused entries; see [remedy.Plan.DropOptionalChanges].
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -52,7 +53,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
-		// At boot, or if no pod is at risk, only the changes that the kubelet needs in order to start are made.
+		// At boot, or if no pod is at risk, only the changes that the kubelet needs in order to start are made, and those
+		// that free unused entries.
 		dropHarmlessToo := o.Boot || snap.Running.Idle() || before.Outcome != Bad
 		err = plan.DropOptionalChanges(dropHarmlessToo)
 	}
@@ -65,6 +67,9 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 // Review assesses a node again as if the changes of plan were written; before is the assessment without them. If the
 // only remaining problems are the losses that the plan accepts, the new outcome is good. Its wording still names those
 // losses, as ckpt verify would.
+//
+// If the plan accepts a loss, pods that the kubelet rejects or moves at admission do not keep the outcome from being
+// good. [Fix.Readmission] describes those pods.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
 	// ch.Planned is also set if the user names a release while a kubelet of unknown version runs. That does not count here.

@@ -24,7 +24,8 @@ type Mismatch struct {
 }
 
 // findMismatches returns the running containers that differ from what the state files assign to them. If file is not
-// empty, it returns only the mismatches with that state file.
+// empty, it returns only the mismatches with that state file. It returns nil if no pod is known to run, or if the
+// snapshot is limited to one manager (snap.Only).
 func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 	if !snap.Running.HasRunningPods() || snap.Only != "" {
 		return nil

@@ -14,7 +14,8 @@ import (
 )
 
 // WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs. It returns nil if
-// all containers have some, or if the pod has pod-level CPUs.
+// all containers have some, or if the pod has pod-level CPUs. Without an intact cpu_manager_state, its only sentence
+// says that the pod's CPUs are not certain.
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
 	state := snap.CPUState()
@@ -73,8 +74,9 @@ func whyPodIsShared(snap *node.Snapshot, policy, uid string, admitted kubelet.Po
 	return ""
 }
 
-// wholeCPURequests returns the number of CPUs that each container of a pod requests, by name; 0 if that is not a whole
-// number. It uses the admitted resources if they are known, and otherwise the running containers.
+// wholeCPURequests returns the number of CPUs that each container of a pod requests, by name. The number is 0 if the
+// request is not a whole number. For each container, the admitted resources win over what the running container shows.
+// An admitted request also counts as 0 if the container has no equal CPU limit.
 func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.PodResources) map[string]int {
 	whole := map[string]int{}
 	if observed.HasRunningPods() {
@@ -87,7 +89,7 @@ func wholeCPURequests(observed *holdings.Observed, uid string, admitted kubelet.
 			}
 		}
 	}
-	const needsLimit = true // a request counts only if the container has an equal CPU limit
+	const needsLimit = true
 	for name, c := range admitted.ContainerResources {
 		whole[name] = holdings.WholeCPUs(c, needsLimit)
 	}

@@ -216,7 +216,8 @@ func releasesToSimulate(snap *node.Snapshot) []string {
 		return []string{installed}
 	}
 	oldest, newest := known[0], known[len(known)-1]
-	if isNewer := (kubelet.Span{From: oldest}).Has(installed); isNewer {
+	// The installed release is outside the known range. Unless it is before the oldest, it must be after the newest.
+	if isAfterOldest := (kubelet.Span{From: oldest}).Has(installed); isAfterOldest {
 		return []string{newest}
 	}
 	return []string{oldest}

@@ -147,6 +147,9 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 
 // nextSteps returns the choices with which the plan can go on, the preferred one first. They are the candidates of the
 // first open obstacle, and then leaving that obstacle to the operator. A choice is a list of steps, usually of one.
+//
+// The exception is a first obstacle that is one of several faults of the configuration with only one correction each.
+// There are then two choices: to correct all of those faults, or to leave them all to the operator.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
 	if first.hasOneCorrection() && !t.hasActionsOf(first.candidates[0]) {

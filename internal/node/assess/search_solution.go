@@ -321,7 +321,7 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 // wordAsHidden rewords a problem d that shows only after another one is solved. For example, once a corrupt
 // cpu_manager_state is restored, it may turn out to be for another policy. The answer's first line is made of
 // headlines, and must describe the node as it is now, so d may lose its headline. stopsNow says whether the kubelet
-// fails on the node as it is.
+// fails on the node as it is. The result has Stops set only if both d.Stops and stopsNow are true.
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	if !d.Stops {
 		// If the kubelet starts now, the first line would claim a harm that pods do not face yet. A rejection at admission

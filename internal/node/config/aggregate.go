@@ -7,16 +7,16 @@ const MaxLines = 120
 
 // AggregateErrors joins error texts as Kubernetes does. It removes duplicates, and puts brackets around two or more.
 func AggregateErrors(texts []string) string {
-	var once []string
+	var distinct []string
 	seen := map[string]bool{}
 	for _, t := range texts {
 		if !seen[t] {
 			seen[t] = true
-			once = append(once, t)
+			distinct = append(distinct, t)
 		}
 	}
-	if len(once) == 1 {
-		return once[0]
+	if len(distinct) == 1 {
+		return distinct[0]
 	}
-	return "[" + strings.Join(once, ", ") + "]"
+	return "[" + strings.Join(distinct, ", ") + "]"
 }

@@ -202,8 +202,8 @@ func (s *Source) HasStaticPodURL() bool {
 }
 
 // textSetting returns the value of a string setting, which has both a flag (named without dashes) and a field. The flag
-// wins, and otherwise the last file that sets the field. fromFile says that the value came from a file. The value is ""
-// if nothing sets it.
+// wins, and otherwise the last file that gives the field a non-empty string. fromFile says that the value came from a
+// file. The value is "" if nothing sets it.
 func (s *Source) textSetting(flag, field string) (value string, fromFile bool) {
 	if value, given := LastValue(s.Line.words, flag); given {
 		return value, false

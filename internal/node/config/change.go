@@ -89,7 +89,8 @@ func knownSettings(releases []string) map[string]string {
 }
 
 // parseValue converts text, as an operator types it, to a JSON value for a field of the type goType. "null" gives nil,
-// which removes the field. Text that fits no other rule stays a string.
+// which removes the field. Text that begins with a bracket, brace or double quote is read as JSON or YAML, whatever the
+// type is. A boolean field needs a boolean. Any other text stays a string, unless it is valid JSON for a numeric field.
 func parseValue(text, goType string) (any, error) {
 	isListObjectOrQuoted := text != "" && strings.Contains(`[{"`, text[:1])
 	switch {

@@ -55,6 +55,7 @@ func (l *loader) overlayWithDropIns(fields map[string]any, dir *File, dropIns []
 		return walkError(dir, err)
 	}
 	err := l.decodeLayers(fields, merged)
+	// The kubelet prints the kind and apiVersion when it refuses its configuration, and decodeLayers does not update them.
 	l.config.Kind, _ = merged["kind"].(string)
 	l.config.APIVersion, _ = merged["apiVersion"].(string)
 	if err != nil {

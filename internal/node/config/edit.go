@@ -23,7 +23,8 @@ func SourceOf(c Config) Source { return Source{fields: &c} }
 
 // Edited returns a copy of the source in which each edit is made at its place, which is a file or a flag. The other
 // files and flags still apply as usual: if an edit removes a flag, the value in the file takes effect. An edit without
-// a place overrides all files and flags. An edit is skipped if none of the releases would accept it.
+// a place overrides all files and flags. An edit is skipped if none of the releases has its field, or if its value
+// cannot be parsed. Whether the kubelet accepts the value is not checked here.
 func (s Source) Edited(edits []Edit, releases []string) Source {
 	byFile := map[string][]change{}
 	known := knownSettings(releases)
@@ -64,7 +65,7 @@ func (c change) overlaps(other change) bool {
 }
 
 // edited returns a copy of the file with the changes applied, as JSON. A file that cannot be decoded is returned
-// unchanged.
+// unchanged. If a change removes the last key of a top-level field, the field is removed too.
 func (f File) edited(changes []change) File {
 	if len(changes) == 0 {
 		return f
@@ -194,7 +195,7 @@ func (f Flag) IsNamed(flag string) bool { return "--"+f.Name == strings.ReplaceA
 func (s Source) Has(setting, release string) bool {
 	name, text, _ := strings.Cut(setting, "=")
 	c, err := parseChange(name, text, knownSettings([]string{release}))
-	if err != nil { // it is not a field, so look for a flag
+	if err != nil { // name is not a field, or text is not a value for it, so only a flag can match
 		value, given := LastValue(s.Line.words, name)
 		return given && value == text
 	}

@@ -102,6 +102,7 @@ func (l Line) parseFlags(release, binaryVersion string) (values map[string]any, 
 	if set.NArg() > 0 {
 		return values, argError{set.Arg(0), fmt.Errorf("unknown command %s", set.Arg(0))}
 	}
+	// If a flag is repeated, values has its last value. The search runs backwards so that the error is about that word.
 	for _, f := range slices.Backward(l.Flags()) {
 		makesKubeletExit := (f.Name == "help" || f.Name == "version") && values[f.Name] == true
 		if makesKubeletExit {
