@@ -121,7 +121,7 @@ func (s *State) imbalance(expected Nodes) (diff imbalance, ok bool) {
 func (nodes Nodes) findDifferingGroup(expected Nodes) (diff imbalance, ok bool) {
 	compared := map[int]bool{} // the NUMA nodes whose group has been compared
 	for _, id := range sorted.Keys(nodes) {
-		if len(nodes[id].Cells) > maxNodes {
+		if len(nodes[id].Cells) > maxNodes { // Linux has no group this large, and comparing it would take too long
 			return diff, false
 		}
 		group := slices.Sorted(slices.Values(nodes[id].Cells))

@@ -12,9 +12,9 @@ func (Kind) Refusal(err error, _ release.Kubelet, path string) string {
 	return fmt.Sprintf("could not restore state from checkpoint: %v, please drain this node and delete the memory manager checkpoint file %q before restarting Kubelet", err, path)
 }
 
-// Restore returns the state that kubelet k has after reading s, and follows the kubelet's restoreState. It refuses
-// another policy, and crashes on a null memory table. Pod entries are kept only if their feature gate is on. canonical
-// says that s is known to have no nil maps or lists.
+// Restore returns the state that kubelet k has after reading s, and follows the kubelet's restoreState. It returns the
+// kubelet's refusal if s has another policy than the node, and the kubelet's panic, as an error, if a memory table is null.
+// Pod entries are kept only if their feature gate is on. canonical says that s is known to have no nil maps or lists.
 func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.Node) (*State, error) {
 	if s.PolicyName != node.Policy {
 		return nil, format.OtherPolicy(fmt.Sprintf("[memorymanager] configured policy %q differs from state checkpoint policy %q", node.Policy, s.PolicyName))

@@ -39,7 +39,9 @@ func Readable(blob []byte) []byte {
 		return nil // the JSON is complete
 	}
 	if fault.Reason != jsonfault.Truncated {
-		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:] // keep only what precedes the syntax error
+		// Keep only what precedes the syntax error, and let the checks below see what was copied after it. A "..." is
+		// found there, because the scanner copies dots as parts of a number.
+		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
 	}
 	// A file whose end is present is not truncated. The exception is a file in which somebody has replaced a part by "...",
 	// for example to shorten it for a bug report.

@@ -31,7 +31,7 @@ func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 	}
 	t.stateAt[len(text)] = h
 	// Backwards: the state that the hash needs before each byte, so that the rest of the text leads to sum.
-	h = alg.finalize(sum)
+	h = alg.finalize(sum) // finalize is its own inverse, so this is the state that gives sum
 	for i := len(text) - 1; i >= 0; i-- {
 		t.neededAt[i+1] = h
 		h = alg.stepBack(h, text[i])

@@ -61,7 +61,7 @@ type alignment func() affinity
 // a.held, and returns the first rejection, or nil.
 //
 // In pod scope, all containers share one NUMA affinity. If the managers also handle the pod's pod-level resources, only
-// CPUs and memory are assigned, and to the pod as a whole.
+// CPUs and memory are assigned, and to the pod as a whole. The kubelet's device manager assigns nothing to a whole pod.
 func (a *attempt) admit() *Rejection {
 	var podAlignment alignment // set only in pod scope
 	if a.podScope {

@@ -31,8 +31,8 @@ const assignRounds = 8
 // AssignWaiting chooses CPUs and memory for the containers that need entries but are not running.
 //
 // The kubelet once admitted all these pods, but the order is not known. AssignWaiting tries the largest pod first. If
-// some pods do not fit, it moves them to the front and tries again, up to assignRounds times. It returns the result in
-// which the fewest pods failed.
+// some pods do not fit, it moves them to the front and tries again. It tries at most assignRounds orders in all, and
+// returns the result in which the fewest pods failed.
 func (k *Kubelet) AssignWaiting(pods []WaitingPod) NewEntries {
 	held := map[string]assignments{}
 	for _, r := range k.residents {
@@ -103,9 +103,10 @@ func (k *Kubelet) assignInOrder(pods []WaitingPod, held map[string]assignments) 
 // findCramped returns the UIDs of the pods that the kubelet may reject because of an init container that no file lists.
 // They are grouped by the kind of state file, CPU or memory, and only the kinds whose file is lost are checked.
 //
-// A rebuilt state file cannot have an entry for such a container. So the kubelet gives it a new assignment out of free,
-// and rejects the pod if too little is left. The container's request is not recorded, so it is assumed to be as large as
-// that of its pod.
+// A rebuilt state file cannot have an entry for such a container. So the kubelet gives it a new assignment, and rejects
+// the pod if too little is left. The container's request is not recorded, so it is assumed to be as large as that of its pod.
+//
+// free is what the rebuilt files leave unassigned. What one such container takes from it is not available to the later pods.
 func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]string {
 	cramped := map[kubelet.Kind][]string{}
 	for _, w := range pods {
@@ -139,7 +140,8 @@ func admitLoneInitContainer(k *Kubelet, requests amounts, free *pool) bool {
 }
 
 // toPod converts the waiting pod to a Guaranteed Pod for admission. Each container requests its exclusive CPUs, its
-// memory, and as many devices as it has in held.
+// memory, and as many devices as it has in held. The device requests make the topology hints include the NUMA nodes of
+// those devices.
 func (w *WaitingPod) toPod(held assignments) *Pod {
 	pod := &Pod{guaranteed: true}
 	for _, c := range w.containers {
@@ -185,11 +187,10 @@ func (a *attempt) assignMissing(w *WaitingPod) *Rejection {
 			}
 		}
 		if takesMemory {
-			rejection := a.takeMemory(c.name, a.memoryNeed(c), aligned())
-			a.shrinkInitContainers(i)
-			if rejection != nil {
+			if rejection := a.takeMemory(c.name, a.memoryNeed(c), aligned()); rejection != nil {
 				return rejection
 			}
+			a.shrinkInitContainers(i)
 		}
 	}
 	a.addInitPlaceholders(w)

@@ -86,8 +86,9 @@ func (a *attempt) deviceHints(requests amounts, assigned devicesByResource) (all
 
 // hintsForDeviceResource returns the topology hints for a request of need devices of one resource.
 //
-// If devices are assigned already, a set of NUMA nodes must contain them. No set fits if their number differs from need.
-// Otherwise a set must contain the devices that are reusable from init containers, and enough free devices for the rest.
+// For a new assignment, a set of NUMA nodes must contain the devices that are reusable from init containers, and enough
+// free devices for the rest. If devices are assigned already, a set must contain those instead, and no set fits if their
+// number differs from need.
 func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, assigned []device) hints {
 	free, required := a.free.devices[name], a.reusableDevices[name]
 	if len(assigned) > 0 {

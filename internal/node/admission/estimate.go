@@ -103,8 +103,9 @@ func (k *Kubelet) estimatePodMemory(r *resident) (pod memoryEstimate) {
 	return pod
 }
 
-// estimateContainerMemory estimates a container's memory request as a likely amount and an upper bound. It uses the
-// container's oom_score_adj if that is one of a Burstable pod, and the container's limit, which no request exceeds.
+// estimateContainerMemory estimates a container's memory request as a likely amount and an upper bound. In a Burstable
+// pod, the container's oom_score_adj shows the approximate request. The container's limit caps the estimate, because no
+// request exceeds its limit. If the score shows nothing, the limit itself is the estimate.
 func (k *Kubelet) estimateContainerMemory(c running.Container) memoryEstimate {
 	limit := inventory.ClampAmount(c.Memory[string(memory)])
 	isBurstable := c.OOMScoreAdj > 0 && c.OOMScoreAdj < running.BestEffortOOMScoreAdj

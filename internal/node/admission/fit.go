@@ -62,7 +62,8 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 	fit := k.tryNewPod(pod, free, used.least)
 	if names := k.requestedDeviceResources(requests); names != nil {
 		// The simulation takes the first free devices, but a plugin may choose any. So try again with the devices in the
-		// opposite order, and trust the answer only if it stays the same.
+		// opposite order, and trust the answer only if it stays the same. The slices can be reversed in place, because
+		// applyReport has made new ones.
 		for _, name := range names {
 			slices.Reverse(free.devices[name])
 		}
@@ -143,8 +144,9 @@ func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int
 	return alignsToNUMA && enoughFree && (hasAffinity || affinityUnknown)
 }
 
-// applyReport updates the NUMA nodes and the health of k's devices from the running kubelet's report, because the
-// device checkpoint lags behind when a plugin stops. It returns the healthy devices in free, with their NUMA nodes.
+// applyReport updates the NUMA nodes and the health of k's devices from the running kubelet's report. The device
+// checkpoint lacks the NUMA nodes of free devices, and its list of healthy devices lags behind when a plugin stops.
+// applyReport returns the healthy devices in free, with their NUMA nodes.
 func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResource) devicesByResource {
 	all, healthy, freeAndHealthy := devicesByResource{}, devicesByResource{}, devicesByResource{}
 	for name := range k.devices {

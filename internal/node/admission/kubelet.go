@@ -202,8 +202,8 @@ func (k *Kubelet) restoresEntry(e holdings.Entry) bool {
 	return e.Pod != "" && (e.Container != holdings.WholePod || k.podManagersGate)
 }
 
-// readMemory loads the content of memory_manager_state: the free and allocatable memory of each NUMA node. Each entry
-// is added to pods.
+// readMemory loads the content of memory_manager_state: the free and allocatable memory of each NUMA node. The entries
+// that this kubelet restores are added to pods.
 func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 	free := &k.freeAtStart.memory
 	free.bytes, k.allocatableMemory = memoryTable{}, memoryTable{}

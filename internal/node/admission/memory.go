@@ -192,13 +192,14 @@ func (a *attempt) memoryHints(need amounts) []hints {
 }
 
 // takeMemory assigns memory to the container called name. It uses the NUMA nodes that the topology manager has chosen,
-// or more nodes if those have too little. It returns a rejection if no set of nodes will do, and nil otherwise.
+// or more nodes if those have too little. If none were chosen, it uses the smallest set that has enough. It returns a
+// rejection if no set of nodes will do, and nil otherwise.
 func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Rejection {
 	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the machine has too many NUMA nodes, so the simulation has given up
 	}
 	nodes := chosen.nodes
-	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need) {
+	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need) { // as in the kubelet, reusable memory does not count here
 		nodes = a.extendForMemory(chosen, need)
 		if nodes == 0 {
 			return a.rejectForMemory(need, chosen.nodes)
@@ -275,7 +276,7 @@ func (a *attempt) updateReusableMemory(c container) {
 	reusable.add(a.reusableMemory[own.nodes])
 	for name, size := range own.sizes {
 		if c.role == inventory.Init {
-			reusable[name] = max(reusable[name], size)
+			reusable[name] = max(reusable[name], size) // not the sum, because init containers reuse each other's memory
 		} else {
 			reusable[name] = max(0, reusable[name]-size)
 		}

@@ -74,7 +74,8 @@ func (s *orderSearch) restartInOrder(order []*podResult) pool {
 		}
 	}
 	// The other pods take nothing new. They can still fail if fewer CPUs are free, because older releases check
-	// full-pcpus-only even for a container that has its CPUs.
+	// full-pcpus-only even for a container that has its CPUs. A pod that has lost something already is always admitted
+	// again, so that its result covers this order too.
 	fewerCPUsFree := free.cpus.set.Size() != k.freeAtStart.cpus.set.Size()
 	for _, p := range s.others {
 		if p.isRejectedOrMoved() || fewerCPUsFree {

@@ -83,7 +83,7 @@ func (a *attempt) rejectMisaligned(all []hints) *Rejection {
 }
 
 // describeHints returns a phrase that says on which NUMA nodes a resource fits, such as "cpu fits on NUMA 0 or 1". If
-// it fits on no single node, the phrase also says how much is lacking.
+// it fits on no single node, the phrase also says how much is lacking, provided that h has a shortfall function.
 func (a *attempt) describeHints(h hints) string {
 	const maxSets = 8 // keeps the phrase short
 	var preferred []string

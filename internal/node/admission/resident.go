@@ -162,7 +162,8 @@ func (k *Kubelet) mayBeSkipped(r *resident) bool {
 
 // mayHaveCompletedApp reports whether a container that ckpt takes for an init container may really be an app container
 // that has completed, as in a Job. Only the pod's spec settles the question. Without the spec, the sign is that the
-// container has exclusive CPUs that no other container has, because later containers reuse those of an init container.
+// container has exclusive CPUs, and shares neither CPUs nor devices with another container. Later containers would have
+// reused those of a real init container.
 func (r *resident) mayHaveCompletedApp() bool {
 	if r.Spec != nil {
 		return false
@@ -353,7 +354,8 @@ func (r *resident) orderByCreation(pod *Pod) {
 // containers come before the others. Within each of these two groups, the container with the largest CPU request comes
 // first.
 //
-// It also adds to r.specs a candidate for each other order that can change the outcome of admission.
+// It also adds to r.specs some other orders that can change the outcome of admission: one with the init containers reversed,
+// and one for each container that may be a sidecar. The candidates with a sidecar have the init containers reversed too.
 func (r *resident) guessOrders(pod *Pod) {
 	slices.SortStableFunc(pod.containers, mostCPUFirst)
 	var inits, others []container

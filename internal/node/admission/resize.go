@@ -24,7 +24,7 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 		if p.AwaitsStart || !p.MayExist() {
 			continue
 		}
-		restarts.All = restarts.All || k.containerHashChanged
+		restarts.All = restarts.All || k.containerHashChanged // stays false if there is no pod to restart
 		policies := k.policiesOfResizedContainers(p)
 		switch {
 		case slices.Contains(policies, inventory.ResizeRestarts):

@@ -121,7 +121,8 @@ func (p *podResult) toLoss(competitorInDoubt bool) Loss {
 // podsToAdmit returns the pods that the starting kubelet has to admit: all that may still exist.
 //
 // The UID of a static pod is a hash of the kubelet's internal pod structure. So the pod comes back under a new UID if its
-// manifest was edited, or if the minor release changes.
+// manifest was edited, or if the minor release changes. If that is certain or possible, the result has a copy of the pod
+// without assignments.
 func (k *Kubelet) podsToAdmit() (pods []*resident) {
 	for _, r := range k.residents {
 		// A static pod whose manifest is gone is not admitted, because the next kubelet stops it.
@@ -285,9 +286,8 @@ func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 		p.moved, p.unpinned = true, true
 		return false
 	}
-	// A pod that still waits to start uses no assignment yet, so it cannot be moved.
 	assignmentsChanged := p.lostAssignments || (a.madeNewAssignment && a.movesContainers(p.held))
-	if assignmentsChanged && !p.AwaitsStart {
+	if assignmentsChanged && !p.AwaitsStart { // a pod that still waits to start uses no assignment yet, so it cannot be moved
 		p.moved = true
 		return false
 	}
@@ -369,6 +369,8 @@ func (k *Kubelet) findMemoryPlaceholders(pods []*resident, results []*podResult)
 // endedInitsWithoutMemory returns the names of the pod's init containers that have ended and have no memory entry. It also
 // returns the NUMA nodes of another container's memory, on which an entry for them can be placed. It returns nothing
 // unless the pod has memory entries for single containers.
+//
+// An init container counts as ended unless it is known to be running or not to have started.
 func (r *resident) endedInitsWithoutMemory() (names []string, nodes mask) {
 	if r.Observed == nil { // without a cgroup, its init containers will run again
 		return nil, 0
