@@ -63,8 +63,9 @@ func (p *planner) tryWhileFaulty(change *Change, remedies ...func(file string) *
 	}
 }
 
-// acceptStep adds a proposed step to a change, and applies it to the planner's copy of the file. It ignores a step that
-// is nil, changes nothing, or leaves the file faulty.
+// acceptStep adds a proposed step to a change, and applies it to the planner's copy of the file. It ignores a step that is
+// nil or changes nothing. It also ignores a step that leaves the file faulty, unless the step restores or rebuilds the file.
+// The result of a restore or a rebuild is kept for Plan.Restored too.
 func (p *planner) acceptStep(change *Change, step *Step) {
 	file := change.File
 	if step == nil || bytes.Equal(step.newBytes, p.input.Files[file]) {

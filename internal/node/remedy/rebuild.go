@@ -76,6 +76,8 @@ func (p *planner) rebuildCPUs() *Step {
 		return nil // no pod would lose anything
 	}
 	if old != nil {
+		// Offline CPUs count too, so that an entry with such CPUs is not dropped here. adaptCPUs later reports its pod's
+		// loss, and points out that bringing the CPUs back online avoids it.
 		machineCPUs := cpuset.New(slices.Concat(p.input.Machine.Online(), p.input.Machine.Offline)...)
 		entries.addOld(old.Entries, machineCPUs)
 	}

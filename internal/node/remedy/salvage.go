@@ -9,8 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
-// salvage proposes a valid file with what can still be read of a damaged one, or returns nil if nothing can. Normally
-// the step counts as a loss for unknown pods, because entries may have been in the unreadable part.
+// salvage proposes a valid file with what can still be read of a damaged one, adapted to the node where that is necessary.
+// It returns nil if nothing can be read, or if the adaptation fails. Normally the step counts as a loss for unknown pods,
+// because entries may have been in the unreadable part.
 func (p *planner) salvage(file string) *Step {
 	old := p.input.Files[file]
 	readable, truncated := p.encodeReadablePart(file, old)

@@ -252,8 +252,10 @@ func (r *reader) readContainers(p *pod, dir string) error {
 	return err
 }
 
-// readContainer adds the container with this ID and cgroup directory to the pod, if it has processes. If the container cannot
-// be read, it marks the pod as unknown.
+// readContainer adds the container with this ID and cgroup directory to the pod, if it has processes. If the container
+// cannot be read, it marks the pod as unknown. In both cases the pod no longer counts as stopped.
+//
+// The ID is always noted in r.inCgroup, so that Read does not take the container for a task without a cgroup.
 func (r *reader) readContainer(p *pod, dir, id string) {
 	r.inCgroup[id] = true
 	populated, err := r.isPopulated(dir)

@@ -191,8 +191,8 @@ func (r *reader) readMemoryLimit(dir string) uint64 {
 	return limit
 }
 
-// readWorkingSet returns how many bytes a cgroup uses as the kubelet counts them, which is without the inactive page
-// cache. It returns 0 if that is unknown.
+// readWorkingSet returns how many bytes a cgroup uses as the kubelet counts them, which is without the inactive page cache.
+// It returns 0 if the usage is unknown, and the whole usage if only the size of that cache is unknown.
 func (r *reader) readWorkingSet(dir string) uint64 {
 	usageFile, cacheKey := "/memory.current", "inactive_file "
 	if r.hierarchy == cpusetV1 {

@@ -265,7 +265,8 @@ func (rec *record) setProcessFacts(config *spec) {
 func (rec *record) setResources(config *spec) (err error) {
 	resources := config.Linux.Resources
 	if requestsWholeCPUs := resources.CPU.Shares%sharesPerCPU == 0; requestsWholeCPUs {
-		// Asked is the CPU request in whole CPUs. It stays 0 for a request with a fraction.
+		// Asked is the CPU request in whole CPUs. It stays 0 for a request with a fraction. No machine has more CPUs than MaxID,
+		// and that limit keeps an absurd number of shares from overflowing an int.
 		rec.Asked = int(min(resources.CPU.Shares/sharesPerCPU, cpulist.MaxID))
 	}
 	rec.NoQuota = resources.CPU.Quota < 0

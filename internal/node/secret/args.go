@@ -136,6 +136,7 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 	case config.FreeText:
 		// The kubelet does not start if --node-labels has a reserved key, so ckpt must be able to name that key.
 		for _, key := range f.ReservedLabels() {
+			// A valid key has no spaces, so any text after a space is not part of the key and stays subject to masking.
 			public.Add(strings.Fields(key)[0])
 		}
 	case config.Settings:

@@ -56,6 +56,7 @@ func maskValue(path, value string) string {
 	value = opaqueMember.ReplaceAllString(value, `${1}"`+Hidden+`"`)
 	// If the name of such a field is damaged, its data can still be recognised as a long run of base64.
 	return base64Run.ReplaceAllStringFunc(value, func(run string) string {
+		// A long ID, such as a container's in hexadecimal, also consists of base64 characters, but is harmless.
 		if IsID(run) {
 			return run
 		}

@@ -250,8 +250,9 @@ func isEscapedSign(word []byte) bool {
 	return !isUnicodeEscape || bytes.Contains(word, []byte(`\u00`))
 }
 
-// maskOf returns the mask for a word, which is as long as the word. The same word always gets the same mask. The first mask is all
-// asterisks. Later ones end in a serial number, such as "****12", so that different words stay different.
+// maskOf returns the mask for a word, which is as long as the word. The same word always gets the same mask. The first mask
+// is all asterisks. Later ones end in a serial number, such as "****12", so that different words stay different. A word that
+// is too short for its number gets only the last digits, so two short words may share a mask.
 func (m stateMask) maskOf(word string) string {
 	if mask, known := m.masks[word]; known {
 		return mask

@@ -29,6 +29,7 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 	verdict := in.Verdict(AllocatedPods)
 	hasOldFormat := verdict.State == kubelet.StateOK && verdict.Format != currentAllocatedFormat
 	if hasOldFormat && refusesOldAllocated.Has(next) {
+		// In this text, the current format is the old one that the file has now, not currentAllocatedFormat.
 		text := "refuse the current format of " + AllocatedPods + ", so do not skip " + release + " when you upgrade"
 		all = append(all, finding.Announced.At(AllocatedPods, next, text))
 	}

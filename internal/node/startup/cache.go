@@ -122,8 +122,10 @@ func (in *Input) optionsFor(name string, releases []string) kubelet.Options {
 	return kubelet.Options{FileName: name, Releases: releases, Containers: in.Containers}
 }
 
-// Diagnose searches for what damaged a state file, and uses the content of the other state files as hints. The search can
-// take seconds and does not depend on the release, so its result is cached.
+// Diagnose searches for what damaged a state file, and uses the content of the other state files as hints.
+//
+// The search can take seconds and does not depend on the release, so it runs only once for each content of the file. Later
+// calls get the cached result, even if ctx cut the search short or the other files have changed since.
 func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanation {
 	f := in.openFile(name)
 	if !f.diagnosed {

@@ -47,8 +47,9 @@ func (s *start) checkStrictDecoding() {
 	s.fail(StageConfig, Step{Error: text, Path: quotedName(text)})
 }
 
-// toleratedFieldsStep returns the warning for unknown and duplicate fields in the configuration, which the kubelet logs
-// and then tolerates. faults has the decoder's error for each such field.
+// toleratedFieldsStep returns the warning for unknown and duplicate fields in the configuration, which the kubelet logs and
+// then tolerates. faults has the decoder's error for each such field. For a misspelt field among the first MaxFaults, the
+// warning also suggests the intended name.
 func toleratedFieldsStep(faults []error) Step {
 	isUnknown := func(fault error) bool { return strings.HasPrefix(fault.Error(), "unknown field") }
 	isDuplicate := func(fault error) bool { return !isUnknown(fault) }

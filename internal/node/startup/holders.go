@@ -26,8 +26,11 @@ type Holder struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Holders returns the pods that a state file lists, each with what the file assigns to it. A missing file lists none.
-// readable is false for a broken file, whose list may be incomplete.
+// Holders returns the pods that a state file lists, each with what the file assigns to it. readable is false if the file is
+// corrupt, damaged or does not decode, so that the list may be incomplete.
+//
+// A missing file lists no pods and counts as readable. So does any other file that is not in in.Files, as when a directory
+// is in its place.
 func (in *Input) Holders(file string) (held []Holder, readable bool) {
 	if _, found := in.Files[file]; !found {
 		return nil, true

@@ -73,8 +73,8 @@ func (in *Input) buildInventory(initUnlisted bool) *inventory.Inventory {
 	return inventory.Build(sources)
 }
 
-// assignmentsByPod returns what the CPU, memory and device state files assign, by pod UID and container name. A broken
-// file adds its pods and containers, but with empty assignments.
+// assignmentsByPod returns what the CPU, memory and device state files assign, by pod UID and container name. A corrupt or
+// damaged file that still decodes adds its pods and containers, but not their assignments, which cannot be trusted.
 func (in *Input) assignmentsByPod() map[string]map[string]inventory.Assignment {
 	all := map[string]map[string]inventory.Assignment{}
 	for _, file := range []string{CPUManagerState, MemoryManagerState, DeviceCheckpoint} {

@@ -33,8 +33,9 @@ func (s *start) newMemoryManager() {
 	}
 }
 
-// checkReservedMemory fails the start if reservedMemory names a NUMA node that the machine lacks. It also fails the start
-// if the amounts do not add up to what kubeReserved, systemReserved and evictionHard reserve together.
+// checkReservedMemory fails the start if reservedMemory names a NUMA node that the machine lacks, or if the amounts do not
+// add up to what kubeReserved, systemReserved and evictionHard reserve together. It also fails the start if an amount does
+// not convert to bytes, or if no ordinary memory is reserved. An amount that does not parse leaves the start undecided.
 //
 // It stores the amounts in s.reservedByNode even if the sums differ, so that the state file can still be checked against
 // them.

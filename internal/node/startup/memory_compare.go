@@ -181,6 +181,8 @@ func (c *comparison) compareTable(id int, memoryType kubelet.ResourceName) {
 	inFile := tableOf(c.file, id, memoryType)
 	empty := tableOf(c.machine, id, memoryType) // the machine before any assignment
 	if empty == nil {
+		// The file lists a type of memory that this node lacks, such as a size of hugepages. The fault names the types that
+		// it has.
 		c.addDifference(finding.MemoryChanged, path, "listed", listKeys(c.machine[id].MemoryMap))
 		return
 	}
