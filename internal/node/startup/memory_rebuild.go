@@ -10,7 +10,8 @@ import (
 
 // RebuildMemoryState returns the state that the memory manager of the one selected release
 // would have written on this machine for the assignments in st. It fails if they do not fit,
-// or if the state depends on the order in which the pods were admitted.
+// or if the state depends on the order in which the pods were admitted. It also fails if the
+// amount of reserved memory is not known.
 func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState, error) {
 	s := newStart(newShared(&in), in.Releases[0])
 	// These two stages of the start work out how much memory is reserved on each NUMA node.
@@ -23,8 +24,6 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	if len(replay.faults) > 0 {
 		return nil, errors.New(replay.faults[0].Error)
 	}
-	content := *st
-	content.MachineState = replay.machine // still empty; applyOutcome fills it in
 	for _, p := range replay.partitions {
 		outcome, isOnlyOutcome := p.onlyOutcome()
 		if !isOnlyOutcome {
@@ -39,7 +38,9 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 			return nil, fmt.Errorf("the machine has less %s than is assigned to pods", name)
 		}
 	}
-	return &content, nil
+	rebuilt := *st
+	rebuilt.MachineState = replay.machine // applyOutcome has filled it in
+	return &rebuilt, nil
 }
 
 // applyOutcome writes outcome, a simulated final state of the NUMA nodes of p, into replay.machine. It sets each node's

@@ -78,7 +78,7 @@ func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 		hasSortedKeys := kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory)
 		pods := replay.readPods(st, podLevel, hasSortedKeys)
 		if replay.onlyFirstPodIsRandom { // the order of the pods is fixed except for the first, so try each as the first
-			replay.rounds = max(1, len(pods))
+			replay.rounds = max(1, len(pods)) // without pods, one round is still needed to yield the empty machine
 		}
 		if len(replay.faults) == 0 {
 			replay.splitIntoPartitions(pods)

@@ -51,10 +51,10 @@ func capacityOf(m *machine.Machine) amounts {
 
 // checkReservation validates reservedSystemCPUs, kubeReserved, systemReserved, evictionHard and the feature gates of
 // policy options, as cmd/kubelet/app/server.go does. For later stages it keeps the total reservation, and whether its
-// CPU and memory amounts are known.
+// CPU and memory amounts are known. If both are known and the start has not ended, the total is also put in the result.
 func (s *start) checkReservation() {
 	kube := maps.Clone(s.config.KubeReserved)
-	system := map[string]string{}
+	system := map[string]string{} // maps.Clone could return nil, and this map may get an entry for CPUs
 	maps.Copy(system, s.config.SystemReserved)
 	reservedCPUsOK := true
 	if s.config.ReservedSystemCPUs != "" {

@@ -70,7 +70,7 @@ func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string)
 func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 	unreadable := s.stopIfUnreadable(stage, name)
 	if !s.input.exists(name) {
-		if unreadable {
+		if unreadable { // the input lacks such a file too, but the kubelet may find it
 			return nil
 		}
 		return ifMissing

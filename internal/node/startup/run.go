@@ -56,7 +56,8 @@ func (in *Input) validate() error {
 	return checkMachineSize(&in.Machine)
 }
 
-// checkMachineSize returns an error for a machine with more NUMA nodes, CPUs or hugepage sizes than Linux supports.
+// checkMachineSize returns an error for a machine with more NUMA nodes or CPUs than Linux supports. It also returns an
+// error if the lists of hugepage sizes of all NUMA nodes together have more than maxPageSizes entries.
 func checkMachineSize(m *machine.Machine) error {
 	if n := len(m.Nodes); n > machine.MaxNodes {
 		return fmt.Errorf("the machine has %d NUMA nodes, but Linux supports at most %d", n, machine.MaxNodes)

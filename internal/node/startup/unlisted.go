@@ -156,8 +156,8 @@ func (in *Input) unlistedPodLevelCPUs(st *kubelet.CPUState, pod string, allocate
 }
 
 // addContainers records the containers of a pod that request more whole CPUs than st lists for them, and returns the
-// sum of their requests. It records none for a pod with a pod-level entry in st. hasLimits says whether allocated comes
-// from a file that records limits as well as requests.
+// sum of their requests. It records none for a pod with a pod-level entry in st, because addPod checks such a pod as a
+// whole. hasLimits says whether allocated comes from a file that records limits as well as requests.
 func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) (cpus int) {
 	if st.PodEntries[pod] != "" {
 		return 0
@@ -177,8 +177,9 @@ func (u *UnlistedPods) addContainers(st *kubelet.CPUState, pod string, allocated
 // state st. It skips the pods in hasRecordedRequests, because their requests already show whether they have exclusive
 // CPUs.
 //
-// A pod with a memory entry is Guaranteed, so it gets countUnknown as its number of CPUs. Any other pod gets
-// mayHaveNone.
+// A pod with an entry in an intact memory file is Guaranteed, so it gets countUnknown as its number of CPUs. Any other
+// pod gets mayHaveNone, even one that only a file with a wrong checksum lists. If one of the files is damaged or
+// unreadable, addOtherHolders also sets u.Unread.
 func (u *UnlistedPods) addOtherHolders(in *Input, st *kubelet.CPUState, hasRecordedRequests map[string]bool) {
 	for _, file := range []string{MemoryManagerState, DeviceCheckpoint, DRAManagerState} {
 		memory, _ := u.readFile(in, file).(*kubelet.MemoryState)

@@ -20,7 +20,7 @@ func checkScoreWeights(list string) error {
 		weight, err := strconv.Atoi(strings.TrimSpace(number))
 		isNative := name == resourceCPU || name == resourceMemory || strings.HasPrefix(name, hugepagesPrefix)
 		switch {
-		case entry == "": // is skipped
+		case entry == "": // an empty entry, as after a trailing comma, is allowed
 		case !isPair:
 			return fmt.Errorf("invalid weight entry %q: expected resource=weight", entry)
 		case name == "":

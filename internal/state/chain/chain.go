@@ -180,7 +180,8 @@ func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} 
 // Encode returns the JSON documents of a value: one in the newest version, and then one in the previous version if there is a
 // conversion down to it. The documents are valid until the caches are used again.
 //
-// It also returns as many independent copies of the value as copies asks for. Each is what decoding the newest document gives.
+// It also returns as many independent copies of the value as copies asks for. Each is what decoding the newest document gives,
+// except that its nil maps become empty ones even if v has a verify function.
 func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, decoded []T, err error) {
 	writesPrevious := v.older != nil && v.older.encode != nil
 	if !writesPrevious {
@@ -224,6 +225,7 @@ func (v Version[T]) marshalVerified(value *T, copies int) (doc Document, decoded
 	decoded = make([]T, max(copies, 1)) // decode at least once, because that verifies the checksum
 	for i := range decoded {
 		decoded[i], err = v.Decode(doc)
+		// Decode leaves the nil maps of such a version nil. The copies get empty maps, like those of any other version.
 		roundtrip.Fill(&decoded[i])
 		if err != nil {
 			break

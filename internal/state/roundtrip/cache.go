@@ -128,6 +128,7 @@ func (m largeMap) restore(cached *entries, data []byte, targets []reflect.Value)
 // of its entries, so v must be a shallow copy of the caller's value. p describes the type of v, and depth counts the structs and
 // pointers that enclose it.
 func cutLargeMaps(p *plan, v reflect.Value, depth int) []largeMap {
+	// The JSON of a type with its own methods need not mirror its fields, so a map within it could not be found there.
 	if p.marshals || p.unmarshals || depth > maxCachedDepth {
 		return nil
 	}
@@ -253,7 +254,9 @@ func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) e
 	countBefore := len(e.sorted)
 	// The loop reuses these variables, so that it does not allocate for each entry.
 	key, element, clone := p.key.newVariable(), p.elem.newVariable(), p.elem.newVariable()
-	storedOnly := p.exact // no custom method can look at the fields that JSON skips
+	// A change in a field that JSON skips matters only if a method such as MarshalJSON reads that field. An exact type has no
+	// such method, so it is enough to compare its stored fields.
+	storedOnly := p.exact
 	for it := m.MapRange(); it.Next(); {
 		key.SetIterKey(it)
 		element.SetIterValue(it)

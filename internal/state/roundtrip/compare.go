@@ -83,6 +83,7 @@ func (c comparer) compareCollections(p *plan, original, decoded reflect.Value) *
 		return changedByJSON()
 	}
 	// Recording visits takes time, so it is skipped where no cycle is possible: the stored fields of an exact type are not recursive.
+	// In an opaque struct the unexported fields are compared too, and those may be recursive even in an exact type.
 	mayHaveCycle := !p.exact || c.inOpaqueStruct
 	if mayHaveCycle && c.seen.revisits(original, decoded) {
 		return nil

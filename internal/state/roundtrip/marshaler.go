@@ -24,7 +24,8 @@ var pureMarshalers = map[string][]string{
 // callsUnknownMethod reports whether encoding or decoding the type of p may call a method whose result could depend on more than
 // the value. Only the types in pureMarshalers are known to have no such method. seen has the plans that were already visited.
 //
-// The content of an interface is not examined. That is safe, because an interface is decoded into plain JSON values only.
+// The content of an interface is not examined. That is safe for the cache, because an interface is decoded into plain JSON values
+// only. Content of any other type is never identical to the cached decoded copy, so it is encoded again every time.
 func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	if p == nil || seen[p] { // p is nil for the key or the element of a type that has none
 		return false
@@ -138,7 +139,7 @@ func differInLength(a, b reflect.Value) bool {
 }
 
 // callEqual calls a.Equal(b), and returns the result as equal. hasEqual is false if the type has no Equal method that takes one
-// value or pointer of that type and returns a bool.
+// value or pointer of that type and returns a bool. a and b must be addressable.
 func callEqual(a, b reflect.Value) (equal, hasEqual bool) {
 	method := a.Addr().MethodByName("Equal")
 	if !method.IsValid() {

@@ -43,7 +43,8 @@ func MemberNames[T any]() (names []string) {
 }
 
 // MemberSpan finds the top-level member name in the text of a JSON object. Its value is object[start:end]. Both are 0 if there is
-// no such member. Like encoding/json, MemberSpan ignores the case of names.
+// no such member. Like encoding/json, MemberSpan ignores the case of names. If a name is repeated, MemberSpan finds the first
+// member, whereas encoding/json lets a later member overwrite it.
 func MemberSpan(object []byte, name string) (start, end int) {
 	decoder := json.NewDecoder(bytes.NewReader(object))
 	if token, err := decoder.Token(); err != nil || token != json.Delim('{') {

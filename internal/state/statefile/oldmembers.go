@@ -36,7 +36,7 @@ type Export struct {
 // are added to the file, so that the old program can still read them.
 //
 // A further member, "exported", has the names of those members and their checksum. EncodeWithExport fails if one of the names is
-// also needed by the State.
+// also needed by the State. The name "checksum" is allowed: the State then leaves out its own member of that name.
 func EncodeWithExport(docs []chain.Document, oldFile []byte) ([]byte, error) {
 	members := membersOf(oldFile)
 	if members == nil {
@@ -109,6 +109,7 @@ func (o object) canonical() []byte {
 // there is no valid list, it removes nothing and returns nil.
 func takeExport(members object) *Export {
 	var export Export
+	// An unrelated object named "exported" can decode without an error too, but it leaves Checksum at 0.
 	if json.Unmarshal(members[exportMember], &export) != nil || export.Checksum == 0 {
 		return nil
 	}

@@ -53,6 +53,7 @@ func hasEnvelope(members object) bool {
 // nothing in the envelope can be trusted, and the result has no versions.
 func parseState1(members object) File {
 	var env envelope
+	// The checksums cover compact JSON, so compacting the envelope keeps them valid in a file that was only reformatted.
 	err := json.Unmarshal(compact(members[EnvelopeMember]), &env)
 	if err != nil || env.seal() != env.Seal {
 		return File{Format: State1, Damaged: true, Fault: errors.New("the seal does not match")}

@@ -58,8 +58,8 @@ func splitMembers(members object, selfChecked []string) File {
 	var sums []checksum.Checksum
 	_ = json.Unmarshal(members[sumMember], &singleSum)
 	_ = json.Unmarshal(members[sumsMember], &sums)
-	// Normally a file without the member "checksum" is damaged. There are two exceptions. In a file with members for the old
-	// program, that program may use the name for itself. And a file without a list of checksums may have them inside its versions.
+	// Normally a file without the member "checksum" is damaged. There are two exceptions. In a file with an export, the old
+	// program may use the name for itself. And a file without a list of checksums may have them inside its versions.
 	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
 	singleSumRequired := export == nil && !reliesOnOwnSums
 	if singleSumRequired || members[sumMember] != nil {
@@ -125,7 +125,7 @@ var (
 // salvage searches a text whose JSON structure is damaged for members that are named like a version, and verifies each against the
 // checksums at the start of the text. That way, one changed quotation mark or member name does not make all versions unreadable.
 func salvage(text []byte) File {
-	const maxCandidates = 16
+	const maxCandidates = 16 // this bounds the work, because decoding one candidate may read all the rest of the text
 	sums := firstNumbers(text)
 	members := object{}
 	for _, match := range memberStart.FindAllSubmatchIndex(text, maxCandidates) {

@@ -125,7 +125,7 @@ func (f File) Check() error {
 		if legacy.Damaged {
 			return errors.New("the legacy part has changed")
 		}
-	} else if len(f.Others) > 0 {
+	} else if len(f.Others) > 0 { // not checked with a legacy part, because f.Others then includes the members of that part
 		return errors.New("the file has a JSON member that a State did not write")
 	}
 	return nil
