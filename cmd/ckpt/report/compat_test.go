@@ -101,3 +101,21 @@ func TestPlainEnvAndHidePods(t *testing.T) {
 		}
 	}
 }
+
+func TestMetricsOfAnAnswerWithoutItsNode(t *testing.T) {
+	var out strings.Builder
+	answer := NodeAnswer{Told: []Told{{Outcome: Good, Release: "1.36"}}}
+	if err := WriteNode(&out, Prom, answer, Options{}); err != nil || !strings.Contains(out.String(), `release="1.36"`) {
+		t.Errorf("error %v, metrics:\n%s", err, &out)
+	}
+}
+
+func TestExplainingANodeTwiceGivesTheSameText(t *testing.T) {
+	explained := Explained{NodeAnswer: NodeAnswer{Told: []Told{{Outcome: Bad, Release: "1.36", Sentence: " will not start."}}}}
+	explained.Answers = []startup.Result{{Release: "1.36", Error: "checkpoint is corrupted"}}
+	var first, second strings.Builder
+	err := errors.Join(ExplainNode(&first, explained, Options{}), ExplainNode(&second, explained, Options{}))
+	if err != nil || !strings.Contains(first.String(), "checkpoint is corrupted") || first.String() != second.String() {
+		t.Errorf("error %v, first:\n%s\nsecond:\n%s", err, &first, &second)
+	}
+}

@@ -43,9 +43,10 @@ func (e Explained) write(p *page.Page) {
 	releaseIsSimulated := e.Node == nil || !e.Node.Gaps.Has(gap.Model)
 	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
 	if onlyReleaseFails && releaseIsSimulated {
+		e.Told = slices.Clone(e.Told) // the caller's answer must not change
 		start, told := &e.Answers[0], &e.Told[0]
 		beforeNotes := len(told.Rows) - told.noteRows // the notes are the last rows, and stay last
-		told.Rows = slices.Insert(told.Rows, beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})
+		told.Rows = slices.Insert(slices.Clone(told.Rows), beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {

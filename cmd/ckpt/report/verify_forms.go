@@ -66,7 +66,7 @@ func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 		"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
 	for _, t := range a.Told {
 		if t.Outcome != Unknown {
-			isInstalled := t.Release == a.Node.Kubelet.Release
+			isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
 			good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(isInstalled))
 		}
 	}

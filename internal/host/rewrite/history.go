@@ -43,7 +43,7 @@ func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 		}
 		newest := backups[len(backups)-1]
 		saved, _ := store.Read(newest) // a backup that cannot be read is still worth naming
-		current, _ := store.Read(filepath.Base(path))
+		current, _ := d.readFile(path)
 		if !logsReplacementOf(entries, saved) && !bytes.Equal(saved, current) {
 			found[path] = store.Path(newest)
 		}

@@ -241,3 +241,22 @@ func TestFaultAnywhere(t *testing.T) {
 		t.Errorf("only %d faults", failed)
 	}
 }
+
+// The backups of a file in device-plugins lie in another directory than the file.
+func TestUnloggedBackupIsNamedOnlyIfItDiffers(t *testing.T) {
+	for _, name := range []string{"cpu_manager_state", "device-plugins/kubelet_internal_checkpoint"} {
+		d, files := node(t, name)
+		if err := errors.Join(d.Replace(files), os.Remove(filepath.Join(d.Path, Log))); err != nil {
+			t.Fatal(err)
+		}
+		if found, err := d.UnloggedBackups(""); err != nil || len(found) != 1 {
+			t.Errorf("%s: got %v, %v; want its backup", name, found, err)
+		}
+		if err := os.WriteFile(files[0].Path, files[0].Old, 0o640); err != nil {
+			t.Fatal(err)
+		}
+		if found, err := d.UnloggedBackups(""); err != nil || len(found) != 0 {
+			t.Errorf("%s is the same as its backup: got %v, %v; want none", name, found, err)
+		}
+	}
+}
