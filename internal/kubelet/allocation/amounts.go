@@ -39,9 +39,12 @@ func dumpQuantity(dst, text []byte) ([]byte, bool) {
 	}
 	start := len(dst)
 	dst, err = checksum.AppendDump(dst, q, quantity.PrintedNames())
+	if err != nil {
+		return dst, false
+	}
 	// The quantity is a value in a map, where the kubelet prints it without its type.
 	withoutType := dst[start+len("(resource.Quantity)"):]
-	return append(dst[:start], withoutType...), err == nil
+	return append(dst[:start], withoutType...), true
 }
 
 // isBase64 reports whether text is valid, padded base64. Go's decoder silently skips line feeds, which a kubelet never
