@@ -105,8 +105,8 @@ func (r *reader) readsConfigFile() bool {
 	case r.snap.Source.Line.NoConfig: // the kubelet gets --config with an empty value
 		return false
 	}
-	// A kubelet without --config reads no file. But the known flags may be incomplete if no service was found, or if the
-	// user has given the flags for a node that is not of a known distribution.
+	// A kubelet without --config reads no file. But the known flags may be incomplete: no service was found, or the user may have
+	// given only some flags. The usual path is kubeadm's, so it is not presumed for a distribution with a layout of its own.
 	flagsMayBePartial := r.snap.Origin == node.Presumed || (r.opts.Flags != nil && r.snap.Distribution == "")
 	return r.snap.Source.Line.Config != "" || flagsMayBePartial
 }

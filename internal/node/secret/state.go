@@ -27,17 +27,18 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
-	// The new checksums are computed from the masked original. If no original is found, they are computed from the masked
-	// file itself.
-	maskedOriginal, originalVerdict := masked, verdict
+	// Normally the new checksums are those of the masked file. If the original is found, they are those of the masked original.
+	oldChecksums, checksumSource := verdict.Checksums, masked
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
-		originalVerdict = kubelet.Judge(original, options)
-		mask.maskEverything = isMisnamed(original, originalVerdict) // the damage may have disguised the kind of the file
-		maskedOriginal = mask.apply(original)
+		originalVerdict := kubelet.Judge(original, options)
+		// Damage may have made blob look like another kind of file, so the original is judged for itself.
+		mask.maskEverything = isMisnamed(original, originalVerdict)
+		maskedOriginal := mask.apply(original)
 		masked = withSmallDamage(masked, blob, maskedOriginal, original)
+		oldChecksums, checksumSource = originalVerdict.Checksums, maskedOriginal
 	}
-	newChecksums := kubelet.Judge(maskedOriginal, options).Checksums
-	withNewChecksums := replaceChecksums(masked, originalVerdict.Checksums, newChecksums)
+	newChecksums := kubelet.Judge(checksumSource, options).Checksums
+	withNewChecksums := replaceChecksums(masked, oldChecksums, newChecksums)
 	looksRepaired := verdict.State != kubelet.StateOK && kubelet.Judge(withNewChecksums, options).State == kubelet.StateOK
 	if looksRepaired {
 		return masked // the mask has covered the damage, so only the old checksums keep the file corrupt
