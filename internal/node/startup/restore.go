@@ -27,11 +27,12 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	options.RootDir = s.input.RootDir
 	options.Policy = policy
 	options.Gates = map[string]bool{}
-	cacheKey := name
+	cacheKey := name + " " + policy
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
 		release := s.release
 		if !config.KnowsGate(release, gate) {
-			release = config.NewestRelease() // so that this release shares a result with those that have the gate
+			// This release ignores the gate, so any value is right for it. The newest release's value lets both share a verdict.
+			release = config.NewestRelease()
 		}
 		options.Gates[gate] = s.config.GateOnIn(release, gate)
 		cacheKey += " " + strconv.FormatBool(options.Gates[gate])
