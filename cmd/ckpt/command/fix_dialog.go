@@ -149,8 +149,8 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	if isOrdinaryFix := !o.undo && !o.boot; !isOrdinaryFix || job.Needed() {
 		return ""
 	}
-	if job.Plan.Refusal == repair.Loss || job.Plan.Refusal == repair.OtherAdvice {
-		return "Nothing was changed, because the repair first needs another step or your consent, as described above."
+	if job.Plan.Refusal == repair.Loss {
+		return "Nothing was changed, because this repair could harm pods. Follow the advice above."
 	}
 	return nothingChanged
 }

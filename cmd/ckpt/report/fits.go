@@ -46,7 +46,7 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	if len(f.Settings) > 0 {
 		kubelet += " with " + words.And(f.Settings...)
 	}
-	name = cmp.Or(name, "the pod")
+	name = strings.TrimSpace("the pod " + name)
 	switch f.Verdict {
 	case admission.Admitted:
 		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(numaNodes)+".", rows...)
@@ -89,7 +89,7 @@ func describePlacement(c admission.Placement, withName bool) string {
 		text += ", devices" + onNUMA(c.DeviceNodes)
 	}
 	if withName {
-		return c.Name + ": " + text
+		return "container " + c.Name + ": " + text
 	}
 	return text
 }

@@ -102,7 +102,7 @@ func wordBad(a *Answer) Wording {
 		case needsHeadline && cause != "": // in a row of its own, the cause would look like one more problem
 			w.Causes = addOnce(w.Causes, headlineAsRow(p)+": "+cause)
 		case a.Stops && !p.Stops && p.headline != "" && cause != "": // alone, the cause would seem to be why the kubelet stops
-			w.Causes = addOnce(w.Causes, p.headlineOnceStarted()+": "+cause)
+			w.Causes = addOnce(w.Causes, "in addition, "+p.headlineOnceStarted()+": "+cause)
 		case needsHeadline:
 			w.Causes = addOnce(w.Causes, headlineAsRow(p))
 			w.reasons = append(w.reasons, headlineAsRow(p))

@@ -175,7 +175,7 @@ func (ch readmissionCheck) rejectionHeadline(p problem.Problem) string {
 // They depend on the cause. The standard candidates apply if ckpt fix solves the problem, or if the cause has no
 // solution of its own.
 func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
-	if ch.plannedChange(p) != nil {
+	if ch.repairOf(p) != nil {
 		return ch.standardCandidates(p)
 	}
 	switch admission.Cause(p.Cause) {

@@ -46,6 +46,7 @@ func (ch badFileCheck) wordFault(p problem.Problem) (headline, cause string) {
 	if p.Code == finding.FileRefused.Code {
 		return whyRefused(ch.Node, p.File), ""
 	}
+	cause = "the file is intact, but this kubelet reads only a part of it"
 	if ch.lacksPodLevelGate(p) {
 		cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
 	}

@@ -59,7 +59,8 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 		addKind := Action{Kind: CorrectConfig, File: p.File, Text: set}
 		return fault(file+" does not say that it is a KubeletConfiguration", "", changing(addKind))
 	case p.Code == finding.NoCPUs.Code:
-		return fault("no CPUs are found in /sys", co.Node.Machine.TopologyError, changing(Action{Kind: Manual, Text: "ckpt debug machine"}))
+		checkSys := Action{Kind: Manual, Text: "check that /sys is mounted and lists the CPUs; to see what ckpt reads there, run: ckpt debug machine"}
+		return fault("no CPUs are found in /sys", co.Node.Machine.TopologyError, changing(checkSys))
 	case p.Cause == problem.BadValue:
 		return fault(p.Field+" is not valid", p.Text, co.quotingCorrections(p)...)
 	case p.Field == "" && p.File != "":

@@ -30,7 +30,8 @@ func (ch refusedGateCheck) candidates(p problem.Problem) []candidate {
 // describe words a problem with one feature gate that the kubelet refuses. It keeps p in the result's gates, so that
 // problems of several gates can later be merged into one.
 func (ch refusedGateCheck) describe(p problem.Problem) Problem {
-	d := Problem{gates: []problem.Problem{p}, causeIsGeneral: true}
+	looksMisspelt := p.Gate.Nearest != "" // the user then needs the cause, to decide whether to correct the name or remove it
+	d := Problem{gates: []problem.Problem{p}, causeIsGeneral: !looksMisspelt}
 	d.headline, d.cause = gatesHeadline(d.gates), gatesCause(d.gates)
 	return d
 }

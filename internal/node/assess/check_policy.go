@@ -95,7 +95,7 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 // standard candidates, they include setting the policy back to p.Was. That is left out if p.Was is not a valid policy,
 // or if the change of policy cannot affect any pod.
 func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
-	mayCostPods := len(p.Pods) > 0 || ch.plannedChange(p) != nil
+	mayCostPods := len(p.Pods) > 0 || ch.repairOf(p) != nil
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
 		return ch.standardCandidates(p)
 	}

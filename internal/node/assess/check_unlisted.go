@@ -74,7 +74,7 @@ func harmOfMissingEntries(file string) (harm, assignments string) {
 // canRebuild reports whether ckpt fix can supply the problem's missing entries: without a loss, or by rebuilding the
 // file from what the running containers have.
 func (ch unlistedPodsCheck) canRebuild(p problem.Problem) bool {
-	c := ch.plannedChange(p)
+	c := ch.repairOf(p)
 	return c != nil && (!c.Lossy() || c.Rebuilds())
 }
 
@@ -142,7 +142,7 @@ func adviceWithoutBackup(n *node.Snapshot) string {
 	if n.Kubelet.Running {
 		return "drain the node before the kubelet is restarted, and uncordon it afterwards"
 	}
-	return "start the kubelet, and then restart these pods"
+	return "start the kubelet, and then recreate the pods that had exclusive CPUs, guaranteed memory or devices"
 }
 
 // newestCompleteBackup looks for backups of the missing file p.File that list all of the problem's pods. It returns the

@@ -25,7 +25,7 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 // given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help. If the problem stops the
 // kubelet and ckpt fix may be impossible to simulate, an untested fix can take the place of the eviction and the loss.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
-	fixMayHelp := p.File != "" || ch.plannedChange(p) != nil
+	fixMayHelp := p.File != "" || ch.repairOf(p) != nil
 	if !fixMayHelp {
 		return slices.Concat(edits, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 	}
@@ -56,7 +56,7 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 	if dependsOnConfig || !ch.Node.IsBroken(p.File) {
 		return false
 	}
-	c := ch.plannedChange(p)
+	c := ch.repairOf(p)
 	return c != nil && c.Lossy()
 }
 
@@ -67,7 +67,7 @@ func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
 // If the kubelet starts in spite of the problem, ckpt fix --allow-loss is offered only if it can limit the harm. The
 // last solution is then to restart the affected pods.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
-	change := ch.plannedChange(p) // nil if ckpt fix has no solution
+	change := ch.repairOf(p) // nil if ckpt fix has no solution
 	// If the kubelet starts anyway, ckpt fix --allow-loss helps only by rebuilding the file or dropping unused entries.
 	limitsHarm := change != nil && (change.Rebuilds() || remedy.Frees(change))
 	if p.Stops || limitsHarm {
@@ -107,7 +107,7 @@ func (ch checker) needsEvidence(p problem.Problem) bool {
 // onlyRestores reports whether ckpt fix solves a problem just by undoing the damage to a file. Such a repair needs no
 // knowledge of the node's release, configuration or machine.
 func (ch checker) onlyRestores(p problem.Problem) bool {
-	c := ch.plannedChange(p)
+	c := ch.repairOf(p)
 	return c != nil && c.OnlyRestores()
 }
 
@@ -133,10 +133,10 @@ func (ch checker) hasConfigError() bool {
 	return slices.ContainsFunc(ch.problems(), isConfigProblem)
 }
 
-// plannedChange returns the change of a state file by which ckpt fix solves a problem. That is normally the change of
+// repairOf returns the change of a state file by which ckpt fix solves a problem. That is normally the change of
 // the problem's own file. For a pod that is rejected at admission, it can be a change that makes room. The result is
 // nil if ckpt fix plans no such change, or if the problem would remain after it.
-func (ch checker) plannedChange(p problem.Problem) *remedy.Change {
+func (ch checker) repairOf(p problem.Problem) *remedy.Change {
 	hasFile := p.File != ""
 	fixMayHelp := hasFile || isReadmission(p)
 	if !fixMayHelp || ch.fixPlan() == nil {
@@ -162,7 +162,7 @@ func (ch checker) plannedChange(p problem.Problem) *remedy.Change {
 
 // fixesWithoutLoss reports whether ckpt fix solves a problem and takes nothing from a pod.
 func (ch checker) fixesWithoutLoss(p problem.Problem) bool {
-	c := ch.plannedChange(p)
+	c := ch.repairOf(p)
 	return c != nil && !c.Lossy()
 }
 
@@ -238,7 +238,7 @@ func (ch checker) releaseFlagForFix(p problem.Problem) string {
 // podsAtRisk returns the pods that a problem is about, and those that its repair takes something from.
 func (ch checker) podsAtRisk(p problem.Problem) []startup.Holder {
 	pods := slices.Clone(ch.podsConcerned(p))
-	if c := ch.plannedChange(p); c != nil {
+	if c := ch.repairOf(p); c != nil {
 		pods = append(pods, c.Loses...)
 	}
 	return distinctPods(pods)

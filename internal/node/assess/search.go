@@ -283,7 +283,7 @@ func (t *trial) chooseFix() bool {
 		if st.untested { // this fix cannot be simulated, so it is assumed to work
 			continue
 		}
-		change := t.prepared.plannedChange(st.Problem)
+		change := t.prepared.repairOf(st.Problem)
 		fixWorks := change != nil && (!change.Lossy() || fix.AllowLoss)
 		if !fixWorks {
 			return false

@@ -100,7 +100,7 @@ func (c *Change) amendBasis(omitted []string) {
 	}
 	// c.Waiting are those pods of c.Loses that lose only the entry of a container that does not run.
 	affectsRunningContainer := len(c.Loses) != len(c.Waiting)
-	basisListsSources := step.Evidence != nil // as in "the assignments are read from 3 cgroups", which is worth keeping
+	basisListsSources := step.Evidence != nil // as in "3 assignments are read from cgroups", which is worth keeping
 	if !affectsRunningContainer && !basisListsSources {
 		step.Basis = "no running container is affected"
 	}

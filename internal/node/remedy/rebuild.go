@@ -1,9 +1,9 @@
 package remedy
 
 import (
-	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"k8s.io/utils/cpuset"
 
@@ -293,18 +293,19 @@ const (
 	byActuated  = "entry of " + startup.ActuatedPods
 )
 
-// evidenceSources are all sources of entries, in the order in which a basis lists them.
-var evidenceSources = []struct{ singular, plural string }{
-	{"cgroup", "cgroups"},
-	{"runtime record", "runtime records"},
-	{byOldEntry, "old entries"},
-	{bySamePod, "containers of the same pods"},
-	{byAdmission, "simulated admissions"},
-	{byActuated, "entries of " + startup.ActuatedPods},
+// evidenceSources are all sources of entries, in the order in which a basis lists them. by is the value of Evidence.By,
+// and phrase follows the number of assignments from that source.
+var evidenceSources = []struct{ by, phrase string }{
+	{"cgroup", "read from cgroups"},
+	{"runtime record", "read from the container runtime's records"},
+	{byOldEntry, "kept from the existing file"},
+	{bySamePod, "derived from other containers of the same pod"},
+	{byAdmission, "chosen as the kubelet would choose"},
+	{byActuated, "read from " + startup.ActuatedPods},
 }
 
 // proposeWithEvidence returns the step s with content encoded as its new file, or nil if content cannot be encoded. It sets
-// s.Basis to a count of the sources in s.Evidence, such as "the assignments are read from 3 cgroups and 1 old entry".
+// s.Basis to a count of the sources in s.Evidence, such as "3 assignments are read from cgroups".
 func (p *planner) proposeWithEvidence(s *Step, content any) *Step {
 	countBySource := map[string]int{}
 	for _, e := range s.Evidence {
@@ -312,12 +313,12 @@ func (p *planner) proposeWithEvidence(s *Step, content any) *Step {
 	}
 	var counts []string
 	for _, source := range evidenceSources {
-		if n := countBySource[source.singular]; n > 0 {
-			counts = append(counts, fmt.Sprint(n, " ", words.Plural(n, source.singular, source.plural)))
+		if n := countBySource[source.by]; n > 0 {
+			counts = append(counts, words.Count(n, "assignment is", "assignments are")+" "+source.phrase)
 		}
 	}
 	if counts != nil {
-		s.Basis = "the assignments are read from " + words.And(counts...)
+		s.Basis = strings.Join(counts, "; ")
 	}
 	return p.propose(s, content)
 }

@@ -21,10 +21,10 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 	next := fmt.Sprintf("1.%d", minor+1)
 	removed, locked := gatesRefusedNext(in.Config.In(release).FeatureGates, release, next)
 	if removed != nil {
-		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names "+strings.Join(removed, " or ")))
+		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names the feature gate "+strings.Join(removed, " or ")))
 	}
 	if locked != nil {
-		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes "+strings.Join(locked, " or ")))
+		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes the feature gate "+strings.Join(locked, " or ")))
 	}
 	verdict := in.Verdict(AllocatedPods)
 	hasOldFormat := verdict.State == kubelet.StateOK && verdict.Format != currentAllocatedFormat
