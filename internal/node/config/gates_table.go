@@ -75,7 +75,6 @@ func parseGateState(word string, class Class) gateState {
 // gateOf returns the state of a feature gate in a release, and whether the release has the gate. The release may be a
 // full version; without a patch number it stands for its newest patch.
 func gateOf(release, gate string) (state gateState, exists bool) {
-	// Take the last state that the release has reached.
 	for _, next := range gateTable()[gate] {
 		isReached := kubelet.Span{From: next.from}.Has(release) // a Span ignores patch numbers
 		if !isReached {

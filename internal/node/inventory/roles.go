@@ -35,7 +35,7 @@ func (src *Sources) markInitContainers(p *Pod) {
 // looksLikeInit reports whether a container of a pod without a spec shows any sign of being an init container:
 //   - A later container reuses its CPUs or devices.
 //   - The pod's entry in allocated_pods_state omits it.
-//   - It has completed, or it is stopped while another container of the pod runs.
+//   - It has completed, or its state is [NotRunning] while another container of the pod runs.
 //   - Its memory was released.
 //
 // The first sign always counts. The container's state or the kubelet's release can rule out the other signs.

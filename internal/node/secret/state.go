@@ -160,7 +160,7 @@ func replaceChecksums(blob []byte, before, after []kubelet.Checksum) []byte {
 	return blob
 }
 
-// stateMask masks one state file, and keeps its length. Equal words get equal masks, and others get different ones.
+// stateMask masks one state file, and keeps its length. Equal words get equal masks; see [stateMask.maskOf].
 type stateMask struct {
 	vouched        Words             // words that a valid checksum covers; the only way to recognise unusual device IDs
 	maskEverything bool              // the file is not of the expected kind, so all of it is masked

@@ -88,7 +88,7 @@ type shared struct {
 	input       *Input
 	topology    *cpualloc.Topology
 	capacity    amounts                       // what the machine has of each resource that can be reserved
-	judgedFiles memo[string, kubelet.Verdict] // by file name and feature gates
+	judgedFiles memo[string, kubelet.Verdict] // by file name, policy and feature gates
 	replays     memo[replayKey, *memoryReplay]
 	selections  memo[selectionKey, cpulist.List] // the CPUs that the kubelet chooses to reserve
 }
