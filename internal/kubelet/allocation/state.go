@@ -19,8 +19,8 @@ type State struct {
 	Lists        map[string]map[string]List         // the requests, by pod UID and container name
 	ResizeStatus map[string]string                  // by pod UID; only up to 1.31
 
-	whole  bool           // Pods was decoded from whole Pod objects, which kubelets store from 1.38 on
-	older  map[string]Pod // if whole is set, the second copy of the resources, which older kubelets read
+	whole  bool           // the file, or the kubelet that restored it, keeps whole Pod objects, as from 1.38 on
+	older  map[string]Pod // for a file with whole Pod objects, the second copy of the resources, which older kubelets read
 	broken error          // the error of kubelet 1.38 if the whole Pod objects do not decode
 }
 

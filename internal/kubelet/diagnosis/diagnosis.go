@@ -36,7 +36,7 @@ type Version = format.Layout
 // Kinds of explanations.
 const (
 	KindValue      = "value-changed"      // one value was changed
-	KindByte       = "byte-changed"       // bytes were changed; no whole name or value is shown
+	KindByte       = "byte-changed"       // bytes were changed, inserted or removed
 	KindKey        = "key-changed"        // a field or a map key was renamed
 	KindAdded      = "entry-added"        // entries were added
 	KindMissing    = "entry-missing"      // entries were removed

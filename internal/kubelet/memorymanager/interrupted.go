@@ -62,7 +62,7 @@ func (s *State) listsUncountedPod(diff imbalance) bool {
 	const timesListed = 1
 	missingAssignments := -diff.assignments
 	for pod, entry := range s.PodEntries {
-		hasContainers := len(s.Entries[pod]) > 0 // assignAll adds up only the pods in s.Entries, so no other can cause diff
+		hasContainers := len(s.Entries[pod]) > 0
 		if hasContainers && len(entry.MemoryBlocks) == missingAssignments && diff.isCoveredBy(entry.MemoryBlocks, timesListed) {
 			return true
 		}

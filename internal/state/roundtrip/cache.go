@@ -255,7 +255,7 @@ func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) e
 	// The loop reuses these variables, so that it does not allocate for each entry.
 	key, element, clone := p.key.newVariable(), p.elem.newVariable(), p.elem.newVariable()
 	// A change in a field that JSON skips matters only if a method such as MarshalJSON reads that field. An exact type has no
-	// such method, so it is enough to compare its stored fields.
+	// such method, so it is enough to compare its stored fields. The exception is time.Time, which identical compares in full.
 	storedOnly := p.exact
 	for it := m.MapRange(); it.Next(); {
 		key.SetIterKey(it)
