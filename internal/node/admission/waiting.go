@@ -99,7 +99,7 @@ type waitingFinder struct {
 	input                *startup.Input
 	readsUnstartedAsZero bool // the result of ReadsUnstartedAsZero
 	listsInitContainers  bool // allocated_pods_state lists init containers like all others
-	hadAllocatedPods     bool // the node has or had allocated_pods_state, so a pod that the file lacks was lost from it
+	hadAllocatedPods     bool // the node has or probably had allocated_pods_state, so a pod that it lacks counts as lost from it
 	// hasCPUFile and hasMemoryFile are set if that state file is intact and has the static policy. Only then are its entries
 	// in cpuEntries or memoryEntries, by pod UID and container name.
 	hasCPUFile, hasMemoryFile bool

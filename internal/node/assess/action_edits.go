@@ -91,7 +91,7 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 func placeOf(n *node.Snapshot, field string) config.Place {
 	place := n.Source.Place(field)
 	hasNoPlace := place == config.Place{}
-	// In these two cases the place stays empty, and persistentLocation names kubeadm's usual file or a new drop-in.
+	// In these two cases the place stays empty, and persistentLocation normally names kubeadm's usual file or a new drop-in.
 	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
 	if hasNoPlace && !isCommandLineUnknown && !hasDropInDir {
 		place.Flag = config.FlagFor(field)

@@ -37,7 +37,7 @@ const slightChange = 256 << 20
 
 // describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed. A single change is
 // the headline. Several changes get a summary as the headline, and are listed below it if there are at most two.
-// Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages are gone.
+// Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages have shrunk.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	const maxListed = 2
 	clauses := memoryChangeClauses(p.Memory)

@@ -12,8 +12,8 @@ import (
 type Fit struct {
 	// Releases are the releases that the answer applies to.
 	Releases []string `json:"releases"`
-	// Settings are the user's --set changes. Assumes is what the operator has to do along with those changes for the
-	// answer to apply, such as a drain. It is "" if nothing is needed.
+	// Settings are the user's --set changes. Assumes is the condition under which the answer applies with those changes,
+	// such as that the node is drained first, or that all running pods stay. It is "" if there is no such condition.
 	Settings []string `json:"plan,omitempty"`
 	Assumes  string   `json:"assumes,omitempty"`
 	// HasOneContainer is set if the pod has a single container, so that text need not name it.

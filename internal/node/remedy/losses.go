@@ -69,8 +69,8 @@ func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]
 
 // computeRestarts corrects the list of pods that lose something by c, a change of actuated_pods_state. A kubelet
 // resizes each container whose entry is lost to the size that it already has. That harms only the pods whose resize
-// policy restarts the container, so those pods replace c.Loses. The list stays as it is if no pod runs, or if the kubelet
-// is not known to start.
+// policy restarts the container, so c.Loses becomes those pods and the pods whose policy is unknown. The list stays as it
+// is if no pod runs, or if the kubelet is not known to start.
 func (p *planner) computeRestarts(c *Change) {
 	if !c.Lossy() || !p.input.Running.HasRunningPods() {
 		return
