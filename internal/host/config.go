@@ -295,8 +295,8 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	return names, nil
 }
 
-// errNoDirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow. The kubelet then
-// starts without drop-in files.
+// errNoDirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow, unless
+// its name ends in .conf. The kubelet then starts without drop-in files.
 var errNoDirectory = errors.New("not a directory")
 
 // listDropIns returns the paths of the drop-in files below dir, in the kubelet's order. A drop-in is anything whose

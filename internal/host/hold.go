@@ -17,8 +17,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
-// maxState is the most bytes that a state file, or any other file, may have if it is read from an archive or packed into one. It
-// also limits the backups of a state file together. For comparison, the state files of 5,000 pods have 9 MiB.
+// maxState is the most bytes that a state file, or any other file, may have if it is read from an archive or packed into one. A
+// larger binary is still scanned for its version. maxState also limits the backups of cpu_manager_state together. For
+// comparison, the state files of 5,000 pods have 9 MiB.
 const maxState = 16 << 20
 
 const (

@@ -305,7 +305,7 @@ type migratedFile struct {
 	Error       string            `json:"error,omitempty"`
 
 	source   kubelet.Verdict
-	old, new []byte   // the bytes that the write replaces (nil for a new file), and the result
+	old, new []byte   // the source (nil if followRename has chosen a new file), and the result
 	code     exitCode // exitGood unless reading or converting the file has failed
 }
 

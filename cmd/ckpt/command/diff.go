@@ -254,8 +254,8 @@ func nodeAt(cmd *cobra.Command, root, dir string) (where host.Options, isNode bo
 
 // compareFiles decodes a pair of files, of which one may be missing, and returns their differences. Some formats store
 // their state twice, with a legacy half for older kubelets. The values in that half are not compared, but a note is
-// printed if it contradicts the rest of its file. The files count as different unless they have such contradictions in
-// the same fields.
+// printed if it contradicts the rest of its file. The files also count as different if one has such a contradiction in a
+// field where the other has none.
 func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (report.Diff, error) {
 	a, b := pair[0], pair[1]
 	if a.blob == nil || b.blob == nil {

@@ -243,7 +243,7 @@ func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, o
 		Several:       oneOfSeveral,
 		Brief:         oneOfSeveral && o.output == string(report.Text), // the node gets only a line in a table
 		Copied:        where.IsCopy(snap, o.root),
-		LastResort:    o.asPreflight, // only the deprecated preflight command advises deleting a refused file
+		LastResort:    o.asPreflight, // the deprecated preflight also advises deleting a refused file as a last resort
 		PortableFlags: o.portableArgs(),
 		PodList:       o.pods,
 		Versions:      o.releases,

@@ -48,7 +48,8 @@ type Plan struct {
 	Outlook Outlook
 	// OtherRelease is set if the files are for a kubelet that is not installed yet.
 	OtherRelease bool
-	// Live is set if pods were running when the plan was made. Their containers may change, so writeFiles plans again.
+	// Live is set if pods were running when the plan was made. Their containers may change, so writeFiles plans again,
+	// except at boot.
 	Live bool
 	// Containers lists the Guaranteed pods and their running containers; see guaranteedContainers. NoRuntime is set if the
 	// container runtime could not be asked about containers that have exited.
