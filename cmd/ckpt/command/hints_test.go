@@ -221,3 +221,27 @@ func TestFieldsThatTheReadmeShowsToScripts(t *testing.T) {
 		t.Errorf("error %v, or the README does not show\n%s", err, selected)
 	}
 }
+
+func TestOldFormatKeepsItsWarnings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const twoOnTheSameCPUs = `{"policyName":"static","defaultCpuSet":"0-1","entries":{"aa":"2-3","bb":"2-3"},"checksum":0}`
+	if err := os.WriteFile("cpu_manager_state", []byte(twoOnTheSameCPUs), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "verify cpu_manager_state", exitGood, "its format is old", "  warning  ")
+}
+
+// A list that is out of order still names its CPUs.
+func TestUnorderedCPUsAreNotCalledUnassigned(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for shared, wantsRemovedEntry := range map[string]bool{"0-1,9,7-8": false, "0-1,9": true} {
+		file := `{"policyName":"static","defaultCpuSet":"` + shared + `","entries":{"pod":{"app":"2-6"}},"checksum":12345}`
+		if err := os.WriteFile("cpu_manager_state", []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, out, _ := run(0, nil, "verify", "cpu_manager_state")
+		if strings.Contains(out, "CPUs 7-8 are unassigned") != wantsRemovedEntry {
+			t.Errorf("shared pool %s:\n%s", shared, out)
+		}
+	}
+}

@@ -153,7 +153,7 @@ func describeUIDChange(removed, added []string) string {
 	case len(added) > 0:
 		return recreated + " (" + listUIDs("new", added) + "); the file still has the old pod's entry too"
 	case len(removed) > 0:
-		return ": the entry of another pod with this name was removed (" + listUIDs("old", removed) + ")"
+		return " had an extra entry from when it was recreated, which is gone (" + listUIDs("old", removed) + ")"
 	}
 	return ""
 }

@@ -14,6 +14,7 @@ type cpuSets struct {
 	defaultIndex int      // the index of the default cpuset, or -1
 	inAny        *big.Int // CPUs that are in at least one set
 	inSeveral    *big.Int // CPUs that are in more than one set
+	incomplete   bool     // some list was read only in part, so CPUs that seem to be in no set may be in that list
 }
 
 // cpuSets collects the cpusets in the document, and notes which CPUs are in any of them and which in several. It skips
@@ -27,7 +28,8 @@ func (s *search) cpuSets() *cpuSets {
 		if p.Name == "defaultCpuSet" {
 			all.defaultIndex = len(all.places)
 		}
-		set, _ := parseCPUs(p.Value) // an invalid list may be the damaged one, so keep it with the CPUs that could be read
+		set, isValid := parseCPUs(p.Value) // an invalid list may be the damaged one, so keep it with the CPUs that could be read
+		all.incomplete = all.incomplete || !isValid
 		all.places, all.sets = append(all.places, p), append(all.sets, set)
 		all.inSeveral = union(all.inSeveral, intersection(all.inAny, set))
 		all.inAny = union(all.inAny, set)

@@ -82,7 +82,7 @@ func (e *explainer) explainMissingEntry(v Version) {
 		text := "an entry was removed, because " + reason
 		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: text})
 	}
-	if c := s.cpuSets(); c.defaultIndex >= 0 && !isEmpty(c.inAny) {
+	if c := s.cpuSets(); c.defaultIndex >= 0 && !isEmpty(c.inAny) && !c.incomplete {
 		if left := c.unassigned(); !isEmpty(left) {
 			add(words.CPUsAre(formatCPUs(left)) + " unassigned")
 		}

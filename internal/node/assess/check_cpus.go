@@ -64,7 +64,8 @@ func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
 // is off.
 func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
-	d := Problem{headline: "this release ignores the pod-level CPUs in " + p.File, cause: podsHave(ch.Node, p.Pods, "pod-level CPUs")}
+	headline := "the kubelet does not read pod-level CPUs, and so refuses " + p.File
+	d := Problem{headline: headline, cause: podsHave(ch.Node, p.Pods, "pod-level CPUs")}
 	if ch.gateTurnedOff(gate) {
 		d.headline = "feature gate " + gate + " was turned off"
 	}

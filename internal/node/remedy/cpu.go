@@ -140,7 +140,8 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
 		return cpuRisk{basis: "the kubelet was probably killed while it was releasing these CPUs"}
 	case len(missingPods.Pods) > 0:
-		return cpuRisk{basis: "the file does not say who has some of the CPUs, and pods that it does not list may be using them", losers: asHolders(missingPods)}
+		const basis = "the file does not say who has some of the CPUs, and pods that it does not list may be using them"
+		return cpuRisk{basis: basis, losers: asHolders(missingPods)}
 	case missingPods.All: // the other files name every pod, and none is missing
 		return cpuRisk{basis: "every pod on the node is accounted for, and no pod has these CPUs"}
 	case p.salvaging: // the unreadable part of the file may have assigned them

@@ -41,9 +41,7 @@ func (b *builder) describeAccepted() {
 	if r.askedAllReleases {
 		b.adviseOnOtherReleases()
 	}
-	if !b.Strict && !b.Detailed { // otherwise all warnings are listed
-		b.addImportantWarnings()
-	}
+	b.addImportantWarnings()
 }
 
 // describeOldFormat answers for a file without an error that names containers by their IDs. It is not called valid,
@@ -54,6 +52,7 @@ func (b *builder) describeOldFormat() {
 		words.Capitalise(Kubelets(b.readers.cannotDecode)) + " cannot read it at all")
 	b.answer.Next = b.stepToCheckContainers()
 	b.addNote(beforeUpgrade)
+	b.addImportantWarnings()
 }
 
 // adviseOnOtherReleases adds the next step for an accepted file that some releases cannot read. Nothing needs to be done
@@ -82,6 +81,9 @@ func (b *builder) scopeSuffix() string {
 // addImportantWarnings adds the warnings that are likely to affect running pods. If a CPU or device is assigned
 // twice, it also replaces the next step with a check on the node.
 func (b *builder) addImportantWarnings() {
+	if listsAllWarnings := b.Strict || b.Detailed; listsAllWarnings {
+		return
+	}
 	for _, x := range b.Verdict.Findings {
 		if x.Severity != kubelet.SeverityWarning {
 			continue
