@@ -64,19 +64,17 @@ func fileObjectOf(f File, o Options) fileObject {
 	if isExplainedLog {
 		return obj
 	}
-	var answer *assess.Answer // stays nil for a node that has no main answer
+	var advice *assess.Answer // has the causes and steps; it stays nil for a node that has no main answer
 	if f.OnNode != nil {
-		answer = f.OnNode.Main
-		nodeAnswer := AnswerOf(f.OnNode)
-		obj.Answer = nodeAnswer.Line()
+		ofNode := AnswerOf(f.OnNode)
+		obj.Answer, advice = ofNode.Line(), f.OnNode.Main
 	} else {
-		alone := f.answer(o, brief)
-		answer = &alone.Answer
-		obj.Answer = f.firstLine(&alone)
+		ofFile := f.answer(o, brief) // also for ckpt explain, whose JSON has the checksums in fields of their own
+		obj.Answer, advice = f.firstLine(&ofFile), &ofFile.Answer
 	}
 	obj.Outcome = f.Outcome(o.Strict).String()
-	if answer != nil {
-		obj.Causes, obj.Fix, obj.Actions, obj.Next = notNil(answer.Causes), notNil(answer.Fix), notNil(answer.Actions), answer.Next
+	if advice != nil {
+		obj.Causes, obj.Fix, obj.Actions, obj.Next = notNil(advice.Causes), notNil(advice.Fix), notNil(advice.Actions), advice.Next
 	}
 	return obj
 }

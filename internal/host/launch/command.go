@@ -219,11 +219,12 @@ func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 // isWrappedCommand reports whether c starts with the program that a wrapper runs, and not with an option of the wrapper. c is
 // the end of the wrapper's command line. For "nice -n 5 kubelet", it is false for "5 kubelet" and true for "kubelet".
 //
-// ckpt does not know the options of each wrapper, so it goes by what the first word looks like. It accepts an absolute path, a
-// shell, rm, or a program that starts a kubelet.
+// ckpt does not know the options of each wrapper, so it goes by what the first word looks like. It accepts an absolute path, and
+// the programs that matter to ckpt: a shell, which runs further commands; rm, which may delete a state file; and a program
+// that starts a kubelet.
 func isWrappedCommand(c command) bool {
-	isWellKnownProgram := c.baseName() == "rm" || slices.Contains(shells, c.baseName())
-	if path.IsAbs(c.program()) || isWellKnownProgram {
+	isShellOrRm := c.baseName() == "rm" || slices.Contains(shells, c.baseName())
+	if path.IsAbs(c.program()) || isShellOrRm {
 		return true
 	}
 	isAssignment := strings.Contains(c.program(), "=") // as in "env DIR=/var/lib/kubelet", whose base name is "kubelet" too

@@ -132,6 +132,8 @@ func (d *decoder) str() string {
 // escapedStr reads the JSON string at d.pos, which has escaped quotes because it contains JSON itself. It returns the
 // content without the backslashes. Backslashes are so frequent in such a string that a plain loop is faster than a search
 // for the next one.
+//
+// A Scanner has accepted the text, so the string has its closing quote, and \" is the only escape in it.
 func (d *decoder) escapedStr() string {
 	rest, end := d.src[d.pos+1:], 0
 	for rest[end] != '"' {

@@ -87,10 +87,11 @@ func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
 	return false
 }
 
-// isCoveredBy reports whether blocks are large enough to be the memory that the machine state fails to count on the NUMA
-// nodes diff.group. timesListed is how often that memory appears among the blocks. For example, if 1 GiB is not counted
-// and two containers both list it, their blocks must add up to at least 2 GiB. isCoveredBy returns false if the machine
-// state counts too much of any resource.
+// isCoveredBy reports whether blocks can explain a shortfall: the machine state counts too little memory as reserved on the
+// NUMA nodes diff.group. It returns false if the machine state counts too much of any resource.
+//
+// The same memory may be listed timesListed times among the blocks. For example, if 1 GiB is not counted and two containers
+// both list it, their blocks must add up to at least 2 GiB.
 func (diff *imbalance) isCoveredBy(blocks []Block, timesListed int64) bool {
 	inBlocks := map[quantity.Resource]int64{}
 	for _, b := range blocks {

@@ -247,8 +247,8 @@ func (s setting) member(name string) string {
 	return text
 }
 
-// isMasked reports whether ckpt may have masked the value as a possible secret when it archived the node. Archives
-// before format 3 replace each masked character with x, so a run of them is the sign.
+// isMasked reports whether an old ckpt collect may have masked the value. Archives before format 3 replace each masked
+// character with x, so a run of them is the sign. Later formats keep valid values, so mayEqual need not detect their marks.
 func (s setting) isMasked() bool { return strings.Contains(s.text(), "xx") }
 
 // printed returns the value as the kubelet prints it in errors.
