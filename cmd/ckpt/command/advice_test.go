@@ -93,7 +93,8 @@ func TestAdvice(t *testing.T) {
 		{fakenode.Situation{Title: "comment", Make: withExtraArgs("--max-pods=9 # more")}, exitBad, inDefaults},
 		{fakenode.Situation{Title: "misspelt flag", Make: withExtraArgs("--max-pod=9")}, exitBad, "in /etc/default/kubelet change --max-pod to --max-pods\n"},
 		{fakenode.Situation{Title: "bad flag and damage", Make: func(n *fakenode.Node) { fakenode.EditCPUNumber(n); withExtraArgs("--foo")(n) }},
-			exitBad, "its settings and its state files.\n  cause  flag --foo is unknown\n  cause  cpu_manager_state is corrupt: "},
+			exitBad, "its settings and its state files.\n  cause  flag --foo is unknown\n  cause  cpu_manager_state is corrupt: " +
+				"in the file, the CPUs of container worker in pod prod/dpdk-7x changed from 8,10,12 to 8,10,13\n"},
 		{fakenode.Situation{Title: "file behind a bad flag", Make: withExtraArgs("--foo"), Args: "/var/lib/kubelet/cpu_manager_state --kubelet 1.36"}, exitUndecided, " --kubelet 1.36\n"},
 		{fakenode.Situation{Title: "misspelt signal", Make: func(n *fakenode.Node) { n.Config["evictionHard"] = map[string]string{"memory.availble": "100Mi"} }},
 			exitBad, `"100Mi" is not valid.`},

@@ -172,7 +172,7 @@ func TestFixJournal(t *testing.T) {
 	}
 	code := Run(env, append(args, "--yes"))
 	said := strings.Join(lines, "\n")
-	for _, want := range []string{"kubelet 1.36 will not start: ", "back from 8,10,13 to 8,10,12", "the stored checksum matches the restored content", "cpu_manager_state.ckpt-backup-"} {
+	for _, want := range []string{"kubelet 1.36 will not start: ", "the CPUs of container worker in pod " + fakenode.DPDKPod + " back from 8,10,13 to 8,10,12", "the stored checksum matches the restored content", "cpu_manager_state.ckpt-backup-"} {
 		if code != exitGood || !strings.Contains(said, want) {
 			t.Errorf("code %d, and the journal lacks %q: %s", code, want, said)
 		}

@@ -11,7 +11,7 @@ func TestFixOfNodeDirectory(t *testing.T) {
 		t.Run(dir, func(t *testing.T) {
 			shell(t, "mkdir parent; cp -a bad parent/")
 			_, want, _ := runCkpt("fix", "--dry-run", "--root", "bad")
-			if _, got, errs := runCkpt("fix", "--dry-run", dir); got != want || !strings.Contains(got, "this is a dry run.") {
+			if _, got, errs := runCkpt("fix", "--dry-run", dir); got != want || !strings.HasSuffix(got, "this is a dry run. To make these changes, run the command again without --dry-run.\n") {
 				t.Errorf("the plan is\n%s%s\nbut with --root it is\n%s", got, errs, want)
 			}
 			_, plan, _ := runCkpt("fix", dir)

@@ -112,7 +112,7 @@ func TestRestoreIsWorded(t *testing.T) {
 		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName changed from static to statid\n"},
 		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo this damage: the name "` + fakenode.UPFPod + `" in entries was changed to "4` + fakenode.UPFPod[1:]},
 		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "the free hugepages-1Gi of NUMA node 0 changed from 6442450944 bytes to 7442450944 bytes\n"},
-		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "in pod prod/upf-0 back from 4294967297 bytes to 4294967296 bytes\n"},
+		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "the memory size of container main in pod prod/upf-0 back from 4294967297 bytes to 4294967296 bytes\n"},
 		{fakenode.MemoryFile, `"cells"`, `"dells"`, `undo this damage: the name "cells" in machineState["0"] was changed to "dells"`},
 		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName changed from claim-1 to claim-7\n"},
 		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
