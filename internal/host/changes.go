@@ -61,17 +61,20 @@ func (r *reader) knowsLastStart() bool {
 }
 
 // changesAfter returns which of the kubelet's binary and configuration files were modified after the time started. The binary
-// also counts if it has an older modification time, but was installed while the kubelet was already running.
+// also counts if it has an older modification time, but was installed after the kubelet's last start.
 func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
 	for _, path := range r.configPaths() {
 		if r.files.modTime(path).After(started) {
 			since.Config = append(since.Config, path)
 		}
 	}
+	if r.snap.Kubelet.Binary == "" {
+		return since
+	}
 	// If the binary is a link, an upgrade may have replaced either its target or the link itself.
 	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
 		info, err := stat(r.snap.Kubelet.Binary)
-		if r.snap.Kubelet.Binary == "" || err != nil {
+		if err != nil {
 			continue
 		}
 		if info.ModTime().After(started) || r.isInstalledSinceStart(info) {

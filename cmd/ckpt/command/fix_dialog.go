@@ -134,7 +134,7 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 const nothingChanged = "Nothing was changed."
 
 // whyNothingChanged returns the closing line of ckpt fix for a job that has changed nothing. There is such a line for a
-// dry run with work to do, and for an ordinary fix with nothing to do. In all other cases the result is "".
+// dry run with work to do, and for an ordinary fix that has nothing to do or is refused. In all other cases the result is "".
 func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	// Begun says that the job may have stopped or started the kubelet's service.
 	if job.Applied.Begun || job.Applied.Written {

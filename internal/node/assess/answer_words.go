@@ -91,24 +91,10 @@ func wordBad(a *Answer) Wording {
 		} else {
 			lossHeadlines = addOnce(lossHeadlines, p.headline)
 		}
-		cause := p.cause
 		if p.causeIsGeneral && len(problems) > 1 {
-			cause = ""
+			p.cause = ""
 		}
-		// A headline that the first line only sums up becomes a cause, unless the details say the same.
-		isMainReason := p.Stops == a.Stops
-		needsHeadline := firstLineIsSummary && isMainReason && !p.sumsUpDetails && p.headline != ""
-		switch {
-		case needsHeadline && cause != "": // in a row of its own, the cause would look like one more problem
-			w.Causes = addOnce(w.Causes, headlineAsRow(p)+": "+cause)
-		case a.Stops && !p.Stops && p.headline != "" && cause != "": // alone, the cause would seem to be why the kubelet stops
-			w.Causes = addOnce(w.Causes, "in addition, "+p.headlineOnceStarted()+": "+cause)
-		case needsHeadline:
-			w.Causes = addOnce(w.Causes, headlineAsRow(p))
-			w.reasons = append(w.reasons, headlineAsRow(p))
-		default:
-			w.Causes = addOnce(w.Causes, cause)
-		}
+		w.addCauseOf(p, a.Stops, firstLineIsSummary)
 		w.Causes = addOnce(w.Causes, p.details...)
 		w.Notes = addOnce(w.Notes, p.note)
 	}
@@ -121,6 +107,26 @@ func wordBad(a *Answer) Wording {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w
+}
+
+// addCauseOf adds the row that explains the problem p. Normally that is only its cause, because the answer's first line has
+// its headline. If the first line does not name the problem, the row starts with the headline.
+func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
+	isMainReason := p.Stops == kubeletStops
+	isOnlySummedUp := firstLineIsSummary && isMainReason && !p.sumsUpDetails
+	showsAfterStart := kubeletStops && !p.Stops
+	row := p.cause
+	switch {
+	case p.headline == "": // there is nothing to put before the cause
+	case isOnlySummedUp && p.cause == "":
+		row = headlineAsRow(p)
+		w.reasons = append(w.reasons, row)
+	case isOnlySummedUp: // in a row of its own, the cause would look like one more problem
+		row = headlineAsRow(p) + ": " + p.cause
+	case showsAfterStart && p.cause != "": // alone, the cause would seem to be why the kubelet stops
+		row = "in addition, " + p.headlineOnceStarted() + ": " + p.cause
+	}
+	w.Causes = addOnce(w.Causes, row)
 }
 
 // headlineAsRow returns the headline of p as a complete clause, for a line of its own. Some headlines, such as "may move
