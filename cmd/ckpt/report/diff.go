@@ -153,14 +153,14 @@ func describeUIDChange(removed, added []string) string {
 	case len(added) > 0:
 		return recreated + " (" + listUIDs("new", added) + "); the file still has the old pod's entry too"
 	case len(removed) > 0:
-		return " had an extra entry from when it was recreated, which is gone (" + listUIDs("old", removed) + ")"
+		return " had entries under more than one UID, and now has fewer (" + listUIDs("removed", removed) + ")"
 	}
 	return ""
 }
 
 // listUIDs returns a phrase such as "old UID a" or "new UIDs b and c".
-func listUIDs(age string, uids []string) string {
-	return age + words.Plural(len(uids), " UID ", " UIDs ") + page.And(uids...)
+func listUIDs(adjective string, uids []string) string {
+	return adjective + words.Plural(len(uids), " UID ", " UIDs ") + page.And(uids...)
 }
 
 func (h Holdings) uidsByPodName() map[string][]string {

@@ -24,7 +24,7 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 	}{
 		{[]string{"uid-1"}, []string{"uid-2"}, "pod prod/db-0 was recreated (old UID uid-1; new UID uid-2)"},
 		{[]string{"uid-1"}, []string{"uid-2", "uid-3"}, "pod prod/db-0 was recreated more than once (old UID uid-1; new UIDs uid-2 and uid-3)"},
-		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, "pod prod/db-0 had an extra entry from when it was recreated, which is gone (old UID uid-1)"},
+		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, "pod prod/db-0 had entries under more than one UID, and now has fewer (removed UID uid-1)"},
 		{[]string{"uid-1"}, []string{"uid-1", "uid-2"}, "pod prod/db-0 was recreated (new UID uid-2); the file still has the old pod's entry too"},
 	} {
 		diffs := []Diff{
