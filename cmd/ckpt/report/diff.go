@@ -62,8 +62,8 @@ func DiffOfMissing(a, b string, aIsMissing bool) Diff {
 	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}, missing: missing}
 }
 
-// WriteDiffs writes the differences for people. The first line says which files were compared, and whether they differ.
-// A line for each change follows. If several files were compared, the changes are grouped under the name of their file.
+// WriteDiffs writes the differences for people. The first line says whether the files differ, and a line for each change
+// follows. If several files were compared, a summary lists them first, and the changes are grouped by file.
 func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 	p := o.newPage()
 	anyDiffers := slices.ContainsFunc(all, func(d Diff) bool { return !d.Same })
@@ -71,33 +71,80 @@ func WriteDiffs(w io.Writer, all []Diff, o Options) error {
 		p.Answer(page.Good, sameFilesSentence(all))
 		return writePage(w, p)
 	}
-	p.Answer(page.Strong, differentFilesSentence(all))
 	var contents []any
 	for _, d := range all {
 		contents = append(contents, d.old, d.now)
 	}
 	podName := withNamesFromFiles(contents, o.podName)
-	hasHeadings := len(all) > 1
-	for _, d := range all {
-		lines := d.describeChanges(podName, o.ShowSecrets)
-		if hasHeadings && len(lines) > 0 {
-			p.Heading(d.fileNames() + ":")
+	if len(all) == 1 {
+		p.Answer(page.Strong, "Differences in the content of "+all[0].fileNames()+".")
+		for _, line := range all[0].describeChanges(podName, o.ShowSecrets) {
+			p.Prose(line)
 		}
-		for _, line := range lines {
+		return writePage(w, p)
+	}
+	writeDiffSummary(p, all)
+	for _, group := range groupByChanges(all, podName, o.ShowSecrets) {
+		p.Heading("Changes in " + page.And(group.files...) + ":")
+		for _, line := range group.changes {
 			p.Prose(line)
 		}
 	}
-	if hasHeadings {
-		p.Line()
-	}
+	p.Line()
 	return writePage(w, p)
+}
+
+// writeDiffSummary says how many of the compared files differ. A row for each file says what it records, and whether it
+// is the same on both nodes.
+func writeDiffSummary(p *page.Page, all []Diff) {
+	var same, different output.Rows
+	for _, d := range all {
+		file := d.fileNames()
+		if content := fileContents[d.Kind]; content != "" {
+			file += " (" + content + ")"
+		}
+		if d.Same {
+			same.Add("same", file)
+		} else {
+			different.Add("differs", file)
+		}
+	}
+	sentence := fmt.Sprintf("The nodes differ in %d of the %d state files that were compared.", len(different), len(all))
+	p.Answer(page.Strong, sentence, append(same, different...)...)
+}
+
+// fileContents say what each kind of state file records.
+var fileContents = map[kubelet.Kind]string{
+	kubelet.CPU: "CPU assignments", kubelet.Memory: "memory assignments", kubelet.Device: "device assignments",
+	kubelet.DRA: "resource claims", kubelet.Allocated: "requests and limits of pods",
+}
+
+// changeGroup is a list of changes, and the files that have exactly these changes.
+type changeGroup struct{ files, changes []string }
+
+// groupByChanges describes the changes of each file, and leaves out the files without any. Files with the same changes
+// share a group, as allocated_pods_state and actuated_pods_state often do.
+func groupByChanges(all []Diff, podName func(uid string) string, showSecrets bool) (groups []changeGroup) {
+	for _, d := range all {
+		changes := d.describeChanges(podName, showSecrets)
+		if len(changes) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(groups, func(g changeGroup) bool { return slices.Equal(g.changes, changes) })
+		if i < 0 {
+			groups = append(groups, changeGroup{files: []string{d.fileNames()}, changes: changes})
+		} else {
+			groups[i].files = append(groups[i].files, d.fileNames())
+		}
+	}
+	return groups
 }
 
 // describeChanges returns a line for each changed assignment, memory total, pod UID and policy. If none of those has
 // changed, it lists the fields that differ by their paths.
 func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool) []string {
 	if d.missing != "" {
-		return []string{d.missing + " does not exist"}
+		return []string{"only one node has this file: " + d.missing + " does not exist"}
 	}
 	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
 	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)
@@ -181,23 +228,6 @@ func sameFilesSentence(all []Diff) string {
 		names = append(names, d.fileNames())
 	}
 	return "No differences in the content of " + page.And(names...) + "."
-}
-
-// differentFilesSentence says which of the compared files differ, and which do not.
-func differentFilesSentence(all []Diff) string {
-	var different, same []string
-	for _, d := range all {
-		if d.Same {
-			same = append(same, d.fileNames())
-		} else {
-			different = append(different, d.fileNames())
-		}
-	}
-	sentence := "Differences in the content of " + page.And(different...)
-	if same != nil {
-		sentence += " (none in " + page.And(same...) + ")"
-	}
-	return sentence + "."
 }
 
 // fileNames returns the name that both files have, or else both names.

@@ -36,16 +36,45 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := []string{
-			"Differences in the content of cpu_manager_state and dra_manager_state.",
+			"The nodes differ in 2 of the 2 state files that were compared.",
+			"  differs  cpu_manager_state (CPU assignments)",
+			"  differs  dra_manager_state (resource claims)",
 			"",
-			"cpu_manager_state:",
+			"Changes in cpu_manager_state:",
 			tt.want,
 			"",
-			"dra_manager_state:",
-			"b/dra_manager_state does not exist",
+			"Changes in dra_manager_state:",
+			"only one node has this file: b/dra_manager_state does not exist",
 		}
 		if diff := cmp.Diff(want, strings.Split(strings.TrimSpace(out.String()), "\n")); diff != "" {
 			t.Errorf("from %v to %v (-want +got):\n%s", tt.old, tt.now, diff)
 		}
+	}
+}
+
+func TestDiffOfNodesListsEqualChangesOnce(t *testing.T) {
+	cpus := kubelet.Verdict{Kind: kubelet.CPU, Content: &kubelet.CPUState{PolicyName: "none"}}
+	old := kubelet.Verdict{Kind: kubelet.Memory, Content: &kubelet.MemoryState{PolicyName: "None"}}
+	now := kubelet.Verdict{Kind: kubelet.Memory, Content: &kubelet.MemoryState{PolicyName: "Static"}}
+	diffs := []Diff{
+		DiffOf("a/first", "b/first", old, now, false),
+		DiffOf("a/cpu_manager_state", "b/cpu_manager_state", cpus, cpus, false),
+		DiffOf("a/second", "b/second", old, now, false),
+	}
+	var out strings.Builder
+	if err := WriteDiffs(&out, diffs, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	want := []string{
+		"The nodes differ in 2 of the 3 state files that were compared.",
+		"  same     cpu_manager_state (CPU assignments)",
+		"  differs  first (memory assignments)",
+		"  differs  second (memory assignments)",
+		"",
+		"Changes in first and second:",
+		"policyName None → Static",
+	}
+	if diff := cmp.Diff(want, strings.Split(strings.TrimSpace(out.String()), "\n")); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
