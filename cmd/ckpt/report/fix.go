@@ -161,8 +161,7 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.")
 		case node == nil:
-			p.Answer(page.Good, c.File+" can be fixed.",
-				page.Row{Label: "change", Text: c.What()}, page.Row{Label: c.basisLabel(), Text: c.Basis()})
+			p.Answer(page.Good, c.File+" can be fixed.", c.stepRows("" /* prefix */)...)
 		default:
 			c.addChangeRows(rows, node)
 		}
@@ -175,8 +174,9 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 // addChangeRows adds the rows for the change to one of a node's files: what changes, and what that is based on. If the
 // change can harm running pods, rows with that impact follow. Otherwise notes list the assignments that it drops.
 func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
-	rows.Add("change", c.File+": "+node.Before.WithPodNames(c.What()))
-	rows.Add(c.basisLabel(), node.Before.WithPodNames(c.Basis()))
+	for _, row := range c.stepRows(c.File + ": ") {
+		rows.Add(row.Label, node.Before.WithPodNames(row.Text))
+	}
 	if c.Lossy() {
 		rows.Add("impact", node.Costs(&c.Change)...)
 		return
@@ -186,6 +186,20 @@ func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
 			rows.Add("note", node.Before.WithPodNames(h.Pod)+" had "+resources)
 		}
 	}
+}
+
+// stepRows returns two rows for each step of the change: what the step does, and what it is based on. The steps get
+// rows of their own because a later step may revise an earlier one. prefix is put before the text of each step.
+func (c *Fixed) stepRows(prefix string) (rows output.Rows) {
+	for i, step := range c.Steps {
+		what := step.What
+		if i > 0 {
+			what = "then " + what
+		}
+		rows.Add("change", prefix+what)
+		rows.Add(c.basisLabel(), step.Basis)
+	}
+	return rows
 }
 
 // basisLabel returns the label of the row that says what a change is based on. Only a change that affects no pod is

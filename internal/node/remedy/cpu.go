@@ -138,7 +138,7 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	// The file lacks just one pod, and the number of CPUs fits one of its containers. A kubelet that is killed between two
 	// writes leaves such a file. During a salvage, that pod's entry may have been in the unreadable part instead.
 	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
-		return cpuRisk{basis: "the kubelet was probably killed while it was releasing these CPUs"}
+		return cpuRisk{basis: "the kubelet was probably releasing these CPUs, so the change only completes its work"}
 	case len(missingPods.Pods) > 0:
 		const basis = "the file does not say who has some of the CPUs, and pods that it does not list may be using them"
 		return cpuRisk{basis: basis, losers: asHolders(missingPods)}

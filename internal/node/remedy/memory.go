@@ -21,7 +21,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	for _, f := range verdict.Findings {
 		switch {
 		case f.Code == finding.Interrupted.Code: // this explains the contradiction, so later findings do not matter
-			step.Basis = "the kubelet was probably killed while it was assigning or releasing a pod's memory"
+			step.Basis = "every pod that the file lists keeps its memory, and only the totals change"
 			// These are the pods whose entries may have been lost. There are none if the interrupted write explains the totals.
 			step.losers = p.input.PodsUnlistedInMemory(st)
 			if step.losers != nil {
