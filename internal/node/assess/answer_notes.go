@@ -153,8 +153,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 		w.Notes = append(w.Notes, PodListNote(an.Node))
 		return
 	}
-	isAdmissionUnknown := a.Outcome == Unknown && a.Gap != nil && a.Gap.Part == gap.Admission
-	if !isAdmissionUnknown || specs.Listed {
+	if !isAdmissionUnknown(a) || specs.Listed {
 		return
 	}
 	hasOwnNextStep := a.Gap.Next != ""
@@ -163,6 +162,25 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
 	}
+}
+
+// adviseOnAdmissionDoubt gives an answer a next step if it is unknown because pods may be rejected, and no evidence that
+// the operator could supply would settle that. Only the start of the kubelet can then show the outcome.
+func (an answerer) adviseOnAdmissionDoubt(w *Wording, a *Answer) {
+	hasNextStep := w.Next != "" || w.WithSpecs != ""
+	if !isAdmissionUnknown(a) || hasNextStep {
+		return
+	}
+	w.Next = "after the kubelet's next start, look for rejected pods: " +
+		"kubectl get pods -A --field-selector status.phase=Failed,spec.nodeName=" + nodeArgument(an.Node)
+	if isPlannedChange := an.Planned || len(an.Settings) > 0; isPlannedChange {
+		w.Notes = slices.Insert(w.Notes, 0, "to lower the risk, drain the node before the change, and uncordon it afterwards")
+	}
+}
+
+// isAdmissionUnknown reports whether the answer is unknown because the starting kubelet may reject running pods.
+func isAdmissionUnknown(a *Answer) bool {
+	return a.Outcome == Unknown && a.Gap != nil && a.Gap.Part == gap.Admission
 }
 
 // NamesOnlyNote says that a list of pods was too large for its specs to be kept.

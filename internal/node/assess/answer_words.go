@@ -55,6 +55,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
 	an.adviseOnSpecs(&w, a)
+	an.adviseOnAdmissionDoubt(&w, a)
 	w.Notes = append(w.Notes, an.uncheckedContainerNotes(a)...)
 	return w
 }
