@@ -99,7 +99,7 @@ func TestDamagedDeviceFileOfANodeWithoutRunningPods(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	n.Write("n")
-	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "harmless for now")
+	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "You can ignore this for now, because no pod is running")
 }
 
 func TestMisspeltPathFlags(t *testing.T) {
@@ -228,7 +228,8 @@ func TestOldFormatKeepsItsWarnings(t *testing.T) {
 	if err := os.WriteFile("cpu_manager_state", []byte(twoOnTheSameCPUs), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	says(t, "verify cpu_manager_state", exitGood, "its format is old", "  warning  ")
+	says(t, "verify cpu_manager_state", exitGood, "its format is too old for kubelet 1.37",
+		"  warning   CPUs 2-3 are assigned to both container aa and container bb")
 }
 
 // A list that is out of order still names its CPUs.

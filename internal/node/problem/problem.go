@@ -122,7 +122,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 			p.Warning = true
 			// With a directory in place of the device checkpoint, the kubelet rejects new pods that ask for devices.
 			if harmsNewPods := p.Cause == FileDirectory; !harmsNewPods {
-				p.Finding.Message = "harmless for now, because no pod is running: " + p.Finding.Message
+				p.Finding.Message += ". You can ignore this for now, because no pod is running"
 			}
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)

@@ -2,10 +2,10 @@ package fileanswer
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 const (
@@ -37,6 +37,11 @@ func (b *builder) describeAccepted() {
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
+	hasAskedPolicy := b.Policy != "" && strings.EqualFold(b.Policy, b.Verdict.Policy)
+	allFlagsWereChecked := b.finding(finding.NeedsNode) == nil // otherwise the policy may be meant for the other manager
+	if hasAskedPolicy && allFlagsWereChecked {
+		b.addNote("the file was written under the policy " + b.Verdict.Policy + ", which is the policy that you asked about")
+	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
 	if r.askedAllReleases {
 		b.adviseOnOtherReleases()
@@ -47,11 +52,10 @@ func (b *builder) describeAccepted() {
 // describeOldFormat answers for a file without an error that names containers by their IDs. It is not called valid,
 // because the containers on its node decide whether a kubelet can convert it.
 func (b *builder) describeOldFormat() {
-	needsContainers := b.finding(finding.NeedsContainers).Message
-	b.say(b.intactPrefix() + "its format is old. " + words.Capitalise(needsContainers) + ". " +
-		words.Capitalise(Kubelets(b.readers.cannotDecode)) + " cannot read it at all")
-	b.answer.Next = b.stepToCheckContainers()
-	b.addNote(beforeUpgrade)
+	b.say(b.intactPrefix() + "its format is too old for " + Kubelets(b.readers.cannotDecode))
+	b.answer.Warnings = append(b.answer.Warnings, b.finding(finding.NeedsContainers).Message)
+	b.answer.Next = "nothing needs to be done while the node keeps the kubelet that wrote the file. " +
+		"Before an upgrade, check the file again with --kubelet and the new release"
 	b.addImportantWarnings()
 }
 

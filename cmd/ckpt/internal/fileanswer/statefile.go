@@ -18,7 +18,8 @@ func (b *builder) describeStateFile() {
 	v := &b.Verdict
 	hasNoChecksum := v.State == kubelet.StateUnsigned
 	anyChecksumFails := !hasNoChecksum && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
-	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK // the first is the one that the newest kubelet checks
+	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK                          // the first is the one that the newest kubelet checks
+	refusedOnlyForContent := len(b.readers.refuse) > 0 && len(b.readers.cannotDecode) == 0 // and not for its format or checksum
 	switch {
 	case b.finding(finding.WrongKind) != nil:
 		b.describeWrongKind()
@@ -37,6 +38,8 @@ func (b *builder) describeStateFile() {
 		b.describeOtherPolicy()
 	case anyChecksumFails:
 		b.describePartlyCorrupt()
+	case b.hasSeverity(kubelet.SeverityError) && b.listsContainerIDs() && refusedOnlyForContent:
+		b.describeNeedForContainers()
 	case b.hasSeverity(kubelet.SeverityError):
 		b.describeOtherKubelet()
 	case b.listsContainerIDs() && b.readers.askedAllReleases && b.answer.Outcome != assess.Bad:
@@ -243,16 +246,23 @@ func (b *builder) askedPolicy() string {
 	return "another policy"
 }
 
+// describeNeedForContainers answers for a file that names containers by their IDs, if the chosen kubelets can decode it.
+// Their verdict assumes that none of the containers exists, so its error is not quoted as the cause.
+func (b *builder) describeNeedForContainers() {
+	b.say(b.intactPrefix() + Kubelets(b.readers.refuse) + " cannot read it unless the containers that it lists still exist")
+	b.addCause("the file has an old format that names containers by their IDs, and the kubelet must look up their pods to convert it")
+	b.noteOtherReaders()
+	b.answer.Next = b.stepToCheckContainers()
+	b.adviseConversion("" /* gates */)
+}
+
 // describeOtherKubelet answers for a file that kubelets refuse because it was written for another release or other
 // feature gates. The file need not be intact: it may have no checksum, or a broken copy for older kubelets. The verdict
 // must have a finding of severity error.
 func (b *builder) describeOtherKubelet() {
 	r, fault := b.readers, b.firstFinding(kubelet.SeverityError)
 	gates := r.gatesThatHelpAll()
-	refusedOnlyForContent := len(r.refuse) > 0 && len(r.cannotDecode) == 0 // and not for its format or checksum
 	switch {
-	case b.listsContainerIDs() && refusedOnlyForContent:
-		b.say(b.intactPrefix() + Kubelets(r.refuse) + " cannot read it unless the containers that it lists still exist")
 	case gates != "":
 		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read it only with " + gates)
 	case r.askedAllReleases && !r.anyAccepts():
@@ -268,14 +278,19 @@ func (b *builder) describeOtherKubelet() {
 	} else {
 		b.addCause(fault.Message)
 	}
-	if len(r.accept) > 0 {
-		b.addNote(Kubelets(r.accept) + " can read it")
-	}
+	b.noteOtherReaders()
 	if b.listsContainerIDs() {
 		b.answer.Warnings = append(b.answer.Warnings, b.finding(finding.NeedsContainers).Message)
 		b.answer.Next = b.stepToCheckContainers()
 	}
 	b.adviseConversion(gates)
+}
+
+// noteOtherReaders names the kubelets that can read a file which others refuse.
+func (b *builder) noteOtherReaders() {
+	if len(b.readers.accept) > 0 {
+		b.addNote(Kubelets(b.readers.accept) + " can read it")
+	}
 }
 
 // adviseConversion adds the step that makes an intact file usable for the kubelets that refuse it. gates names the
