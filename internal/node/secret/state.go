@@ -247,8 +247,10 @@ func isEscapedSign(word []byte) bool {
 	if word[0] != '\\' {
 		return false
 	}
-	isUnicodeEscape := bytes.Contains(word, []byte(`\u`))
-	return !isUnicodeEscape || bytes.Contains(word, []byte(`\u00`))
+	// Only the start counts. A match that starts with an escape above \u00ff is a whole word, which may contain any other escape.
+	escape := bytes.TrimLeft(word, `\`)
+	isUnicodeEscape := escape[0] == 'u'
+	return !isUnicodeEscape || bytes.HasPrefix(escape, []byte("u00"))
 }
 
 // maskOf returns the mask for a word, which is as long as the word. The same word always gets the same mask. The first mask

@@ -280,3 +280,21 @@ func FuzzStateFile(f *testing.F) {
 		}
 	})
 }
+
+// Some JSON encoders escape every letter that is not ASCII.
+func TestWordWithEscapedLettersIsMasked(t *testing.T) {
+	for _, word := range []string{
+		`\u0441` + password,
+		`\u0441` + password + `\u00e9`,
+		`\u043f\u0430\u003c` + password,
+		`\\u0441` + password + `\\u0026`,
+		`\u003c` + password,
+	} {
+		for _, file := range []string{`{"policyName":"static","token":"` + word + `","checksum":1}`, `{"token":"` + word + `"}`} {
+			masked := StateFile(ended(t), "cpu_manager_state", []byte(file))
+			if reveals(masked, password) || verdicts("cpu_manager_state", masked) != verdicts("cpu_manager_state", []byte(file)) {
+				t.Errorf("%s became %s, want the same verdict without %s", file, masked, password)
+			}
+		}
+	}
+}
