@@ -69,8 +69,7 @@ func (o object) hasOnly(names ...string) bool {
 func (o object) newestVersion() (name string, content object) {
 	newest := 0
 	for member, raw := range o {
-		n, err := strconv.Atoi(strings.TrimPrefix(member, "v"))
-		isVersion := err == nil && member == "v"+strconv.Itoa(n)
+		n, isVersion := versionNumber(member)
 		if !isVersion || n <= newest {
 			continue
 		}
@@ -79,6 +78,12 @@ func (o object) newestVersion() (name string, content object) {
 		}
 	}
 	return name, content
+}
+
+// versionNumber returns the number in the name of a version, such as 2 for "v2". isVersion is false for any other name.
+func versionNumber(name string) (n int, isVersion bool) {
+	n, err := strconv.Atoi(strings.TrimPrefix(name, "v"))
+	return n, err == nil && name == "v"+strconv.Itoa(n)
 }
 
 // Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one. It knows two layouts: an API object
@@ -236,7 +241,7 @@ func checksumsMatch(file object) bool {
 // driver has included in the checksum, and so cannot verify it.
 func (o object) topChecksumCoversV1() bool {
 	for name := range o {
-		if name != "checksum" && !strings.HasPrefix(name, "v") {
+		if _, isVersion := versionNumber(name); !isVersion && name != "checksum" {
 			return false
 		}
 	}

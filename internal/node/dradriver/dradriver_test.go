@@ -51,6 +51,8 @@ func TestRead(t *testing.T) {
 		{"SR-IOV, one claim of two pods", sealed(`{"checksum":0,"v1":{"preparedClaimsByPodUID":{"p1":` + vfClaim + `,"p2":` + vfClaim + `}}}`),
 			&Checkpoint{"sriov.example.com", "v1", false, []Claim{{UID: "c3", Name: "prod/net", State: Prepared, Devices: []string{"node-07/vf-2"}}}}},
 		{"a sum over unknown members", `{"checksum":7,"node":"a","v1":{"preparedClaims":{}}}`, &Checkpoint{"", "v1", false, []Claim{}}},
+		{"a sum over a member that starts with v", sealed(`{"checksum":0,"vendor":"a","v1":{"preparedClaims":{}}}`),
+			&Checkpoint{"", "v1", false, []Claim{}}},
 		{"another program's versions", sealed(`{"checksum":0,"v1":{"volumes":{}}}`), nil},
 		{"another program's empty version", `{"checksum":7,"v1":{}}`, nil},
 		{"another kind", `{"kind":"Checkpoint","apiVersion":"backup.example.com/v1"}`, nil},
