@@ -51,7 +51,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	if !wasRenamed { // this file has only ever had one name
 		if isConverted && !targetReadsIt {
 			f.skipAsLost("kubelet " + release + " keeps no such file")
-			f.keepOnlyResizeLosses(earlier)
+			f.keepOnlyResizeLosses(earlier) // this affects only actuated_pods_state; any other file stays lost as a whole
 		}
 		return
 	}

@@ -114,7 +114,10 @@ func (o *repairOptions) writeRepaired(cmd *cobra.Command, path string, old, repa
 	if o.fix.Reseal {
 		why += " --reseal"
 	}
-	files := []rewrite.File{{Path: path, Old: orEmpty(old), New: repaired, Why: why}}
+	if old == nil {
+		old = []byte{} // the file is empty; to package rewrite, nil would mean that it does not exist
+	}
+	files := []rewrite.File{{Path: path, Old: old, New: repaired, Why: why}}
 	if err := o.writeFiles(cmd, files); err != nil {
 		return "", "", err
 	}

@@ -34,11 +34,12 @@ func (t fileTable) withHeader(w io.Writer) *fileTable {
 	return &t
 }
 
-// writeRow buffers a row, with "-" for empty cells. Unless t is wide, it drops the policy, findings and checksums.
+// writeRow buffers a row, with "-" for empty cells. The cells are the state, format, policy, findings, checksums, file
+// and verdict. Only a wide table shows the policy, findings and checksums.
 func (t *fileTable) writeRow(cells ...string) {
 	if !t.wide {
-		const policyColumn, fileColumn = 2, 5
-		cells = slices.Delete(cells, policyColumn, fileColumn)
+		stateAndFormat, fileAndVerdict := cells[:2], cells[5:]
+		cells = slices.Concat(stateAndFormat, fileAndVerdict)
 	}
 	for i, cell := range cells {
 		cells[i] = cmp.Or(strings.ReplaceAll(termtext.Sanitize(cell), "\t", " "), "-")

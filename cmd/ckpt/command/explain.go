@@ -113,12 +113,12 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 // readNodeToExplain reads and assesses the node at place. It returns all that explain shows of a node (the answer, the
 // assignments, and the checkpoints of DRA drivers), and the outcome for the exit code.
 func (o *explainOptions) readNodeToExplain(cmd *cobra.Command, place host.Options) (report.Explained, assess.Outcome, error) {
-	where, err := o.nodeOptions(cmd)
+	flagOptions, err := o.nodeOptions(cmd)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}
-	where.Whole = true // read all state files, and ask the kubelet where its devices are
-	result, err := o.assessNode(cmd, where, place, false /* oneOfSeveral */)
+	flagOptions.Whole = true // read all state files, and ask the kubelet where its devices are
+	result, err := o.assessNode(cmd, flagOptions, place, false /* oneOfSeveral */)
 	if err != nil {
 		return report.Explained{}, assess.Unknown, err
 	}

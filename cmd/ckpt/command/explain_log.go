@@ -114,8 +114,9 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 	return file, nil
 }
 
-// isOnlyALog reports whether the file at path is a log and nothing else. head is the start of the file, which may be
-// compressed. Text that also has a state file in it, or the readable start of one, does not count.
+// isOnlyALog reports whether the file at path is a log and nothing else. Text that also has a state file in it, or the
+// readable start of one, does not count. head is the first few MiB of the file, or all of a smaller file, and may be
+// compressed.
 func isOnlyALog(path string, head []byte) bool {
 	if sniff.Guess(head).IsPacked() {
 		text, err := unpack.Decompress(bytes.NewReader(head))
@@ -129,7 +130,7 @@ func isOnlyALog(path string, head []byte) bool {
 		return false
 	}
 	firstLines := head[:min(len(head), input.HeadSize)]
-	if scanLog(firstLines) != nil { // this is normally enough, and is faster
+	if scanLog(firstLines) != nil { // most logs are recognised by these 64 KiB, which saves scanning all of head
 		return true
 	}
 	return scanLog(head) != nil // other text may quote a message of the kubelet anywhere

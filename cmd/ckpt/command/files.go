@@ -107,14 +107,14 @@ func (how judgeOptions) judgeContent(f *report.File, blob []byte) {
 	}
 	recogniseMistake(&f.Verdict, f.Name, blob)
 	how.recogniseOtherOwner(f, blob)
-	isProgramState := f.StateFile != nil // written with the library type checkpoint.State
-	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && !isProgramState {
+	isLibraryFile := f.StateFile != nil // another program has written the file with ckpt's checkpoint library
+	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && !isLibraryFile {
 		how.addLog(f, blob)
 	}
-	if how.diagnose != nil && !isProgramState && isWorthDiagnosing(f.Verdict, blob) {
+	if how.diagnose != nil && !isLibraryFile && isWorthDiagnosing(f.Verdict, blob) {
 		f.Explanations = how.diagnose(f.Name, blob)
 	}
-	if how.findPasted && !isProgramState {
+	if how.findPasted && !isLibraryFile {
 		how.addPasted(f, blob)
 	}
 	how.settings.reportUnchecked(f)
@@ -138,7 +138,7 @@ func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
 			return
 		}
 		f.CheckState(blob)
-		if f.StateFile != nil { // only the findings of CheckState apply, and nothing else in the verdict
+		if f.StateFile != nil { // CheckState has replaced the findings; keep its findings, and reset the rest of the verdict
 			f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
 		}
 		return

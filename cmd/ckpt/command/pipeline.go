@@ -89,7 +89,7 @@ func (q taskQueues[T, R]) feed(items iter.Seq[T]) {
 	for item := range items {
 		next, wanted := <-q.idle
 		if !wanted {
-			return
+			return // nobody reads toYield any more, so it need not be closed
 		}
 		next.item = item
 		q.toYield <- next

@@ -84,8 +84,10 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 }
 
 // flagsForFiles returns the flags with which the bytes of each file at paths are judged. Normally these are the user's
-// flags, plus the feature gates of --set. If all files belong to one node and are judged as part of it, the kubelet
-// releases come from that node instead.
+// flags, plus the feature gates of --set.
+//
+// If all files are judged as part of one node, the kubelet releases come from that node. The flags then have only those
+// gates of --gates that affect a state file, because the assessment of the node covers the other gates and --set.
 //
 // As side effects, it reads the node of the first file into n.snap, and sets n.settings.
 func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
@@ -99,9 +101,10 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	if err != nil {
 		return nil, err
 	}
-	if judgeOnNode && n.allOnLastNode(paths) {
-		flags.releases = snap.Releases       // the snapshot has resolved keywords such as "next" to releases
-		flags.gates = onlyFileGates(o.gates) // the assessment of the node covers the other gates
+	allOnFirstFilesNode := judgeOnNode && n.allOnLastNode(paths) // that node is the one that was read last
+	if allOnFirstFilesNode {
+		flags.releases = snap.Releases // the snapshot has resolved keywords such as "next" to releases
+		flags.gates = onlyFileGates(o.gates)
 	} else {
 		flags.gates = slices.Concat(o.gates, n.settings.gates)
 	}

@@ -100,13 +100,19 @@ func toldOf(a *assess.Answer) Told {
 // run instead.
 func AnswerOf(r *assess.Result) NodeAnswer {
 	a := NodeAnswer{Node: r.Snapshot, Name: r.Snapshot.Name, result: r}
-	if r.Denied != "" {
-		a.Denied = "sudo ckpt verify" + r.Options.Flags
-		a.Undecided = r.Denied + " cannot be read: permission denied"
+	if deniedPath := r.Denied; deniedPath != "" {
+		commandToRunInstead := "sudo ckpt verify" + r.Options.Flags
+		a.Denied = commandToRunInstead
+		a.Undecided = deniedPath + " cannot be read: permission denied"
 		return a
 	}
-	a.OwnUnknown = r.AnyRelease
-	a.Preflight = Preflight{Report: r.Report, Plan: r.Options.Settings, Now: r.Unchanged, Files: sorted.Keys(r.Snapshot.Files)}
+	a.OwnUnknown = r.AnyRelease // the node's own release is unknown, so r has an answer for each release
+	a.Preflight = Preflight{
+		Report: r.Report,
+		Plan:   r.Options.Settings, // the changes of --set
+		Now:    r.Unchanged,        // the simulated starts without those changes
+		Files:  sorted.Keys(r.Snapshot.Files),
+	}
 	for i := range r.Answers {
 		a.Answers = append(a.Answers, r.Answers[i].Start)
 		t := toldOf(&r.Answers[i])

@@ -32,21 +32,24 @@ type Diff struct {
 	missing  string // the name of the file that one of two nodes lacks, or ""
 }
 
-// DiffOf compares the files named a and b, whose verdicts are old and now. halvesDiffer says that the files differ in
-// the copy of their state that they keep for older kubelets; they then differ even if the rest is equal.
-func DiffOf(a, b string, old, now kubelet.Verdict, halvesDiffer bool) Diff {
-	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: halvesDiffer, old: old.Content, now: now.Content}
+// DiffOf compares the files named a and b, whose verdicts are old and now. olderCopiesDiffer says that the files differ
+// in the copy of their state that they keep for older kubelets; they then differ even if the rest is equal.
+func DiffOf(a, b string, old, now kubelet.Verdict, olderCopiesDiffer bool) Diff {
+	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: olderCopiesDiffer}
+	d.old, d.now = old.Content, now.Content
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
-	// The pod objects in a corrupt allocated_pods_state are not decoded. Only the computed checksums can show that they differ.
+	// The verdict on a corrupt allocated_pods_state has the resources of its pods, but hides their Pod objects. If only one
+	// file is corrupt, different computed checksums count as a change in those objects. Two corrupt files are compared
+	// only by the resources.
+	oneFileMayHidePods := d.Kind == kubelet.Allocated && old.State != now.State
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
-	mayHidePods := d.Kind == kubelet.Allocated && old.State != now.State // for example, only one of the files is corrupt
 	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
-	hiddenPodsDiffer := mayHidePods && sumsDiffer
+	hiddenPodsDiffer := oneFileMayHidePods && sumsDiffer
 	if len(d.Differences) == 0 && hiddenPodsDiffer {
 		// The pods themselves cannot be shown, so the change has the state of each file, such as "ok" and "corrupt".
 		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
 	}
-	d.Same = len(d.Differences) == 0 && !halvesDiffer
+	d.Same = len(d.Differences) == 0 && !olderCopiesDiffer
 	return d
 }
 

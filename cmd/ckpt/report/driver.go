@@ -26,7 +26,9 @@ type Driver struct {
 //
 // In the result, OnlyHere has the UIDs of the claims that only the driver has. Missing has those that only the kubelet
 // has for this driver. Claims has the claims of both sides, with the names that the kubelet knows; a missing claim has
-// an empty State. The result starts with the slice c.Claims and not with a copy, so names may be written into it too.
+// an empty State.
+//
+// DriverOf may modify the elements of c.Claims: it fills in their names.
 func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Driver {
 	d := Driver{File: file, Checkpoint: c, OnlyHere: []string{}, Missing: []string{}}
 	for _, claim := range c.Claims {

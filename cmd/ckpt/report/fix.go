@@ -71,43 +71,49 @@ func writeGroup(p *page.Page, group releaseGroup, rows []page.Row) {
 // WritePlan writes the node's answer and the steps of the fix: what is stopped, changed, lost and started. For a node
 // whose fix is refused or has nothing to do, it writes what verify would.
 func WritePlan(w io.Writer, f Fix, o Options) error {
-	node := f.nodeAssessment() // nil for a fix of single files
+	node := f.nodeAssessment() // nil for an undo, and for a fix of single files
 	nothingToDo := len(f.Files) == 0 && !f.Start
 	if node != nil && (f.Refused || nothingToDo) {
 		return f.writeWithoutPlan(w, node, o)
 	}
 	p := o.newPage()
-	var answer releaseGroup // the node's answer before the fix, which is the first line of the plan
 	var rows output.Rows
-	if node != nil {
-		answer = decidingGroupOf(node.Before)
-		rows.Add("cause", node.Before.Main.Causes...) // the plan replaces the answer's other rows
+	switch {
+	case node != nil: // the plan starts with the node's answer before the fix, and keeps only the causes of its rows
+		answer := decidingGroupOf(node.Before)
+		rows.Add("cause", node.Before.Main.Causes...)
+		f.describeSteps(p, &rows, node, answer.Release, o)
+		writeGroup(p, answer, rows)
+	case f.Undo && len(f.Files) > 0:
+		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
+		p.Answer(page.Plain, "The last fix can be undone.", rows...)
+	default: // single files, or nothing to undo; describeSteps writes the sentences
+		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
+		p.Rows(rows...)
 	}
+	return writePage(w, p)
+}
+
+// describeSteps adds a row for each step of the plan, from stopping the kubelet to starting it. What is not a step, such
+// as a file that cannot be fixed, is written to p at once as a sentence of its own. node and release, the kubelet that
+// the plan is for, are set only for the fix of a node.
+func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, release string, o Options) {
 	rows.Add("note", f.earlierFailure(node))
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
 	if f.Stop {
 		rows.Add("stop", services)
 	}
-	f.describeFiles(p, &rows, node, o)
+	f.describeFiles(p, rows, node, o)
 	if node != nil {
-		f.addImpact(&rows, node)
+		f.addImpact(rows, node)
 	}
 	f.writeUndoProblems(p)
 	switch {
 	case f.Start:
 		rows.Add("start", services)
-	case f.Stop: // the files are for another release, so the installed kubelet stays stopped
-		rows.Add("next", "install kubelet "+answer.Release+" and start it")
+	case f.Stop: // a stop without a start means that a node's files are converted for a kubelet that is not installed yet
+		rows.Add("next", "install kubelet "+release+" and start it")
 	}
-	switch {
-	case node != nil:
-		writeGroup(p, answer, rows)
-	case f.Undo && len(f.Files) > 0:
-		p.Answer(page.Plain, "The last fix can be undone.", rows...)
-	default: // describeFiles has written a sentence for each file
-		p.Rows(rows...)
-	}
-	return writePage(w, p)
 }
 
 // earlierFailure returns a note that explains why the plan starts the kubelet, if the user could not tell otherwise.

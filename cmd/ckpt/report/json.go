@@ -69,7 +69,8 @@ func fileObjectOf(f File, o Options) fileObject {
 		ofNode := AnswerOf(f.OnNode)
 		obj.Answer, advice = ofNode.Line(), f.OnNode.Main
 	} else {
-		ofFile := f.answer(o, brief) // also for ckpt explain, whose JSON has the checksums in fields of their own
+		// Even ckpt explain gets the brief answer here. Its JSON has the details, such as the checksums, in other fields.
+		ofFile := f.answer(o, brief)
 		obj.Answer, advice = f.firstLine(&ofFile), &ofFile.Answer
 	}
 	obj.Outcome = f.Outcome(o.Strict).String()

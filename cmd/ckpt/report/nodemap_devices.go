@@ -82,17 +82,17 @@ func (h *Holdings) findOrAddDevice(resource, id string) *pluginDevice {
 	return h.devices[resource][id]
 }
 
-// devicesWhere returns the assigned and free devices that matches selects, grouped by resource. matches is called with
-// the NUMA nodes of each device. Devices without a NUMA node are left out. The lists of free devices are nil if no
-// running kubelet has said where those are.
-func (h Holdings) devicesWhere(matches func(nodes []int) bool) (all []NUMADevices) {
+// devicesWhere returns the assigned and free devices for whose NUMA nodes isWanted returns true, grouped by resource.
+// Devices without a NUMA node are left out. The lists of free devices are nil if no running kubelet has said where
+// those are.
+func (h Holdings) devicesWhere(isWanted func(nodes []int) bool) (all []NUMADevices) {
 	for resource, devices := range sorted.All(h.devices) {
 		selected := NUMADevices{Resource: resource, Held: []string{}}
 		if h.reportedNodes != nil {
 			selected.Free = []string{}
 		}
 		for id, d := range sorted.All(devices) {
-			if len(d.nodes) == 0 || !matches(d.nodes) {
+			if len(d.nodes) == 0 || !isWanted(d.nodes) {
 				continue
 			}
 			if d.pods == nil { // the device is assigned to no pod

@@ -61,7 +61,8 @@ type nodeRow struct {
 	steps []page.Row
 }
 
-// uniqueName returns the node's name. If other nodes share that name, it adds the path.
+// uniqueName returns the node's name. If other nodes share that name, it returns the host name and the path instead, as
+// in "node1 (bundle.tgz)".
 func (n *Nodes) uniqueName(r nodeRow) string {
 	if n.names[r.name] == 1 {
 		return r.name

@@ -14,7 +14,7 @@ import (
 
 // Observed returns h with facts added that the state files do not have: whether each container runs, which NUMA nodes
 // the devices are on, and which containers differ from their assignments. It takes them from r, the assessment of the
-// node. The holders in h are updated in place.
+// node. It also modifies the original h, because the result shares its holders.
 func (h Holdings) Observed(r *assess.Result) Holdings {
 	pods := r.Snapshot.Inventory()
 	for _, c := range h.Holders {
@@ -23,7 +23,7 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 	if h.deviceState != nil {
 		h.placeDevices(r.Snapshot.DeviceNodes)
 	}
-	h.observed = r
+	h.observed = r // writeObserved later reads r.Mismatches, the containers that differ from their assignments
 	return h
 }
 

@@ -165,19 +165,17 @@ func (a *NodeAnswer) Line() string {
 		return "it is unknown whether the kubelet will start: " + a.Undecided
 	}
 	group := a.decidingGroup(a.groupReleases())
-	problems := group.Problems
-	if a.isBadOnlyByWarnings() { // the first warning stands in for a problem
-		problems = a.warningMessages()[:1]
-	}
-	if len(problems) == 0 {
+	switch {
+	case a.isBadOnlyByWarnings(): // "FIRST WARNING: kubelet 1.36 will start"
+		return a.warningMessages()[0] + ": " + group.subject + a.startPredicate(group.Told)
+	case len(group.Problems) == 0: // "kubelet 1.36 will start, and running pods keep …"
 		return group.subject + strings.TrimSuffix(group.Sentence, ".")
+	case group.Stops, group.Outcome == Unknown: // "PROBLEM, and PROBLEM: kubelet 1.36 will not start", or "cannot be judged"
+		return strings.Join(group.Problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)
 	}
-	startsButPodsLose := group.Outcome != Unknown && !group.Stops && !a.isBadOnlyByWarnings()
-	if startsButPodsLose {
-		// Keep the order of the normal sentence. "A pod loses its CPUs: kubelet 1.36 will start" would read as a cause.
-		return group.subject + strings.TrimSuffix(cmp.Or(group.fullSentence, group.Sentence), ".")
-	}
-	return strings.Join(problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)
+	// The problems harm pods: "kubelet 1.36 will start, but PROBLEM". In front, they would read as the cause of the start.
+	// Only fullSentence names all of them. It is empty in a Told that another program has built.
+	return group.subject + strings.TrimSuffix(cmp.Or(group.fullSentence, group.Sentence), ".")
 }
 
 // startPredicate returns the words after "kubelet 1.36" that say whether it starts, and how certain that is. told is the

@@ -59,17 +59,20 @@ func (b *builder) describeOldFormat() {
 	b.addImportantWarnings()
 }
 
-// adviseOnOtherReleases adds the next step for an accepted file that some releases cannot read. Nothing needs to be done
-// today, but an upgrade or a rollback to one of those releases would fail.
+// adviseOnOtherReleases may set the next step for an accepted file, to prepare for an upgrade or a rollback to a release
+// that cannot read it. The advice on an upgrade replaces any other next step, and the advice on a rollback does not.
 func (b *builder) adviseOnOtherReleases() {
 	r := b.readers
-	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
-	namesGates := len(r.acceptWithGates) > 0 // the answer already names feature gates with which some releases read the file
-	switch {
-	case newestRefuses && !namesGates:
-		b.answer.Next = beforeUpgrade
-	case !newestRefuses && namesGates && b.answer.Next == "":
-		// A note says that an older kubelet needs a feature gate. This step leads to the alternative, which is to convert the file.
+	gatesHelp := len(r.acceptWithGates) > 0 // the answer already names feature gates with which more releases read the file
+	if upgradeWouldFail := slices.Contains(r.refuse, r.newest.Release); upgradeWouldFail {
+		if !gatesHelp { // otherwise those gates are the advice
+			b.answer.Next = beforeUpgrade
+		}
+		return
+	}
+	// Only older releases refuse the file, if any do. That is normal for a newer format, and by itself gets no step. But if
+	// the answer tells an older kubelet to use a feature gate, this step leads to the alternative of converting the file.
+	if gatesHelp && b.answer.Next == "" {
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }

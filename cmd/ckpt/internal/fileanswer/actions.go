@@ -43,9 +43,11 @@ const AsksFirst = " (ckpt shows its plan and asks first)"
 func (b *builder) adviseFixOnNode(purpose, release string) { b.advise(b.fixOnNode(purpose, release)) }
 
 // adviseRepair adds the step that repairs a damaged file. release is the kubelet to repair it for, or "" for the
-// default. ckpt fix FILE is advised only for a copy whose original content the diagnosis has found for certain. Other
-// repairs need ckpt fix on the node, because only the running containers show what the file has lost. The exception is
-// a copy that was damaged by pasting it as text, which gets the hint of that finding as its step.
+// default. The step is the first of these that applies:
+//   - ckpt fix FILE, for a copy whose original content the diagnosis has found for certain;
+//   - the hint of finding.Pasted, for a copy that was damaged by pasting it as text;
+//   - ckpt fix on the node to restore the file, if its original content is certain;
+//   - ckpt fix on the node to repair or replace the file, because only the running containers show what it has lost.
 func (b *builder) adviseRepair(release string) {
 	pasted := b.finding(finding.Pasted)
 	isCopy := !b.isInKubeletDir()
@@ -54,7 +56,7 @@ func (b *builder) adviseRepair(release string) {
 		command := "ckpt fix" + b.NodeFlags + kubeletFlag(release) + " " + termtext.ShellPath(b.Name)
 		text := toRestore + forKubelet(release) + ", run: " + command
 		b.advise(assess.Action{Kind: assess.RunFix, Text: text, Run: command, Command: command, File: b.Name})
-	case pasted != nil && isCopy: // the damage came from copying the file as text
+	case pasted != nil && isCopy:
 		b.adviseManual(pasted.Hint)
 	case b.canBeRestored():
 		b.adviseFixOnNode(toRestore, release)

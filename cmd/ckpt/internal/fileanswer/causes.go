@@ -81,14 +81,15 @@ func (b *builder) causeIsCertain() bool {
 	return best.Kind != kubelet.KindUnknown && best.Confidence == kubelet.Certain
 }
 
-// placeOf returns the words that go before the cause e to say where the change is, such as "in the file, ". Without
-// them, a reader could take a changed value or key for a change of the machine or of a pod. Other kinds of damage get
-// "", unless only one of the file's two copies of the state is broken.
+// placeOf returns the words that go before the cause e to say where the change is. If only one of the file's two copies
+// of the state is broken, they name that copy. Otherwise a changed value or key gets "in the file, ", so that a reader
+// does not take it for a change of the machine or of a pod. Any other cause gets "".
 func (b *builder) placeOf(e kubelet.Explanation) string {
 	if place := b.brokenCopyPrefix(); place != "" {
 		return place
 	}
-	changesValue := e.Kind == kubelet.KindValue && e.Old != e.New && !isAboutChecksum(e)
+	showsTwoValues := e.Old != e.New // they are equal if both are masked, or if only their quotes have changed
+	changesValue := e.Kind == kubelet.KindValue && showsTwoValues && !isAboutChecksum(e)
 	if changesValue || e.Kind == kubelet.KindKey {
 		return "in the file, "
 	}

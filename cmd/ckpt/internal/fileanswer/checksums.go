@@ -43,7 +43,7 @@ func (b *builder) addChecksums() {
 		if c.OK && !b.Detailed {
 			continue
 		}
-		if !c.OK && b.isPartlyDecoded() { // a checksum computed from only a part of the file would mislead
+		if !c.OK && b.mainFaultIsDecoding() { // a checksum computed from only a part of the file would mislead
 			b.answer.Checksums = collections.AppendUnique(b.answer.Checksums, notChecked)
 			continue
 		}
@@ -113,7 +113,7 @@ func (b *builder) describeOldTypeName(c kubelet.Checksum) string {
 	coversStruct := c.TypeName != "" && c.TypeName != "string"                        // the hashed text starts with the name of the struct
 	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory // only these managers do
 	switch {
-	case isForOlderKubelets:
+	case isForOlderKubelets: // only the CPU and memory managers write such a checksum, and it always covers a renamed struct
 		return c.TypeName + " (the old Go type name in the checksum for older kubelets, which makes a rollback possible)"
 	case coversStruct && renamesTypes:
 		return c.TypeName + " (the old Go type name that this format always uses in its checksum)"

@@ -8,38 +8,60 @@ import (
 // describePartlyCorrupt answers for a file with a copy of the state for older kubelets and one for newer kubelets, of
 // which only one has the right checksum.
 func (b *builder) describePartlyCorrupt() {
-	r, sums := b.readers, b.Verdict.Checksums
-	onlyOlderCopyIsBroken := sums[0].OK // sums[0] covers the copy for newer kubelets, and sums[1] the other
-	lacksOlderChecksum := onlyOlderCopyIsBroken && sums[1].Stored == 0
+	r := b.readers
+	newerSum, olderSum := b.Verdict.Checksums[0], b.Verdict.Checksums[1]
+	onlyOlderCopyIsBroken := newerSum.OK
 	refusedForAnotherReason := len(r.cannotDecode) == 0 && len(r.notStarting) > 0 && b.hasSeverity(kubelet.SeverityError)
-	switch {
-	case lacksOlderChecksum && len(r.notStarting) == 0: // no kubelet needs that checksum, so there is nothing to repair
-		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
-		return
-	case onlyOlderCopyIsBroken && refusedForAnotherReason: // the broken copy is not what stops these kubelets
+	if onlyOlderCopyIsBroken && refusedForAnotherReason { // the broken copy is not what stops these kubelets
 		b.describeOtherKubelet()
 		return
-	case lacksOlderChecksum && len(r.cannotDecode) > 0:
-		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
-		b.addNotesOnOtherReleases()
-	case len(r.accept) > 0 && len(r.refuse) > 0:
-		b.say("is partly corrupt: " + r.whoCanRead())
-	case len(r.cannotDecode) > 0:
-		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.cannotDecode) + " will not start with it")
-		b.addNotesOnOtherReleases()
-	default:
-		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
 	}
-	if lacksOlderChecksum {
-		b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
-	} else {
-		b.addCause("the file has two copies of its state, one for newer kubelets and one for older kubelets")
-		b.addCauseOfMismatch()
+	if onlyOlderCopyIsBroken && olderSum.Stored == 0 {
+		b.describeMissingOlderChecksum()
+		return
 	}
+	b.sayPartlyCorrupt()
+	b.addCause("the file has two copies of its state, one for newer kubelets and one for older kubelets")
+	b.addCauseOfMismatch()
 	if onlyOlderCopyIsBroken {
 		b.adviseOnOlderCopy()
 	} else {
 		b.adviseRepair(b.Release)
+	}
+}
+
+// describeMissingOlderChecksum answers for a file whose copy of the state for newer kubelets is intact, but whose copy
+// for older kubelets has no checksum.
+func (b *builder) describeMissingOlderChecksum() {
+	r := b.readers
+	if allKubeletsStart := len(r.notStarting) == 0; allKubeletsStart { // so there is nothing to repair
+		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
+		return
+	}
+	if someRefuseTheCopy := len(r.cannotDecode) > 0; someRefuseTheCopy {
+		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	} else {
+		b.sayPartlyCorrupt()
+	}
+	b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")
+	b.adviseOnOlderCopy()
+}
+
+// sayPartlyCorrupt sets the sentence for a file with one broken copy of its state. The sentence says what that means for
+// the releases that were asked about.
+func (b *builder) sayPartlyCorrupt() {
+	r := b.readers
+	releasesDisagree := len(r.accept) > 0 && len(r.refuse) > 0
+	someRefuseTheCopy := len(r.cannotDecode) > 0
+	switch {
+	case releasesDisagree:
+		b.say("is partly corrupt: " + r.whoCanRead())
+	case someRefuseTheCopy: // and no release accepts the file, except perhaps with other feature gates
+		b.say("is partly corrupt: one of its checksums does not match, so " + Kubelets(r.cannotDecode) + " will not start with it")
+		b.addNotesOnOtherReleases()
+	default: // the broken copy stops none of the releases, for example because they all read the other copy
+		b.say("is partly corrupt: one of its checksums does not match, but " + r.whoCanRead())
 	}
 }
 
@@ -52,9 +74,12 @@ func (b *builder) adviseOnOlderCopy() {
 	switch {
 	case release == "": // no release that was asked about fails at the broken copy, or ckpt fix cannot write for it
 		b.answer.Next = beforeRollback
-	case b.readers.askedAllReleases && b.canBeRestoredHere(): // ckpt fix FILE restores both copies
+	case b.readers.askedAllReleases && b.canBeRestoredHere():
+		// ckpt fix FILE restores both copies, so it needs no --kubelet.
 		b.adviseRepair("" /* release */)
-	default: // on a node, ckpt fix repairs only the copy that the named release reads
+	default:
+		// The command gets --kubelet, either because the user has named releases, or because it runs on a node. There
+		// ckpt fix repairs only the copy that the named release reads.
 		b.adviseRepair(release)
 	}
 }

@@ -17,7 +17,8 @@ type Readers struct {
 	// accept has the releases that can use the file, as canUse defines it, and refuse has those that cannot. Both start
 	// with the oldest. If askedAllReleases is set, releases whose start ckpt does not simulate are normally left out.
 	accept, refuse []string
-	// notStarting has the releases in refuse that stop with an error. The others start, but lose assignments.
+	// notStarting has the releases in refuse that fail with an error. The others start, but lose assignments. The error
+	// stops the kubelet, except for the device manager's file: the kubelet then logs it and starts without the file.
 	notStarting []string
 	// acceptWithGates has the releases that accept the file only with other gates. The key is a phrase from [gateNames],
 	// such as "the feature gate A".
@@ -41,12 +42,12 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 	r := Readers{acceptWithGates: map[string][]string{}, ignore: map[string][]string{}}
 	r.askedAllReleases = coversAll(answers, startup.Releases())
 	fewestGates := map[string]int{} // by release, the smallest number of gates that make it accept the file
-	for _, a := range answers {
+	for i, a := range answers {
 		if wasDecoded := a.Read != ""; wasDecoded {
 			r.canDecode = collections.AppendUnique(r.canDecode, a.Release)
 		}
-		// addDefaultAnswer stores its answer in r.newest, so r.newest.Release is the release of the previous answer.
-		if isFirstOfRelease := a.Release != r.newest.Release; isFirstOfRelease {
+		isFirstOfRelease := i == 0 || a.Release != answers[i-1].Release
+		if isFirstOfRelease {
 			r.addDefaultAnswer(a)
 			continue
 		}
@@ -68,7 +69,7 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 }
 
 // addDefaultAnswer records what a release does with the file under its default feature gates. It must be called for the
-// oldest release first. A very old release that refuses the file is left out, unless the user asked about it.
+// oldest release first. A very old release that refuses the file is recorded only if the user has named releases.
 func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 	r.newest = a
 	r.addIgnored(a)
@@ -76,7 +77,9 @@ func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 		r.accept = append(r.accept, a.Release)
 		return
 	}
-	if isVeryOld := !slices.Contains(startup.Releases(), a.Release); isVeryOld && r.askedAllReleases {
+	isVeryOld := !slices.Contains(startup.Releases(), a.Release) // ckpt does not simulate its start
+	userNamedReleases := !r.askedAllReleases
+	if isVeryOld && !userNamedReleases {
 		return
 	}
 	r.refuse = append(r.refuse, a.Release)

@@ -18,15 +18,18 @@ func (b *builder) describeStateFile() {
 	v := &b.Verdict
 	hasNoChecksum := v.State == kubelet.StateUnsigned
 	anyChecksumFails := !hasNoChecksum && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
-	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK                          // the first is the one that the newest kubelet checks
+	// The first checksum is the one that the newest kubelet checks.
+	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK
 	refusedOnlyForContent := len(b.readers.refuse) > 0 && len(b.readers.cannotDecode) == 0 // and not for its format or checksum
+	hasError := b.hasSeverity(kubelet.SeverityError)
+	failsOnlyByStrict := b.answer.Outcome == assess.Bad && !hasError
 	switch {
 	case b.finding(finding.WrongKind) != nil:
 		b.describeWrongKind()
 		return // its checksums are those of another kind
 	case v.State == kubelet.StateDamaged:
 		b.describeDamaged()
-	case b.isPartlyDecoded():
+	case b.mainFaultIsDecoding():
 		b.describePartlyDecoded()
 	case b.kubeletBug() != nil:
 		b.describeKubeletBug()
@@ -38,12 +41,13 @@ func (b *builder) describeStateFile() {
 		b.describeOtherPolicy()
 	case anyChecksumFails:
 		b.describePartlyCorrupt()
-	case b.hasSeverity(kubelet.SeverityError) && b.listsContainerIDs() && refusedOnlyForContent:
+	case hasError && b.listsContainerIDs() && refusedOnlyForContent:
 		b.describeNeedForContainers()
-	case b.hasSeverity(kubelet.SeverityError):
+	case hasError:
 		b.describeOtherKubelet()
-	case b.listsContainerIDs() && b.readers.askedAllReleases && b.answer.Outcome != assess.Bad:
-		// A file without an error can be bad only because of --strict. describeAccepted has the sentence for that case.
+	case b.listsContainerIDs() && b.readers.askedAllReleases && !failsOnlyByStrict:
+		// This answer names the releases for which the format is too old. If the user has named releases, none of them is
+		// among those, or the file would have an error.
 		b.describeOldFormat()
 	default:
 		b.describeAccepted()
@@ -102,9 +106,10 @@ func (b *builder) describeDamaged() {
 	b.adviseRepair(b.Release)
 }
 
-// isPartlyDecoded reports whether the file's main fault is a part within it that cannot be decoded. That is not so if the
-// checksum for the newest kubelet is wrong too, because a wrong checksum is the more basic fault.
-func (b *builder) isPartlyDecoded() bool {
+// mainFaultIsDecoding reports whether the file's main fault is that it is valid JSON, but cannot be decoded. That is not
+// so if the checksum for the newest kubelet is wrong too, because a wrong checksum is the more basic fault.
+func (b *builder) mainFaultIsDecoding() bool {
+	// Inner is about the JSON that some formats embed in a string, and InnerOfAll is about the file's own fields.
 	if b.finding(finding.Inner, finding.InnerOfAll) == nil {
 		return false
 	}
@@ -212,14 +217,16 @@ func (b *builder) isForAnotherPolicy() bool {
 }
 
 // intactPrefix returns the start of a sentence about a file that a kubelet refuses although it is not damaged, such as
-// "is intact, but ". The caller appends the reason. A file is called intact only if its checksums confirm that.
+// "is intact, but ". The caller appends the reason. The file must either have no checksum, or match the checksum that
+// the newest kubelet checks.
 func (b *builder) intactPrefix() string {
 	if b.Verdict.State == kubelet.StateUnsigned {
 		return "has no checksum, and "
 	}
 	allChecksumsMatch := MatchingChecksums(&b.Verdict) != ""
-	if len(b.Verdict.Checksums) > 1 && !allChecksumsMatch {
-		return "cannot be used as it is: " // the copy for older kubelets is faulty, but that is not why the file is refused
+	olderCopyIsBroken := len(b.Verdict.Checksums) > 1 && !allChecksumsMatch
+	if olderCopyIsBroken { // so the file is not intact, although that is not why it is refused
+		return "cannot be used as it is: "
 	}
 	return "is intact, but "
 }
@@ -343,14 +350,14 @@ func (b *builder) explainStrict() {
 	}
 }
 
-// consequence returns the end of a sentence that says what happens to kubelets that refuse the file, such as ", so no
-// kubelet starts with it". It is empty if no kubelet refuses the file.
+// consequence returns the end of a sentence that says what happens to kubelets that fail to load the file, such as ", so
+// no kubelet starts with it". It is empty if every kubelet loads the file, even if some lose assignments.
 func (b *builder) consequence() string {
 	r := b.readers
 	switch {
 	case len(r.notStarting) == 0:
 		return ""
-	case b.Verdict.Kind == kubelet.Device: // the device manager logs the error and starts empty
+	case b.Verdict.Kind == kubelet.Device: // for this file, notStarting only means that loading fails; the kubelet starts anyway
 		return ", so the kubelet ignores it and forgets its device assignments"
 	case r.askedAllReleases && !r.anyAccepts() && len(r.notStarting) == len(r.refuse):
 		return ", so no kubelet starts with it"
