@@ -42,6 +42,22 @@ func (c *countedContext) Err() error {
 	return errCounted
 }
 
+// Deep nesting does not add candidates to the search, each of which would copy the whole file. The search asks its
+// context once for each candidate.
+func TestDiagnoseDeepNesting(t *testing.T) {
+	const mostQuestions = 1000
+	for _, level := range []string{`{"a":`, `[`, `{"a":[`} {
+		for _, depth := range []int{90, 20_000} {
+			blob := []byte(strings.Repeat(level, depth) + "?}")
+			ctx := &countedContext{Context: t.Context(), left: mostQuestions}
+			Diagnose(ctx, blob, DiagnoseOptions{Options: Options{Kind: CPU}})
+			if ctx.after > 0 {
+				t.Errorf("%d times %s: the search asked its context more than %d times", depth, level, mostQuestions)
+			}
+		}
+	}
+}
+
 // longValues are files with one value, or name, of n bytes that no kubelet writes.
 func longValues(t *testing.T, n int) map[string][]byte {
 	all := map[string][]byte{}

@@ -145,14 +145,21 @@ func (e *explainer) explainSyntaxError([]Version) {
 		}
 		return
 	}
-	// One of the brackets that are still open may have been another character.
-	for _, n := range slices.Backward(jsontree.Parse(e.blob, nil).Nodes) {
-		isOpen := !n.Whole && (n.Kind == '{' || n.Kind == '[')
-		if isOpen && e.mendByte(n.From) {
-			return
-		}
+	// A bracket that was another character breaks the JSON before a further bracket opens, so only the innermost can be wrong.
+	if at, found := innermostOpenBracket(e.blob); found && e.mendByte(at) {
+		return
 	}
 	e.mendAround(errorAt)
+}
+
+// innermostOpenBracket returns the offset of the last bracket that is still open where the JSON in blob breaks.
+func innermostOpenBracket(blob []byte) (at int, found bool) {
+	for _, n := range slices.Backward(jsontree.Parse(blob, nil).Nodes) {
+		if !n.Whole && (n.Kind == '{' || n.Kind == '[') {
+			return n.From, true
+		}
+	}
+	return 0, false
 }
 
 // mendingBytes are the characters that are tried in place of a damaged byte of JSON.
