@@ -101,6 +101,8 @@ func TestDiagnoseClasses(t *testing.T) {
 			first, second := s[strings.Index(s, `{"ClaimUID":"678b`):strings.Index(s, `,{"ClaimUID":"13b7`)], s[strings.Index(s, `{"ClaimUID":"13b7`):len(s)-2]
 			return strings.NewReplacer(first, second, second, first).Replace(s)
 		}), KindSwapped, "Data.ClaimInfoStateList[0]", ""},
+		{"first NUMA node is not a number", mem, replacing(`"0":`, `"x":`), KindKey, `machineState["x"]`, "0"},
+		{"last NUMA node is not a number", mem, replacing(`"1":`, `"x":`), KindKey, `machineState["x"]`, "1"},
 		{"half cut off", dualM, onData(func(s string) string { return s[:500] }), KindHalves, "data", ""},
 		{"half emptied", dual, onData(func(string) string { return "" }), KindHalves, "data", ""},
 		{"NUL bytes in a half", dual, func(b []byte) []byte {

@@ -17,6 +17,9 @@ import (
 // The search needs the text that the checksum covers, and that text exists only if the file decodes. The rules here
 // make the file decodable first.
 
+// unusedNUMANode is the placeholder for a damaged ID of a NUMA node. It must not repeat the ID of another node.
+const unusedNUMANode = "999"
+
 // explainUndecodable explains a file that is valid JSON, but has a name or value that cannot be decoded, such as a
 // letter in the ID of a NUMA node. The search for the original needs a file that decodes. explainUndecodable therefore
 // replaces the damaged text by a placeholder, and then searches at that place only. It gives up when the searches
@@ -44,11 +47,10 @@ func (e *explainer) explainUndecodable(versions []Version) {
 					searchIfAffordable(replaced(e.blob, n.From, n.To, placeholder), &place{node: n})
 				}
 			}
-			// The only numeric map keys are the IDs of NUMA nodes. A placeholder for one must not repeat another key.
+			// The only numeric map keys are the IDs of NUMA nodes.
 			mustBeNumber := n.Key && hasNumericKeys(n.Up)
 			if _, err := strconv.Atoi(n.Name); mustBeNumber && err != nil {
-				const unusedNUMANode = `"999"`
-				searchIfAffordable(replaced(e.blob, n.Start, n.NameEnd, unusedNUMANode), &place{node: n, isName: true})
+				searchIfAffordable(replaced(e.blob, n.Start, n.NameEnd, jsontree.Quote(unusedNUMANode)), &place{node: n, isName: true})
 			}
 		}
 	}
@@ -91,10 +93,14 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	if s == nil {
 		return
 	}
+	name := damaged.Name
+	if damaged.isName {
+		name = unusedNUMANode
+	}
 	// damaged is a position in the file, but the search works on the text that the checksum covers. Find the place in that
 	// text that corresponds to damaged. Find is slow, so first rule out the places with both another index and another name.
 	s.eachPlace(func(p *place) {
-		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == damaged.Name)
+		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == name)
 		if !mayBeSame {
 			return
 		}
