@@ -13,9 +13,9 @@ import (
 // fileStart matches the start of any kind of state file, to find one among other JSON.
 var fileStart = regexp.MustCompile(`\{[\s>]*["“](?:policyName|[dD]ata|version|allocationEntries)["”]\s*:`)
 
-// checksumNameEnd is the common end of "checksum", "Checksum" and "dataChecksum", one of which is the last field of
-// every state file.
-const checksumNameEnd = `hecksum"`
+// fileEnd matches the end of any kind of state file: the field "checksum", "Checksum" or "dataChecksum", and the closing
+// brace soon after it. The value between them may be damaged.
+var fileEnd = regexp.MustCompile(`(?s)[cC]hecksum.{0,20}\}`)
 
 // dataString matches the start of a file whose content is a JSON document within a string.
 var dataString = regexp.MustCompile(`^\{\s*"([dD]ata)"\s*:\s*"`)
@@ -39,14 +39,14 @@ func Readable(blob []byte) []byte {
 		return nil // the JSON is complete
 	}
 	if fault.Reason != jsonfault.Truncated {
-		// Keep only what precedes the syntax error, and let the checks below see what was copied after it. A "..." is
+		// Keep only what precedes the syntax error, and let the check below see what was copied after it. A "..." is
 		// found there, because the scanner copies dots as parts of a number.
 		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
 	}
 	// A file whose end is present is not truncated. The exception is a file in which somebody has replaced a part by "...",
 	// for example to shorten it for a bug report.
 	isElided := bytes.HasPrefix(s.rest, []byte("..."))
-	hasEnd := isClosed || bytes.Contains(s.rest, []byte(checksumNameEnd))
+	hasEnd := isClosed || fileEnd.Match(text[start:])
 	if hasEnd && !isElided {
 		return nil // the file is not truncated, but damaged in another way
 	}

@@ -12,6 +12,7 @@ var truncatedFiles = map[string]string{
 	`{"policyName":"static","entries":{"a":{"c":"1"}, ...},"checksum":1}`:     `{"policyName":"static","entries":{"a":{"c":"1"}}}`,
 	`{"Data":"{\"kind\":\"K\",\"List\":[{\"a\":\`:                             `{"Data":"{\"kind\":\"K\",\"List\":[{}]}"}`,
 	`{"data":"{\"entries\":{\"a`:                                              `{"data":"{\"entries\":{}}","checksum":0}`,
+	`{"policyName":"static","checksum":1,"data":"{\"entries\":{}`:             `{"policyName":"static","checksum":1}`,
 
 	`{"policyName":"static","checksum":1}`:  "",
 	`{"policyName":"static"?,"checksum":1}`: "",
@@ -22,6 +23,22 @@ func TestReadable(t *testing.T) {
 	for text, want := range truncatedFiles {
 		if got := string(Readable([]byte(text))); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+// A file whose end is present is not truncated, wherever its JSON breaks.
+func TestReadableIgnoresCompleteFiles(t *testing.T) {
+	for _, text := range []string{
+		`{"policyName":"static,"entries":{"a":{"c":"1"}},"checksum":123}`,
+		`{"policyName":"static","entries":{"a":{{"c":"1"}},"checksum":123}`,
+		`{"policyName":"static","checksum:123}`,
+		`{"policyName":"static","checksum":1x3}`,
+		`{"policyName":"static","checksum":1"3}node:~$ `,
+		`{"policyName":"static","checksum":1,"data":"{}?,"dataChecksum":123}`,
+	} {
+		if got := Readable([]byte(text)); got != nil {
+			t.Errorf("%s: got %s, want nothing", text, got)
 		}
 	}
 }
