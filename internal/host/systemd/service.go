@@ -137,10 +137,7 @@ func (u *Units) Load(name string) *Service {
 			}
 		}
 	}
-	for _, s := range l.settings["WorkingDirectory"] { // the last one wins; "-" only makes the directory optional
-		// If a specifier cannot be expanded, the directory is left empty, and no error is recorded.
-		l.WorkingDirectory, _ = l.specifiers.expand(strings.TrimPrefix(s.value, "-"))
-	}
+	l.loadWorkingDirectory()
 	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
 		l.addError(s.wrapError(fmt.Errorf("because of %s, the service does not see the host's files", s.key)))
 	}
@@ -179,6 +176,22 @@ func (l *loader) loadCommands() {
 			l.Hooks = append(l.Hooks, commands...)
 		}
 	}
+}
+
+// loadWorkingDirectory sets l.WorkingDirectory from the last such setting. A directory that ckpt cannot work out is recorded as
+// an error, because the meaning of each relative path depends on it.
+func (l *loader) loadWorkingDirectory() {
+	settings := l.settings["WorkingDirectory"]
+	if len(settings) == 0 {
+		return
+	}
+	last := settings[len(settings)-1]
+	dir, err := l.specifiers.expand(strings.TrimPrefix(last.value, "-")) // "-" only makes the directory optional
+	if err != nil {
+		l.addError(last.wrapError(err))
+		return
+	}
+	l.WorkingDirectory = dir
 }
 
 // templateOf returns a@.service for a@b.service, and "" for a service that is no instance.

@@ -116,6 +116,8 @@ func TestLoad(t *testing.T) {
 		"open quote":                  {tree{dropIn: head + `Environment="X=1`}, "", "quote"},
 		"continued comment":           {tree{"/env": "# old \\\nX=1"}, "", "254"},
 		"UTF-16":                      {tree{"/env": "X\x00=\x00"}, "unit", "UTF-8"},
+		"unknown working directory":   {tree{dropIn: head + "WorkingDirectory=/d/%m"}, "unit", "line 2: the value of specifier %m"},
+		"the same, overridden":        {tree{dropIn: head + "WorkingDirectory=/d/%m\nWorkingDirectory=/d"}, "unit", ""},
 		"bad section":                 {tree{dropIn: "[Service\n"}, "unit", "section"},
 		"unreadable drop-in":          {tree{dropIn: "!"}, "unit", "permission"},
 		"dangling drop-in":            {tree{dropIn: "-> /gone"}, "unit", "links"},
