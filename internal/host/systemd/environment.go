@@ -28,8 +28,11 @@ func (l *loader) loadEnvironment() {
 		for rest := s.value; rest != ""; {
 			var word string
 			word, rest, _ = cutWord(rest, inEnvironment) // an error leaves both results empty, so the rest of the line is ignored
-			// NAME=VALUE unsets the variable only if it has that value.
-			if name, value, hasValue := strings.Cut(word, "="); !hasValue || l.Env[name].Text == value {
+			name, value, hasValue := strings.Cut(word, "=")
+			if !hasValue {
+				delete(l.Env, name)
+				delete(l.Uncertain, name)
+			} else if l.Env[name].Text == value { // NAME=VALUE unsets the variable only if it has that value
 				delete(l.Env, name)
 			}
 		}

@@ -113,6 +113,8 @@ func TestLoad(t *testing.T) {
 		"specifiers":                  {tree{dropIn: start + "k %H %l %N 5%"}, "n.example|n|a-b|5%", ""},
 		"unknown specifier":           {tree{dropIn: head + "Environment=X=%m"}, "", "line 2: the value of specifier %m"},
 		"the same, in an unused one":  {tree{dropIn: head + "Environment=PROXY=a%40b"}, "unit", ""},
+		"the same, in an unset one":   {tree{dropIn: head + "Environment=X=%m\nUnsetEnvironment=X"}, "", ""},
+		"the same, maybe unset":       {tree{dropIn: head + "Environment=X=%m\nUnsetEnvironment=X=unit"}, "", "specifier %m"},
 		"open quote":                  {tree{dropIn: head + `Environment="X=1`}, "", "quote"},
 		"continued comment":           {tree{"/env": "# old \\\nX=1"}, "", "254"},
 		"UTF-16":                      {tree{"/env": "X\x00=\x00"}, "unit", "UTF-8"},
