@@ -95,15 +95,14 @@ func (r *reader) checkProcessesVisible() error {
 	if r.hasLivePod() {
 		// Processes were found all the same, since the pids controller counts those of all namespaces. The result is in doubt
 		// only if some cgroup had no such count, and was taken for empty because of its cgroup.procs alone.
-		//
-		// The sign of hidden processes is that the root's file can be read and is empty. A file that is missing or unreadable
-		// shows nothing either way, and the other cgroups are then trusted.
-		rootSeemsEmpty := err == nil
-		if rootSeemsEmpty && r.reliedOnEmptyProcs {
-			return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
-				"run ckpt with hostPID")
+		if !r.reliedOnEmptyProcs {
+			return nil
 		}
-		return nil
+		if err != nil {
+			return fmt.Errorf("some cgroups list no process, and ckpt needs %s/cgroup.procs to confirm that: %w", r.hierarchy, err)
+		}
+		return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
+			"run ckpt with hostPID")
 	}
 	noCgroupsAtAll := !r.Busy && errors.Is(err, ErrMissing)
 	if noCgroupsAtAll {

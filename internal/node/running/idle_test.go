@@ -30,6 +30,12 @@ func TestOtherPIDNamespace(t *testing.T) {
 		if o := n.observe(); !o.Busy || !strings.Contains(o.Incomplete, "hostPID") {
 			t.Errorf("%+v without the pids controller: got %+v, want it Busy and Incomplete with hostPID", l, o)
 		}
+		// Without the root's list, nothing shows whether the other lists are complete.
+		delete(n.files, n.top()+"/cgroup.procs")
+		if o := n.observe(); !strings.Contains(o.Incomplete, n.top()+"/cgroup.procs") {
+			t.Errorf("%+v without the root's cgroup.procs: got Incomplete %q, want it to name that file", l, o.Incomplete)
+		}
+		n.files[n.top()+"/cgroup.procs"] = ""
 		maps.Copy(n.files, counts)
 		if diff := cmp.Diff(want, n.observe(), sets); diff != "" {
 			t.Errorf("%+v (-on the node +in a pod):\n%s", l, diff)
