@@ -231,15 +231,19 @@ func describe(object mapping) string {
 	return fmt.Sprintf("%.64s %.253q", cmp.Or(kind, "object"), name)
 }
 
+// encloses reports whether the path inner, such as spec.containers[0], is the path outer or lies below it. The empty path
+// is the whole document.
+func encloses(outer, inner string) bool {
+	return outer == "" || inner == outer || strings.HasPrefix(inner, outer+".") || strings.HasPrefix(inner, outer+"[")
+}
+
 // decode converts the pod's spec, together with the metadata of the object that contains it, to a podObject. It fails
 // if the spec has duplicate or unknown fields, or a value of the wrong type.
 func (p foundPod) decode() (*podObject, error) {
 	specPath := p.at.String()
 	for _, duplicate := range p.duplicates {
 		// A duplicate that encloses the spec, such as a second "spec", is what remains of another document without "---".
-		enclosesSpec := strings.HasPrefix(specPath+".", duplicate+".") || strings.HasPrefix(specPath, duplicate+"[")
-		isWithinSpec := strings.HasPrefix(duplicate, specPath)
-		if enclosesSpec || isWithinSpec {
+		if encloses(duplicate, specPath) || encloses(specPath, duplicate) {
 			return nil, fmt.Errorf("duplicate field %s: is a \"-\" or \"---\" missing?", duplicate)
 		}
 	}

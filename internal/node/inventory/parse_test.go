@@ -31,6 +31,8 @@ var manifests = []struct{ text, want string }{
 	{`spec: {nodeSelector: {resources: {limits: {}}}, ` + oneContainer + `}`, "spec.nodeSelector.resources must be a single value"},
 	{`spec: {containers: [{name: c, resources: {limits: {cpu: 40}}, name: d}]}`, "duplicate field spec.containers[0].name"},
 	{strings.Repeat("kind: Pod\nspec: {"+oneContainer+"}\n", 2), "duplicate field spec"},
+	{`{kind: Training, podLabels: {a: b, a: c}, pod: {` + oneContainer + `}}`, "map[cpu:2 memory:1Gi]"},
+	{`containers: [{name: c, name: d}]`, "duplicate field containers[0].name"},
 	{`spec: {containers: [{name: 1}]}`, "cannot be a number"},
 	{`{kind: Job, spec: {resources: {}, template: {spec: {` + oneContainer + `}}}}`, "unknown field spec.resources"},
 	{"{kind: Job, metadata: {name: j}, spec: {}}\n---\nspec: {" + oneContainer + "}", `Job "j" has no spec.template`},
