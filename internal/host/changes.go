@@ -13,7 +13,7 @@ import (
 
 // kubeletSocket is the socket that the kubelet creates once its CPU and memory managers have started. Its path ignores
 // --root-dir.
-const kubeletSocket = node.StateDir + "/device-plugins/kubelet.sock"
+const kubeletSocket = node.StateDir + "/" + node.DevicePluginSocket
 
 // lastStart returns when a kubelet last started far enough to admit pods, even if it has ended since. It returns the
 // zero time if that is unknown.

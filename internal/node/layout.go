@@ -15,6 +15,10 @@ const (
 	KubeadmFlags = StateDir + "/kubeadm-flags.env"
 )
 
+// DevicePluginSocket is the socket at which device plugins register with the kubelet. The path is relative to StateDir,
+// whatever --root-dir is.
+const DevicePluginSocket = "device-plugins/kubelet.sock"
+
 // Layout describes how a node launches its kubelet, and where the kubelet keeps its files. All paths are as seen on the
 // node.
 type Layout struct {

@@ -12,7 +12,7 @@ func TestAttributesAreKept(t *testing.T) {
 		t.Skip("not root")
 	}
 	const attr, label = "user.label", "kept"
-	d, files := node(t, "device-plugins/kubelet_internal_checkpoint")
+	d, files := newStateDir(t, "device-plugins/kubelet_internal_checkpoint")
 	if err := os.Chown(files[0].Path, 12, 34); err != nil {
 		t.Fatal(err)
 	}

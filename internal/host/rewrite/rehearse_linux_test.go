@@ -25,7 +25,7 @@ func namesBelow(t *testing.T, dir string) (names []string) {
 }
 
 func TestRehearsalLeavesNothingBehind(t *testing.T) {
-	d, files := node(t, "cpu_manager_state", deviceFile)
+	d, files := newStateDir(t, "cpu_manager_state", deviceFile)
 	want := namesBelow(t, d.Path)
 	if err := os.WriteFile(trialFile{dir: d.Path, original: files[0].Path}.path(), []byte("from a crash"), 0o600); err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestRehearsalFindsWhatStopsAWrite(t *testing.T) {
 		{"full disk", "device-plugins", "mount -t tmpfs -o size=4k none $0 && printf old >$0/kubelet_internal_checkpoint", "umount $0", "no space"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			d, files := node(t, "cpu_manager_state", deviceFile)
+			d, files := newStateDir(t, "cpu_manager_state", deviceFile)
 			target := filepath.Join(d.Path, c.target)
 			if out, err := exec.Command("sh", "-c", c.do, target).CombinedOutput(); err != nil {
 				t.Skipf("%v: %s", err, out)

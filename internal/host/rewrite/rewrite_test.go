@@ -17,8 +17,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
-// node makes files with the content "old", and returns them to be replaced by "new".
-func node(t *testing.T, names ...string) (d *Dir, files []File) {
+// newStateDir makes files with the content "old", and returns them to be replaced by "new".
+func newStateDir(t *testing.T, names ...string) (d *Dir, files []File) {
 	t.Helper()
 	d = Open(t.TempDir())
 	for _, name := range names {
@@ -43,7 +43,7 @@ func check(t *testing.T, path, want string) {
 }
 
 func TestReplaceAndUndo(t *testing.T) {
-	d, files := node(t, "cpu_manager_state", "device-plugins/kubelet_internal_checkpoint")
+	d, files := newStateDir(t, "cpu_manager_state", "device-plugins/kubelet_internal_checkpoint")
 	if err := d.Replace(files); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestReplaceAndUndo(t *testing.T) {
 
 // A node that needs a fix after each boot does not fill its disk.
 func TestBackupsAreBounded(t *testing.T) {
-	d, files := node(t, "cpu_manager_state", "memory_manager_state")
+	d, files := newStateDir(t, "cpu_manager_state", "memory_manager_state")
 	if err := d.Replace(files[1:]); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestBackupsAreBounded(t *testing.T) {
 
 // A missing file is made, and removed again.
 func TestMakeAndUndo(t *testing.T) {
-	d, files := node(t, "cpu_manager_state", "memory_manager_state")
+	d, files := newStateDir(t, "cpu_manager_state", "memory_manager_state")
 	lost := &files[1]
 	if err := os.Remove(lost.Path); err != nil {
 		t.Fatal(err)
@@ -118,7 +118,7 @@ func TestMakeAndUndo(t *testing.T) {
 
 // What has changed since is neither replaced nor undone.
 func TestChangedSince(t *testing.T) {
-	d, files := node(t, "cpu_manager_state", "memory_manager_state")
+	d, files := newStateDir(t, "cpu_manager_state", "memory_manager_state")
 	files[1].Old = []byte("older")
 	if err := d.Replace(files); err == nil || !strings.Contains(err.Error(), "has changed since it was read") {
 		t.Error(err)
@@ -245,7 +245,7 @@ func TestFaultAnywhere(t *testing.T) {
 // The backups of a file in device-plugins lie in another directory than the file.
 func TestUnloggedBackupIsNamedOnlyIfItDiffers(t *testing.T) {
 	for _, name := range []string{"cpu_manager_state", "device-plugins/kubelet_internal_checkpoint"} {
-		d, files := node(t, name)
+		d, files := newStateDir(t, name)
 		if err := errors.Join(d.Replace(files), os.Remove(filepath.Join(d.Path, Log))); err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/launch"
+	"github.com/kubeckpt/ckpt/internal/host/podresources"
+	"github.com/kubeckpt/ckpt/internal/node"
 )
 
 // restartDelay is how long a failed kubelet takes to listen again. With kubeadm's unit, systemd restarts it after 10 seconds, and it
@@ -118,13 +120,13 @@ func isKubeletOf(procDir string, stateDir fs.FileInfo) bool {
 // process reaches it, and Root the root of its node, out of which no link is followed.
 type Kubelet struct{ Root, Dir string }
 
-const podsSocket, devicesSocket = "/pod-resources/kubelet.sock", "/device-plugins/kubelet.sock"
+const podsSocket, devicesSocket = "/" + podresources.Socket, "/" + node.DevicePluginSocket
 
 // sockets lists the kubelet's sockets in the order in which it creates them.
 var sockets = [...]string{podsSocket, devicesSocket}
 
 // defaultDir is the kubelet's default --root-dir. The device manager's socket is below it even if --root-dir is different.
-const defaultDir = "/var/lib/kubelet"
+const defaultDir = node.StateDir
 
 // resolveWithinRoot follows the links in path as if root were "/", so that none can lead out of it. path and the result both
 // include root as their prefix; a path outside root is an error. If root is "", path is returned as it is.

@@ -38,7 +38,7 @@ func TestUndoAfterFailedRollback(t *testing.T) {
 
 // A file that was created and cannot be read has not been undone.
 func TestUndoOfUnreadableNewFile(t *testing.T) {
-	d, files := node(t)
+	d, files := newStateDir(t)
 	files = append(files, File{Path: d.Path + "/cpu_manager_state", New: []byte("new")})
 	if err := d.Replace(files); err != nil {
 		t.Fatal(err)
