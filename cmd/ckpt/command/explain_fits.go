@@ -19,7 +19,7 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if o.who.Asked() {
 		return errors.New("--fits cannot be combined with --cpu, --numa or --pod")
 	}
-	pod, err := o.readPod(cmd)
+	pod, podArgument, err := o.readPod(cmd)
 	if err != nil {
 		return fmt.Errorf("--fits: %w", err)
 	}
@@ -42,25 +42,28 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 	if err := result.Snapshot.DeviceNodesErr; err != nil {
 		printNote(cmd, "the kubelet could not be asked for its devices: "+err.Error())
 	}
-	fit := result.Fits(pod)
+	fit := result.Fits(pod, podArgument)
 	err = report.WriteFit(cmd.OutOrStdout(), report.Format(o.output), pod.Name, fit, o.reportOptions())
 	return exitAfterWrite(fit.Outcome(), err)
 }
 
 // readPod returns the pod that the value of --fits describes. That value is normally the path of a manifest, to which
 // --root does not apply. If no such file can be read, it may be a list of requests, such as cpu=8,memory=16Gi.
-func (o *explainOptions) readPod(cmd *cobra.Command) (*inventory.Spec, error) {
+//
+// podArgument is the value of --fits to suggest for another machine. A manifest is not there yet, so a placeholder
+// stands for its path.
+func (o *explainOptions) readPod(cmd *cobra.Command) (spec *inventory.Spec, podArgument string, err error) {
 	var withoutRoot rootFlag
 	manifest, err := withoutRoot.readBytes(cmd, o.fits)
 	if err != nil {
 		if mayBeList := o.fits == "" || strings.Contains(o.fits, "="); mayBeList {
-			return inventory.ParseRequests(o.fits)
+			spec, err = inventory.ParseRequests(o.fits)
 		}
-		return nil, err
+		return spec, o.fits, err
 	}
-	spec, err := inventory.ParseManifest(manifest)
+	spec, err = inventory.ParseManifest(manifest)
 	if !o.showSecrets {
 		err = secret.ParseError(err) // masks any text that the error quotes from the manifest
 	}
-	return spec, err
+	return spec, "POD.yaml", err
 }

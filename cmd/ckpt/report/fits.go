@@ -27,22 +27,23 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	var rows output.Rows
 	var numaNodes []int // those on which any container would get CPUs, memory or devices
 	if f.Verdict == admission.Rejected {
-		rows.Add("cause", describeRejection(f.Rejection, !f.HasOneContainer))
-		rows.Add("next", nextAfterRejection(f.Rejection.Cause))
-		rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
+		rows = rejectionRows(f)
 	}
 	for _, c := range f.Containers {
 		rows.Add("gets", describePlacement(c, len(f.Containers) > 1))
 		numaNodes = slices.Concat(numaNodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
 	}
+	rows.Add("next", f.Steps.Next)
+	rows.Add("then", f.Steps.Then)
+	rows.Add("note", f.Steps.Note)
 	if f.Assumes != "" {
-		rows.Add("note", "this assumes that "+f.Assumes)
+		rows.Add("note", "this answer assumes that "+f.Assumes)
 	}
 	for _, text := range f.Unchecked {
 		rows.Add("note", "not checked: "+text)
 	}
 	p := o.newPage()
-	kubelet := "kubelet " + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
+	kubelet := words.Plural(len(f.Releases), "kubelet ", "kubelets ") + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
 	if len(f.Settings) > 0 {
 		kubelet += " with " + words.And(f.Settings...)
 	}
@@ -66,15 +67,59 @@ func describeRejection(r *admission.Rejection, withName bool) string {
 	return r.Detail
 }
 
-// nextAfterRejection returns the step for a user whose new pod would be rejected.
-func nextAfterRejection(cause admission.Cause) string {
-	switch cause {
-	case admission.Overcommitted: // the map of ckpt explain does not show the requests of pods on shared CPUs
-		return "request less, or move other pods away; kubectl describe node lists what every pod requests"
-	case admission.Shortage, admission.Misaligned, admission.WholeCores:
-		return "change the pod's request, move other pods away, or choose another node; ckpt explain without --fits shows what is free"
+// rejectionRows returns the rows that say why a new pod would be rejected, and what can help. They advise moving other
+// pods away only if the pod would be admitted without them.
+func rejectionRows(f assess.Fit) (rows output.Rows) {
+	withName := !f.HasOneContainer
+	rows.Add("cause", describeRejection(f.Rejection, withName))
+	switch empty := f.OnEmptyNode; empty.Verdict {
+	case admission.Admitted:
+		rows.Add("next", "move other pods away, "+otherWayToFit(f.Fit))
+		rows.Add("note", "the pod would fit if the node had no other pods; "+whereToSeeUsage(f.Rejection))
+	case admission.Rejected:
+		cause := "the pod would not fit even if the node had no other pods"
+		if !repeats(empty.Rejection, f.Rejection) {
+			cause += ": " + describeRejection(empty.Rejection, withName)
+		}
+		rows.Add("cause", cause)
+		rows.Add("next", otherWayToFit(empty))
+	default:
+		rows.Add("next", otherWayToFit(f.Fit))
+		rows.Add("note", "ckpt cannot tell whether moving other pods away would help")
 	}
-	return "change the pod's resources, or choose another node"
+	rows.Add("note", "the kubelet stops at the first reason to reject a pod, so there may be others")
+	return rows
+}
+
+// repeats reports whether the rejection on an empty node tells the reader nothing that the actual one does not. Two
+// rejections by the topology policy count as alike, because the actual one already gives the size of a NUMA node.
+func repeats(onEmptyNode, actual *admission.Rejection) bool {
+	bothMisaligned := onEmptyNode.Cause == admission.Misaligned && actual.Cause == admission.Misaligned
+	return *onEmptyNode == *actual || (bothMisaligned && onEmptyNode.Container == actual.Container)
+}
+
+// otherWayToFit says what can help a rejected pod, apart from moving other pods away.
+func otherWayToFit(fit admission.Fit) string {
+	var step string
+	switch {
+	case fit.NoHealthyDevice != "":
+		step = "check the device plugin for " + string(fit.NoHealthyDevice) + " and its devices"
+	case fit.Rejection.IsForPodLimit():
+		step = "raise the kubelet's maxPods or podsPerCore"
+	case fit.Rejection.Cause == admission.PodLevelOff:
+		step = "remove spec.resources from the pod"
+	default:
+		step = "change the pod's requests"
+	}
+	return step + ", or choose another node"
+}
+
+// whereToSeeUsage names the command that shows which pods are in the way of a rejected pod.
+func whereToSeeUsage(r *admission.Rejection) string {
+	if r.Cause == admission.Overcommitted { // the map of ckpt explain does not show the requests of pods on shared CPUs
+		return "kubectl describe node lists them with their requests"
+	}
+	return "ckpt explain without --fits shows what they use"
 }
 
 // describePlacement says which CPUs a container would get, and on which NUMA nodes its CPUs, memory and devices would

@@ -282,7 +282,7 @@ func (a *attempt) takeCPUs(name string, need int, nodes mask) (cpuset.CPUSet, *R
 	fromElsewhere := a.selectCPUs(usable.Difference(fromNear), need-fromNear.Size(), anyNodes)
 	own := fromNear.Union(fromElsewhere)
 	if own.Size() < need {
-		detail := fmt.Sprintf("it needs %s for its exclusive use, but the node has only %d free", formatAmount(cpu, int64(need)*1000), usable.Size())
+		detail := fmt.Sprintf("it needs %s for its exclusive use, but %s", formatAmount(cpu, int64(need)*1000), describeFree(usable.Size()))
 		return own, a.rejectForShortage(cpu, detail)
 	}
 	a.free.cpus = a.countCPUs(a.free.cpus.set.Difference(own))

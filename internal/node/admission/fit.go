@@ -31,6 +31,10 @@ type Fit struct {
 	Containers []Placement `json:"containers,omitempty"`
 	// Why is the reason for an Unknown verdict. Containers is still set if only the other pods' requests are unknown.
 	Why string `json:"why,omitempty"`
+	// Doubt is the kind of reason in Why.
+	Doubt Doubt `json:"-"`
+	// NoHealthyDevice is a resource that a rejected pod requests, and whose plugin offers no healthy device, or "".
+	NoHealthyDevice kubelet.ResourceName `json:"-"`
 	// Unchecked is what the verdict does not cover on this node.
 	Unchecked []string `json:"unchecked,omitempty"`
 }
@@ -49,10 +53,19 @@ type Placement struct {
 // that this kubelet reports, or nil if it was not asked. The verdict is Unknown if it depends on a device plugin's
 // choice, or on requests that the node does not record.
 func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
+	return fitInto(k, k.poolWithoutGonePods(), k.totalRequestBounds(), pod, reported)
+}
+
+// FitOnEmptyNode is like [Kubelet.Fit], but for the node after all its pods have left.
+func (k *Kubelet) FitOnEmptyNode(pod *Pod, reported holdings.DeviceNodes) Fit {
+	noRequests := bounds{least: amounts{}, most: amounts{}}
+	return fitInto(k, poolWithoutAnyPods(k), noRequests, pod, reported)
+}
+
+// fitInto returns the verdict on a new pod, given what is free and what the other pods request.
+func fitInto(k *Kubelet, free pool, used bounds, pod *Pod, reported holdings.DeviceNodes) Fit {
 	k = new(*k) // a copy, since applyReport replaces its devices
 	k.resetSimulation()
-	free := k.poolWithoutGonePods()
-	used := k.totalRequestBounds()
 	requests := pod.totalRequests()
 	free.devices = k.applyReport(reported, free.devices)
 	if err := checkDevicesKnown(k, requests, reported, free); err != nil {
@@ -71,19 +84,32 @@ func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
 		nodesKnown := reported != nil
 		k.mergeDeviceNodes(fit.Containers, reversed.Containers, nodesKnown)
 		if reversed.Verdict != fit.Verdict || !reflect.DeepEqual(reversed.Containers, fit.Containers) {
-			k.giveUp(fmt.Errorf("the result depends on which %s devices the device plugin chooses", names[0]))
+			k.giveUp(doubtError{PluginChooses, fmt.Sprintf("the result depends on which %s devices the plugin chooses", names[0])})
 		}
 	}
 	if k.err != nil {
-		return Fit{Verdict: Unknown, Why: k.err.Error()}
+		return unknownFit(k.err)
+	}
+	if fit.Verdict == Rejected {
+		fit.NoHealthyDevice = resourceWithoutHealthyDevice(k, requests)
 	}
 	// The pod is certain to be admitted only if it also fits when the other pods request their upper bound.
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
-		fit.Verdict = Unknown
-		fit.Why = "the resource managers have room for the pod, but the requests of some other pods are not recorded on the node"
+		fit.Verdict, fit.Doubt = Unknown, RequestsUnrecorded
+		fit.Why = "the node does not record how much some other pods request"
 	}
 	fit.Unchecked = listUnchecked(k, requests)
 	return fit
+}
+
+// resourceWithoutHealthyDevice returns the first requested resource whose plugin offers no healthy device, or "".
+func resourceWithoutHealthyDevice(k *Kubelet, requests amounts) kubelet.ResourceName {
+	for _, name := range k.requestedDeviceResources(requests) {
+		if len(k.healthy[name]) == 0 {
+			return name
+		}
+	}
+	return ""
 }
 
 // checkDevicesKnown returns an error if too little is known of the devices that a new pod requests to simulate its
@@ -92,11 +118,11 @@ func checkDevicesKnown(k *Kubelet, requests amounts, reported holdings.DeviceNod
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
 		if !hasPlugin && inventory.IsExtended(name) {
-			return fmt.Errorf("no device plugin on this node has registered %s", name)
+			return doubtError{NoPlugin, fmt.Sprintf("no device plugin on this node has registered %s", name)}
 		}
 		nodesUnknown := hasPlugin && reported[string(name)] == nil
-		if nodesUnknown && k.deviceAffinityMayMatter(name, requests[name], free) {
-			return fmt.Errorf("only the running kubelet knows the NUMA nodes of free %s devices", name)
+		if nodesUnknown && deviceAffinityMayMatter(k, name, requests[name], free) {
+			return doubtError{DeviceNodesUnknown, fmt.Sprintf("ckpt lacks the NUMA nodes of the free %s devices", name)}
 		}
 	}
 	return nil
@@ -135,7 +161,7 @@ func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 // deviceAffinityMayMatter reports whether the admission of a request for devices may depend on the NUMA nodes of the free
 // devices. That is so if the topology manager aligns resources on a machine with several nodes, enough devices are free,
 // and devices of this resource are or may be attached to particular nodes.
-func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int64, free pool) bool {
+func deviceAffinityMayMatter(k *Kubelet, name kubelet.ResourceName, request int64, free pool) bool {
 	alignsToNUMA := k.policy != noPolicy && len(k.machine.Nodes) > 1
 	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
 	// The kubelet's file has the NUMA nodes of assigned devices only, so nothing is known while all are free.
@@ -178,6 +204,11 @@ func withReportedNodes(k *Kubelet, devices []device, nodesByID map[string][]int)
 // released, as a running kubelet does before each admission.
 func (k *Kubelet) poolWithoutGonePods() pool {
 	return k.poolWithout(func(r *resident) bool { return !r.MayExist() })
+}
+
+// poolWithoutAnyPods returns what is free once every pod has left the node.
+func poolWithoutAnyPods(k *Kubelet) pool {
+	return k.poolWithout(func(*resident) bool { return true })
 }
 
 // poolWithout returns the CPUs, memory and devices that are free after some pods have released their assignments.
@@ -234,7 +265,7 @@ func (k *Kubelet) NeverFits(uid string) bool {
 		return false
 	}
 	k.resetSimulation()
-	emptyNode := k.poolWithout(func(*resident) bool { return true })
+	emptyNode := poolWithoutAnyPods(k)
 	// A new pod has no history, so clear what only applies after a restart.
 	asNew := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.requestsReadAsZero = false, false, false })
 	for _, pod := range asNew.specs {
@@ -274,11 +305,7 @@ func (a *attempt) fit(used amounts) Fit {
 			return Fit{Verdict: Rejected, Rejection: k.rejectForTotal(name, used[name])}
 		}
 		if requests[name] > 0 {
-			left := max(0, k.allocatable[name]-used[name])
-			detail := fmt.Sprintf("the pod requests %s, but the node has only %s left: it can allocate %s, and other pods request %s",
-				formatAmount(name, requests[name]), formatAmount(name, left),
-				formatAmount(name, k.allocatable[name]), formatAmount(name, used[name]))
-			return Fit{Verdict: Rejected, Rejection: &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}}
+			return Fit{Verdict: Rejected, Rejection: rejectForRequest(name, requests[name], used[name], k.allocatable[name])}
 		}
 	}
 	return Fit{Verdict: Admitted, Containers: a.placements()}

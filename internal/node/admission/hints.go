@@ -199,7 +199,7 @@ func (k *Kubelet) totalDistance(m mask) (total int) {
 			distances := k.machine.Nodes[from].Distances
 			id := k.machine.Nodes[to].ID
 			if id < 0 || id >= len(distances) {
-				k.giveUp(errors.New("the distances between NUMA nodes are not known"))
+				k.giveUp(doubtError{MachineUnknown, "the distances between NUMA nodes are not known"})
 				return 0
 			}
 			total += distances[id]

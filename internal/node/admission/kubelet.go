@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -161,7 +160,7 @@ func (k *Kubelet) giveUp(err error) {
 func (k *Kubelet) resetSimulation() {
 	k.effort, k.err = 0, nil
 	if len(k.machine.Nodes) == 0 {
-		k.err = errors.New("the machine's CPUs and NUMA nodes are not known")
+		k.err = doubtError{MachineUnknown, "the machine's CPUs and NUMA nodes are not known"}
 	}
 }
 

@@ -29,6 +29,9 @@ func (r Rejection) String() string {
 	return fmt.Sprintf("%s for container %s: %s", r.Reason, r.Container, r.Detail)
 }
 
+// IsForPodLimit reports whether the node has reached its limit on the number of pods, so that no request is small enough.
+func (r Rejection) IsForPodLimit() bool { return r.Reason == "OutOf"+string(podCount) }
+
 // Cause is the kind of a rejection. It determines which advice is given.
 type Cause string
 
@@ -56,6 +59,28 @@ func (k *Kubelet) rejectForShortage(name kubelet.ResourceName, detail string) *R
 	return &Rejection{Cause: Shortage, Reason: reasonUnexpected, Detail: detail}
 }
 
+// rejectForRequest returns the rejection of a new pod that requests more of a resource than the node has left. used is
+// what the other pods request.
+func rejectForRequest(name kubelet.ResourceName, request, used, allocatable int64) *Rejection {
+	detail := "the pod requests " + formatAmount(name, request) + ", but "
+	if used == 0 {
+		detail += "the node can allocate only " + formatAmount(name, allocatable)
+	} else {
+		left := max(0, allocatable-used)
+		detail += fmt.Sprintf("the node has only %s left: it can allocate %s, and other pods request %s",
+			formatAmount(name, left), formatAmount(name, allocatable), formatAmount(name, used))
+	}
+	return &Rejection{Cause: Overcommitted, Reason: "OutOf" + string(name), Detail: detail}
+}
+
+// describeFree says that the node has too few free CPUs or devices, as in "the node has only 2 free".
+func describeFree(count int) string {
+	if count == 0 {
+		return "the node has none free"
+	}
+	return fmt.Sprintf("the node has only %d free", count)
+}
+
 // rejectEmptySharedPool returns the rejection of a pod whose exclusive containers use up a pod-level
 // resource. what is "CPUs" or "memory".
 func rejectEmptySharedPool(what string) *Rejection {
@@ -65,7 +90,7 @@ func rejectEmptySharedPool(what string) *Rejection {
 
 // rejectForDevices returns the device manager's rejection of a container that finds too few devices.
 func (k *Kubelet) rejectForDevices(name kubelet.ResourceName, need int64, free int) *Rejection {
-	detail := fmt.Sprintf("it needs %s, but the node has only %d free", formatAmount(name, need), free)
+	detail := fmt.Sprintf("it needs %s, but %s", formatAmount(name, need), describeFree(free))
 	if len(k.healthy[name]) == 0 {
 		detail = describeUnhealthy(name, need)
 	}
@@ -98,6 +123,8 @@ func (a *attempt) describeHints(h hints) string {
 	narrowest := a.narrowestMatch(h.within, h.fitsOn)
 	text := fmt.Sprintf("%s fits on no NUMA node", h.resource)
 	switch {
+	case a.policy == singleNUMANode && narrowest.count() != 1: // this policy accepts no set of several nodes
+		text = fmt.Sprintf("%s fits on no single NUMA node", h.resource)
 	case preferred != nil:
 		text = fmt.Sprintf("%s fits on NUMA %s", h.resource, strings.Join(preferred, " or "))
 	case narrowest != 0:

@@ -9,7 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// describeShortfall explains why no single NUMA node has enough of a resource, as in "it needs 8 CPUs, and the largest
+// describeShortfall explains why no single NUMA node has enough of a resource, as in "it needs 8 CPUs, but the largest
 // NUMA node has 6". largest is the most that any node has, and mostFree is the most that any node has free. CPUs are
 // given in millicores.
 func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64) string {
@@ -22,11 +22,19 @@ func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64)
 		}
 		return strconv.FormatInt(n, 10)
 	}
-	text := fmt.Sprintf("it needs %s, and the largest NUMA node has %s", formatAmount(name, need), number(largest))
-	if mostFree < largest {
-		text += ", with at most " + number(mostFree) + " free on any node"
+	needs := "it needs " + formatAmount(name, need) + ", but "
+	tooSmall := "the largest NUMA node has " + number(largest)
+	tooFull := "no NUMA node has more than " + number(mostFree) + " free"
+	if mostFree == 0 {
+		tooFull = "no NUMA node has any free"
 	}
-	return text
+	switch {
+	case mostFree >= largest:
+		return needs + tooSmall
+	case need <= largest:
+		return needs + tooFull
+	}
+	return needs + tooSmall + ", and " + tooFull
 }
 
 // describeUnhealthy says that a request for devices fails because the device plugin offers no healthy one.

@@ -121,9 +121,14 @@ func (cmd commands) isOnNode() bool { return !cmd.isCopy() && !cmd.Node.IsBelowR
 // hasPodList reports whether a list of pods was given, to this command or to ckpt collect.
 func hasPodList(n *node.Snapshot) bool { return n.Specs.Listed || n.Specs.ListFault != "" }
 
-// verifyLine returns a ckpt verify command line that repeats the user's --kubelet, --strict and --set. flags are the
-// flags that locate the node, each with a space before it.
+// verifyLine returns a ckpt verify command line that repeats the user's question. flags are the flags that locate the
+// node, each with a space before it.
 func (cmd commands) verifyLine(flags string) string {
+	return "sudo ckpt verify" + flags + cmd.questionFlags()
+}
+
+// questionFlags returns the user's --kubelet, --strict and --set, each with a space before it.
+func (cmd commands) questionFlags() (flags string) {
 	var versions []string
 	for _, r := range cmd.Node.Releases {
 		versions = append(versions, cmd.versionAsked(r))
@@ -134,7 +139,7 @@ func (cmd commands) verifyLine(flags string) string {
 	if cmd.Strict {
 		flags += " --strict"
 	}
-	return "sudo ckpt verify" + flags + setFlags(cmd.Settings)
+	return flags + setFlags(cmd.Settings)
 }
 
 // versionAsked returns the value of --kubelet for a minor release such as "1.36". If the user gave that release with a

@@ -10,42 +10,76 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// simulateNewPod returns whether this release would admit a new pod. assumes is a clause that says what the verdict
-// takes for granted, or "". The verdict is unknown if the kubelet does not start, a state file has a problem, or
-// evidence is missing.
-func (a *Answer) simulateNewPod(pod *admission.Pod) (fit admission.Fit, assumes string) {
+// Fit says whether the node's kubelet would admit a new pod.
+type Fit struct {
+	// Releases are the releases that the answer applies to.
+	Releases []string `json:"releases"`
+	// Settings are the user's --set changes. Assumes is the condition under which the answer applies with those changes,
+	// such as that the node is drained first, or that all running pods stay. It is "" if there is no such condition.
+	Settings []string `json:"plan,omitempty"`
+	Assumes  string   `json:"assumes,omitempty"`
+	// HasOneContainer is set if the pod has a single container, so that text need not name it.
+	HasOneContainer bool `json:"-"`
+	// OnEmptyNode is the verdict if the node had no other pods. It is set only if the pod is rejected.
+	OnEmptyNode admission.Fit `json:"-"`
+	// Steps say how to get a definite answer. They are set only if the verdict is unknown.
+	Steps FitSteps `json:"-"`
+	admission.Fit
+}
+
+// Outcome returns Good if the pod is admitted, Bad if it is rejected, and Unknown if ckpt cannot tell.
+func (f Fit) Outcome() Outcome {
+	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
+}
+
+// simulateNewPod returns whether this release would admit a new pod, and what to do if that is unknown. The verdict is
+// unknown if the kubelet does not start, a state file has a problem, or evidence is missing. podArgument is the value of
+// --fits for suggested commands.
+func (a *Answer) simulateNewPod(pod *admission.Pod, podArgument string) Fit {
 	s := a.scenario
+	advise := fitAdviser{commands{s}, a, podArgument}
 	hasSettings := len(s.Settings) > 0
 	hasBadFile := slices.ContainsFunc(a.Problems, func(p Problem) bool { return spoilsStateFile(p.Problem) })
 	// If only the --set changes make the files unfit, assume that the operator adapts them with ckpt fix or a drain.
 	if hasSettings && hasBadFile && hasGoodFilesWithoutSettings(s) {
 		if prepared, preparation := a.prepareForSettings(); prepared != nil {
-			return offerPod(prepared, pod), preparation
+			fit := offerPod(prepared, pod, advise)
+			fit.Assumes = preparation
+			return fit
 		}
-	}
-	verify := "ckpt verify"
-	if hasSettings {
-		verify += " with the same --set"
 	}
 	switch {
 	case a.Stops:
-		return unknownFit("the kubelet will not start; " + verify + " says why"), ""
+		return unknownFit("the kubelet will not start", advise.onProblems())
 	case hasBadFile:
-		return unknownFit("the state files do not show what is free; " + verify + " says why"), ""
+		return unknownFit("the state files do not show what is free", advise.onProblems())
 	case a.Gap != nil && a.Gap.Part != gap.Admission: // a doubt about admitting the running pods does not block the simulation
-		return unknownFit(a.Gap.Err.Error()), ""
-	case hasSettings && len(a.Problems) > 0:
-		assumes = "all running pods stay, although the change may affect some of them; " + verify + " names those pods"
+		return unknownFit(a.Gap.Err.Error(), advise.onGap(a.Gap))
 	}
-	return offerPod(s, pod), assumes
+	fit := offerPod(s, pod, advise)
+	if hasSettings && len(a.Problems) > 0 {
+		fit.Assumes = "all running pods stay. The change may affect some of them; to see which, run ckpt verify with the same --set"
+	}
+	return fit
 }
 
-func unknownFit(why string) admission.Fit { return admission.Fit{Verdict: admission.Unknown, Why: why} }
+func unknownFit(why string, steps FitSteps) Fit {
+	return Fit{Fit: admission.Fit{Verdict: admission.Unknown, Why: why}, Steps: steps}
+}
 
-// offerPod simulates the admission of a new pod once the kubelet has started.
-func offerPod(s *Scenario, pod *admission.Pod) admission.Fit {
+// offerPod simulates the admission of a new pod once the kubelet has started. After a rejection, it tries again without
+// the node's other pods, to see whether moving them away can help.
+func offerPod(s *Scenario, pod *admission.Pod, advise fitAdviser) Fit {
 	q := s.startInput()
-	return admission.New(&q, &s.Start).Fit(pod, s.Node.DeviceNodes)
+	k := admission.New(&q, &s.Start)
+	fit := Fit{Fit: k.Fit(pod, s.Node.DeviceNodes)}
+	switch fit.Verdict {
+	case admission.Rejected:
+		fit.OnEmptyNode = k.FitOnEmptyNode(pod, s.Node.DeviceNodes)
+	case admission.Unknown:
+		fit.Steps = advise.onDoubt(fit.Doubt)
+	}
+	return fit
 }
 
 // spoilsStateFile reports whether a problem means that a state file cannot be trusted to show what is free. Every

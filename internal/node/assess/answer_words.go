@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -163,14 +162,12 @@ func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	// The one text both names what is unknown (Clauses) and explains it (Causes). reasons records that the long form of
 	// the first line has it too, so that it is not printed again below that line.
 	w := Wording{Clauses: []string{why}, Causes: []string{why}, reasons: []string{why}}
-	lacksUsualConfigFile := g.Part == gap.Config && g.Path == node.ConfigFile
-	nodeShowsMore := (an.Copied && an.lacksLiveEvidence()) || !an.Node.Live
 	switch {
 	case g.Next != "":
 		w.Next = g.Next
-	case lacksUsualConfigFile && !an.Copied:
+	case an.needsConfigFlag(g):
 		w.Next = an.command.verify() + " --config FILE"
-	case nodeShowsMore && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model
+	case an.nodeShowsMore() && g.Part != gap.Model: // asking on the node cannot close a gap in ckpt's own model
 		w.Next = an.command.verifyOnNode()
 	}
 	if an.Node.FilesOnlyGap() != nil && an.Node.AllFilesIntact() {

@@ -8,43 +8,37 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
-// Fit says whether the node's kubelet would admit a new pod.
-type Fit struct {
-	// Releases are the releases that the answer applies to.
-	Releases []string `json:"releases"`
-	// Settings are the user's --set changes. Assumes is the condition under which the answer applies with those changes,
-	// such as that the node is drained first, or that all running pods stay. It is "" if there is no such condition.
-	Settings []string `json:"plan,omitempty"`
-	Assumes  string   `json:"assumes,omitempty"`
-	// HasOneContainer is set if the pod has a single container, so that text need not name it.
-	HasOneContainer bool `json:"-"`
-	admission.Fit
-}
-
-// Outcome returns Good if the pod is admitted, Bad if it is rejected, and Unknown if ckpt cannot tell.
-func (f Fit) Outcome() Outcome {
-	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
-}
-
-// Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases
-// disagree.
-func (r *Result) Fits(spec *inventory.Spec) (result Fit) {
-	result.Settings = r.Options.Settings
+// Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases disagree.
+// podArgument is the value of --fits that describes the same pod in a command on another machine.
+func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
+	var fits []Fit
+	var releases []string
+	for _, a := range r.Answers {
+		fits = append(fits, a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)), podArgument))
+		releases = append(releases, a.Release)
+	}
+	result, agree := commonFit(fits)
+	if !agree {
+		result = unknownFit("the answer depends on the kubelet's release", stepsToNameRelease(r.AnyRelease))
+	}
+	result.Releases, result.Settings = releases, r.Options.Settings
 	result.HasOneContainer = len(spec.Containers) == 1
-	releasesDisagree := false
-	for i, a := range r.Answers {
-		fit, assumes := a.simulateNewPod(admission.NewPod(asCreated(spec, a.Release)))
-		sameAsPrevious := fit.Verdict == result.Verdict && reflect.DeepEqual(fit.Containers, result.Containers) && assumes == result.Assumes
-		if i > 0 && !sameAsPrevious {
-			releasesDisagree = true
-		}
-		result.Fit, result.Assumes = fit, assumes
-		result.Releases = append(result.Releases, a.Release)
-	}
-	if releasesDisagree {
-		result.Fit, result.Assumes = unknownFit("the answer depends on the release, so name one with --kubelet"), ""
-	}
 	return result
+}
+
+// commonFit returns the last of the answers of several releases, provided that they all agree. If they differ only on
+// an empty node, the verdict for an empty node is unknown.
+func commonFit(fits []Fit) (common Fit, agree bool) {
+	common = fits[len(fits)-1]
+	for _, fit := range fits {
+		if fit.Verdict != common.Verdict || fit.Assumes != common.Assumes || !reflect.DeepEqual(fit.Containers, common.Containers) {
+			return Fit{}, false
+		}
+		if fit.OnEmptyNode.Verdict != common.OnEmptyNode.Verdict {
+			common.OnEmptyNode = admission.Fit{Verdict: admission.Unknown}
+		}
+	}
+	return common, true
 }
 
 // asCreated returns a pod's spec with the defaults that the API server would add on creation. The API server is at

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
 // Options say what exactly is asked about a node, and how suggested commands have to be written to reach it.
@@ -43,6 +45,17 @@ func (o *Options) isCopy() bool { return o.Copied || o.Several }
 func (s *Scenario) lacksLiveEvidence() bool {
 	isCollectedFromLiveNode := s.Node.Collected && s.Node.Live
 	return s.isCopy() && !isCollectedFromLiveNode
+}
+
+// needsConfigFlag reports whether the gap g is a configuration file that is not in its usual place, so that the user has
+// to name it with --config.
+func (s *Scenario) needsConfigFlag(g *gap.Gap) bool {
+	return g.Part == gap.Config && g.Path == node.ConfigFile && !s.Copied
+}
+
+// nodeShowsMore reports whether ckpt would find more evidence if it ran on the node itself.
+func (s *Scenario) nodeShowsMore() bool {
+	return (s.Copied && s.lacksLiveEvidence()) || !s.Node.Live
 }
 
 // asksAbout reports whether the user sets or removes any of the fields with --set.

@@ -14,7 +14,7 @@ import (
 // Errors that keep a distribution from choosing any CPUs.
 var (
 	ErrDivideByZero = errors.New("panic: runtime error: integer divide by zero")
-	errNeverEnd     = errors.New("this kubelet hangs while it distributes CPUs across these NUMA nodes")
+	ErrNeverEnds    = errors.New("this kubelet hangs while it distributes CPUs across these NUMA nodes")
 	errTooMany      = errors.New("there are too many combinations of NUMA nodes to simulate the kubelet's choice of CPUs")
 )
 
@@ -256,7 +256,7 @@ func (d *distributor) sharePerNode(nodes []int, capped bool) int {
 //
 // balance is the standard deviation of the CPUs that stay free on each node, so lower is better. It is math.MaxFloat64
 // if the subset has too few CPUs. If the subset has enough, but not in whole chunks, the kubelet loops forever and the
-// error is errNeverEnd.
+// error is ErrNeverEnds.
 func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64, err error) {
 	available := 0
 	for _, node := range subset {
@@ -280,7 +280,7 @@ func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64
 			}
 		}
 		if !tookAny {
-			return 0, errNeverEnd
+			return 0, ErrNeverEnds
 		}
 	}
 	return d.standardDeviation(free), nil
@@ -312,7 +312,7 @@ func (d *distributor) inOneSocket(nodes []int) bool {
 }
 
 // takeChoice takes the chosen CPUs into the accumulator: an equal share from each NUMA node, and then the remainder. It
-// returns the CPUs, or nil if their number is not the one needed. It returns errNeverEnd where the kubelet would loop
+// returns the CPUs, or nil if their number is not the one needed. It returns ErrNeverEnds where the kubelet would loop
 // forever.
 func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 	takeFrom := func(node, count int) {
@@ -339,7 +339,7 @@ func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 			}
 		}
 		if !tookAny {
-			return nil, errNeverEnd
+			return nil, ErrNeverEnds
 		}
 	}
 	if a.need != 0 {
