@@ -109,9 +109,9 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	restored := *s
 	restored.whole = readsWholePods // also for an older file, whose entries such a kubelet migrates to whole pods
 	switch {
-	case k.Release < 32:
+	case k.Release < 32: // up to 1.31, the resources are in Lists
 		restored.Lists = withoutNils(s.Lists)
-	case k.Release < 33:
+	case k.Release == 32: // in 1.32 they are in Containers, and from 1.33 on in Pods
 		restored.Containers = withoutNils(s.Containers)
 	}
 	if fileHasWholePods && readsWholePods {

@@ -10,9 +10,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// resourcesOf extracts from a whole pod, as kubelet 1.38 stores it, the resources that older kubelets read. The result also
-// keeps the whole pod. It follows the kubelet's podListToV1Entries.
-func resourcesOf(object *kubepod.Object) Pod {
+// podFromObject returns the Pod for object, a whole pod as kubelet 1.38 stores it. The result has both object and the resources
+// in it that older kubelets read. It follows the kubelet's podListToV1Entries.
+func podFromObject(object *kubepod.Object) Pod {
 	p := Pod{ContainerResources: map[string]Requirements{}, object: object}
 	spec := object.Object("Spec")
 	for _, c := range containersOf(spec) {

@@ -75,7 +75,7 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 	maxCombinations := max(maxRespelled/(r.quantities+1), 1)
 	for range maxCombinations {
 		difference := explainSpellings(texts, choice)
-		for _, variant := range d.variantsWith(r.chosen(texts, choice), r.hasNullList) {
+		for _, variant := range d.variantsWith(r.pick(texts, choice), r.hasNullList) {
 			if !yield(&variant, difference) {
 				return false
 			}
@@ -87,33 +87,36 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 	return true
 }
 
-// variantsWith returns copies of d in which each quantity has the spelling that chosen gives for it. Nil and empty maps
-// give the same file but different checksums, so there is one copy for each form that the kubelet may have had.
-// hasNullList says that the resource list of some container is null in the file.
+// variantsWith returns up to four copies of d, in which each quantity has the spelling that chosen gives for it. The copies
+// differ in whether certain maps are nil or empty, which changes the checksum:
+//   - the map of resize statuses, if it has no entries;
+//   - the containers' resource lists that are null in the file. hasNullList says that there is such a list.
 func (d *v1) variantsWith(chosen map[string]quantity.Hashed, hasNullList bool) (variants []v1) {
-	fillOptions := []bool{false}
-	if hasNullList {
-		fillOptions = append(fillOptions, true)
-	}
-	for _, fillNullLists := range fillOptions {
+	addVariants := func(fillNullLists bool) {
 		variant := *d
 		variant.AllocationEntries = respell(d.AllocationEntries, chosen, fillNullLists)
 		variants = append(variants, variant)
-		if len(d.ResizeStatusEntries) == 0 { // the file omits this map, so it may also have been nil
+		if len(d.ResizeStatusEntries) == 0 { // the file omits this map, and decoding leaves it empty, so try nil too
 			variant.ResizeStatusEntries = nil
 			variants = append(variants, variant)
 		}
 	}
+	const keepNullLists, fillNullLists = false, true
+	addVariants(keepNullLists)
+	if hasNullList {
+		addVariants(fillNullLists)
+	}
 	return variants
 }
 
-// chosen returns one spelling for each of the quantities texts. choice[i] is the index of the spelling for texts[i].
-func (r respellings) chosen(texts []string, choice []int) map[string]quantity.Hashed {
-	chosen := map[string]quantity.Hashed{}
+// pick returns a map from each of texts, the quantities as the file has them, to one of its spellings. choice[i] is the index
+// of the spelling to pick for texts[i].
+func (r respellings) pick(texts []string, choice []int) map[string]quantity.Hashed {
+	spellingOf := map[string]quantity.Hashed{}
 	for i, text := range texts {
-		chosen[text] = r.spellings[text][choice[i]]
+		spellingOf[text] = r.spellings[text][choice[i]]
 	}
-	return chosen
+	return spellingOf
 }
 
 // advance changes choice to the next combination of spellings, counting as an odometer does. choice[i] is the index of the

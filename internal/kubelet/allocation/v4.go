@@ -56,7 +56,7 @@ func (d *v4) Content() *State {
 	s := &State{Pods: make(map[string]Pod, len(pods)), whole: true, older: d.info.Entries}
 	maps.Copy(s.Pods, d.info.Entries) // keep the pods that only the entries for older kubelets have
 	for _, object := range pods {
-		uid, pod := object.Object("ObjectMeta").Text("UID"), resourcesOf(object)
+		uid, pod := object.Object("ObjectMeta").Text("UID"), podFromObject(object)
 		// In actuated_pods_state, the whole pod has the resources of its cgroup as pod-level resources, even if the pod
 		// did not ask for any. The entry for older kubelets has none in that case, so follow that entry.
 		if older, ok := d.info.Entries[uid]; ok && older.PodLevelResources == nil {
@@ -74,7 +74,8 @@ func (d *v4) Write(s *State) error {
 	for _, uid := range sorted.Keys(s.Pods) {
 		pod := s.Pods[uid]
 		if pod.object == nil { // the pod comes from an older file, so build a whole pod from its resources
-			pod = resourcesOf(pod.toV4(uid))
+			wholePod := pod.toV4(uid)
+			pod = podFromObject(wholePod)
 		}
 		pods = append(pods, pod.object)
 		d.info.Entries[uid] = pod
@@ -83,10 +84,10 @@ func (d *v4) Write(s *State) error {
 	return nil
 }
 
-// versionTagError returns why a kubelet refuses a document that names another version than tag, or nil if it names that version.
-// tag is "" for a document that must name none. The message is the same for every tag.
-func (d *tagged) versionTagError(tag string) error {
-	if d.Version == tag {
+// versionTagError returns the kubelet's error if the member "version" of the file is not want, and otherwise nil. want is "" for a
+// file that must name no version. The message is the kubelet's own. It lists both versions that the kubelet reads, whatever want is.
+func (d *tagged) versionTagError(want string) error {
+	if d.Version == want {
 		return nil
 	}
 	return fmt.Errorf("%sunsupported checkpoint version %q: this kubelet reads legacy (unversioned) and %q checkpoints",

@@ -241,19 +241,19 @@ func (c *checker) reportUnassigned(defaults cpuset.CPUSet) {
 // Strict is true: an inconsistent file keeps the kubelet from starting.
 func (Kind) Strict() bool { return true }
 
-// Without describes what happens if a kubelet ignores a part of the file. full is the file's content, and held is the
-// part that the kubelet keeps. stops says why the kubelet does not start, and frees names the assigned CPUs that it may
-// give to other pods.
+// Without returns the effect on a kubelet that ignores a part of the file. full is the file's content, and kept is the
+// part that the kubelet restores. whyStops says why the kubelet does not start, and freedCPUs names the assigned CPUs that it
+// may give to other pods. Each is "" if it does not apply.
 //
 // The static policy does not start if a CPU of the machine is in no set. The exception is an empty state, in which the
 // policy treats all CPUs as free.
-func (Kind) Without(full, held *State) (stops, frees string) {
-	gone := full.allCPUs().Difference(held.allCPUs())
+func (Kind) Without(full, kept *State) (whyStops, freedCPUs string) {
+	gone := full.allCPUs().Difference(kept.allCPUs())
 	lostCPUs := words.CPUs(gone.String())
 	switch {
-	case held.PolicyName != "static" || gone.IsEmpty():
+	case kept.PolicyName != "static" || gone.IsEmpty():
 		return "", ""
-	case held.DefaultCPUSet == "": // the policy takes the state for empty, and starts with all CPUs free
+	case kept.DefaultCPUSet == "": // the policy takes the state for empty, and starts with all CPUs free
 		return "", lostCPUs
 	}
 	return lostCPUs + " would be unassigned", ""

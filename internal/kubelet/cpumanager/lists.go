@@ -107,8 +107,8 @@ func cutString(blob []byte) (text string, rest []byte, isValid bool) {
 	return text, rest, err == nil
 }
 
-// countCPUs counts the CPUs of a list such as "0-3,8". An invalid range counts as none, and any other part as one.
-// Above maxCPUs, the result is not exact.
+// countCPUs returns the number of CPUs in a list, such as 5 for "0-3,8". A part without a dash counts as one CPU, and an
+// invalid range as none. Above maxCPUs, the result is not exact.
 func countCPUs(list string) (total int) {
 	for part := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(part, "-")
@@ -121,9 +121,8 @@ func countCPUs(list string) (total int) {
 		if firstErr != nil || lastErr != nil || last < first {
 			continue
 		}
-		overflows := last-first < 0
 		hangsParser := last == math.MaxInt // cpuset.Parse counts up to last, and never gets past the largest int
-		if last-first >= maxCPUs || overflows || hangsParser {
+		if last-first >= maxCPUs || hangsParser {
 			return maxCPUs + 1
 		}
 		total += last - first + 1
@@ -154,16 +153,16 @@ func estimateCPUs(text []byte) (total int) {
 // estimatePart returns an upper bound for the number of CPUs in one comma-separated part of a cpuset, such as "4-7".
 // Anything but a range counts as one CPU. isSure is false if the part may be a huge range.
 func estimatePart(part []byte) (count int, isSure bool) {
-	// A plus sign can hide a huge range: cpuset.Parse accepts "0-+999999999", but cpurange.Number stops at the sign.
+	// A plus sign can hide a huge range, because cpuset.Parse accepts it before a number, but cpurange.Number stops at it.
 	hasAt := func(i int, c byte) bool { return i < len(part) && part[i] == c }
 	first, afterFirst := cpurange.Number(part, 0)
 	startsWithNumber := afterFirst > 0
 	if !startsWithNumber || !hasAt(afterFirst, '-') {
-		return 1, !hasAt(afterFirst, '+')
+		return 1, !hasAt(afterFirst, '+') // sure for "7", but not for "+0-999999999"
 	}
 	last, afterLast := cpurange.Number(part, afterFirst+len("-"))
 	if hasTrailingText := afterLast < len(part); hasTrailingText {
-		return 1, !hasAt(afterLast, '+')
+		return 1, !hasAt(afterLast, '+') // sure for the invalid "0-3x", but not for "0-+999999999"
 	}
 	return 1 + max(last-first, 0), last <= maxCPUs
 }

@@ -141,12 +141,12 @@ func areCanonical(pods sets) bool {
 	return pods != nil
 }
 
-// Canonical returns s with its cpusets spelled as the kubelet writes them, such as "1-3" for "3,1,2". It returns s itself
-// if nothing changes.
+// Canonical returns s without s.Containers, and with its cpusets spelled as the kubelet writes them, such as "1-3" for "3,1,2".
+// It returns s itself if nothing changes.
 //
-// The result is compared with the state that a kubelet restores, to find the data that this kubelet loses. So it leaves
-// out s.Containers, the entries that are keyed by container ID. Those entries would look lost when a kubelet replaces
-// their IDs by names, but a kubelet either keeps all of them or refuses the file.
+// The result is compared with the state that a kubelet restores, to find the data that this kubelet loses. s.Containers has
+// the entries that are keyed by container ID. A kubelet that migrates them gives them new keys, so they would look lost although
+// they are not.
 func (Kind) Canonical(s *State) *State {
 	baselinesAreCanonical := s.Baselines == nil || areCanonical(s.Baselines)
 	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && baselinesAreCanonical {

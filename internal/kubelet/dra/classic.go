@@ -64,11 +64,13 @@ var classicNames = checksum.Merge(
 )
 
 // classicVersion returns the on-disk version that about describes, for kubelets up to 1.30. H is the type in which its
-// release stores a resource handle. These kubelets accept a checksum over the whole document, and also one over the
-// claims without their resource handles (see [classicDoc.OwnDump]).
+// release stores a resource handle. The file stores one checksum, which may cover either of two texts.
 func classicVersion[H handle](about format.About) *format.Version[State] {
-	// The constants classic and bare name the Go types that the kubelet hashes for the first and for the second checksum.
-	sum := format.Sum{Field: "checksum", Names: []string{classic}, Own: bare}
+	sum := format.Sum{
+		Field: "checksum",
+		Names: []string{classic}, // the Go type name for the usual text, the whole document
+		Own:   bare,              // the Go type name for the text without resource handles; see classicDoc.OwnDump
+	}
 	return format.Plain(about, types, sum, func() format.Document[State] {
 		return &classicDoc[H]{Version: "v1", Entries: classicClaims[H]{}}
 	})

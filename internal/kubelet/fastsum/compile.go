@@ -47,6 +47,9 @@ type node struct {
 	byteTables *byteTables // for octets; nil in a program without lookup tables
 }
 
+// hashesJSON reports whether the string or leaf n is hashed as it stands in the JSON, with its quotes.
+func (n *node) hashesJSON() bool { return n.closingQuote != 0 }
+
 // field is one member of a nested object.
 type field struct {
 	name     string   // the name as it stands in the file, with quotes and colon
@@ -129,8 +132,8 @@ func (c *compiler) pointer(t reflect.Type, pre string) *node {
 	if c.hashesJSON {
 		return &node{kind: pointer, null: c.fragment(pre + "null"), elem: c.value(t.Elem(), pre)}
 	}
-	// The kubelet prints a pointer as <*> and its target. The node refuses null, because the printed form of a nil pointer
-	// is not constant: it takes its type from what is printed after it.
+	// The kubelet prints a pointer as <*> and its target. A nil pointer is printed as <nil>, but it can also make the next
+	// field lose its type, as in Name:value for Name:(string)value. So node.null stays unset, and the scanner refuses null.
 	return &node{kind: pointer, elem: c.value(t.Elem(), pre+"<*>")}
 }
 
@@ -218,22 +221,24 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 		return &node{}
 	}
 	n := &node{kind: object, closing: '}'}
-	// Each field normally hashes the brace or the separator before it, as a part of its constant text. The scanner must
-	// hash those itself if the struct has no field, or if it is not known which field comes first. The first field can be
-	// missing only from JSON, because a printed Go value shows every field.
-	lead, separator := pre+"{", c.separator()
+	// The punctuation is normally a part of each field's constant text: {"a": for the first field, and ,"b": for a later one.
+	beforeFirst, beforeLater := pre+"{", c.separator()
+	// That needs a field that always comes first. A printed Go value shows every field, but JSON may omit the first.
 	n.firstFieldVaries = len(fields) == 0 || (c.hashesJSON && fields[0].OmitEmpty)
-	if n.firstFieldVaries {
-		n.prefix = c.fragment(lead)
-		lead, separator = "", ""
+	if n.firstFieldVaries { // the scanner hashes the brace and the commas separately
+		n.prefix = c.fragment(beforeFirst)
+		beforeFirst, beforeLater = "", ""
 	}
-	for _, f := range fields {
+	for i, f := range fields {
+		lead := beforeLater
+		if i == 0 {
+			lead = beforeFirst
+		}
 		compiled, ok := c.field(t, f, lead)
 		if !ok {
 			return &node{}
 		}
 		n.fields = append(n.fields, compiled)
-		lead = separator
 	}
 	return n
 }
@@ -275,11 +280,16 @@ func (c *compiler) zeroDump(v reflect.Value) (string, bool) {
 		if custom.Dump == nil {
 			return "", false
 		}
-		text, ok := custom.Dump(nil, nil) // an empty text stands for the zero value
+		var emptyInput []byte // it decodes to the zero value
+		text, ok := custom.Dump(nil, emptyInput)
 		return "(" + c.doc.Names.TypeString(v.Type()) + ")" + string(text), ok
 	}
+	switch v.Kind() {
+	case reflect.Struct: // encoding/json ignores omitempty on a struct, so the scanner does not support that combination
+		return "", false
+	case reflect.Interface: // checksum.Dump would not see the field's declared type
+		return "", false
+	}
 	text, err := checksum.Dump(v.Interface(), c.doc.Names)
-	// omitempty never leaves out a struct, and Dump cannot see the declared type of an interface.
-	isSupported := v.Kind() != reflect.Struct && v.Kind() != reflect.Interface
-	return text, err == nil && isSupported
+	return text, err == nil
 }

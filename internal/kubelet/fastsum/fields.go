@@ -11,13 +11,13 @@ import (
 )
 
 // membersOf returns the JSON members of the struct t, in the order in which they are written. It returns false if the
-// scanner does not support t: a name is repeated or needs escapes, a tag has an option without omitempty, or t embeds
+// scanner does not support t: a name is repeated or needs escapes, a tag has any option besides omitempty, or t embeds
 // something other than a struct.
 func membersOf(t reflect.Type) ([]jsonfields.Field, bool) {
 	fields, names := jsonfields.Of(t), map[string]bool{}
 	for _, f := range fields {
 		hasOptions := strings.Contains(t.FieldByIndex(f.Index).Tag.Get("json"), ",")
-		hasUnsupportedTag := hasOptions != f.OmitEmpty
+		hasUnsupportedTag := hasOptions && !f.OmitEmpty
 		if names[f.Name] || !IsPlain(f.Name) || hasUnsupportedTag {
 			return nil, false
 		}

@@ -86,7 +86,7 @@ func (s *Scanner) str(n *node, i int, h sums) (int, sums) {
 		return -1, h
 	}
 	i, h = s.sumPlainBytes(i, n.prefix.add(h))
-	if n.closingQuote != 0 { // quotes are hashed only if the checksum covers JSON
+	if n.hashesJSON() {
 		h = h.byte(n.closingQuote)
 	}
 	return s.skipQuote(i), h
@@ -115,9 +115,11 @@ func (s *Scanner) integer(i int, signed bool, h sums) (int, sums) {
 	return i, h
 }
 
-// leaf adds the JSON string at offset i to the running checksums h. Its Go type decodes itself, like a cpuset. leaf
-// returns where the string ends and the new checksums. The offset is -1 if the string has an escape, does not decode,
-// or exceeds the budget for printed values. leaf also charges the string to s.weightLeft, which Run checks after the scan.
+// leaf adds the JSON string at offset i to the running checksums h. The string encodes a Go value such as a cpuset. If the
+// checksum covers JSON, the string is hashed as it stands. Otherwise it is decoded, and the printed Go value is hashed.
+//
+// leaf returns where the string ends and the new checksums. The offset is -1 if the string has an escape, does not decode, or
+// is too large to print.
 func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	i = s.skipQuote(i)
 	if i < 0 {
@@ -129,14 +131,14 @@ func (s *Scanner) leaf(n *node, i int, h sums) (int, sums) {
 	}
 	text := s.src[start:i]
 	if s.weigh != nil {
-		s.weightLeft -= s.weigh(text) // the estimated size of the decoded value
+		s.weightLeft -= s.weigh(text) // Run refuses the file if the decoded values are too large in total
 	}
 	i = s.skipQuote(i)
 	if i < 0 {
 		return -1, h
 	}
 	h = n.prefix.add(h)
-	if hashesJSON := n.closingQuote != 0; hashesJSON { // the string is hashed as it stands
+	if n.hashesJSON() {
 		if !n.leaf.Valid(text) {
 			return -1, h
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
 
-// compileMember fills m with the part that f, a top-level member of the file, plays in each checksum. doc is the empty
-// document, which shows the value that an omitted member keeps. It returns an error if the scanner cannot handle f.
-func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Value) error {
-	owner := doc.FieldByIndex(f.Index[:len(f.Index)-1]).Type() // the struct that declares f, which may be embedded
+// compileMember fills m with the part that f, a top-level member of the file, plays in each checksum. emptyDoc is the struct before
+// a file is decoded into it, so it has the value that an omitted member keeps. It returns an error if the scanner cannot handle f.
+func (c *compiler) compileMember(m *member, f jsonfields.Field, emptyDoc reflect.Value) error {
+	owner := emptyDoc.FieldByIndex(f.Index[:len(f.Index)-1]).Type() // the struct that declares f, which may be embedded
 	hasRole := false
 	for i, sum := range c.doc.Sums {
 		coversStruct := sum.Algorithm == Dump
@@ -26,7 +26,7 @@ func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Valu
 			m.node = c.value(f.Type, "")
 		case coversStruct && sum.Of == owner: // the checksum covers f together with the other fields of its struct
 			hasRole = true
-			if err := c.compileCoveredField(m, f, doc, i); err != nil {
+			if err := c.compileCoveredField(m, f, emptyDoc, i); err != nil {
 				return err
 			}
 		}
@@ -42,21 +42,22 @@ func (c *compiler) compileMember(m *member, f jsonfields.Field, doc reflect.Valu
 		m.node = c.value(f.Type, "")
 	}
 	// The scanner cannot verify a file that omits a stored checksum, or the string that a checksum covers.
-	if isChecksumOrItsString := m.node == nil; m.optional && isChecksumOrItsString {
-		return fmt.Errorf("fastsum: nothing is known of the member %q", f.Name)
+	isChecksumOrItsString := m.storesSum != noSum || m.coveredBySum != noSum
+	if m.optional && isChecksumOrItsString {
+		return fmt.Errorf("fastsum: the member %q must not be tagged omitempty", f.Name)
 	}
 	return nil
 }
 
 // compileCoveredField fills m with what the top-level member f adds to the checksum c.doc.Sums[sumIndex]. That checksum
 // covers the whole struct that declares f, printed as {First:(type)value Second:(type)value}. The checksum therefore
-// begins at the struct's first field, and ends at its last. doc is the empty document, which shows the value that f
-// keeps if the file omits it. compileCoveredField returns an error if it cannot tell how the struct is printed.
-func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, doc reflect.Value, sumIndex int) error {
+// begins at the struct's first field, and ends at its last. emptyDoc has the value that f keeps if the file omits it.
+// compileCoveredField returns an error if it cannot tell how the struct is printed.
+func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, emptyDoc reflect.Value, sumIndex int) error {
 	sum := c.doc.Sums[sumIndex]
 	owner, position := sum.Of, f.Index[len(f.Index)-1]
 	if _, ok := dumpFields(owner); !ok {
-		return fmt.Errorf("fastsum: %v has fields that are no members", owner)
+		return fmt.Errorf("fastsum: the fields of %v do not match its JSON members one to one", owner)
 	}
 	lead := " " // the text that is printed before the field's type and value
 	if position == 0 {
@@ -73,9 +74,9 @@ func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, doc reflec
 	}
 	m.node = c.fieldValue(f.Type, lead)
 	if f.OmitEmpty {
-		zero, ok := c.zeroDump(doc.FieldByIndex(f.Index))
+		zero, ok := c.zeroDump(emptyDoc.FieldByIndex(f.Index))
 		if !ok {
-			return fmt.Errorf("fastsum: what an absent %q leaves is not known", f.Name)
+			return fmt.Errorf("fastsum: cannot tell how %q is printed if the file omits it", f.Name)
 		}
 		m.absent = c.fragment(lead + zero)
 	}

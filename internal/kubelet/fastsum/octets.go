@@ -17,7 +17,7 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 		return i + 1, n.empty.add(h)
 	}
 	h = n.prefix.add(h)
-	hasTables := n.byteTables != nil && s.onlyOneSum // the tables compute only the first of the two sums, h.a
+	useTables := n.byteTables != nil && s.oneTypeNamePerSum // the tables update only h.a; h.b is for a second type name
 	for isFirstGroup := true; i+4 <= len(s.src); isFirstGroup = false {
 		decoded, count := decodeGroup([4]byte(s.src[i : i+4]))
 		if count == 0 {
@@ -25,19 +25,15 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 		}
 		i += 4
 		for k, c := range decoded[:count] {
-			switch {
-			case isFirstGroup && k == 0: // only the first number has no space before it
-				h = h.text(decimals[c])
-			case hasTables:
-				h.a, _ = n.byteTables.step(h.a, uint8(h.a), c)
-			default:
-				h = h.byte(' ').text(decimals[c])
+			if isFirstNumber := isFirstGroup && k == 0; !isFirstNumber {
+				h = h.byte(' ')
 			}
+			h = h.text(decimals[c])
 		}
 		if isPadded := count < len(decoded); isPadded {
 			break
 		}
-		if hasTables { // a faster loop takes all further groups that are not padded
+		if useTables { // a faster loop takes the remaining groups, except a padded one at the end
 			i, h.a = n.byteTables.sumGroups(s.src, i, h.a)
 		}
 	}
@@ -47,8 +43,8 @@ func (s *Scanner) octets(n *node, i int, h sums) (int, sums) {
 	return i + 1, h.byte(n.closing)
 }
 
-// decodeGroup decodes four base64 characters, and returns the bytes and their number. The number is 0 unless
-// encoding/json writes the characters in just this way.
+// decodeGroup decodes four base64 characters into the bytes decoded[:count]. count is 0 if the characters are invalid. It is also 0 if
+// a padded group has unused bits set, as in "QR==" for "QQ==", because encoding/json never writes that.
 func decodeGroup(chars [4]byte) (decoded [3]byte, count int) {
 	count = len(decoded)
 	if chars[3] == '=' {

@@ -81,9 +81,9 @@ type Plan struct {
 
 // program is a compiled document.
 type program struct {
-	members    []member
-	onlyOneSum bool   // no checksum has a second type name, so only the first of the two running sums is needed
-	lastName   string // the name of the last member, which stores a checksum
+	members           []member
+	oneTypeNamePerSum bool   // no Sum has two Heads, so only the first of the two running sums is needed
+	lastName          string // the name of the last member, which stores a checksum
 }
 
 // tablesThreshold is how many bytes a plan scans before it builds its lookup tables. Building them takes as long as hashing
@@ -150,10 +150,10 @@ func compile(doc Document, tables bool) (*program, error) {
 		return nil, fmt.Errorf("fastsum: no document: %T", doc.Fresh)
 	}
 	c := &compiler{doc: &doc, buildTables: tables, built: map[string]fragment{}}
-	p := &program{onlyOneSum: true}
+	p := &program{oneTypeNamePerSum: true}
 	for _, s := range doc.Sums {
 		if hasSecondTypeName := len(s.Heads) > 1; hasSecondTypeName {
-			p.onlyOneSum = false // the scanner must compute this checksum once for each name
+			p.oneTypeNamePerSum = false // the scanner must compute this checksum once for each name
 		}
 	}
 	fields, ok := membersOf(fresh.Elem().Type())

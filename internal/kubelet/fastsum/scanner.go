@@ -12,14 +12,14 @@ type Scanner struct {
 	// Sums has the result of the last call of Run. It is valid only if that call returned true.
 	Sums Sums
 
-	src           []byte             // the file
-	escaped       bool               // the scanner is within embedded JSON, where each quote has a backslash
-	onlyOneSum    bool               // see program.onlyOneSum
-	weigh         func([]byte) int   // Document.Weigh
-	weightLeft    int                // what remains of Document.MaxWeight in this run
-	dumpBytesLeft int                // what remains of maxDumpBytes in this run
-	buf           []byte             // scratch space
-	dumps         map[dumpKey]string // the cached dumps of the types that have Leaf.Few set
+	src               []byte             // the file
+	escaped           bool               // the scanner is within embedded JSON, where each quote has a backslash
+	oneTypeNamePerSum bool               // see program.oneTypeNamePerSum
+	weigh             func([]byte) int   // Document.Weigh
+	weightLeft        int                // what remains of Document.MaxWeight in this run
+	dumpBytesLeft     int                // what remains of maxDumpBytes in this run
+	buf               []byte             // scratch space
+	dumps             map[dumpKey]string // the cached dumps of the types that have Leaf.Few set
 }
 
 type dumpKey struct {
@@ -49,14 +49,16 @@ type Found struct {
 // does not mean that the file is bad. The caller must then decode it to find out.
 func (s *Scanner) Run(p *Plan, src []byte) bool {
 	prog := p.program(len(src))
-	s.src, s.escaped, s.onlyOneSum = src, false, prog.onlyOneSum
+	s.src, s.escaped, s.oneTypeNamePerSum = src, false, prog.oneTypeNamePerSum
 	// A small file can be huge once it is decoded, for example with the cpuset "0-999999". Two budgets keep the scanner from
-	// accepting such a file. s.dumpBytesLeft limits the size of the printed values, and s.weightLeft the number of CPUs.
+	// accepting such a file. s.dumpBytesLeft limits the size of the printed values. s.weightLeft limits the total weight of the
+	// strings, where the weight of a string is the most CPUs that it may have if it is read as a cpuset.
 	//
-	// To save time, s.weigh counts the CPUs only in strings that look like cpusets. Any other string counts as 1. That cost
-	// is subtracted in advance, for as many strings as could fit into the file.
-	const minStringSize = 3
-	s.weigh, s.weightLeft = p.doc.Weigh, p.doc.MaxWeight-len(src)/minStringSize
+	// To save time, s.weigh sees only the strings that may list several CPUs. Any other string has a weight of at most 1, which
+	// is subtracted in advance for as many strings as could fit into the file.
+	const minStringSize = len(`"0"`)
+	maxStrings := len(src) / minStringSize
+	s.weigh, s.weightLeft = p.doc.Weigh, p.doc.MaxWeight-maxStrings
 	s.dumpBytesLeft = maxDumpBytes
 	ok := s.document(prog) && (s.weigh == nil || s.weightLeft >= 0)
 	s.src = nil
@@ -183,11 +185,12 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if end < 0 || s.at(end) != '"' {
 		return -1
 	}
-	if m.crc { // the scan has only validated the string, and its FNV sums are not needed
-		h.a = s.crc(s.src[i:end])
-		h.b = h.a
+	sum := h.a
+	if m.crc { // the scan has only validated the string, and its FNV sum is not needed
+		sum = s.crc(s.src[i:end])
 	}
-	s.Sums[m.coveredBySum].Computed = [MaxHeads]uint32{h.a, h.b}
+	// Computed has a place for each name of a struct type. The checksum of a string does not depend on such a name.
+	s.Sums[m.coveredBySum].Computed = [MaxHeads]uint32{sum, sum}
 	return end + 1
 }
 

@@ -68,10 +68,10 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 		return -1, h
 	}
 	i++
-	// The opening brace and the separators are normally hashed as a part of the field that follows them. If the first field
-	// may be omitted, it is not known in advance which field follows the brace. They are then hashed here instead.
+	// Normally the node of each field hashes the brace or the separator before it. That cannot work if the first field may be
+	// omitted, so this function then hashes them.
 	if n.firstFieldVaries {
-		h = n.prefix.add(h)
+		h = n.prefix.add(h) // the text up to and including the opening brace
 	}
 	isFirst := true
 	for k := range n.fields {
@@ -81,7 +81,7 @@ func (s *Scanner) object(n *node, i int, h sums) (int, sums) {
 			if !f.optional {
 				return -1, h
 			}
-			h = f.absent.add(h)
+			h = f.absent.add(h) // nothing for JSON; for a printed Go value, the field with its zero value and the text before it
 			continue
 		}
 		if n.firstFieldVaries && !isFirst {

@@ -156,7 +156,7 @@ func (s *State) isConsistent() bool {
 		}
 	}
 	for id, node := range machine {
-		if node == nil || !sums.subtract(id, node) {
+		if node == nil || !sums.matchesNode(id, node) || !sums.subtractReserved(node) {
 			return false
 		}
 	}
@@ -193,24 +193,25 @@ func (t *tally) add(blocks []Block, machine Nodes) bool {
 	return true
 }
 
-// subtract compares the NUMA node id with t, which has the sums of all pods' memory blocks. It subtracts the node's
-// reserved memory from the sum for the node's group. In a healthy file, every sum is 0 once all nodes are subtracted.
-// subtract returns false if the node's numbers contradict each other or the blocks. It also returns false unless the
-// node lists its group in ascending order, because t identifies a group by its first node.
-func (t *tally) subtract(id int, node *Node) bool {
+// matchesNode reports whether node, the NUMA node id, has as many assignments as t has counted for it, and a plausible group.
+// The group must be in ascending order, because t identifies a group by its first node.
+func (t *tally) matchesNode(id int, node *Node) bool {
 	if node.NumberOfAssignments != t.assignments[id] {
 		return false
 	}
-	members := node.Cells // the NUMA nodes in this node's group; the first one identifies the group
+	members := node.Cells // the NUMA nodes in this node's group
 	if len(members) == 0 || !isStrictlyAscending(members) {
 		return false
 	}
 	standsAlone := len(members) == 1 && members[0] == id
-	if t.assignments[id] == 0 && !standsAlone { // only a block can join nodes into a group
-		return false
-	}
+	return standsAlone || t.assignments[id] > 0 // only a block can join nodes into a group
+}
+
+// subtractReserved subtracts the memory that is reserved on node from the bytes that t has counted for the node's group. It
+// returns false if t has too few bytes left, or if the node's free and reserved memory do not add up. node.Cells must not be empty.
+func (t *tally) subtractReserved(node *Node) bool {
 	for name, table := range node.MemoryMap {
-		g := group{node: members[0], name: name}
+		g := group{node: node.Cells[0], name: name}
 		// The first comparison rules out a sum that equals Allocatable only because it overflows.
 		addsUp := table.Reserved <= table.Allocatable && table.Free+table.Reserved == table.Allocatable
 		if !addsUp || table.Reserved > t.reserved[g] {

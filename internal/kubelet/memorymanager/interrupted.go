@@ -55,14 +55,15 @@ func (s *State) countsUnlistedContainer(diff imbalance, expected Nodes) bool {
 	return resourcesWithSurplus > 0 || hasOtherContainers
 }
 
-// listsUncountedPod reports whether one pod with pod-level memory explains why the machine state counts too little. Such
-// a pod already has its entry, but the kubelet has not yet added its blocks to the machine state. diff is the shortfall.
+// listsUncountedPod reports whether one pod with pod-level memory explains diff, by which the machine state counts too little.
+// For such a pod, the kubelet writes the pod's entry, then its containers' entries, and the machine state last.
+//
 // Each block counts as one assignment, so the pod must have as many blocks as there are assignments missing.
 func (s *State) listsUncountedPod(diff imbalance) bool {
 	const timesListed = 1
 	missingAssignments := -diff.assignments
 	for pod, entry := range s.PodEntries {
-		hasContainers := len(s.Entries[pod]) > 0
+		hasContainers := len(s.Entries[pod]) > 0 // until then, the pod's blocks are not expected in the machine state
 		if hasContainers && len(entry.MemoryBlocks) == missingAssignments && diff.isCoveredBy(entry.MemoryBlocks, timesListed) {
 			return true
 		}
@@ -70,9 +71,11 @@ func (s *State) listsUncountedPod(diff imbalance) bool {
 	return false
 }
 
-// listsReusedMemoryTwice reports whether a container that takes over memory from an init container explains why the
-// machine state counts too little. For a moment, both containers list that memory, while the machine state counts it
-// once. diff is the shortfall.
+// listsReusedMemoryTwice reports whether reused memory can explain diff, by which the machine state counts too little.
+//
+// A container can take over the memory of an init container. For a moment both list that memory, while the machine state counts
+// it once. The file does not say which containers are init containers. So the test is only whether a pod with several containers
+// lists at least twice the missing amount.
 func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
 	const timesListed = 2
 	for _, containers := range s.Entries {
@@ -87,11 +90,9 @@ func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
 	return false
 }
 
-// isCoveredBy reports whether blocks can explain a shortfall: the machine state counts too little memory as reserved on the
-// NUMA nodes diff.group. It returns false if the machine state counts too much of any resource.
-//
-// The same memory may be listed timesListed times among the blocks. For example, if 1 GiB is not counted and two containers
-// both list it, their blocks must add up to at least 2 GiB.
+// isCoveredBy reports whether the blocks on the NUMA nodes diff.group add up to at least timesListed times the memory that the
+// machine state fails to count there. For example, if 1 GiB is not counted and timesListed is 2, the blocks must have at least 2 GiB.
+// It returns false if the machine state counts too much of any resource.
 func (diff *imbalance) isCoveredBy(blocks []Block, timesListed int64) bool {
 	inBlocks := map[quantity.Resource]int64{}
 	for _, b := range blocks {
@@ -100,8 +101,10 @@ func (diff *imbalance) isCoveredBy(blocks []Block, timesListed int64) bool {
 		}
 	}
 	for name, surplus := range diff.reserved {
-		shortfall := -surplus
-		if surplus > 0 || inBlocks[name] < timesListed*shortfall {
+		if surplus > 0 {
+			return false
+		}
+		if uncounted := -surplus; inBlocks[name] < timesListed*uncounted {
 			return false
 		}
 	}
@@ -112,35 +115,37 @@ func (diff *imbalance) isCoveredBy(blocks []Block, timesListed int64) bool {
 // The kubelet updates one group of NUMA nodes at a time. So ok is true only if exactly one group differs, and its number
 // of assignments is off by the same amount on all of its nodes.
 func (s *State) imbalance(expected Nodes) (diff imbalance, ok bool) {
-	diff, ok = s.MachineState.findDifferingGroup(expected)
-	return diff, ok && s.MachineState.isMiscountedEvenly(expected, diff)
+	diff, ok = findDifferingGroup(s.MachineState, expected)
+	return diff, ok && isMiscountedEvenly(s.MachineState, expected, diff)
 }
 
-// findDifferingGroup returns the group of NUMA nodes on which the machine state nodes differs from the machine state
-// expected, with the size of the difference. ok is false if no group or several groups differ. It is also false if the
-// groups themselves are wrong in a way that an interrupted update cannot explain.
-func (nodes Nodes) findDifferingGroup(expected Nodes) (diff imbalance, ok bool) {
+// findDifferingGroup compares two machine states, and returns the one group of NUMA nodes on which they differ, and by how much.
+// recorded is the machine state in the file, and expected is the one that the pods' entries imply.
+//
+// ok is false if no group or several groups differ. It is also false if a node's group differs but its number of assignments does not.
+func findDifferingGroup(recorded, expected Nodes) (diff imbalance, ok bool) {
 	compared := map[int]bool{} // the NUMA nodes whose group has been compared
-	for _, id := range sorted.Keys(nodes) {
-		if len(nodes[id].Cells) > maxNodes { // Linux has no group this large, and comparing it would take too long
+	for _, id := range sorted.Keys(recorded) {
+		if len(recorded[id].Cells) > maxNodes { // Linux has no group this large, and comparing it would take too long
 			return diff, false
 		}
-		group := slices.Sorted(slices.Values(nodes[id].Cells))
+		group := slices.Sorted(slices.Values(recorded[id].Cells))
 		expectedGroup := slices.Sorted(slices.Values(expected[id].Cells))
-		extraAssignments := nodes[id].NumberOfAssignments - expected[id].NumberOfAssignments
+		extraAssignments := recorded[id].NumberOfAssignments - expected[id].NumberOfAssignments
 		if extraAssignments == 0 && !slices.Equal(group, expectedGroup) {
 			return diff, false // the kubelet changes a node's group only when it also changes the node's assignments
 		}
 		if compared[id] {
 			continue
 		}
-		if extraAssignments < 0 { // the machine state does not count the new blocks yet, so it lacks their group too
+		// If the kubelet has written a pod's blocks but not yet the machine state, only expected has the group that they form.
+		if extraAssignments < 0 {
 			group = expectedGroup
 		}
 		for _, member := range group {
 			compared[member] = true
 		}
-		surplus := nodes.surplusOver(expected, id, group)
+		surplus := surplusBytes(recorded, expected, id, group)
 		if extraAssignments == 0 && len(surplus) == 0 {
 			continue
 		}
@@ -152,13 +157,15 @@ func (nodes Nodes) findDifferingGroup(expected Nodes) (diff imbalance, ok bool) 
 	return diff, diff.group != nil
 }
 
-// isMiscountedEvenly reports whether the numbers of assignments in the machine state nodes differ from those in expected
-// as they do after one update. A block of memory counts on every NUMA node that it spans. So either no node is
-// miscounted, or exactly the nodes of diff.group are, each by diff.assignments.
-func (nodes Nodes) isMiscountedEvenly(expected Nodes, diff imbalance) bool {
+// isMiscountedEvenly reports whether NumberOfAssignments is off in the way that one interrupted allocation or release leaves it.
+// recorded is the machine state in the file, and expected is the one that the pods' entries imply.
+//
+// A block of memory counts on every NUMA node that it spans. So either no node is miscounted, or exactly the nodes of diff.group
+// are, each by diff.assignments.
+func isMiscountedEvenly(recorded, expected Nodes, diff imbalance) bool {
 	var miscounted []int
-	for _, id := range sorted.Keys(nodes) {
-		extraAssignments := nodes[id].NumberOfAssignments - expected[id].NumberOfAssignments
+	for _, id := range sorted.Keys(recorded) {
+		extraAssignments := recorded[id].NumberOfAssignments - expected[id].NumberOfAssignments
 		if extraAssignments == 0 {
 			continue
 		}
@@ -170,13 +177,12 @@ func (nodes Nodes) isMiscountedEvenly(expected Nodes, diff imbalance) bool {
 	return len(miscounted) == 0 || slices.Equal(miscounted, diff.group)
 }
 
-// surplusOver returns how many more bytes the machine state nodes reserves on a group of NUMA nodes than the machine state
-// expected does. The number is negative if nodes reserves less. The result has each resource of the NUMA node id for which
-// the two differ.
-func (nodes Nodes) surplusOver(expected Nodes, id int, group []int) map[quantity.Resource]int64 {
+// surplusBytes compares two machine states on a group of NUMA nodes. For each resource, it returns the recorded number of reserved
+// bytes minus the expected number, unless that is 0. The resources are those of the NUMA node id, for which the group was looked up.
+func surplusBytes(recorded, expected Nodes, id int, group []int) map[quantity.Resource]int64 {
 	surplus := map[quantity.Resource]int64{}
-	for name := range nodes[id].MemoryMap {
-		if bytes := int64(nodes.reservedOn(group, name) - expected.reservedOn(group, name)); bytes != 0 {
+	for name := range recorded[id].MemoryMap {
+		if bytes := int64(recorded.reservedOn(group, name) - expected.reservedOn(group, name)); bytes != 0 {
 			surplus[name] = bytes
 		}
 	}

@@ -30,6 +30,9 @@ const (
 	maxTextForJumps = 4 << 20 // a longer text gets no jumps, because preparing them hashes it 256 times
 	shortCRC        = 200     // up to this many bytes, computing a CRC is faster than crcShift
 	minSpan         = 32      // the fewest bytes between two jumps
+
+	// minRangeForJumps only affects speed. Jumps leave the two ends of a range to be hashed, so they save little on a shorter one.
+	minRangeForJumps = 3 * minSpan
 )
 
 // Pass returns the hash's state after the bytes [a:b] of the text, starting from the state h. It avoids hashing a long
@@ -40,7 +43,7 @@ func (t *Text) Pass(a, b int, h uint32) uint32 {
 	case t.alg == CRC32 && length > shortCRC:
 		// A CRC is linear, so only the difference between h and the known state at a has to be carried to b.
 		return crcShift(h^t.stateAt[a], length) ^ t.stateAt[b]
-	case t.alg != CRC32 && length >= 3*minSpan && len(t.Bytes) <= maxTextForJumps:
+	case t.alg != CRC32 && length >= minRangeForJumps && len(t.Bytes) <= maxTextForJumps:
 		return t.passByJumps(a, b, h)
 	}
 	return hashFrom(t.alg, h, t.Bytes[a:b])

@@ -71,22 +71,24 @@ func Next[Old, New any](before Version[Old], name string, up func(Old) (New, err
 	return Version[New]{name: name, older: previous}
 }
 
-// decodeAndConvert decodes doc, a document of the version before or of an earlier one, and converts the value with up to the
-// version named nextName. If up fails, the error is a *StepError.
-func decodeAndConvert[Old, New any](doc Document, before Version[Old], nextName string, up func(Old) (New, error)) (value New, err error) {
-	old, err := before.Decode(doc)
+// decodeAndConvert decodes doc as the previous version of a chain, and then converts the value to the next version, which is named
+// nextName. doc may also be of a still earlier version. If the conversion fails, the error is a *StepError.
+func decodeAndConvert[Old, New any](
+	doc Document, previous Version[Old], nextName string, convert func(Old) (New, error),
+) (value New, err error) {
+	old, err := previous.Decode(doc)
 	if err != nil {
 		return value, err
 	}
-	value, err = up(old)
-	if errors.Is(err, checksum.ErrCorruptCheckpoint) && doc.Version == before.Name() {
-		// up may verify a checksum that was computed with nil maps, but Decode has made those maps empty. Try again with nil maps.
-		if withNilMaps, decodeErr := before.unmarshal(doc.JSON); decodeErr == nil {
-			value, err = up(withNilMaps)
+	value, err = convert(old)
+	if errors.Is(err, checksum.ErrCorruptCheckpoint) && doc.Version == previous.Name() {
+		// convert may verify a checksum that was computed with nil maps, but Decode has made those maps empty. Try again with nil maps.
+		if withNilMaps, decodeErr := previous.unmarshal(doc.JSON); decodeErr == nil {
+			value, err = convert(withNilMaps)
 		}
 	}
 	if err != nil {
-		return value, &StepError{From: before.Name(), To: nextName, Err: err}
+		return value, &StepError{From: previous.Name(), To: nextName, Err: err}
 	}
 	return value, nil
 }
@@ -180,49 +182,49 @@ func NewCaches() Caches { return Caches{&roundtrip.Cache{}, &roundtrip.Cache{}} 
 // Encode returns the JSON documents of a value: one in the newest version, and then one in the previous version if there is a
 // conversion down to it. The documents are valid until the caches are used again.
 //
-// It also returns as many independent copies of the value as copies asks for. Each is what decoding the newest document gives,
-// except that its nil maps become empty ones even if v has a verify function.
-func (v Version[T]) Encode(value *T, caches Caches, copies int) (docs []Document, decoded []T, err error) {
+// It also returns copyCount independent copies of the value, as decoded from the newest document. The copies always have empty maps
+// in place of nil ones. In this they can differ from the result of Decode, which keeps nil maps if the version is Verified.
+func (v Version[T]) Encode(value *T, caches Caches, copyCount int) (docs []Document, decoded []T, err error) {
 	writesPrevious := v.older != nil && v.older.encode != nil
 	if !writesPrevious {
-		newest, decoded, err := v.marshal(value, caches.newest, copies)
+		newest, decoded, err := v.marshal(value, caches.newest, copyCount)
 		return []Document{newest}, decoded, err
 	}
 	// The conversion down may change its argument, so it gets an extra copy.
-	newest, decoded, err := v.marshal(value, caches.newest, copies+1)
+	newest, decoded, err := v.marshal(value, caches.newest, copyCount+1)
 	if err != nil {
 		return []Document{newest}, nil, err
 	}
-	forCaller, extra := decoded[:copies], decoded[copies]
+	forCaller, extra := decoded[:copyCount], decoded[copyCount]
 	previous, err := v.older.encode(extra, caches.older)
 	return []Document{newest, previous}, slices.Clone(forCaller), err
 }
 
-// marshal returns the JSON document of a value in the version v itself. It also returns as many independent copies of the value as
-// copies asks for, each as decoded from that document. It fails if encoding would lose a part of the value.
-func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copies int) (doc Document, decoded []T, err error) {
+// marshal encodes value as version v, without converting it to an older version. It fails if encoding would lose a part of the value.
+// It also returns copyCount copies of the value, as decoded from the document, which callers can keep or change independently.
+func (v Version[T]) marshal(value *T, cache *roundtrip.Cache, copyCount int) (doc Document, decoded []T, err error) {
 	if v.verify != nil {
-		return v.marshalVerified(value, copies)
+		return v.marshalVerified(value, copyCount)
 	}
 	doc.Version = v.Name()
-	doc.JSON, decoded, err = roundtrip.MarshalCached(cache, value, copies)
+	doc.JSON, decoded, err = roundtrip.MarshalCached(cache, value, copyCount)
 	if err == nil && v.checksummed {
 		doc.JSON, err = setOwnChecksum(doc.JSON)
 	}
 	return doc, decoded, v.wrapError(err)
 }
 
-// marshalVerified returns the JSON document of a value whose version has a verify function, and as many decoded copies of the
-// value as copies asks for. It fails unless the decoded value passes that function, which shows that encoding has lost nothing.
+// marshalVerified returns the JSON document of a value whose version has a verify function, and copyCount decoded copies of the
+// value. It fails unless the decoded value passes that function, which shows that encoding has lost nothing.
 //
 // It encodes with package json directly. Package roundtrip would write nil maps as empty ones, which changes the value's checksum.
-func (v Version[T]) marshalVerified(value *T, copies int) (doc Document, decoded []T, err error) {
+func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, decoded []T, err error) {
 	doc.Version = v.Name()
 	doc.JSON, err = json.Marshal(value)
 	if err != nil {
 		return doc, nil, v.wrapError(err)
 	}
-	decoded = make([]T, max(copies, 1)) // decode at least once, because that verifies the checksum
+	decoded = make([]T, max(copyCount, 1)) // decode at least once, because that verifies the checksum
 	for i := range decoded {
 		decoded[i], err = v.Decode(doc)
 		// Decode leaves the nil maps of such a version nil. The copies get empty maps, like those of any other version.
@@ -234,7 +236,7 @@ func (v Version[T]) marshalVerified(value *T, copies int) (doc Document, decoded
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
 		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum)", err)
 	}
-	return doc, decoded[:copies], err
+	return doc, decoded[:copyCount], err
 }
 
 func (v Version[T]) wrapError(err error) error {

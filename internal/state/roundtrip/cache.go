@@ -152,8 +152,10 @@ func cutLargeMaps(p *plan, v reflect.Value, depth int) []largeMap {
 	return nil
 }
 
-// cutMapIfLarge replaces the map v by a map with just one of its entries, and returns the original as the only item of the result.
-// It does nothing and returns nil if the map is too small to be worth caching, or is not safe to cache.
+// cutMapIfLarge replaces the map v by a map with just one of its entries. That entry keeps omitempty from dropping the map, so that
+// its place can be found in the JSON later.
+//
+// The result lists the maps that were cut: the original map, or none if it is too small to be worth caching or is not safe to cache.
 func cutMapIfLarge(p *plan, v reflect.Value) []largeMap {
 	// A string type is exact unless JSON treats it specially, as it does a type with its own MarshalText.
 	hasPlainStringKeys := p.key.exact && p.key.typ.Kind() == reflect.String
@@ -254,8 +256,7 @@ func (e *entries) update(p *plan, m reflect.Value, targetMaps []reflect.Value) e
 	countBefore := len(e.sorted)
 	// The loop reuses these variables, so that it does not allocate for each entry.
 	key, element, clone := p.key.newVariable(), p.elem.newVariable(), p.elem.newVariable()
-	// A change in a field that JSON skips matters only if a method such as MarshalJSON reads that field. An exact type has no
-	// such method, so it is enough to compare its stored fields. The exception is time.Time, which identical compares in full.
+	// In an exact type, a change in a field that JSON skips cannot alter the JSON, so the comparison below ignores such fields.
 	storedOnly := p.exact
 	for it := m.MapRange(); it.Next(); {
 		key.SetIterKey(it)

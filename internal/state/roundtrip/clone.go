@@ -63,8 +63,8 @@ func unshare(p *plan, dst, src reflect.Value, inUnmarshaler bool) bool {
 	return unshareReference(p, dst, src, inUnmarshaler)
 }
 
-// unshareReference sets dst to a deep copy of src, a slice, map, pointer or interface that is not nil. It returns false if it
-// cannot be sure that the copy equals what decoding the JSON again would give.
+// unshareReference turns dst, a shallow copy of src, into a deep copy. src is a slice, map, pointer or interface that is not nil.
+// It returns false if it cannot be sure that the copy equals what decoding the JSON again would give.
 //
 // inUnmarshaler says that src is within a type that has its own method for decoding. Such a method may share a reference on
 // purpose, such as a pointer to a global table, and a copy would break that. So within such a type, only byte slices, empty maps
@@ -172,7 +172,7 @@ func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 	case reflect.Float32, reflect.Float64:
 		return math.Float64bits(v.Float()) == math.Float64bits(clone.Float())
 	case reflect.Struct:
-		if p.typ == timeType {
+		if p.typ == timeType { // its JSON depends on its unexported fields, so storedOnly does not apply
 			return v.Equal(clone)
 		}
 		for i := range p.fields {
@@ -191,7 +191,9 @@ func identical(p *plan, v, clone reflect.Value, storedOnly bool) bool {
 		return identicalElements(p, v, clone, storedOnly)
 	case reflect.Map:
 		return identicalEntries(p, v, clone, storedOnly)
-	case reflect.Pointer, reflect.Interface, reflect.Func:
+	case reflect.Func: // functions cannot be compared, and a cached copy has only nil ones
+		return v.IsNil() && clone.IsNil()
+	case reflect.Pointer, reflect.Interface:
 		if v.IsNil() || clone.IsNil() {
 			return v.IsNil() == clone.IsNil()
 		}

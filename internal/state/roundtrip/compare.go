@@ -82,8 +82,8 @@ func (c comparer) compareCollections(p *plan, original, decoded reflect.Value) *
 	if original.Len() != decoded.Len() {
 		return changedByJSON()
 	}
-	// Recording visits takes time, so it is skipped where no cycle is possible: the stored fields of an exact type are not recursive.
-	// In an opaque struct the unexported fields are compared too, and those may be recursive even in an exact type.
+	// Recording visits takes time, so it is skipped where no cycle is possible. A type that contains itself in a stored field is never
+	// marked as exact. But in an opaque struct the unexported fields are compared too, and those may form a cycle in any type.
 	mayHaveCycle := !p.exact || c.inOpaqueStruct
 	if mayHaveCycle && c.seen.revisits(original, decoded) {
 		return nil

@@ -12,12 +12,11 @@ import (
 // around the value.
 const maxDepth = 9_990
 
-// copyValue makes dst a deep copy of src for encoding, in which nil maps are replaced with empty ones. It returns a loss if JSON
-// cannot represent some part of src. p describes the type, and depth counts the values that enclose src.
+// copyValue copies src to dst for encoding, and replaces nil maps with empty ones. It returns a loss if JSON cannot represent
+// some part of src. p describes the type, and depth counts the values that enclose src.
 //
-// There are two ways to copy. If onlyStored is set and the type is exact (the result of decoding it is predictable), dst gets
-// only what JSON stores. dst then equals the decoded value, which saves decoding. Otherwise dst also shares the parts of src
-// that JSON skips, such as unexported fields, because methods such as IsZero and MarshalJSON may read them.
+// onlyStored asks to leave out the parts that JSON skips, such as unexported fields. dst then equals the decoded value, which
+// saves decoding. That is possible only for an exact type. Any other type is copied with those parts.
 func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	depth++
 	if depth > maxDepth {
@@ -26,17 +25,25 @@ func copyValue(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *los
 	if onlyStored && p.exact {
 		return copyByKind(p, dst, src, depth, onlyStored)
 	}
+	return copyWithSkippedParts(p, dst, src, depth)
+}
+
+// copyWithSkippedParts makes dst a shallow copy of src, and then replaces the parts that JSON stores with deep copies. The parts
+// that JSON skips stay shared with src, because methods such as IsZero and MarshalJSON may read them. It returns a loss if JSON
+// cannot represent some part of src. p describes the type, and depth is the nesting level of src.
+func copyWithSkippedParts(p *plan, dst, src reflect.Value, depth int) *loss {
 	if p.typ == rawMessage && src.Len() == 0 {
 		dst.SetZero() // encoding/json writes a nil json.RawMessage as null, but rejects an empty one
 		return nil
 	}
+	// An unexported embedded field cannot be set, but it has already been copied with the struct that encloses it.
 	if dst.CanSet() {
 		dst.Set(src)
 	}
 	if staysShared(p, dst, src) {
 		return nil
 	}
-	onlyStored = false // dst is now a shallow copy of all of src, including the parts that JSON skips
+	const onlyStored = false
 	return copyByKind(p, dst, src, depth, onlyStored)
 }
 
@@ -83,7 +90,7 @@ func copyByKind(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 	return nil
 }
 
-// staysShared reports whether copyValue can stop at dst, a shallow copy of src, without copying what src refers to. That is the
+// staysShared reports whether copying can stop at dst, a shallow copy of src, without copying what src refers to. That is the
 // case for a value with its own MarshalJSON or MarshalText, and for a pointer to such a value. Only that method knows what its
 // fields mean, so they must reach it unchanged.
 func staysShared(p *plan, dst, src reflect.Value) bool {
@@ -112,8 +119,8 @@ func copyTime(dst, src reflect.Value) *loss {
 // copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that
 // JSON cannot represent.
 //
-// With onlyStored, dst is used in place of the decoded value, and has to equal it. In a decoded value, [Fill] replaces nil maps
-// with empty ones even in the fields that are tagged "-". So copyFields does the same in dst.
+// Without onlyStored, dst starts as a shallow copy of src. With onlyStored, dst starts as zero, and has to end up equal to the
+// decoded value. In that value, [Fill] replaces nil maps with empty ones even in the fields that are tagged "-".
 func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]
@@ -125,9 +132,10 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		if f.role != stored {
 			continue
 		}
+		// omitempty also omits an empty map. But that map is still copied, because it has to be empty rather than nil in dst.
 		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
 		omittedByTag := (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice)
-		if omittedByTag { // the JSON lacks the field, so decoding would leave it zero
+		if omittedByTag { // dst keeps what it started with: src's value, or with onlyStored the zero that decoding would leave
 			continue
 		}
 		if lost := copyValue(f.plan, dst.Field(i), from, depth, onlyStored); lost != nil {

@@ -24,8 +24,8 @@ var pureMarshalers = map[string][]string{
 // callsUnknownMethod reports whether encoding or decoding the type of p may call a method whose result could depend on more than
 // the value. Only the types in pureMarshalers are known to have no such method. seen has the plans that were already visited.
 //
-// The content of an interface is not examined. That is safe for the cache, because an interface is decoded into plain JSON values
-// only. Content of any other type is never identical to the cached decoded copy, so it is encoded again every time.
+// The content of an interface is not examined. The Cache reuses the JSON of a value only if the value equals its decoded copy.
+// Decoding never puts a type with JSON methods into an interface, so a value with such content is encoded again every time.
 func (p *plan) callsUnknownMethod(seen map[*plan]bool) bool {
 	if p == nil || seen[p] { // p is nil for the key or the element of a type that has none
 		return false

@@ -85,18 +85,18 @@ func (p *plan) member(name string) *plan {
 // Without it, only an integer that was rounded does.
 type differ struct{ changesAreLosses bool }
 
-// diffTexts returns the paths of the members and elements of the JSON text before that are lost in after. Each begins with path. p
-// describes the Go type of the texts, and may be nil. If the texts differ and one is malformed, path itself counts as lost.
-func (d differ) diffTexts(p *plan, path string, before, after []byte) []string {
-	if bytes.Equal(before, after) {
+// diffTexts compares two JSON texts, and returns the paths of the members and elements of oldText that newText has lost. Each begins
+// with path. p describes the Go type of the texts, and may be nil. If the texts differ and one is malformed, path itself counts as lost.
+func (d differ) diffTexts(p *plan, path string, oldText, newText []byte) []string {
+	if bytes.Equal(oldText, newText) {
 		return nil
 	}
-	beforeTree, beforeErr := decodeTree(before)
-	afterTree, afterErr := decodeTree(after)
-	if beforeErr != nil || afterErr != nil {
+	oldTree, oldErr := decodeTree(oldText)
+	newTree, newErr := decodeTree(newText)
+	if oldErr != nil || newErr != nil {
 		return []string{path}
 	}
-	return d.diffTrees(p, path, beforeTree, afterTree)
+	return d.diffTrees(p, path, oldTree, newTree)
 }
 
 // decodeTree decodes JSON into generic maps, lists and scalars. Numbers become json.Numbers, so that none is rounded.

@@ -20,7 +20,7 @@ type plan struct {
 
 	marshals   bool // the type has its own method for encoding
 	unmarshals bool // the type has its own method for decoding
-	exact      bool // copyValue gives the same result as encoding and decoding; false if in doubt
+	exact      bool // copyValue gives the same result as encoding and decoding; false if in doubt, as for a recursive type
 	needsFill  bool // the type may contain maps or raw messages; true if in doubt
 	flat       bool // an assignment makes an independent copy
 	hasData    bool // the type is a struct with a field that JSON stores; also true for any other kind of type
@@ -180,7 +180,9 @@ func (known planner) planFields(p *plan) (exact bool) {
 	p.needsFill, p.hasData = needsFill, hasStored
 	// A definition such as "type Memory resource.Quantity" keeps the hidden fields, but drops the methods that store them.
 	p.lostMethods = !p.marshals && hidesForeignData(p.typ)
-	mayLoseHiddenData := p.lostMethods || (hasPrivate && !hasStored)
+	// Beside stored fields, unexported ones are assumed to be caches. If there is no stored field, they are the data, and JSON has {}.
+	hasOnlyHiddenData := hasPrivate && !hasStored
+	mayLoseHiddenData := p.lostMethods || hasOnlyHiddenData
 	return allFieldsExact && !mayLoseHiddenData && !p.hasClashingNames()
 }
 
@@ -219,11 +221,11 @@ func (known planner) planField(sf reflect.StructField) (f field, exact bool) {
 	case lock:
 		return f, !sf.IsExported() // encoding/json skips an unexported lock, but writes an exported one as {}
 	case private:
-		return f, !embedded // an embedded struct without stored fields is a case of doubt, so it is decoded and compared
+		return f, !embedded // encoding/json skips an unexported field, but not an embedded struct, which it may write as {}
 	}
 	f.simpleTag = simpleTag.MatchString(tag)
-	unusualEmbedding := embedded && (sf.Type.Kind() == reflect.Pointer || f.marshals)
-	return f, f.exact && f.simpleTag && !unusualEmbedding
+	unusualEmbedding := embedded && (sf.Type.Kind() == reflect.Pointer || f.plan.marshals)
+	return f, f.plan.exact && f.simpleTag && !unusualEmbedding
 }
 
 // roleOf returns whether a field of a struct holds data that JSON stores, or else what kind of field it is.

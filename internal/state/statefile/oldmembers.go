@@ -75,9 +75,9 @@ func appendMembers(text, compactObject []byte) []byte {
 	return append(text, members...)
 }
 
-// EncodeWithGuards returns the State2 file of docs, which are given newest first, and adds a guard under each of the names. A
-// guard is a JSON member with a value that the old program (the release that had no State yet) cannot decode, so that this program
-// fails on the file. Names that a State uses itself get no guard.
+// EncodeWithGuards returns the State2 file of docs, which are given newest first, with guards against a rollback. names are the JSON
+// members that the program read before it used a checkpoint.State. Each gets a guard, a value that the old program cannot decode.
+// That program then refuses the file instead of reading it as empty. Names that the State2 format needs for itself get no guard.
 func EncodeWithGuards(docs []chain.Document, names []string) []byte {
 	guards := object{}
 	for _, name := range names {
@@ -104,9 +104,11 @@ func (o object) canonical() []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// takeExport removes from members the export: the members that were written for the old program (the release that had no State
-// yet), and the member "exported" that lists them. It returns that list, with Intact set if the members match their checksum. If
-// there is no valid list, it removes nothing and returns nil.
+// takeExport removes the export from members, and returns its description. If there is no valid export, it removes nothing and
+// returns nil.
+//
+// An export is a copy of the data for a version of the program from before it used a checkpoint.State. The JSON member "exported"
+// describes it: it has the names under which the copy is stored, and their checksum. That description is removed too.
 func takeExport(members object) *Export {
 	var export Export
 	// An unrelated object named "exported" can decode without an error too, but it leaves Checksum at 0.
@@ -125,8 +127,8 @@ func takeExport(members object) *Export {
 	return &export
 }
 
-// takeGuards removes the guards from members, and returns their names, sorted. A guard is a JSON member with a fixed value that a
-// release from before the State cannot decode, so that such a release fails on the file instead of misreading it.
+// takeGuards removes the guards from members, and returns their names, sorted. A guard is a JSON member with the value guardValue.
+// A version of the program from before it used a checkpoint.State cannot decode that value, and so refuses the file.
 func takeGuards(members object) (names []string) {
 	for name, value := range members {
 		isList := bytes.HasPrefix(value, []byte("[")) // checked first, so that large objects need not be compacted

@@ -53,7 +53,7 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
-	// A missing or malformed checksum stays 0. That matches no version, so the file counts as damaged.
+	// A missing or malformed checksum stays 0.
 	var singleSum checksum.Checksum
 	var sums []checksum.Checksum
 	_ = json.Unmarshal(members[sumMember], &singleSum)
@@ -63,7 +63,7 @@ func splitMembers(members object, selfChecked []string) File {
 	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
 	singleSumRequired := export == nil && !reliesOnOwnSums
 	if singleSumRequired || members[sumMember] != nil {
-		sums = append(sums, singleSum)
+		sums = append(sums, singleSum) // if it is 0, it matches no version, and verifyVersions marks the file as damaged
 	}
 	f := verifyVersions(members, sums, selfChecked)
 	f.Export, f.Guards = export, guards
@@ -182,8 +182,10 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 	return len(f.Intact()) > 0 && hasChecksumList(text)
 }
 
-// hasChecksumList reports whether text has the member "checksums" before its first version, even if the name of that member is
-// damaged. The list then still shows, because it repeats the number in the member "checksum", as in {"checksum":17,"chXcksums":[17].
+// hasChecksumList reports whether text has the member "checksums" before its first version.
+//
+// The name of that member may be damaged, as in {"checksum":17,"chXcksums":[17]. The list begins with the same number as the member
+// "checksum", so it is also recognized by the first number occurring twice.
 func hasChecksumList(text []byte) bool {
 	head := text[:min(headSize, len(text))]
 	// The name of every version begins with "v".
@@ -204,12 +206,12 @@ func Encode(docs []chain.Document) []byte {
 	return encodeState2(docs, withSumMember, nil)
 }
 
-// encodeState2 returns a State2 file: a JSON object with the list of checksums, then docs from the oldest to the newest, then
+// encodeState2 returns a State2 file: a JSON object with the list of checksums, then the documents from the oldest to the newest, then
 // tail. tail is the text of further members, each with a comma before it. With withSumMember, the file begins with a member
 // "checksum" that repeats the checksum of the oldest document.
-func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte {
+func encodeState2(newestFirst []chain.Document, withSumMember bool, tail []byte) []byte {
 	var sums []string
-	for _, doc := range slices.Backward(docs) {
+	for _, doc := range slices.Backward(newestFirst) {
 		sums = append(sums, strconv.FormatUint(uint64(sumOf(doc)), 10))
 	}
 	header := []byte("{")
@@ -219,7 +221,7 @@ func encodeState2(docs []chain.Document, withSumMember bool, tail []byte) []byte
 	header = fmt.Appendf(header, `"%s":[%s]`, sumsMember, strings.Join(sums, ","))
 
 	parts := [][]byte{header} // joined at the end, so that the large documents are copied only once
-	for _, doc := range slices.Backward(docs) {
+	for _, doc := range slices.Backward(newestFirst) {
 		parts = append(parts, []byte(`,"`+doc.Version+`":`), doc.JSON)
 	}
 	parts = append(parts, tail, []byte("}"))

@@ -119,16 +119,20 @@ func (f File) Check() error {
 		return errors.New("the checksum of the exported members does not match")
 	}
 	if f.Legacy != nil {
-		// A State1 file may have members for an older program, and these have changed. That is fine if their own checksums still
-		// match, because the older program has then rewritten them.
-		legacy := splitMembers(membersOf(f.Legacy), nil)
-		if legacy.Damaged {
+		// The members for the old program have changed. That is fine if the old program has rewritten them with a valid checksum.
+		if !legacyMatchesChecksum(f.Legacy) {
 			return errors.New("the legacy part has changed")
 		}
 	} else if len(f.Others) > 0 { // not checked with a legacy part, because f.Others then includes the members of that part
 		return errors.New("the file has a JSON member that a State did not write")
 	}
 	return nil
+}
+
+// legacyMatchesChecksum reports whether the legacy part of a State1 file matches the checksum within it. That part is laid out like
+// a State2 file, as in {"checksum":1,"v1":{…}}, so it is verified in the same way.
+func legacyMatchesChecksum(legacy []byte) bool {
+	return !splitMembers(membersOf(legacy), nil).Damaged
 }
 
 // An object has the members of a JSON object by name. Their values are not decoded.
