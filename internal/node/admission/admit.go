@@ -84,9 +84,9 @@ func (a *attempt) admit() *Rejection {
 			return rejection
 		}
 	}
-	// The releases whose managers skip pods with pod-level resources also refuse such pods while the feature gate is off.
-	refusesPodLevel := a.skipsPodLevel && !a.podLevelGate
-	if a.pod.podLevel != nil && refusesPodLevel {
+	// After the managers have run, the kubelet refuses a pod with pod-level resources if feature gate PodLevelResources is off.
+	checksGate := a.skipsPodLevel // both rules came with 1.34
+	if a.pod.podLevel != nil && checksGate && !a.podLevelGate {
 		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
 	}
 	return nil
@@ -123,7 +123,8 @@ func (a *attempt) blameEmptyStatus(r *Rejection) {
 		// The CPU manager compares the numbers only if the pod as a whole still needs exclusive CPUs.
 		if c.requestsReadAsZero && hasExclusiveCPUs && a.podCPUCount() > 0 {
 			r.Cause = EmptyStatus
-			r.Detail = "this kubelet release reads the request of container " + c.name + " as zero, although the container has exclusive CPUs"
+			r.Detail = "this kubelet release reads the request of container " + c.name +
+				" as zero, although the container has exclusive CPUs"
 			return
 		}
 	}
@@ -176,7 +177,9 @@ func (a *attempt) alignTopology(gatherHints func(*attempt) []hints) (alignment, 
 // alignLater returns a function that chooses NUMA nodes for the best-effort policy when it is first called. That policy
 // admits a pod whatever its topology hints are, so the expensive choice can wait until a new assignment needs it.
 func (a *attempt) alignLater(gatherHints func(*attempt) []hints) alignment {
-	snapshot := *a // the choice must not see the assignments that are made in the meantime
+	// The choice must not see the assignments that are made in the meantime. A shallow copy is enough, because an attempt
+	// replaces its maps and slices with new ones, and never changes them in place.
+	snapshot := *a
 	var chosen affinity
 	isChosen := false
 	return func() affinity {

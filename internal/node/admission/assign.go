@@ -211,7 +211,7 @@ func (a *attempt) findMissingEntries(c container, waiting waitingContainer) (tak
 }
 
 // hintsNearMemory returns the topology hints for the waiting pod's container at index i, or in pod scope for the whole
-// pod.
+// pod. a.pod is w converted for admission, and has the same containers in the same order.
 //
 // If memory is assigned already, it adds a hint that keeps the new assignment on the NUMA nodes of that memory. The
 // hint is needed because the kubelet itself gives no memory hint if the assigned memory differs from the request.
@@ -233,16 +233,16 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	if memoryNodes == 0 {
 		return all
 	}
-	// The added hint accepts and prefers any subset of memoryNodes, and no other set.
-	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: memoryNodes.contains, hasMinimalSize: memoryNodes.contains})
+	isWithinMemoryNodes := memoryNodes.contains // the added hint accepts and prefers any such set, and no other
+	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: isWithinMemoryNodes, hasMinimalSize: isWithinMemoryNodes})
 }
 
 // computeReusable sets a.reusableCPUs and a.reusableMemory to what the pod's container at index i may take over from the
 // init containers before it. The CPUs of all sidecars and app containers are excluded, because even a container that
 // comes later in the pod may have started already.
 //
-// The memory entries of the init containers are added up, because shrinkInitContainers takes memory out of an entry once
-// a later container reuses it.
+// The reusable memory is the sum of the init containers' entries. No byte counts twice, because memory that a later
+// container has reused is no longer in the earlier entry (see shrinkInitContainers).
 func (a *attempt) computeReusable(i int) {
 	a.reusableCPUs = cpuset.New()
 	a.reusableMemory = map[mask]amounts{}

@@ -204,7 +204,8 @@ func (a *attempt) cpuHints(assigned cpuset.CPUSet, need int) []hints {
 			return minSockets > 0 && a.socketsOf(nodes).Size() == minSockets
 		},
 	}
-	if assigned.IsEmpty() { // the text compares need with the free CPUs, which would mislead if some need not be free
+	// The shortfall message compares the whole request with the free CPUs. That would mislead if assigned covers a part of it.
+	if assigned.IsEmpty() {
 		h.shortfall = func() string {
 			mostFree, largest := slices.Max(freeByNode), slices.Max(a.cpusByNode)
 			return describeShortfall(cpu, int64(need)*1000, mostFree*1000, largest*1000)

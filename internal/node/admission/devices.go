@@ -106,19 +106,19 @@ func (a *attempt) hintsForDeviceResource(name kubelet.ResourceName, need int64, 
 		return a.spendEffort(countingEffort) && countDevicesOn(a.devices[name], nodes) >= need
 	}
 	minNodes := a.narrowestMatch(searched, fitsIfAllFree).count()
-	h := hints{
-		resource: name,
-		within:   searched,
-		fitsOn: func(nodes mask) bool {
-			if !searched.contains(nodes) || !a.spendEffort(countingEffort) {
-				return false
-			}
-			covered := countDevicesOn(required, nodes)
-			coversRequired := covered == countDevicesOn(required, searched) // devices without known nodes do not count
-			return coversRequired && covered+countDevicesOn(free, nodes) >= need
-		},
-		hasMinimalSize: func(nodes mask) bool { return nodes.count() == minNodes },
+	fitsOn := func(nodes mask) bool {
+		if !searched.contains(nodes) || !a.spendEffort(countingEffort) {
+			return false
+		}
+		requiredOnNodes := countDevicesOn(required, nodes)
+		hasAllRequired := requiredOnNodes == countDevicesOn(required, searched) // devices without known nodes do not count
+		hasEnough := requiredOnNodes+countDevicesOn(free, nodes) >= need
+		return hasAllRequired && hasEnough
 	}
+	hasMinimalSize := func(nodes mask) bool { return nodes.count() == minNodes }
+	h := hints{resource: name, within: searched, fitsOn: fitsOn, hasMinimalSize: hasMinimalSize}
+	// The shortfall message compares the whole request with the free devices. That would mislead if assigned or reusable
+	// devices cover a part of it.
 	if len(required) == 0 {
 		h.shortfall = func() string { return a.deviceShortfall(name, need) }
 	}

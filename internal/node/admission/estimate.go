@@ -30,16 +30,15 @@ const (
 	defaultThreshold = 100 << 20
 )
 
-// UnknownOfUnrecordedMemory checks whether pods whose memory requests are not recorded still fit on the node. If an
-// estimate of all requests exceeds the allocatable memory, the kubelet may reject pods, and the result describes that
-// doubt. Otherwise the result is "".
+// DoubtAboutUnrecordedMemory returns why pods whose memory requests are not recorded may no longer fit on the node, or "".
+// The doubt arises if an estimate of all requests exceeds the allocatable memory.
 //
 // That the pods are running does not prove that they fit. Hugepages may have been added since they were admitted, and a
 // kubelet that starts with a larger reservation may still admit pods according to the old one.
-func (k *Kubelet) UnknownOfUnrecordedMemory() string {
+func (k *Kubelet) DoubtAboutUnrecordedMemory() string {
 	allocatable := k.allocatable[memory]
-	// If no more than the default eviction threshold is withheld from pods, allocatable memory is assumed not to have shrunk.
-	mayHaveShrunk := allocatable < inventory.ClampAmount(k.machine.MemoryCapacity)-defaultThreshold
+	withheld := inventory.ClampAmount(k.machine.MemoryCapacity) - allocatable
+	mayHaveShrunk := withheld > defaultThreshold // a kubelet with default settings withholds this much from pods
 	if !mayHaveShrunk || !slices.ContainsFunc(k.residents, k.needsMemoryEstimate) {
 		return ""
 	}

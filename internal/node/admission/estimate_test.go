@@ -44,7 +44,7 @@ func TestUnrecordedMemoryRequests(t *testing.T) {
 		before := Room{allocatable: started(t, n.Input).allocatable}
 		n.Config.KubeReserved = map[string]string{"memory": c.reserved}
 		k := started(t, n.Input)
-		if why := k.UnknownOfUnrecordedMemory(); (why != "") != c.doubtedAsItIs {
+		if why := k.DoubtAboutUnrecordedMemory(); (why != "") != c.doubtedAsItIs {
 			t.Errorf("%s: got the doubt %q, want one: %t", c.name, why, c.doubtedAsItIs)
 		}
 		if why := k.UnknownAfterShrinking(before); (why != "") != c.doubtedAfterShrinking {
@@ -58,7 +58,7 @@ func TestAddedHugepagesMayLeaveTooLittleMemory(t *testing.T) {
 	n := withContainers(t, running.Container{OOMScoreAdj: requests7GiB}, running.Container{OOMScoreAdj: requests7GiB})
 	n.Machine = hardware{NUMA: 1, Cores: 8, Threads: 1, MemoryKiB: []uint64{16 << 20}, Huge2M: []uint64{2048}}.machine()
 	const want = "pods may request 13.98 GiB of memory, and only 11.9 GiB is allocatable"
-	if got := started(t, n.Input).UnknownOfUnrecordedMemory(); got != want {
+	if got := started(t, n.Input).DoubtAboutUnrecordedMemory(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -301,7 +301,7 @@ func (a *attempt) fit(used amounts) Fit {
 	total := maps.Clone(used)
 	total.add(requests)
 	for _, name := range k.overcommittedResources(total) {
-		if name == podCount {
+		if name == podCount { // the message says how many pods the node has now, so the new pod is not counted
 			return Fit{Verdict: Rejected, Rejection: k.rejectForTotal(name, used[name])}
 		}
 		if requests[name] > 0 {

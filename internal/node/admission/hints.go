@@ -85,7 +85,7 @@ type hints struct {
 	within         mask // the NUMA nodes whose subsets the kubelet tries
 	fitsOn         func(mask) bool
 	hasMinimalSize func(mask) bool // a fitting set is preferred if it is as small as on an empty machine
-	// shortfall explains why no single NUMA node has enough. It is nil if the resource is already assigned.
+	// shortfall explains why no single NUMA node has enough. It is nil if some of the resource is assigned or reused.
 	shortfall func() string
 }
 

@@ -79,6 +79,8 @@ func (f *freeMemory) reserve(b blocks, reused amounts) {
 
 // release gives the memory blocks b back to their NUMA nodes. The blocks do not record how much came from each node, so
 // the lowest node is refilled first, up to its allocatable amount.
+//
+// Copies of f share the map f.bytes and its slices, so these are replaced. f.blockCounts is an array, which is not shared.
 func (f *freeMemory) release(b blocks, allocatable memoryTable) {
 	for name, size := range b.sizes {
 		freeByNode := slices.Clone(f.bytes[name]) // nil if the machine has no memory of this type
@@ -104,13 +106,14 @@ func (a *attempt) memoryNeed(c container) amounts {
 }
 
 // podMemoryNeed returns the memory that the pod needs as a whole. If the memory manager takes pod-level resources into
-// account, that is the pod-level request. Otherwise it is the most that the pod's containers need at one time. Releases
-// before 1.38 (without exactPodHints) then count only the types of memory that an app container requests.
+// account, that is the pod-level request. Otherwise it is the most that the pod's containers need at one time.
 func (a *attempt) podMemoryNeed() amounts {
-	if a.staticMemory && a.isManaged() && a.managesPodLevel() {
+	getsMemory := a.staticMemory && a.isManaged()
+	if getsMemory && a.managesPodLevel() {
 		return a.pod.podLevel.memoryOnly()
 	}
 	need := a.pod.peakNeed(a.memoryNeed)
+	// Releases before 1.38 overlook a type of memory, such as hugepages, that no app container requests.
 	if !a.exactPodHints {
 		maps.DeleteFunc(need, func(name kubelet.ResourceName, _ int64) bool { return !a.pod.appContainerRequests(name) })
 	}

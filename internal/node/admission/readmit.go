@@ -55,7 +55,7 @@ type orderSearch struct {
 	kubelet   *Kubelet
 	competing []*podResult // the pods that need new assignments
 	others    []*podResult
-	restarts  int // how many restarts it has simulated
+	restarts  int // how many restarts it has simulated; it selects the case of each pod in the next one (see readmitPod)
 }
 
 // restartInOrder simulates one restart in which the pods that need new assignments are admitted in this order, but static
@@ -73,9 +73,9 @@ func (s *orderSearch) restartInOrder(order []*podResult) pool {
 			free = k.readmitPod(p, free, s.restarts)
 		}
 	}
-	// The other pods take nothing new. They can still fail if fewer CPUs are free, because older releases check
-	// full-pcpus-only even for a container that has its CPUs. A pod that has lost something already is always admitted
-	// again, so that its result covers this order too.
+	// The other pods take nothing new, so their admission is simulated again in only two cases:
+	//   - Fewer CPUs are free. Older releases check full-pcpus-only even for a container that has its CPUs.
+	//   - The pod was rejected or moved in an earlier simulation. Its result must show whether that happens in this order too.
 	fewerCPUsFree := free.cpus.set.Size() != k.freeAtStart.cpus.set.Size()
 	for _, p := range s.others {
 		if p.isRejectedOrMoved() || fewerCPUsFree {
@@ -102,8 +102,8 @@ func (s *orderSearch) findTightPods(leftOver pool) (tight []*podResult) {
 
 // tryAllOrders simulates restarts with the competing pods in every possible order.
 //
-// A pod may have several cases, such as candidate specs, and each may leave different resources free. One restart
-// continues from only one case of each pod, so every order is repeated until all cases have been used.
+// A pod may have several cases, such as candidate specs, and each may leave different resources free for the later pods.
+// One restart uses only one case of each pod, so every order is repeated until all cases have had their turn.
 func (s *orderSearch) tryAllOrders() {
 	mostCases := 1
 	for _, p := range s.competing {
@@ -112,7 +112,7 @@ func (s *orderSearch) tryAllOrders() {
 	const noLimit = math.MaxInt
 	for _, order := range sorted.Permutations(s.competing, noLimit) {
 		for range mostCases {
-			s.restartInOrder(order)
+			s.restartInOrder(order) // it increments s.restarts, which moves each pod on to its next case
 		}
 	}
 }

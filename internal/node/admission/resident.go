@@ -137,20 +137,22 @@ func (k *Kubelet) specWithoutContainers(r *resident) *Pod {
 	return pod
 }
 
-// seemsSkipped reports whether the CPU and memory managers seem to have assigned nothing to a Guaranteed pod on purpose.
-// They do that for a pod with pod-level resources (spec.resources), which the state files do not always record.
-//
-// The sign is that the pod runs without assignments while other pods have some. A pod that has lost its entries looks
-// the same, but a separate finding reports that case.
+// seemsSkipped reports whether the CPU and memory managers seem to have assigned nothing to a pod on purpose. They do that
+// for a pod with pod-level resources (spec.resources), which the state files do not always record. The caller must have
+// found that r is Guaranteed, normally from its cgroup.
 func (k *Kubelet) seemsSkipped(r *resident) bool {
-	// The pod is Guaranteed. If its recorded resources do not qualify for that class, it must have unrecorded pod-level
-	// resources, so no further sign is needed.
-	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
-		return k.mayBeSkipped(r)
+	if !k.mayBeSkipped(r) {
+		return false
 	}
-	// Missing assignments prove nothing if the pod is still starting, or if a manager has no entries at all.
+	// If the resources of its containers do not make the pod Guaranteed, pod-level resources must have done so.
+	if r.IsAllocated() && !holdings.IsGuaranteed(r.Allocated) {
+		return true
+	}
+	// Otherwise the sign is that the pod has started without assignments, while other pods have some. A pod that has lost
+	// its entries looks the same, but a separate finding reports that case.
 	isStarting := r.AwaitsStart || (r.IsAllocated() && r.hasUnstartedContainer())
-	return k.mayBeSkipped(r) && !isStarting && !k.hasEmptyManager
+	othersHaveAssignments := !k.hasEmptyManager
+	return !isStarting && othersHaveAssignments
 }
 
 // mayBeSkipped reports whether the CPU and memory managers may have skipped the pod because it has pod-level resources.
@@ -215,10 +217,10 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 // The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
 // pod-level assignment that this release keeps after a restart.
 func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
-	// In pod scope, the managers assign to the pod as a whole, according to its pod-level requests. In container scope,
-	// these requests matter only before 1.37, where the memory manager also handles containers that share the pod's
-	// memory.
-	managersUseThem := k.podManagersGate && (k.podScope || !k.skipsSharedMemory)
+	// In pod scope, the managers assign to the pod as a whole, according to its pod-level requests. Before 1.37, these requests
+	// matter in container scope too, because the memory manager also handles containers that share the pod's memory.
+	usedInContainerScope := !k.skipsSharedMemory
+	managersUseThem := k.podManagersGate && (k.podScope || usedInContainerScope)
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
 	mayBeGuaranteed := pod.guaranteed || r.InGuaranteedCgroup
 	return managersUseThem && mayBeGuaranteed && !keepsAssignment
@@ -264,9 +266,10 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 		c.guaranteed = isGuaranteed(*resources)
 		c.matchDeviceRequests(known.Assigned.Devices, r.held.devices[c.name])
 	}
-	// Without an entry in allocated_pods_state, the requests so far are those of the spec. The status may have other ones.
+	// If allocated_pods_state does not list the pod, c.requests came from the spec, and the status may have other requests.
 	if readsStatus && r.Spec != nil && !r.IsAllocated() {
-		c.useStatusRequests(amountsOf(r.Spec.Container(c.name).Allocated))
+		statusRequests := r.Spec.Container(c.name).Allocated // r.Spec also carries the pod's status
+		c.useStatusRequests(amountsOf(statusRequests))
 	}
 	return c
 }
@@ -351,11 +354,11 @@ func (r *resident) orderByCreation(pod *Pod) {
 }
 
 // guessOrders sorts the containers of pod, the first candidate spec for r, when their real order is not known. The init
-// containers come before the others. Within each of these two groups, the container with the largest CPU request comes
-// first.
+// containers come before the others, and within each group the largest CPU request comes first.
 //
-// It also adds to r.specs some other orders that can change the outcome of admission: one with the init containers reversed,
-// and one for each container that may be a sidecar. The candidates with a sidecar have the init containers reversed too.
+// It also adds to r.specs a sample of the other orders that can change the outcome of admission. The order of the init
+// containers matters because later containers reuse their CPUs, and so are tied to their NUMA nodes. With the largest
+// first, the other init containers fit into its CPUs. With the smallest first, they may need more than its node has.
 func (r *resident) guessOrders(pod *Pod) {
 	slices.SortStableFunc(pod.containers, mostCPUFirst)
 	var inits, others []container
@@ -373,16 +376,17 @@ func (r *resident) guessOrders(pod *Pod) {
 		candidate.containers = containers
 		r.specs = append(r.specs, &candidate)
 	}
-	// The init containers may run in the opposite order.
-	slices.Reverse(inits)
+	smallestFirst := slices.Clone(inits)
+	slices.Reverse(smallestFirst)
 	if len(inits) > 1 {
-		addCandidate(slices.Concat(inits, others))
+		addCandidate(slices.Concat(smallestFirst, others))
 	}
-	// Any other container may be a sidecar that starts first, as long as an app container remains.
+	// Any other container may be a sidecar that starts first, as long as an app container remains. Each is tried with only
+	// one order of the init containers.
 	for i, c := range others {
 		if len(others) > 1 && r.mayStartBeforeAny(c, inits) {
 			c.role = inventory.Sidecar
-			addCandidate(slices.Concat([]container{c}, inits, others[:i], others[i+1:]))
+			addCandidate(slices.Concat([]container{c}, smallestFirst, others[:i], others[i+1:]))
 		}
 	}
 }

@@ -70,9 +70,9 @@ func (k *Kubelet) Restart() (out Outcome) {
 	}
 	k.rejectOvercommitted(results)
 	out.Restarts = k.FindRestarts()
-	// A static pod that may keep its UID may not need the new assignments that it was given here. More would then be
-	// free for the other pods, so their losses are uncertain.
-	competitorInDoubt := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayKeepUID && p.needsNewAssignments })
+	// If it is unclear whether a static pod keeps its UID, the simulation gives it a new UID and new assignments. Should the
+	// pod keep its UID after all, those resources stay free for the other pods.
+	moreMayBeFree := slices.ContainsFunc(results, func(p *podResult) bool { return p.mayKeepUID && p.needsNewAssignments })
 	for _, p := range results {
 		whyUnknown, rejection := k.whyUnknown(p)
 		switch {
@@ -81,7 +81,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 		case whyUnknown != "":
 			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: whyUnknown, Rejection: rejection})
 		case p.isRejectedOrMoved():
-			out.Losses = append(out.Losses, p.toLoss(competitorInDoubt))
+			out.Losses = append(out.Losses, p.toLoss(moreMayBeFree))
 		case p.replaced && !p.mayKeepUID:
 			out.Replaced = append(out.Replaced, p.UID)
 		case p.memoryUnpinned:
@@ -103,16 +103,16 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 // toLoss describes the loss of a pod that was rejected, or got other assignments, in at least one simulated restart.
 // The loss is certain only if all restarts ended alike.
 //
-// The simulation assumes that a static pod gets a new UID whenever that is possible, so the loss of such a pod is
-// uncertain if it may keep its UID. competitorInDoubt says that some pod of this kind took new assignments in the
-// simulation. More may then be free in reality, so the loss of any other pod is uncertain too.
-func (p *podResult) toLoss(competitorInDoubt bool) Loss {
+// The loss is also uncertain if the pod is a static pod that may keep its UID, because the simulation gave it a new one.
+// moreMayBeFree is set if any such static pod took new CPUs, memory or devices in the simulation. In reality those may stay
+// free, which makes the loss of every pod uncertain.
+func (p *podResult) toLoss(moreMayBeFree bool) Loss {
 	rejected := p.rejection != nil
 	outcomesDiffer := p.mayKeepAssignments || (rejected && p.moved)
 	return Loss{
 		Pod:       p.UID,
 		Rejection: p.rejection,
-		Certain:   !outcomesDiffer && !competitorInDoubt && !p.mayKeepUID,
+		Certain:   !outcomesDiffer && !moreMayBeFree && !p.mayKeepUID,
 		Unpinned:  p.unpinned && !rejected,
 		Replaced:  p.replaced,
 	}
@@ -145,9 +145,9 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // simulateEmptyStatuses simulates the first start after an upgrade, if the new release reads requests from pod statuses
 // and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
-// results come from an ordinary restart of the same pods, and are updated in place. If a pod is rejected or gets other
-// assignments in this first start, that outcome replaces its result. Otherwise the result records that the pod may keep
-// its assignments. A loss in the ordinary restart then counts as uncertain, because the outcomes differ.
+// results come from an ordinary restart of the same pods, which stands for all later starts. They are updated in place:
+//   - If a pod keeps its assignments in the first start, a loss in the ordinary restart becomes uncertain.
+//   - If it loses them in the first start, that loss replaces its result. The loss is uncertain if a container's role is in doubt.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesLackRequests || !k.readsStatus {
 		return
@@ -159,11 +159,11 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 	}
 	for i, firstStart := range k.readmitAll(withEmptyStatus) {
 		if !firstStart.isRejectedOrMoved() {
-			results[i].mayKeepAssignments = true // the pod survives this start, so any loss comes only at a later one
+			results[i].mayKeepAssignments = true // this makes any loss uncertain
 			continue
 		}
 		*results[i] = *firstStart
-		if firstStart.mayHaveCompletedApp() { // a container may have been simulated in the wrong role, so the loss may not be real
+		if firstStart.mayHaveCompletedApp() { // a supposed init container may really be an app container
 			results[i].mayKeepAssignments = true
 		}
 	}
@@ -272,8 +272,9 @@ func (k *Kubelet) countCases(p *podResult) int {
 
 // addAttempt adds the outcome of one simulated admission to the pod's result. rejection is nil if the pod was admitted.
 //
-// It reports whether the pod kept its assignments. A pod that was admitted has not kept them if it got other ones
-// (p.moved), or if a container is left without the exclusive CPUs or the memory that it requests (also p.unpinned).
+// It reports whether the pod kept its assignments. A pod that was admitted has not kept them if it got other ones, or if a
+// container is left without the exclusive CPUs or the memory that it requests. A new memory entry that has no effect on a
+// running container is noted in p.memoryUnpinned, but is no loss.
 func (p *podResult) addAttempt(a *attempt, rejection *Rejection) (kept bool) {
 	if a.madeNewAssignment {
 		p.needsNewAssignments = true

@@ -100,10 +100,11 @@ func parseAmounts(texts map[string]string) amounts {
 type bounds struct{ least, most amounts }
 
 // requestBounds returns a lower and an upper bound for a pod's total requests. If the spec is known, the bounds are
-// equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. The upper bound is maxAmount
-// where neither limits it.
+// equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. An upper bound that is not known
+// is maxAmount.
 func (k *Kubelet) requestBounds(r *resident) bounds {
-	// specs are the specs that the pod may have. The likeliest comes first, and gives the lower bound.
+	// r.specs are the specs that the pod may have. The first requests the least: the others only reorder its init containers,
+	// or run a sidecar beside them.
 	b := bounds{least: r.specs[0].totalRequests()}
 	b.most = maps.Clone(b.least)
 	for _, spec := range r.specs[1:] {
@@ -112,8 +113,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 		}
 	}
 	// Init containers run one after another, so their requests do not add up. If any container may be one, the lower
-	// bound assumes that all are. A higher bound could lead to a false report that the pod is rejected.
-	mayBeGone := r.Presence == inventory.PresenceUnknown // a rejection of such a pod is reported only as unknown anyway
+	// bound assumes that all are, so that the pod is not falsely reported as rejected. A pod that may be gone needs no such
+	// caution, because its rejection is reported only as a possibility.
+	mayBeGone := r.Presence == inventory.PresenceUnknown
 	if !mayBeGone && k.hasUnknownRoles(r) {
 		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
 		b.least = allInit.specs[0].totalRequests()
@@ -136,12 +138,15 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 func (b *bounds) correctByCgroup(cgroup *running.Pod) {
 	low, high := cgroup.MinMilliCPU, cgroup.MaxMilliCPU
 	if weightKnown := high > 0; weightKnown {
-		// A larger request than expected means that the pod has overhead or pod-level requests, which may include memory.
+		// If the weight shows more CPU than expected, the pod has overhead or pod-level requests. These may include any amount
+		// of memory, so the upper bound for memory becomes unlimited.
 		if low > b.most[cpu] {
-			b.most[cpu], b.most[memory] = high, maxAmount
+			b.most[cpu] = high
+			b.most[memory] = maxAmount
 		}
-		b.least[cpu] = max(low, min(b.least[cpu], high))
-		b.most[cpu] = max(low, min(b.most[cpu], high))
+		clamp := func(milliCPU int64) int64 { return max(low, min(milliCPU, high)) }
+		b.least[cpu] = clamp(b.least[cpu])
+		b.most[cpu] = clamp(b.most[cpu])
 	}
 	if limit := inventory.ClampAmount(cgroup.Memory); limit > 0 {
 		b.least[memory], b.most[memory] = limit, limit
@@ -167,8 +172,8 @@ func (k *Kubelet) mayRequestMoreThanRecorded(r *resident) bool {
 	return !r.IsAllocated() || (fileOmitsPodLevel && k.showsHiddenPodLevel(r))
 }
 
-// showsHiddenPodLevel reports whether a pod seems to have pod-level requests (spec.resources) that nothing records.
-// There are two signs:
+// showsHiddenPodLevel reports whether a pod without a known spec seems to have pod-level requests (spec.resources) that
+// nothing records. There are two signs:
 //   - The pod's cgroup is in the QoS class Guaranteed, although the resources of its containers do not qualify for it.
 //   - The containers do qualify, but a static policy has assigned nothing to them. The managers skip a pod in this way if
 //     it has pod-level resources.
@@ -177,13 +182,14 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	if pod.podLevel != nil {
 		return false // the pod-level requests are known
 	}
-	if pod.guaranteed {
-		return false // the managers have not skipped the pod: it has assignments, or is about to get them
+	// Without a spec, pod.guaranteed is not the QoS class. It is inferred, and says that the pod has assignments or is due some.
+	if getsAssignments := pod.guaranteed; getsAssignments {
+		return false
 	}
-	if !pod.hasOnlyGuaranteedContainers() {
-		return r.InGuaranteedCgroup
+	if containersQualify := pod.hasOnlyGuaranteedContainers(); !containersQualify {
+		return r.InGuaranteedCgroup // the first sign
 	}
-	// The pod has no assignments. That is a sign only if its containers would otherwise have got some.
+	// The lack of assignments is the second sign, but only if the containers would otherwise have got some.
 	asksWholeCPUs := slices.ContainsFunc(pod.containers, func(c container) bool { return c.requests.wholeCPUs() > 0 })
 	return k.staticMemory || (k.staticCPUs && asksWholeCPUs)
 }

@@ -137,7 +137,8 @@ func newWaitingFinder(in *startup.Input) *waitingFinder {
 // files. Normally that is so for a pod that an earlier kubelet admitted, and that comes back under the same UID.
 //
 // A pod that waits to start, for example for the network, normally needs no stored entries, because the next kubelet
-// creates them. It does need them if that kubelet reads the pod's requests as zero, from a status that is still empty.
+// creates them. But some releases read such a pod's requests as zero, from its empty status, and so assign it no CPUs or
+// memory. With those releases, the pod does depend on stored entries.
 func (f *waitingFinder) dependsOnStoredEntries(p *inventory.Pod) bool {
 	if !p.AwaitsStart {
 		losesUID := p.LacksManifest || p.ManifestState() == inventory.Edited // a static pod that is stopped or replaced
@@ -156,9 +157,10 @@ func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
 	if !p.IsGuaranteed() && !qosClassUnknown {
 		return false
 	}
-	// The pod counts as Guaranteed here. If the recorded resources of its containers do not qualify for that class, the
-	// pod must have pod-level resources, even if no file records them.
-	hasPodLevel := p.PodLevel != nil || !holdings.IsGuaranteed(p.Allocated)
+	// If the containers' recorded resources do not make the pod Guaranteed, pod-level resources must have done so, even if no
+	// file records them.
+	containersDoNotQualify := !holdings.IsGuaranteed(p.Allocated) // false if nothing is recorded
+	hasPodLevel := p.PodLevel != nil || containersDoNotQualify
 	assignedAsWhole := hasPodLevel && f.podManagersGate && f.podScope
 	skipped := hasPodLevel && !f.podManagersGate && f.skipsPodLevel
 	return !assignedAsWhole && !skipped
@@ -199,8 +201,9 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 		onlyInit = !f.listsInitContainers && slices.ContainsFunc(p.Containers, isUnstarted)
 		return false, onlyInit
 	}
-	// If the pod was lost from allocated_pods_state, nothing on the node may name a container that has not started. A
-	// release that reads the requests of such a container as zero cannot create its entries, so assume that there is one.
+	// If the pod was lost from allocated_pods_state, it may have an unstarted container that nothing on the node names. A
+	// release that reads such a container's requests as zero would leave it without CPUs and memory. To be safe, assume that
+	// the pod has such a container.
 	if f.hadAllocatedPods && f.readsUnstartedAsZero {
 		return true, false
 	}
@@ -208,13 +211,15 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 	return anyRole, false
 }
 
-// isDebugContainer reports whether a container seems to be an ephemeral container, such as kubectl debug adds. If the
-// container's resources are recorded, the sign is that it requests nothing. Otherwise the sign is that the container does
-// not run, and that allocated_pods_state omits it although that file lists all regular containers of the pod.
+// isDebugContainer reports whether a container seems to be an ephemeral container, such as kubectl debug adds. There are
+// two signs:
+//   - Its resources are recorded, and it requests nothing.
+//   - It has not started, and allocated_pods_state omits it although that file lists all regular containers of the pod.
 func (f *waitingFinder) isDebugContainer(p *inventory.Pod, c inventory.Container) bool {
 	if c.Resources != nil {
 		return len(c.Resources.Requests) == 0
 	}
+	// allocated_pods_state omits the container. Otherwise c.Resources would have been taken from there.
 	entryIsComplete := p.IsAllocated() && f.listsInitContainers
 	return entryIsComplete && isUnstarted(c)
 }
@@ -229,14 +234,14 @@ func isActive(c inventory.Container) bool {
 	return c.State == inventory.Running || c.State == inventory.BetweenRestarts
 }
 
-// describeContainer returns what a container requests, and whether it needs a CPU or memory entry although it does not
-// run. That mostly applies to a container that has yet to start, because the kubelet creates the entries of all
-// containers when it admits a pod. A container that is not Guaranteed needs none.
+// describeContainer returns what a container requests, and which CPU and memory entries have to be provided for it:
+//   - A container that is not Guaranteed needs none.
+//   - A container that has not started may need both, because the kubelet creates all entries when it admits a pod.
+//   - A container that has started needs only a memory entry, and only if it is a completed app container whose entry is lost.
 func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Container) waitingContainer {
 	role := f.provenRole(p, c)
 	w := waitingContainer{name: c.Name, init: role == inventory.Init, started: !isUnstarted(c), numaNodes: c.Observed.NUMANodes}
 	if c.Resources != nil && !isGuaranteed(*c.Resources) {
-		w.memory = amounts{}
 		return w
 	}
 	w.cpus, w.memory = f.requestsOf(p, c)
@@ -250,7 +255,8 @@ func (f *waitingFinder) describeContainer(p *inventory.Pod, c inventory.Containe
 	// The container has not started. It needs an entry in a state file in each of these cases:
 	//   - The file is lost, so the rebuilt file must have the entry.
 	//   - The file has the entry, so a repair must keep it.
-	//   - The file lacks the entry, and the kubelet would never create it, because it reads the requests as zero.
+	//   - The file should have the entry but lacks it (mustBeListed), and the kubelet would never create it, because it reads
+	//     the requests as zero.
 	neverCreated := f.readsUnstartedAsZero && f.mustBeListed(p)
 	_, hasCPUEntry := f.cpuEntries[p.UID][c.Name]
 	_, hasMemoryEntry := f.memoryEntries[p.UID][c.Name]
@@ -285,63 +291,20 @@ func (f *waitingFinder) requestsOf(p *inventory.Pod, c inventory.Container) (cpu
 //   - The managers may have skipped the pod because of pod-level resources that no file records.
 //   - A running kubelet may be admitting or removing pods right now.
 func (f *waitingFinder) mustBeListed(p *inventory.Pod) bool {
+	if f.input.Running.MayBeChanging() {
+		return false
+	}
+	if hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil; hasEntries {
+		return true // the managers have not skipped the pod
+	}
+	// The pod's entries may have been in a file that is lost, so their absence is no sign that the pod was skipped. The pod
+	// will get entries when that file is rebuilt.
+	if isAnyFileLost := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile); isAnyFileLost {
+		return true
+	}
 	mayHaveHiddenPodLevel := f.podLevelGate && !f.recordsPodLevel && p.Spec == nil
-	hasEntries := f.cpuEntries[p.UID] != nil || f.memoryEntries[p.UID] != nil
-	isAnyFileLost := (f.staticCPUs && !f.hasCPUFile) || (f.staticMemory && !f.hasMemoryFile)
-	// A pod counts as not skipped if it has entries, or if it will get some when a lost file is rebuilt.
-	countsAsManaged := hasEntries || isAnyFileLost
-	mayBeSkipped := f.skipsPodLevel && mayHaveHiddenPodLevel && !countsAsManaged
-	return !mayBeSkipped && !f.input.Running.MayBeChanging()
-}
-
-// provenRole returns the role of a container, such as init or app, if the pod's spec, the state files or the
-// container's state prove it. Otherwise it returns RoleUnknown.
-//
-// It is stricter than the inventory's guess because new entries let later containers reuse the CPUs and memory of an
-// init container. A wrong guess would give two running containers the same CPUs.
-func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inventory.Role {
-	_, listed := p.Allocated.ContainerResources[c.Name]
-	switch {
-	case p.Spec != nil:
-		return c.Role
-	case !listed && p.IsAllocated(): // older releases leave init containers out of allocated_pods_state
-		return inventory.Init
-	case listed && !f.listsInitContainers: // such a release lists only containers that are not init containers
-		return inventory.App
-	// Each of these shows an init container: it has completed, a later container has taken over its memory, or it runs
-	// while the pod's other container has to wait for it. An app container can complete too. It does not run again either,
-	// so taking it for an init container cannot make two running containers share CPUs.
-	case c.State == inventory.Completed, f.isMemoryReused(p, c), isActive(c) && mustRunInTurn(p):
-		return inventory.Init
-	}
-	return inventory.RoleUnknown
-}
-
-// isMemoryReused reports whether a container's memory entry has zero bytes, which shows that it is an init container
-// whose memory a later one has taken over.
-func (f *waitingFinder) isMemoryReused(p *inventory.Pod, c inventory.Container) bool {
-	return slices.ContainsFunc(f.memoryEntries[p.UID][c.Name], func(b kubelet.Block) bool {
-		return b.Type == memory && b.Size == 0
-	})
-}
-
-// mustRunInTurn reports whether a pod has exactly two containers left to complete, and these must run one after the
-// other. It is false if both have started. If it is true, the container that has started is an init container.
-//
-// The evidence is the CPU weight of the pod's cgroup, which shows the most CPU that the containers request at one time.
-// For example, two containers that request 2 CPUs each cannot run together in a pod whose weight stands for 2 CPUs.
-func mustRunInTurn(p *inventory.Pod) bool {
-	remaining := slices.DeleteFunc(slices.Clone(p.Containers), func(c inventory.Container) bool { return c.State == inventory.Completed })
-	if len(remaining) != 2 || !slices.ContainsFunc(remaining, isUnstarted) {
-		return false
-	}
-	first, second := remaining[0].Resources, remaining[1].Resources
-	weightKnown := p.Observed != nil && p.Observed.MaxMilliCPU > 0
-	if first == nil || second == nil || !weightKnown {
-		return false
-	}
-	together := amountsOf(first.Requests)[cpu] + amountsOf(second.Requests)[cpu]
-	return together > p.Observed.MaxMilliCPU
+	mayBeSkipped := f.skipsPodLevel && mayHaveHiddenPodLevel
+	return !mayBeSkipped
 }
 
 // showsUnlistedContainers reports whether a pod seems to have more containers than are known. There are two signs:
@@ -385,6 +348,9 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 
 // Lacks checks whether the decoded content of a CPU or memory state file has all entries that the pod needs. It returns
 // why an entry is or may be missing, or "" if all are there. For any other content it returns "".
+//
+// The reason is worded for content that includes the entries from [Kubelet.AssignWaiting]. Unless that has failed for the
+// pod, it has created an entry for every container whose request is known.
 func (w *WaitingPod) Lacks(content any) (why string) {
 	var fileLost bool // the node's own file of this kind is lost
 	var lacksEntry func(waitingContainer) bool

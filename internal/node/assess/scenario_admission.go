@@ -34,7 +34,7 @@ func (s *Scenario) doubtAboutRequests(k *admission.Kubelet) string {
 	if k.MayGrantPendingResize() {
 		return "if a pod is waiting for an in-place resize, this kubelet may reject it, because it does not read " + startup.AllocatedPods
 	}
-	if why := k.UnknownOfUnrecordedMemory(); why != "" {
+	if why := k.DoubtAboutUnrecordedMemory(); why != "" {
 		return why
 	}
 	if !s.isReconfigured() { // pods have as much room as before

@@ -43,9 +43,12 @@ type distributor struct {
 // distribution is the rules for spreading CPUs over NUMA nodes, which depend on the policy options and the release.
 type distribution struct {
 	preferOneSocket bool // combinations within one socket are preferred
-	capShares       bool // each share is capped at the free CPUs of the node that has the fewest
-	exact           bool // as in takeOptions
-	minNodes        int  // use at least this many nodes, if possible
+	// A NUMA node's equal share can be capped at the free CPUs of the node that has the fewest. The kubelet computes the share
+	// twice: when it rates a combination of nodes, and when it takes the CPUs from the best one.
+	capsWhenRating, capsWhenTaking bool
+	countsWholeChunks              bool // only whole chunks count as available for the remainder (1.38 and later)
+	copiesCombinations             bool // a later combination of nodes cannot overwrite an earlier one (1.38 and later)
+	minNodes                       int  // use at least this many nodes, if possible
 }
 
 // choice is a combination of NUMA nodes to take CPUs from. Each gives an equal share, and some of them also give the
@@ -175,10 +178,7 @@ func (d *distributor) evaluateNodes(nodes []int) (choice, error) {
 	if !d.haveEnoughFree(nodes) {
 		return choice{}, nil
 	}
-	// Each node gives an equal share. With preferOneSocket, the kubelet lowers the share to what the node with the fewest
-	// free CPUs can give. d.capShares plays no part here, because it applies only later, when the CPUs are really taken.
-	isShareCapped := d.preferOneSocket
-	share := d.sharePerNode(nodes, isShareCapped)
+	share := d.sharePerNode(nodes, d.capsWhenRating)
 	copy(d.freeAfterShares, d.free)
 	for _, node := range nodes {
 		if d.free[node] < share {
@@ -261,7 +261,7 @@ func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64
 	available := 0
 	for _, node := range subset {
 		available += d.freeAfterShares[node]
-		if d.exact { // from 1.38 on, the kubelet counts only whole chunks
+		if d.countsWholeChunks {
 			available -= d.freeAfterShares[node] % d.chunk
 		}
 	}
@@ -273,7 +273,7 @@ func (d *distributor) tryRemainder(subset []int, remainder int) (balance float64
 	for remainder > 0 {
 		tookAny := false
 		for _, node := range subset {
-			if remainder != 0 && free[node] >= d.chunk {
+			if remainder > 0 && free[node] >= d.chunk {
 				free[node] -= d.chunk
 				remainder -= d.chunk
 				tookAny = true
@@ -322,7 +322,7 @@ func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 			a.takeCPUs(cpulist.New(cpus)) // as a set, so that no CPU counts twice
 		}
 	}
-	share := d.sharePerNode(best.nodes, d.capShares)
+	share := d.sharePerNode(best.nodes, d.capsWhenTaking)
 	for _, node := range best.nodes {
 		takeFrom(node, share)
 	}
@@ -332,7 +332,7 @@ func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 		tookAny := false
 		for _, node := range best.remainderNodes {
 			freeCount := a.freeCounts[byNode][d.ids[node]]
-			if remainder != 0 && freeCount >= d.chunk {
+			if remainder > 0 && freeCount >= d.chunk {
 				takeFrom(node, d.chunk)
 				remainder -= d.chunk
 				tookAny = true
@@ -350,8 +350,8 @@ func (d *distributor) takeChoice(a *accumulator, best choice) ([]int, error) {
 
 // combinations yields each combination of k elements of list.
 //
-// For releases before 1.38 it reproduces a bug of the kubelet: combinations of four or more can share a backing array,
-// so a later one may overwrite one that the caller has kept.
+// Without d.copiesCombinations, it reproduces a bug of the kubelets before 1.38: combinations of four or more can share a
+// backing array, so a later one may overwrite one that the caller has kept.
 func (d *distributor) combinations(list []int, k int) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
 		// extend yields every way to complete chosen with elements of list[from:]. It returns false if the caller stops.
@@ -359,7 +359,7 @@ func (d *distributor) combinations(list []int, k int) iter.Seq[[]int] {
 		extend = func(chosen []int, from int) bool {
 			missing := k - len(chosen)
 			if missing == 0 {
-				if d.exact { // 1.38 and later do not have the bug
+				if d.copiesCombinations {
 					chosen = slices.Clone(chosen)
 				}
 				return yield(chosen)

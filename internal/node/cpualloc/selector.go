@@ -34,9 +34,11 @@ func (t *Topology) Selector(release string, options map[string]bool) Selector {
 			exact:       exact,
 		},
 		how: distribution{
-			preferOneSocket: socketAware && options[OptionBySocket],
-			capShares:       socketAware,
-			exact:           exact,
+			preferOneSocket:    socketAware && options[OptionBySocket],
+			capsWhenRating:     socketAware && options[OptionBySocket],
+			capsWhenTaking:     socketAware,
+			countsWholeChunks:  exact,
+			copiesCombinations: exact,
 		},
 	}
 	if options[OptionFullCores] { // distribute whole cores instead of single CPUs

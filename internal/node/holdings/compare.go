@@ -161,9 +161,10 @@ func (c *comparison) unchangedSinceCreation(ctr running.Container, assigned cpus
 	if !assigned.IsEmpty() {
 		return false
 	}
-	// The container has no assigned CPUs now. That is unchanged if it never had any, and InitialCPUs was the shared pool.
+	// The container has no assigned CPUs now. If its first cpuset had exactly the requested size, that is taken to have been
+	// an exclusive assignment, which has been removed since. Any other first cpuset was the shared pool.
 	createdExclusive := needsEntries && requested != 0 && ctr.InitialCPUs.Size() == requested
-	if createdExclusive { // its assignment has been removed since
+	if createdExclusive {
 		return false
 	}
 	return c.hadTimeToReconcile(ctr.Created) // the assignment of a very new container may be about to appear
@@ -181,29 +182,45 @@ func (c *comparison) compareCPUs(pod string, ctr running.Container, needsEntries
 	if mayBeReconciling {
 		return
 	}
-	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: c.actualCPUs(ctr),
+	if assigned.IsEmpty() {
+		c.compareSharedCPUs(pod, ctr, needsEntries)
+	} else {
+		c.compareExclusiveCPUs(pod, ctr, assigned, needsEntries)
+	}
+}
+
+// compareSharedCPUs records the mismatches of a running container that has no entry in cpu_manager_state. Such a container
+// must not run on the exclusive CPUs of others. If needsEntries is set, it must not request whole CPUs either.
+func (c *comparison) compareSharedCPUs(pod string, ctr running.Container, needsEntries bool) {
+	requested, runsOn := c.requestedCPUs(pod, ctr), c.actualCPUs(ctr)
+	intruded, victims := c.findIntrusion(pod, ctr.Name, runsOn)
+	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: intruded, Observed: runsOn,
+		Victims: victims, Requested: uint64(requested)}
+	if victims != nil {
+		c.addMismatch(Intruder, mismatch)
+	}
+	if needsEntries && requested > 0 {
+		c.addMismatch(NoCPUEntry, mismatch)
+	}
+}
+
+// compareExclusiveCPUs records the mismatches of a running container to which cpu_manager_state gives the CPUs in assigned.
+// The container must run on exactly these. If needsEntries is set, their number must also equal its request.
+func (c *comparison) compareExclusiveCPUs(pod string, ctr running.Container, assigned cpuset.CPUSet, needsEntries bool) {
+	// Normally, report the cpuset that the kernel grants. If the container was configured with a wrong one, report that instead.
+	observed := c.actualCPUs(ctr)
+	if configured := ctr.CPUs; !configured.IsEmpty() && !configured.Equals(assigned) {
+		observed = configured
+	}
+	requested := c.requestedCPUs(pod, ctr)
+	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: observed,
 		Requested: uint64(requested), Assigned: uint64(assigned.Size())}
-	if assigned.IsEmpty() { // the container belongs in the shared pool
-		// If it runs on exclusive CPUs of other containers, Recorded gets those CPUs, and Victims the pods that own them.
-		mismatch.Recorded, mismatch.Victims = c.findIntrusion(mismatch)
-		if mismatch.Victims != nil {
-			c.addMismatch(Intruder, mismatch)
-		}
-		if needsEntries && requested > 0 {
-			c.addMismatch(NoCPUEntry, mismatch)
-		}
-		return
-	}
-	// So far, Observed is normally the cpuset that the kernel grants. If the container was configured with a wrong cpuset,
-	// report the configured one instead.
-	if !ctr.CPUs.IsEmpty() && !ctr.CPUs.Equals(assigned) {
-		mismatch.Observed = ctr.CPUs
-	}
-	runsElsewhere := !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(assigned)
+
+	runsElsewhere := !observed.IsEmpty() && !observed.Equals(assigned)
 	// An offline CPU keeps the kubelet from starting, and is reported as that.
 	hasOfflineCPU := !c.online.IsEmpty() && !assigned.IsSubsetOf(c.online)
 	if runsElsewhere && !hasOfflineCPU {
-		_, mismatch.Victims = c.findIntrusion(mismatch)
+		_, mismatch.Victims = c.findIntrusion(pod, ctr.Name, observed)
 		c.addMismatch(OtherCPUs, mismatch)
 	}
 	isPlatformPod := assigned.IsSubsetOf(c.PlatformCPUs) // StarlingX gives it the platform's CPUs, whatever it requests
@@ -222,15 +239,14 @@ func (c *comparison) requestedCPUs(pod string, ctr running.Container) int {
 	return ctr.Asked
 }
 
-// findIntrusion checks whether the container that m describes runs on exclusive CPUs of other containers. It returns
-// those CPUs, and the UIDs of the pods that own them. If the container's pod has pod-level CPUs, the CPUs of its other
-// containers do not count.
-func (c *comparison) findIntrusion(m Mismatch) (intruded cpuset.CPUSet, pods []string) {
+// findIntrusion returns the CPUs among runsOn, a container's cpuset, that other containers have exclusively, and the UIDs
+// of the pods that own them. If the container's pod has pod-level CPUs, the CPUs of its other containers do not count.
+func (c *comparison) findIntrusion(pod, container string, runsOn cpuset.CPUSet) (intruded cpuset.CPUSet, pods []string) {
 	var cpus []int
-	hasPodLevelCPUs := c.CPU.PodEntries[m.Pod] != ""
+	hasPodLevelCPUs := c.CPU.PodEntries[pod] != ""
 	for _, owner := range c.owners {
-		mayUseCPU := owner.pod == m.Pod && (owner.container == m.Container || hasPodLevelCPUs)
-		if m.Observed.Contains(owner.cpu) && !mayUseCPU {
+		mayUseCPU := owner.pod == pod && (owner.container == container || hasPodLevelCPUs)
+		if runsOn.Contains(owner.cpu) && !mayUseCPU {
 			cpus = append(cpus, owner.cpu)
 			pods = append(pods, owner.pod)
 		}

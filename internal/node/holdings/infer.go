@@ -85,22 +85,24 @@ func (s Setup) infer(o *Observed) *Inferred {
 		if pod.Unknown != "" {
 			inf.addAmbiguity(pod.UID, WholePod, pod.Unknown)
 		}
-		resources, isListed := admitted[pod.UID]
+		resources, resourcesKnown := admitted[pod.UID]
 		hasPodLevelAssignment := s.WholePods && resources.PodLevelResources != nil
-		mayHaveOne := s.WholePods && !isListed
-		if hasPodLevelAssignment || mayHaveOne {
+		mayHavePodLevelAssignment := s.WholePods && !resourcesKnown
+		if hasPodLevelAssignment || mayHavePodLevelAssignment {
 			inf.addAmbiguity(pod.UID, WholePod, "cgroups do not show pod-level assignments")
 		}
 		// A pod with a pod-level assignment gets no inferred assignments. A file that was rebuilt from them would have
-		// entries for the pod's containers but none for the pod, and the kubelet would never free those entries.
+		// entries for the pod's containers but none for the pod, and the kubelet would never free those entries. A pod that
+		// only may have one is treated like an ordinary pod, and its ambiguity makes a repair report it as at risk.
 		if !hasPodLevelAssignment {
 			pods = append(pods, pod)
 		}
 	}
 	isStartingOrLeaving := func(pod string, ctr running.Container) bool {
-		// A pod that is deleted by force loses its entries before its containers end.
-		_, isListed := admitted[pod]
-		isDeleted := s.Allocated != nil && !isListed
+		// A pod that is deleted by force leaves allocated_pods_state before its containers end. Its absence from that file
+		// shows this only if the file is intact.
+		_, isInAllocatedState := admitted[pod]
+		isDeleted := s.Allocated != nil && !isInAllocatedState
 		return o.MayBeChanging() && (o.isJustStarting(ctr.Created) || isDeleted)
 	}
 	inf.findSharedSets(pods, o.Shared)

@@ -38,11 +38,11 @@ func (inf *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 	return cpus.Size() == asked && cpus.IsSubsetOf(inf.CPUs) && cpus.Intersection(inf.Reserved).IsEmpty()
 }
 
-// addRunning adds an assignment for each running container of the Guaranteed pods, with the exclusive CPUs that its
-// cgroup shows. inFlux tells whether a kubelet may be starting or removing a container.
+// addRunning adds an assignment for each running container of the Guaranteed pods, with its memory and the exclusive CPUs
+// that its cgroup shows. inFlux tells whether a kubelet may be starting or removing a container.
 //
-// It records an ambiguity if a cpuset may be either exclusive or the shared pool. Containers that claim the same CPU
-// get an ambiguity and no assignment.
+// If a cpuset may be either exclusive or the shared pool, the container gets an ambiguity about its CPUs, and an assignment
+// with only its memory. Containers that claim the same CPU get an ambiguity about both, and no assignment.
 func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
 	unclear := map[int]running.Container{} // by index in inf.Assignments; decided once all clear assignments are known
 	owners := map[int]Assignment{}         // by CPU
@@ -71,7 +71,7 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 	for i, ctr := range sorted.All(unclear) {
 		inf.resolveUnassignable(&inf.Assignments[i], ctr)
 	}
-	inf.Assignments = slices.DeleteFunc(inf.Assignments, inf.isWhollyAmbiguous)
+	inf.Assignments = slices.DeleteFunc(inf.Assignments, inf.isWhollyAmbiguous) // those that claim the same CPU
 }
 
 // mayBeStrictSharedPool reports whether a cpuset that looks like an exclusive assignment may be the shared pool
@@ -117,14 +117,17 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 	const otherSize = "runs on CPUs %s, but its CPU request is %d"
 	hasRequestedSize := ctr.CPUs.Size() == ctr.Asked
 	// Under the policy none, no container gets exclusive CPUs, so a cpuset of another size is the shared pool.
-	if policyIsNone := inf.CPUs.IsEmpty(); policyIsNone && !hasRequestedSize {
+	policyIsNone := inf.CPUs.IsEmpty() // only the static policy has CPUs to assign
+	if policyIsNone && !hasRequestedSize {
 		return
 	}
-	// An empty cpuset stands for all CPUs. It counts as the shared pool only if a container that is known to be shared
-	// has an empty cpuset too, and this container was created with an empty one.
-	emptyMeansShared := inf.isKnownSharedSet(ctr.CPUs) && ctr.InitialCPUs.IsEmpty()
-	if ctr.CPUs.IsEmpty() && !emptyMeansShared {
-		inf.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
+	if ctr.CPUs.IsEmpty() {
+		// An empty cpuset stands for all CPUs. It counts as the shared pool only if a container that is known to be shared
+		// has an empty cpuset too, and this container was created with an empty one.
+		isSharedPool := inf.isKnownSharedSet(ctr.CPUs) && ctr.InitialCPUs.IsEmpty()
+		if !isSharedPool {
+			inf.addCPUAmbiguity(*a, "has no cpuset in its cgroup")
+		}
 		return
 	}
 	// The container was created with exclusive CPUs, but no longer has that many. Its assignment is in doubt.
@@ -140,7 +143,8 @@ func (inf *Inferred) resolveUnassignable(a *Assignment, ctr running.Container) {
 		inf.addCPUAmbiguity(*a, mayBePoolFormat, ctr.CPUs)
 	case hasRequestedSize: // some of its CPUs have been reserved, or have gone offline, since it got them
 		a.CPUs = ctr.CPUs
-	case !inf.looksLikeOutdatedSharedPool(ctr):
+	case inf.looksLikeOutdatedSharedPool(ctr): // nothing is recorded
+	default:
 		inf.addCPUAmbiguity(*a, otherSize, ctr.CPUs, ctr.Asked)
 	}
 }
@@ -220,10 +224,7 @@ func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.Po
 			if ctr.Runs {
 				continue
 			}
-			a, ok := inf.inferEnded(pod, ctr, admitted[pod.UID], podCPUs)
-			if !ok {
-				continue
-			}
+			a := inf.inferEnded(pod, ctr, admitted[pod.UID], podCPUs)
 			if whyNot := inf.keepOrMoveEndedCPUs(&a, podCPUs, shared); whyNot != "" {
 				inf.addCPUAmbiguity(a, "has ended, and %s", whyNot)
 				a.CPUs = cpuset.New()
@@ -242,51 +243,62 @@ func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.Po
 // inferEnded returns the assignment that an ended container had, normally from the runtime's record of it. admitted is
 // the pod's entry in allocated_pods_state, and podCPUs are the exclusive CPUs of the pod's other containers.
 //
-// ok is false if the runtime has no record and allocated_pods_state shows that the container ran in the shared pool. It is
-// also false if the assignment is unknown, and then an ambiguity is recorded. With a record, ok is true even if the
-// assignment is empty.
-func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) (
-	a Assignment, ok bool,
-) {
-	resources, listed := admitted.ContainerResources[ctr.Name]
-	isInit := admitted.ContainerResources != nil && !listed // up to 1.35, allocated_pods_state omits init containers
-	// If another container of the pod runs, the init container is taken to have completed, and will not run again.
-	initCompleted := isInit && slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
-	a = Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
-	if runtimeHasRecord := ctr.Memory != nil; runtimeHasRecord {
-		wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
-		if wasExclusive {
-			a.CPUs = ctr.CPUs
-		}
-		if a.Restarts {
-			a.Memory = Blocks(ctr)
-		}
-		return a, true
+// The assignment is empty if the container needs no entry. It is also empty if it is unknown, and then an ambiguity is
+// recorded.
+func (inf *Inferred) inferEnded(pod running.Pod, ctr running.Container, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
+	// If another container of the pod runs, an init container is taken to have completed, and will not run again.
+	anotherRuns := slices.ContainsFunc(pod.Containers, func(other running.Container) bool { return other.Runs })
+	initCompleted := isUnlistedInit(ctr.Name, admitted) && anotherRuns
+	a := Assignment{Pod: pod.UID, Container: ctr.Name, Source: "runtime record", Restarts: ctr.Crashes && !initCompleted}
+	if runtimeHasRecord := ctr.Memory != nil; !runtimeHasRecord { // only the container's name is known
+		return inf.inferEndedWithoutRecord(a, admitted, podCPUs)
 	}
+	wasExclusive := ctr.CPUs.Size() == ctr.Asked && ctr.CPUs.Intersection(inf.Reserved).IsEmpty()
+	if wasExclusive {
+		a.CPUs = ctr.CPUs
+	}
+	if a.Restarts { // otherwise it is normally a completed init container, whose memory has been reused or released
+		a.Memory = Blocks(ctr)
+	}
+	return a
+}
+
+// isUnlistedInit reports whether a container is an init container, judging by its absence from admitted, its pod's entry in
+// allocated_pods_state. Up to 1.35, that file omits init containers.
+func isUnlistedInit(container string, admitted kubelet.PodResources) bool {
+	_, listed := admitted.ContainerResources[container]
+	return admitted.ContainerResources != nil && !listed
+}
+
+// inferEndedWithoutRecord returns a, the still empty assignment of an ended container of which the runtime has no record,
+// with the CPUs that can be inferred. admitted is the pod's entry in allocated_pods_state.
+//
+// A completed init container gets podCPUs, the exclusive CPUs of the pod's other containers, in place of its own. It will not
+// run again, and its entry only has to keep the kubelet from assigning new CPUs to it. Any other container gets no CPUs, and
+// an ambiguity is recorded unless it is known to have run in the shared pool.
+func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
 	if a.Restarts {
-		why := "container " + ctr.Name + " is waiting to restart, and the runtime has no record of its CPUs and memory"
-		inf.addAmbiguity(pod.UID, ctr.Name, why)
-		return a, false
+		why := "container " + a.Container + " is waiting to restart, and the runtime has no record of its CPUs and memory"
+		inf.addAmbiguity(a.Pod, a.Container, why)
+		return a
 	}
+	resources, listed := admitted.ContainerResources[a.Container]
 	const needsLimit = true // a request counts only if it has an equal limit
 	requested := WholeCPUs(resources, needsLimit)
 	if listed && requested == 0 { // it ran in the shared pool
-		return a, false
+		return a
 	}
-	// The runtime has no record, so the container's own CPUs are unknown. That does not matter for an init container,
-	// because later containers of its pod reuse its CPUs.
-	//
-	// The CPUs of an ended app container are not reused, so they would be among the unassigned ones. If there are too few
-	// of those for its request, the container must be an init container.
+	// The container's former CPUs are either unassigned now, or later containers of its pod have reused them. If too few are
+	// unassigned and the pod has exclusive CPUs, they were reused, which happens only to those of an init container.
 	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
-	mustBeInit := !podCPUs.IsEmpty() && requested > unassigned
-	if !isInit && !mustBeInit {
+	wereReused := requested > unassigned && !podCPUs.IsEmpty()
+	if isInit := isUnlistedInit(a.Container, admitted) || wereReused; !isInit {
 		inf.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
-		return a, false
+		return a
 	}
-	a.CPUs = podCPUs // it will not run again, so any CPUs of its pod will do
+	a.CPUs = podCPUs
 	a.Source = "container of the same pod"
-	return a, true
+	return a
 }
 
 // keepOrMoveEndedCPUs checks that a rebuilt state file can still give an ended container the CPUs that it had, a.CPUs.

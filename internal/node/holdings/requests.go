@@ -46,7 +46,7 @@ func WholeCPUs(r kubelet.Requirements, needsLimit bool) int {
 	if hasLimit && !request.Equal(limit) {
 		return 0
 	}
-	count, isWhole := request.Int64() // 2000m counts as whole here, although a kubelet may count it either way
+	count, isWhole := request.Int64() // 2000m is whole, as it is for the static policy
 	if !isWhole || count < 1 || count > maxCPUs {
 		return 0
 	}
