@@ -88,7 +88,7 @@ func IsInvalidName(path, text string) bool {
 	case "registerwithtaints.key":
 		return !IsQualifiedName(text)
 	case "registerwithtaints.value":
-		return !labelWord.MatchString(text)
+		return text != "" && !labelWord.MatchString(text)
 	}
 	return false
 }

@@ -60,3 +60,20 @@ func FuzzFlagValue(f *testing.F) {
 		}
 	})
 }
+
+func TestIsInvalidName(t *testing.T) {
+	for _, tt := range []struct {
+		path, text string
+		want       bool
+	}{
+		{"registerWithTaints.key", "example.com/gpu", false},
+		{"registerWithTaints.key", "", true},
+		{"registerWithTaints.value", "a b", true},
+		{"registerWithTaints.value", "", false},
+		{"clusterDomain", "a b", false},
+	} {
+		if got := IsInvalidName(tt.path, tt.text); got != tt.want {
+			t.Errorf("%s: %q: got %t, want %t", tt.path, tt.text, got, tt.want)
+		}
+	}
+}
