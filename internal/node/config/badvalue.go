@@ -94,11 +94,12 @@ var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	groups := numberOrBool.FindSubmatch(value)
-	// Only these sorts of values are sure not to be secret. Any other, such as free text, may have been masked before it
-	// got here, and the masked form must not be suggested as a correction.
-	isWithinSettings := FieldContent(path[0]) == Settings // such as the key cpu of systemReserved, which is no field itself
-	isUnmasked := FieldContent(field) == Scalar || FieldContent(field) == Settings || isWithinSettings
-	if groups == nil || !isUnmasked {
+	// Scalars and settings, such as systemReserved with its keys, cannot be secret. Any other value, such as free text, may have
+	// been masked before it got here, and a mask must not be suggested as a correction.
+	content := FieldContent(field)
+	isKeyOfSettings := FieldContent(path[0]) == Settings // such as systemReserved.cpu, which is no field itself
+	cannotBeSecret := content == Scalar || content == Settings || isKeyOfSettings
+	if groups == nil || !cannotBeSecret {
 		return nil
 	}
 	unquoted := string(groups[1])

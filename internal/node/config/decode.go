@@ -88,7 +88,9 @@ func kubeletStructName(field string) string {
 	structName := "KubeletConfiguration"
 	for _, f := range fieldTable() {
 		if f.name == parent {
-			qualified, _, _ := strings.Cut(f.kind, ":") // such as v1beta1.KubeletAuthentication
+			// A kind is a Go type, such as "v1beta1.KubeletAuthentication". A colon may add the name of a type that is defined
+			// from the first, as in "uint32:v1.VerbosityLevel".
+			qualified, _, _ := strings.Cut(f.kind, ":")
 			structName = qualified[strings.LastIndexByte(qualified, '.')+1:]
 		}
 	}
@@ -147,9 +149,9 @@ func (l *loader) checkKind(doc, original []byte) error {
 	case err != nil:
 		return err
 	case declared.Kind == "":
-		return missingKindError("Kind", original)
+		return missingTypeError("Kind", original)
 	case declared.APIVersion == "":
-		return missingKindError("apiVersion", original)
+		return missingTypeError("apiVersion", original)
 	case declared.Kind == kind && declared.APIVersion == apiVersion:
 		return nil
 	}
@@ -164,14 +166,18 @@ func (l *loader) checkKind(doc, original []byte) error {
 	return nil
 }
 
-// missingKindError returns the kubelet's error for a document that lacks a field. missing is "Kind" or "apiVersion".
+// missingTypeError returns the kubelet's error for a document that does not declare its type. missing is the field that it
+// lacks, "Kind" or "apiVersion". ckpt reports both cases at the path "kind".
+//
 // The kubelet quotes the whole document, but this quotes only the start of a long one.
-func missingKindError(missing string, doc []byte) error {
+func missingTypeError(missing string, doc []byte) error {
 	const maxQuoted = 16 << 10
-	text := fmt.Sprintf("Object '%s' is missing in '%s", missing, doc[:min(len(doc), maxQuoted)])
-	err := errors.New(text + "'")
-	if len(doc) > maxQuoted {
-		err = rewordedError{errors.New(text + "…'")} // no longer the kubelet's exact text
+	const format = "Object '%s' is missing in '%s'"
+	var err error
+	if len(doc) <= maxQuoted {
+		err = fmt.Errorf(format, missing, doc)
+	} else {
+		err = rewordedError{fmt.Errorf(format, missing, string(doc[:maxQuoted])+"…")} // no longer the kubelet's exact text
 	}
 	return valueError{path: []string{"kind"}, error: err}
 }

@@ -138,7 +138,7 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	duplicates = append(f.duplicateKeyErrors(), duplicates...)
 	switch {
 	case fileKind == "":
-		return nil, fmt.Errorf("error: %w", missingKindError("Kind", f.Bytes))
+		return nil, fmt.Errorf("error: %w", missingTypeError("Kind", f.Bytes))
 	case len(duplicates) > 0:
 		return nil, fmt.Errorf("error: %w", StrictError(duplicates))
 	case mustSayKind && (fileKind != kind || version != apiVersion):

@@ -58,7 +58,7 @@ func (v *flagValue) parse(text string) (any, error) {
 		return strconv.ParseInt(text, 0, 32)
 	case "int64":
 		return strconv.ParseInt(text, 0, 64)
-	case "uint":
+	case "uint": // only --v, whose type VerbosityLevel takes a decimal number that is not negative and fits an int32
 		return strconv.ParseUint(text, 10, 31)
 	case "quantity":
 		return quantity.Parse(text)

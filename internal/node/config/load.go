@@ -253,8 +253,8 @@ func (l *loader) applyOverrides(changes []change, s *Source) error {
 		l.setDefaults()
 	}
 	if changesGates {
-		// The change may have corrected the gates of a file, so forget what was refused so far. The flag's gates are checked
-		// again here, and the caller checks the gates of the final configuration.
+		// All refusals so far are about feature gates, because any other error ends the loading. The change may have corrected
+		// those gates, so check them anew: the flag's gates here, and those of the final configuration in the caller.
 		l.config.Refusals = nil
 		l.checkGates(badGates, l.flagGates)
 	}

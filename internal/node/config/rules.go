@@ -145,7 +145,8 @@ var rules = [...][]rule{
 		refuse(pullAllowlist, all(isSet, gateOff(GateImagePull)), invalid+"`{name}` must not be set if "+GateImagePull+" feature gate is not enabled"),
 		refuse("reservedSystemCPUs", all(isSet, func(s setting) bool { return s.SystemReservedCgroup+s.KubeReservedCgroup != "" }),
 			invalid+"can't use {name} with systemReservedCgroup (--system-reserved-cgroup) or kubeReservedCgroup (--kube-reserved-cgroup)"),
-		refuse("reservedSystemCPUs", func(s setting) bool { return cpuListError(s) != nil }, invalid+"unable to parse {name} {}, error: {cpus}"),
+		refuse("reservedSystemCPUs", func(s setting) bool { return cpuListError(s) != nil },
+			invalid+"unable to parse {name} {}, error: {cpuListError}"),
 	},
 	AtValidationEnd: {
 		refuse("failCgroupV1", all(isSet, onCgroupV1), refusesV1+"in maintenance mode").until("1.34"),
@@ -193,7 +194,7 @@ var rules = [...][]rule{
 		refuse("fileCheckFrequency", all(below(1), of("staticPodPath", isSet)), "panic: non-positive interval for NewTicker"),
 		refuse("containerLogMaxFiles", below(2), noKubelet+"failed to initialize container log manager: invalid MaxFiles {}, must be > 1").until("1.32"),
 		refuse("containerLogMaxSize", func(s setting) bool { return logSizeError(s) != nil },
-			noKubelet+`failed to initialize container log manager: failed to parse container log max size "{}": {size}`),
+			noKubelet+`failed to initialize container log manager: failed to parse container log max size "{}": {logSizeError}`),
 	},
 }
 

@@ -219,7 +219,7 @@ func (s setting) text() string {
 	return ""
 }
 
-// number returns the setting's value as a number, and a duration in nanoseconds. It returns 0 for any other value.
+// number returns the setting's value as a number, or 0 if it is not one. A duration is converted to nanoseconds.
 func (s setting) number() float64 {
 	if d, isDuration := s.duration(); isDuration {
 		return float64(d)
@@ -259,15 +259,15 @@ func (s setting) printed() string {
 	return s.text()
 }
 
-// expand returns the error text of a rule with its placeholders, such as {} and {name}, filled in for the value s. other names a
-// second field of the configuration, whose value replaces {other}.
+// expand returns text, the error of a rule, with its placeholders filled in for the setting s. For example, {name} becomes the
+// setting's name and {} its value. other names a second field of the configuration, whose value replaces {other}.
 func (s setting) expand(text, other string) string {
 	name := s.field
 	if flag := FlagFor(s.field); flag != "" {
 		name += " (" + flag + ")"
 	}
 	placeholders := strings.NewReplacer(
-		`"{}"`, strconv.Quote(s.text()),
+		`"{}"`, strconv.Quote(s.text()), // in quotes, the value is escaped as by %q
 		"{}", s.printed(),
 		"{name}", name,
 		"{other}", s.sibling(other).printed(),
@@ -275,10 +275,10 @@ func (s setting) expand(text, other string) string {
 		"{nanoseconds}", fmt.Sprint(int64(s.number())),
 		"{previous}", previousRelease(s),
 		"{labels}", fmt.Sprint(reservedLabels(s)),
-		"{cpus}", fmt.Sprint(cpuListError(s)),
-		"{size}", fmt.Sprint(logSizeError(s)),
+		"{cpuListError}", fmt.Sprint(cpuListError(s)),
+		"{logSizeError}", fmt.Sprint(logSizeError(s)),
 		"{signal}", signalWithoutGrace(s),
-		"{taint}", fmt.Sprintf("{%s %s %s <nil>}", s.member("key"), s.member("value"), s.member("effect")),
+		"{taint}", fmt.Sprintf("{%s %s %s <nil>}", s.member("key"), s.member("value"), s.member("effect")), // nil is TimeAdded
 	)
 	return placeholders.Replace(text)
 }
@@ -313,12 +313,13 @@ func (f Flag) ReservedLabels() (keys []string) {
 	return sorted.Unique(keys)
 }
 
-// signalWithoutGrace returns the first signal of evictionSoft that is on and has no grace period, or "".
-func signalWithoutGrace(s setting) string {
-	thresholds, _ := s.value.(map[string]any)
-	periods, _ := s.lookUp("evictionSoftGracePeriod").(map[string]any)
+// signalWithoutGrace returns the first signal of evictionSoft that needs a grace period and has none, or "". A signal whose
+// threshold is 0% or 100% is off, and needs none.
+func signalWithoutGrace(evictionSoft setting) string {
+	thresholds, _ := evictionSoft.value.(map[string]any)
+	periods, _ := evictionSoft.lookUp("evictionSoftGracePeriod").(map[string]any)
 	for signal := range sorted.All(thresholds) {
-		if !IsThresholdOff(s.member(signal)) && periods[signal] == nil {
+		if !IsThresholdOff(evictionSoft.member(signal)) && periods[signal] == nil {
 			return signal
 		}
 	}

@@ -42,8 +42,8 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 			Name string `json:"name"`
 		} `json:"devices"`
 	}
-	// Check the size first, because YAML aliases can expand enormously. ExpandedSize takes a file that starts with "{" for
-	// JSON, which has no aliases. But every CDI file is parsed as YAML, so an empty YAML comment is put in front.
+	// Check the size first, because YAML aliases can expand enormously. Every CDI file is parsed as YAML, but ExpandedSize treats
+	// a file that starts with "{" as JSON, and then ignores its aliases. An empty YAML comment in front prevents that.
 	asYAML := append([]byte("#\n"), blob...)
 	if _, err := yamldoc.ExpandedSize(asYAML); err != nil {
 		return nil, err
@@ -57,7 +57,8 @@ func ReadCDISpec(blob []byte) (ids []string, err error) {
 	for _, d := range spec.Devices {
 		ids = append(ids, spec.Kind+"="+d.Name)
 	}
-	if len(sorted.Unique(ids)) < len(spec.Devices) { // this also sorts ids
+	ids = sorted.Unique(ids)
+	if len(ids) < len(spec.Devices) {
 		return nil, errors.New("it defines a device twice")
 	}
 	return ids, nil

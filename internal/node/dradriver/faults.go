@@ -38,7 +38,9 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 			inKubelet[s.UID] = true
 		}
 		driverIsGone := s.Socket == SocketMissing || s.Socket == SocketStale
-		if driverIsGone && s.needsDriver && (s.Kubelet == RecordPrepared || inUse(s)) {
+		// The kubelet will need the driver to release the claim's devices. That matters only once a pod has received them.
+		podHasDevices := s.Kubelet == RecordPrepared || inUse(s)
+		if driverIsGone && s.needsDriver && podHasDevices {
 			faults = append(faults, Fault{DriverGone, s})
 			waitsForDriver[s.UID] = true
 		}
@@ -48,7 +50,8 @@ func Faults(claims []Status, e Evidence, hasProcess func(pod string) bool) (faul
 			// The kubelet records a claim before its driver does, and removes it afterwards. So the kubelet has lost this one.
 			faults = append(faults, Fault{Dropped, s})
 		}
-		if s.hasDevices && (!mayBeChanging(s, e, waitsForDriver[s.UID]) || inUse(s)) {
+		mustBeFullyPrepared := inUse(s) || !mayBeChanging(s, e, waitsForDriver[s.UID])
+		if s.hasDevices && mustBeFullyPrepared {
 			faults = append(faults, faultsOfPrepared(s)...)
 		}
 	}

@@ -104,6 +104,9 @@ func (f *finder) addConfigDetails(p *Problem) {
 	p.Arg = fault.Arg
 	fileDoesNotLoad := fault.File != ""
 	oneFieldIsAtFault := p.Field != "" && p.Code == finding.ConfigRefused.Code
+	// A fault that is about a value comes with that value (p.Was), or with the value that the machine requires (p.Is).
+	refusesGateValue := isGate && p.Was != ""
+	reservesAbsentCPUs := p.Field == "reservedSystemCPUs" && p.Is != "" // p.Is has the online CPUs
 	switch {
 	case fileDoesNotLoad && oneFieldIsAtFault:
 		p.Cause = BadValue
@@ -114,11 +117,11 @@ func (f *finder) addConfigDetails(p *Problem) {
 		p.Cause = BadArgument
 	case isGate && !config.KnowsGate(version, gate):
 		p.Cause, p.Gate = GateUnknown, config.StatusOfGate(version, gate)
-	case isGate && p.Was != "": // the fault names the gate's value (p.Was), so the kubelet refuses that value
+	case refusesGateValue:
 		p.Cause = GateLocked
 	case isGate: // the gate is on, but depends on another gate that is off
 		p.Cause, p.Gate.Needs = GateLacks, config.MissingGateDependencies(settings.Release, gate, settings.FeatureGates)
-	case p.Field == "reservedSystemCPUs" && p.Is != "": // the reserved CPUs do not fit the online ones, p.Is
+	case reservesAbsentCPUs:
 		f.addAbsentCPUDetails(p)
 	default: // the field may be a policy option that is allowed only with a feature gate
 		if optionGate := startup.OptionGate(settings.Release, p.Field); optionGate != "" && !settings.GateOn(optionGate) {
@@ -164,24 +167,18 @@ func (f *finder) allOffline(cpus cpulist.List) bool {
 // that the kubelet finds in the file. expected are the CPUs that it expects there: the online CPUs, usually without the
 // reserved ones if strict-cpu-reservation is on.
 func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
-	gone := inFile.Minus(expected)  // the file has them, but the kubelet does not expect them
-	added := expected.Minus(inFile) // the kubelet expects them, but does not find them in the file
-	// CPUs that are new to the machine have higher numbers than all earlier ones. If either list is empty, there are no
-	// numbers to compare, so nothing rules that out.
+	if unexpected := inFile.Minus(expected); len(unexpected) > 0 {
+		f.addUnexpectedCPUDetails(p, unexpected)
+		return
+	}
+	added := expected.Minus(inFile)
+	// CPUs that are new to the machine have higher numbers than all earlier ones. If there are no numbers to compare, the added
+	// CPUs may be new too.
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
-	pods := f.holdersIn(startup.CPUManagerState)
-	podsWithAdded := holdersOfCPUs(pods, added)
-	goneAreOnline := len(gone.Minus(f.input.Machine.Online())) == 0
+	podsWithAdded := holdersOfCPUs(f.holdersIn(startup.CPUManagerState), added)
 	switch {
-	case len(gone) == 0 && len(podsWithAdded) > 0: // pods have these CPUs, in a part of the file that the kubelet skips
+	case len(podsWithAdded) > 0: // pods have these CPUs, in a part of the file that the kubelet skips
 		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, podsWithAdded
-	case len(gone) > 0 && goneAreOnline: // the kubelet leaves these CPUs out, because they are strictly reserved
-		p.Cause, p.CPUs = CPUsReserved, gone
-	case len(gone) > 0:
-		p.Cause, p.CPUs, p.Pods = CPUsGone, gone, holdersOfCPUs(pods, gone)
-		if f.allOffline(gone) {
-			p.Cause = CPUsOffline
-		}
 	case f.areCPUsHalfWritten(len(added), mayBeNew):
 		p.Code, p.Cause, p.CPUs = finding.Interrupted.Code, HalfWritten, added
 		p.Pods = f.podsInTransition(startup.CPUManagerState)
@@ -189,6 +186,21 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 		p.Cause, p.CPUs = CPUsLost, added
 	default:
 		p.Cause, p.CPUs = CPUsNew, added
+	}
+}
+
+// addUnexpectedCPUDetails completes p, a problem in which cpu_manager_state has CPUs that the kubelet does not expect there.
+// The Cause says whether those CPUs are strictly reserved, offline or gone.
+func (f *finder) addUnexpectedCPUDetails(p *Problem, unexpected cpulist.List) {
+	p.CPUs = unexpected
+	allOnline := len(unexpected.Minus(f.input.Machine.Online())) == 0
+	if allOnline { // the kubelet expects every online CPU, unless it is strictly reserved
+		p.Cause = CPUsReserved
+		return
+	}
+	p.Cause, p.Pods = CPUsGone, holdersOfCPUs(f.holdersIn(startup.CPUManagerState), unexpected)
+	if f.allOffline(unexpected) {
+		p.Cause = CPUsOffline
 	}
 }
 

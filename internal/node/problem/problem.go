@@ -101,7 +101,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 		switch {
 		case g.cause == finding.NoCPUs && in.Machine.TopologyError != "":
 			p.Finding.Message += ": " + in.Machine.TopologyError
-		case p.Cause == HalfWritten:
+		case p.Cause == HalfWritten: // g.cause is what the kubelet complains of, but problemOf has found a more exact code
 			p.Finding.Code = p.Code
 			p.Finding.Message = "the kubelet may have been killed between two writes of " + p.File + ": " + p.Finding.Message
 		}
@@ -137,16 +137,22 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 		return true
 	}
 	switch p.Code {
-	case finding.StateIgnored.Code: // both problems are about the same ignored pod-level CPUs
+	case finding.StateIgnored.Code:
+		// The kubelet ignores the file's pod-level CPUs (p), and other reports that it therefore misses those CPUs.
 		return other.Cause == CPUsIgnored && p.File == startup.CPUManagerState
-	case finding.CPUsChanged.Code: // the CPUs differ only in those that are strictly reserved
+	case finding.CPUsChanged.Code:
+		// The file has strictly reserved CPUs (p). The machine has not changed, so the conflict with the reservation is the cause.
 		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
-	case finding.ReservedMemory.Code: // a reservedMemory with the wrong total has to be changed in any case
+	case finding.ReservedMemory.Code:
+		// reservedMemory differs from the file (p), but it has to be changed in any case if its total is wrong.
 		return other.Code == finding.ReservedSum.Code
-	case finding.ReservedCPUs.Code: // the shared pool lacks reserved CPUs, which a change of the machine's CPUs can explain
+	case finding.ReservedCPUs.Code:
+		// The file's shared pool lacks reserved CPUs (p). A change of the machine's CPUs explains that in two cases.
 		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
-		kubeletPicksCPUs := p.Field == ""        // without reservedSystemCPUs, it picks from the CPUs that there are now
-		noPodHasReservedCPUs := len(p.Pods) == 0 // so the file does not mention them at all
+		// Without reservedSystemCPUs, the kubelet picks the reserved CPUs itself, and may pick others on the changed machine.
+		kubeletPicksCPUs := p.Field == ""
+		// If no pod has the CPUs that the pool lacks, they are missing from the whole file, which is the change that other reports.
+		noPodHasReservedCPUs := len(p.Pods) == 0
 		return cpusChanged && (kubeletPicksCPUs || noPodHasReservedCPUs)
 	}
 	// If the configuration does not fit the machine in another way, that also explains why too much is reserved.

@@ -153,28 +153,34 @@ func (f *finder) podsMissingCPUs(state *kubelet.CPUState) (pods []startup.Holder
 	for _, uid := range unlisted.PodLevelOnly { // no container runs on the CPUs that these pods lack
 		delete(suspects, uid)
 	}
-	// Look at the containers if there are suspects to check. Also do so if pods run while the kubelet is down
-	// (OverridesFiles), because the containers are then better evidence than the files.
+	// The containers can confirm or clear the suspects. If pods run while the kubelet is down (OverridesFiles), the containers are
+	// better evidence than the files, and are checked even if there is no suspect.
 	needsContainers := len(suspects) > 0 || f.input.Running.OverridesFiles()
-	if needsContainers && f.input.InferAssignments() != nil {
+	if needsContainers && f.canInferAssignments() {
 		hasUnlistedCPUs := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() && !f.input.Running.InCPUState(state, c) }
 		pods = f.runningPodsWith(hasUnlistedCPUs)
 		// A pod remains a suspect only if its containers do not show which CPUs they have.
 		maps.DeleteFunc(suspects, func(uid string, _ int) bool { return !f.hasAmbiguousCPUs(uid) })
 	}
-	// If the file exists, a suspect counts only if the file lists some of its CPUs. A pod that the file does not list at
-	// all may just have ended.
-	isFileMissing := state.PolicyName == ""
-	for uid, cpuCount := range sorted.All(suspects) {
-		mayHaveNone := cpuCount < 0  // the pod is only known to have devices or claims
-		isCountKnown := cpuCount > 0 // 0 stands for a Guaranteed pod with an unknown number of CPUs
-		lostWithFile := isFileMissing && !mayHaveNone
-		partlyListed := isCountKnown && holdings.PodCPUs(state, uid).Size() > 0
-		if lostWithFile || partlyListed {
+	for _, uid := range sorted.Keys(suspects) {
+		if filesShowLostCPUs(state, unlisted, uid) {
 			pods = addPod(pods, uid)
 		}
 	}
 	return pods
+}
+
+// canInferAssignments reports whether the running containers can show which CPUs and memory they were assigned.
+func (f *finder) canInferAssignments() bool { return f.input.InferAssignments() != nil }
+
+// filesShowLostCPUs reports whether the state files alone show that the CPU manager's state has lost CPUs of the pod uid, which is
+// one of the unlisted pods. An empty state stands for a missing file.
+func filesShowLostCPUs(state *kubelet.CPUState, unlisted startup.UnlistedPods, uid string) bool {
+	if isFileMissing := state.PolicyName == ""; isFileMissing {
+		return !unlisted.MayHaveNone(uid)
+	}
+	// A pod that the file does not list at all may just have ended. So it counts only if the file lists some of its CPUs.
+	return unlisted.KnowsCount(uid) && holdings.PodCPUs(state, uid).Size() > 0
 }
 
 // hasAmbiguousCPUs reports whether the containers of a pod leave it open which exclusive CPUs they have. The caller must
@@ -264,9 +270,9 @@ func SuspectedPods(in *startup.Input, file string) (pods []startup.Holder) {
 	f := &finder{input: in}
 	switch st := in.Content(file).(type) {
 	case *kubelet.CPUState:
-		for pod, cpus := range sorted.All(in.UnlistedPods(st).Pods) {
-			mayHaveNone := cpus < 0 // a negative count marks a pod that only has devices or claims
-			if st.PolicyName == config.CPUPolicyStatic && !mayHaveNone {
+		unlisted := in.UnlistedPods(st)
+		for _, pod := range sorted.Keys(unlisted.Pods) {
+			if st.PolicyName == config.CPUPolicyStatic && !unlisted.MayHaveNone(pod) {
 				pods = append(pods, startup.Holder{Pod: pod})
 			}
 		}

@@ -165,13 +165,14 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 			}
 		}
 	}
-	// Turning on the option strict-cpu-reservation takes the reserved CPUs out of the shared pool, and turning it off
-	// puts them back. Adopt follows neither change.
+	if gone := removed.Difference(reserved); !gone.IsEmpty() {
+		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", gone)
+	}
+	// From here on, only reserved CPUs have left the shared pool. Turning on the option strict-cpu-reservation takes all reserved
+	// CPUs out of the pool. Turning it off puts them back, although they are not new to the machine. Adopt follows neither change.
 	strictTurnedOn := added.IsEmpty() && reserved.IsSubsetOf(oldShared)
 	strictTurnedOff := reserved.IsSubsetOf(added)
 	switch {
-	case !removed.IsSubsetOf(reserved):
-		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", removed.Difference(reserved))
 	case strictTurnedOn || strictTurnedOff:
 		return "", errors.New("no CPUs were added; perhaps strict-cpu-reservation was turned on or off")
 	// CPUs also look added if the file has lost the entry of the pod that has them, as after an interrupted write.
@@ -186,15 +187,16 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 // checkOnlyTotalsDrifted returns an error unless two memory states differ only in the totals of their NUMA nodes. The
 // total of hugepages may only differ where no pod has any.
 func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
-	if !maps.EqualFunc(before.MachineState, after.MachineState, differsOnlyInTotals) {
+	if !maps.EqualFunc(before.MachineState, after.MachineState, keepsReservedMemoryAndUsedHugePages) {
 		return errors.New("more than the totals has changed: NUMA nodes, reserved memory, or hugepages that are assigned to pods")
 	}
 	return nil
 }
 
-// differsOnlyInTotals reports whether two states of one NUMA node reserve the same memory for the system, and have the
-// same total of each size of hugepages that is assigned to pods.
-func differsOnlyInTotals(before, after *kubelet.NUMANode) bool {
+// keepsReservedMemoryAndUsedHugePages reports whether a NUMA node still reserves the same memory for the system, and still has the
+// same total of each size of hugepages that pods use. Adopt refuses a change of either. It accepts any other change, such as a new
+// total of ordinary memory or of unused hugepages.
+func keepsReservedMemoryAndUsedHugePages(before, after *kubelet.NUMANode) bool {
 	if before == nil || after == nil {
 		return false
 	}

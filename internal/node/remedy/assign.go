@@ -12,9 +12,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
-// assignWaiting chooses CPUs and memory for waiting containers: those that need an entry and do not run. It adds the
-// new entries as steps to changes, which are by file name. It comes after all other remedies, since CPUs and memory
-// have to be chosen together.
+// assignWaiting chooses CPUs and memory for waiting containers: those that need an entry and do not run. It comes after all
+// other remedies, since CPUs and memory have to be chosen together.
+//
+// It adds the new entries as steps to changes, which has a Change for each state file, by name. Only a file that the node deletes
+// before the kubelet starts has none, and new entries in that file would have no effect.
 func (p *planner) assignWaiting(changes map[string]*Change) {
 	// Which containers wait is judged by the files as a kubelet left them, before a remedy has added or dropped entries.
 	original := p.input
@@ -149,9 +151,9 @@ func (p *planner) addMemoryEntries(st kubelet.MemoryState, kept []Evidence) *Ste
 	return p.proposeWithEvidence(step, rebuilt)
 }
 
-// waitingPodsAtRisk returns the pods with a container that does not run, and would still lack an entry if file had
-// newContent. It also returns the pods that the kubelet may reject because assignWaiting has left no room for an init
-// container that no file lists. It maps the UID of each pod to the reason.
+// waitingPodsAtRisk returns the pods that are at risk if file gets newContent, as a map from UID to the reason. There are two kinds:
+//   - A pod has a container that does not run, and that would still lack an entry.
+//   - A pod may have an init container that no file lists, and too few CPUs or too little memory would be free for it.
 func (p *planner) waitingPodsAtRisk(file string, newContent any) map[string]string {
 	atRisk := map[string]string{}
 	for _, uid := range p.assigned.Cramped[kubelet.KindOfName(file)] {

@@ -14,9 +14,9 @@ const maxChance = 1e-3
 // restore proposes the file as it was before the damage, or returns nil if that cannot be determined. It starts from
 // the candidates that the diagnosis finds: contents that differ slightly from the damaged file, and match its checksum.
 //
-// If there is only one candidate, its diagnosis is certain and no part of it can be missing, restore takes it. Otherwise
-// a candidate may be incomplete, or match the checksum by accident. restore then drops each candidate for which an
-// accident is too likely, or which is itself faulty. It succeeds only if exactly one candidate remains.
+// restore takes a sole candidate at once if its diagnosis is certain and no part of it can be missing. In all other cases, a
+// candidate may match the checksum by accident, or be incomplete. restore then drops the candidates that are likely accidents
+// or are faulty, and succeeds only if exactly one remains.
 func (p *planner) restore(file string) *Step {
 	damaged := p.input.Files[file]
 	candidates := p.input.Diagnose(p.ctx, file)
@@ -29,14 +29,15 @@ func (p *planner) restore(file string) *Step {
 			return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: only, newBytes: only.Was}
 		}
 	}
-	// An explanation's Chance is the probability that the search has matched the checksum by accident.
+	// Chance is the probability that the search has matched the checksum by accident. isFaulty finds an incomplete candidate,
+	// because the simulated kubelet notices CPUs or memory that a file does not account for.
 	isImplausible := func(c kubelet.Explanation) bool { return c.Chance > maxChance || p.isFaulty(file, c.Was) }
 	candidates = slices.DeleteFunc(candidates, isImplausible)
 	if len(candidates) != 1 {
 		return nil
 	}
 	only := &candidates[0]
-	// Without a machine to check the result against, the file must at least be consistent by itself.
+	// Without a machine to check the result against, only the file's own findings can show that it is incomplete.
 	if machineUnknown := p.fileOnly || p.restoreOnly; machineUnknown && !isFreeOfFindings(file, only.Was) {
 		return nil
 	}
@@ -48,8 +49,9 @@ func (p *planner) restore(file string) *Step {
 }
 
 // mayLackNewerHalf reports whether the file that an explanation restores may be incomplete although its checksum
-// matches. Some files store their state twice, in an older and a richer newer format, and the older half is valid by
-// itself. So the newer half may be gone if the file was truncated, or if restoring it changes its format.
+// matches. Some files store their state twice, in an older and a richer newer half, and the older half is valid by itself.
+// So the newer half may be gone if the file was truncated. It may also be gone if the restored file has another format than the
+// damaged one, because a file with only the older half counts as an older format.
 func mayLackNewerHalf(file string, damaged []byte, explanation *kubelet.Explanation) bool {
 	if explanation.Kind == kubelet.KindTruncated {
 		return true

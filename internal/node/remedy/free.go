@@ -128,11 +128,11 @@ func WithoutCPUsOf(st kubelet.CPUState, selects func(uid string) bool) (*kubelet
 	return &st, holders
 }
 
-// withoutMemoryOf returns the memory state old without the entries of the pods that selects accepts, and with its
-// totals recomputed. It also returns the UIDs of the pods whose entries it dropped. If there are none, or the totals
-// cannot be recomputed, it returns old itself and nil.
-func (p *planner) withoutMemoryOf(old *kubelet.MemoryState, selects func(uid string) bool) (*kubelet.MemoryState, []string) {
-	holders := selectHolders(old.Entries, old.PodEntries, selects)
+// withoutMemoryOf returns a copy of the memory state old without the pods for which shouldDrop is true, and with its totals
+// recomputed. It also returns the UIDs of the pods whose entries it dropped. If there are none, or the totals cannot be
+// recomputed, it returns old itself and nil.
+func (p *planner) withoutMemoryOf(old *kubelet.MemoryState, shouldDrop func(uid string) bool) (*kubelet.MemoryState, []string) {
+	holders := selectHolders(old.Entries, old.PodEntries, shouldDrop)
 	if len(holders) == 0 {
 		return old, nil
 	}

@@ -43,8 +43,9 @@ func (p *planner) computeLosses(c *Change) {
 	for pod, why := range sorted.All(losers) {
 		c.Loses = append(c.Loses, startup.Holder{Pod: pod, Why: why})
 	}
-	// A change that frees entries keeps its reasoning, which names the pods that the kubelet would otherwise reject.
-	if mayDropEntries && !Frees(c) {
+	// Now that the losers are known, update the evidence that the plan prints (Step.Basis). A change that drops entries on purpose,
+	// to make room for other pods, already explains that in its Basis.
+	if makesRoom := Frees(c); mayDropEntries && !makesRoom {
 		c.amendBasis(p.omittedPodsWithoutCgroup(oldVerdict.Content, newContent))
 	}
 }
@@ -54,7 +55,8 @@ func (p *planner) computeLosses(c *Change) {
 // newContent is the file's content after the change.
 func (p *planner) addWaitingLosers(c *Change, newContent any, losers map[string]string) {
 	waiting := p.waitingPodsAtRisk(c.File, newContent)
-	if Frees(c) { // the pods that freeUnused has put at risk by dropping entries lose by the change too
+	// If the change drops entries to make room for some pods, it may put other pods at risk. Those displaced pods are losers too.
+	if Frees(c) {
 		for _, pod := range p.displaced {
 			waiting[pod] = cmp.Or(waiting[pod], "the pod is not running, and its assignments go to other pods")
 		}
@@ -75,7 +77,7 @@ func (p *planner) computeRestarts(c *Change) {
 	if !c.Lossy() || !p.input.Running.HasRunningPods() {
 		return
 	}
-	start, err := p.simulateWith(p.input.Files)
+	start, err := p.simulateWith(p.input.Files) // the planner's files already have all planned changes, including c
 	if err != nil || !start.Starts {
 		return
 	}
@@ -90,16 +92,17 @@ func (p *planner) computeRestarts(c *Change) {
 	}
 }
 
-// amendBasis updates the reasoning (Basis) that the plan prints for the change, once the pods that lose by it are
-// known. omitted are the UIDs of pods without a cgroup whose entries the change drops, which the reasoning names too.
+// amendBasis corrects the evidence that the plan prints for the change (Step.Basis), once the pods that lose by it are known.
+// If no running container loses anything, the Basis normally becomes just that statement. omitted are the UIDs of pods without
+// a cgroup whose entries the change drops. They are appended to the Basis.
 func (c *Change) amendBasis(omitted []string) {
 	// The step to amend is the last one that repairs the file. A final Assign step only adds entries to its result.
 	step := &c.Steps[len(c.Steps)-1]
 	if step.Does == Assign && len(c.Steps) > 1 {
 		step = &c.Steps[len(c.Steps)-2]
 	}
-	// c.Waiting are those pods of c.Loses that lose only the entry of a container that does not run.
-	affectsRunningContainer := len(c.Loses) != len(c.Waiting)
+	// c.Waiting is a subset of c.Loses: the pods in which only a container that does not run is affected.
+	affectsRunningContainer := len(c.Loses) > len(c.Waiting)
 	basisListsSources := step.Evidence != nil // as in "3 assignments are read from cgroups", which is worth keeping
 	if !affectsRunningContainer && !basisListsSources {
 		step.Basis = "no running container is affected"
@@ -144,7 +147,7 @@ func podsLosingAssignments(inferred *holdings.Inferred, file string, before *kub
 
 // losesCPUs reports whether a container loses its exclusive CPUs if cpu_manager_state becomes newState; a is what the
 // container really has. A running container must keep the same CPUs. For one that is about to restart, any entry will
-// do. It is false if newState is nil.
+// do. newState is nil if the change is to another file, which takes no CPUs away.
 func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
 	if newState == nil || a.CPUs.IsEmpty() {
 		return false
@@ -157,7 +160,7 @@ func losesCPUs(a holdings.Assignment, newState *kubelet.CPUState) bool {
 
 // losesMemory reports whether a container loses its memory if memory_manager_state becomes newState; a is what the
 // container really has. A running container needs its own entry. For one that is about to restart, it is enough that
-// its pod has memory. It is false if newState is nil.
+// its pod has memory. newState is nil if the change is to another file, which takes no memory away.
 func losesMemory(a holdings.Assignment, newState *kubelet.MemoryState) bool {
 	if newState == nil || a.Memory == nil {
 		return false

@@ -9,8 +9,10 @@ import (
 // adaptMemory proposes the memory state st with its NUMA tables recomputed for the machine as it is now. Pods keep
 // their blocks, and it returns nil if those do not fit.
 //
-// Normally no pod loses anything, since the file's totals show that it lists all assignments. That is not so if
-// the file contradicts itself, as when a kubelet was killed between writing the free memory and the assignments.
+// Who may lose memory depends on whether the file's totals agree with its entries:
+//   - Normally they agree. The file then lists all assignments, and no pod loses anything.
+//   - If they look as if a kubelet was killed between two writes, pods that the file does not list may lose their memory.
+//   - If they contradict the entries in another way, any pod may be missing from the file, so the loss is unknown.
 func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	rebuilt, err := startup.RebuildMemoryState(p.input, st)
 	if err != nil {
@@ -20,9 +22,9 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	verdict := p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState])
 	for _, f := range verdict.Findings {
 		switch {
-		case f.Code == finding.Interrupted.Code: // this explains the contradiction, so later findings do not matter
+		case f.Code == finding.Interrupted.Code: // this case wins over any later finding
 			step.Basis = "every pod that the file lists keeps its memory, and only the totals change"
-			// These are the pods whose entries may have been lost. There are none if the interrupted write explains the totals.
+			// There are no losers if, for example, the totals are off by exactly the request of one container.
 			step.losers = p.input.PodsUnlistedInMemory(st)
 			if step.losers != nil {
 				step.Basis = "the file counts memory as used without naming a pod, and pods that it does not list may be using that memory"

@@ -32,18 +32,11 @@ func (p *planner) planChanges() map[string]*Change {
 // planChange tries the remedies on one file, from the least to the most drastic, and applies those that help to the
 // planner's copy. The returned change has no steps if none helps.
 func (p *planner) planChange(file string) *Change {
-	old, exists := p.input.Files[file]
-	change := &Change{File: file, Old: old, Loses: []startup.Holder{}}
+	change := &Change{File: file, Old: p.input.Files[file], Loses: []startup.Holder{}}
 	// Idle means that a loss in this file affects no pod, because none runs. That does not hold for the files that record
 	// granted resizes or prepared claims, which mattersWhenIdle lists.
 	change.Idle = p.input.Running.Idle() && !slices.Contains(mattersWhenIdle, file)
-	// The plan also shows the node with only its damage undone (Plan.Restored), and p.restored collects the files for
-	// that. Store what can still be read of a faulty file there, in case no remedy below restores or rebuilds it.
-	if exists && p.restored != nil && p.isFaulty(file, old) {
-		if readable, _ := p.encodeReadablePart(file, old); readable != nil {
-			p.restored[file] = readable
-		}
-	}
+	p.noteReadablePartAsRestored(file)
 	p.tryWhileFaulty(change, p.restore, p.convert)
 	if p.mayAdapt {
 		// A rebuild is tried even if the file is not faulty, because a kubelet accepts a file that lacks a pod's entry.
@@ -51,6 +44,18 @@ func (p *planner) planChange(file string) *Change {
 		p.tryWhileFaulty(change, p.adaptToNode, p.salvage, p.replaceWithEmpty)
 	}
 	return change
+}
+
+// noteReadablePartAsRestored stores what can still be read of a faulty file in p.restored. That map has the files of Plan.Restored,
+// which is the node with only its damage undone. A later step that restores or rebuilds the file replaces the stored bytes.
+func (p *planner) noteReadablePartAsRestored(file string) {
+	blob, exists := p.input.Files[file]
+	if !exists || p.restored == nil || !p.isFaulty(file, blob) {
+		return
+	}
+	if readable, _ := p.encodeReadablePart(file, blob); readable != nil {
+		p.restored[file] = readable
+	}
 }
 
 // tryWhileFaulty tries the remedies in order on the file of a change, as long as that file exists and is faulty. Each
@@ -111,8 +116,10 @@ func (p *planner) isFaulty(file string, blob []byte) bool {
 	return slices.ContainsFunc(problemSteps(start), func(step startup.Step) bool { return isAboutFile(step, file) })
 }
 
-// isFaultyByItself reports whether a state file with the content blob has an error that shows without its node, or is
-// not accepted by a selected release.
+// isFaultyByItself reports whether a state file with the content blob is faulty, judging by the file alone. It is faulty if it
+// has an error, or if a release that the user has selected does not accept it.
+//
+// The user need not select a release for a single file. A refusal does not count then, since few formats suit every release.
 func (p *planner) isFaultyByItself(file string, blob []byte) bool {
 	verdict := p.verdictOf(file, blob)
 	hasError := slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })

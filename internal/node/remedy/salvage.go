@@ -18,6 +18,7 @@ func (p *planner) salvage(file string) *Step {
 	if readable == nil {
 		return nil
 	}
+	// readable is a complete file, encoded anew with its checksum. If it starts with all of old, it only adds what was cut off.
 	lacksOnlyEndOfChecksum := truncated && bytes.HasPrefix(readable, old) && endsInChecksum.Match(old)
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}

@@ -28,7 +28,7 @@ func maskConfig(blob []byte) []byte {
 	asJSON, hasDuplicates, err := config.ToJSON(blob)
 	masker := newRedactor(Words{})
 	// A long number may be a secret too. The usual mask, such as REDACTED-1, would turn it into a string, which the kubelet would
-	// refuse in that field. So if such a number has to be masked, its mask is 0.
+	// refuse in that field. So preset the mask 0 for every long number. redact uses it only for those that it decides to mask.
 	for _, match := range bareNumber.FindAllSubmatch(slices.Concat(blob, asJSON), -1) {
 		digits := string(match[1])
 		masker.masks[digits] = "0"
@@ -44,7 +44,8 @@ func maskConfig(blob []byte) []byte {
 	}
 	// A kubelet refuses a drop-in with duplicate keys, and must refuse the masked file too. The conversion to JSON has removed
 	// the duplicates, so add a second key "kind" in their place.
-	if hasDuplicates && bytes.HasPrefix(maskedJSON, []byte(`{"`)) {
+	isNonEmptyObject := bytes.HasPrefix(maskedJSON, []byte(`{"`))
+	if hasDuplicates && isNonEmptyObject {
 		return slices.Concat([]byte(`{"kind":null,`), maskedJSON[1:])
 	}
 	return maskedJSON
@@ -97,49 +98,56 @@ type publicFields struct {
 }
 
 // addValue reads the next JSON value of a configuration file, and adds its harmless words to c.public, the set of words that are
-// not masked. The value belongs to the field at path, and content is the sort of value that this field should hold. For a value
+// not masked. The value belongs to the field at path, and expected is the sort of value that this field should hold. For a value
 // in a map, path is empty.
-func (c *publicFields) addValue(path string, content config.Content) {
+func (c *publicFields) addValue(path string, expected config.Content) {
 	token, _ := c.decoder.Token()
 	switch token := token.(type) {
 	case string:
-		c.addText(token, content)
+		c.addText(token, expected)
 		if config.IsInvalidName(path, token) {
 			c.keepInvalid(token)
 		}
 	case json.Number:
-		// A number in a field for text is a mistake. It is kept, because ckpt tells the user to put it in quotes.
-		if content == config.FreeText && path != "" {
-			content = config.Scalar
+		// A number in a field for text is a mistake. Treating it as a Scalar keeps it, so that ckpt can tell the user to put it in
+		// quotes. That is not done in a map of free text, such as staticPodURLHeader, where the number may be a token.
+		if inMap := path == ""; expected == config.FreeText && !inMap {
+			expected = config.Scalar
 		}
-		c.addText(token.String(), content)
+		c.addText(token.String(), expected)
 	case json.Delim:
 		for c.decoder.More() {
-			if token == '{' {
-				c.addMember(path, content)
-			} else {
-				c.addValue(path, content)
+			switch {
+			case token == '[':
+				c.addValue(path, expected)
+			case expected == config.Subfields:
+				c.addField(path)
+			default:
+				c.addMapEntry(expected)
 			}
 		}
 		_, _ = c.decoder.Token() // the closing bracket
 	}
 }
 
-// addMember reads the next key and value of the object at path, and adds their harmless words to c.public, the set of words that
-// are not masked. If content is Subfields, the key names a field, which decides what the value should hold. Otherwise the object
-// is a map, and both its keys and its values should hold content.
-func (c *publicFields) addMember(path string, content config.Content) {
+// addMapEntry reads the next key and value of a map, such as evictionHard, and adds their harmless words to c.public, the set of
+// words that are not masked. expected is the sort of value that both the key and the value should be.
+func (c *publicFields) addMapEntry(expected config.Content) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
-	if isMap := content != config.Subfields; isMap {
-		c.addText(key, content)
-		if content == config.Settings && credentialKey.MatchString(key) {
-			// Under a key such as "token", only a number or a boolean is kept, since the kubelet would refuse a mask in its place.
-			content = config.Scalar
-		}
-		c.addValue("", content)
-		return
+	c.addText(key, expected)
+	if expected == config.Settings && credentialKey.MatchString(key) {
+		// Under a key such as "token", only a number or a boolean is kept, since the kubelet would refuse a mask in its place.
+		expected = config.Scalar
 	}
+	c.addValue("", expected)
+}
+
+// addField reads the name and value of the next field of the object at path, and adds their harmless words to c.public, the set of
+// words that are not masked. The name decides what sort of value the field should hold.
+func (c *publicFields) addField(path string) {
+	token, _ := c.decoder.Token()
+	key, _ := token.(string)
 	if IsName(key) { // an unknown field may be a misspelt one
 		c.public.Add(key)
 	}
@@ -152,10 +160,10 @@ func (c *publicFields) addMember(path string, content config.Content) {
 	c.addValue(fieldPath, config.FieldContent(fieldPath))
 }
 
-// addText adds the harmless words of text to c.public, the set of words that are not masked. content is the sort of value that the
+// addText adds the harmless words of text to c.public, the set of words that are not masked. expected is the sort of value that the
 // field should hold, such as a number or a path. Text that does not look like that sort is not added.
-func (c *publicFields) addText(text string, content config.Content) {
-	switch content {
+func (c *publicFields) addText(text string, expected config.Content) {
+	switch expected {
 	case config.Scalar:
 		if isNearlyScalar(text) {
 			c.public.Add(text)
@@ -165,7 +173,7 @@ func (c *publicFields) addText(text string, content config.Content) {
 			c.public.Add(text)
 		}
 	case config.Settings:
-		if timestamp.MatchString(text) {
+		if timestamp.MatchString(text) { // the timeAdded of a taint; addSettings knows only names and numbers
 			c.public.Add(text)
 		} else {
 			addSettings(c.public, text)
@@ -173,4 +181,5 @@ func (c *publicFields) addText(text string, content config.Content) {
 	}
 }
 
+// timestamp matches a time such as 2025-01-31T12:00:00Z.
 var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\dT[-+.:\dZ]+$`)

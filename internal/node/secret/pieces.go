@@ -142,11 +142,12 @@ func isValueOf(field, text string) bool {
 	return IsNumbers(text) || resizeStatus.MatchString(text)
 }
 
-// syntaxLength returns how many bytes at the start of text are JSON syntax, as it occurs between two strings, and so need no mask.
-// text is a piece of a state file between two quotes.
+// syntaxLength returns how many bytes at the start of text are JSON syntax, and so need no mask. text is a piece of a state file
+// between two quotes. It may be what separates two strings, such as `:12,`, or the content of a string.
 func syntaxLength(text string) int {
 	const punctuation = "{}[],:"
 	prefix := syntax.FindString(text) // punctuation, white space, numbers, true, false and null
+	// What separates two strings always has punctuation. A bare number is the content of a string, and may be a secret.
 	isAllSyntax := len(prefix) == len(text) && strings.ContainsAny(text, punctuation)
 	if isAllSyntax {
 		return len(text)

@@ -27,23 +27,38 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	if bytes.Equal(masked, blob) {
 		return blob
 	}
-	// Normally the new checksums are those of the masked file. If the original is found, they are those of the masked original.
-	oldChecksums, checksumSource := verdict.Checksums, masked
+	var result maskedState
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
-		originalVerdict := kubelet.Judge(original, options)
-		// Damage may have made blob look like another kind of file, so the original is judged for itself.
-		mask.maskEverything = isMisnamed(original, originalVerdict)
-		maskedOriginal := mask.apply(original)
-		masked = withSmallDamage(masked, blob, maskedOriginal, original)
-		oldChecksums, checksumSource = originalVerdict.Checksums, maskedOriginal
+		result = mask.followOriginal(masked, blob, original, options)
+	} else {
+		result = maskedState{text: masked, oldChecksums: verdict.Checksums, newChecksums: kubelet.Judge(masked, options).Checksums}
 	}
-	newChecksums := kubelet.Judge(checksumSource, options).Checksums
-	withNewChecksums := replaceChecksums(masked, oldChecksums, newChecksums)
+	withNewChecksums := replaceChecksums(result.text, result.oldChecksums, result.newChecksums)
 	looksRepaired := verdict.State != kubelet.StateOK && kubelet.Judge(withNewChecksums, options).State == kubelet.StateOK
 	if looksRepaired {
-		return masked // the mask has covered the damage, so only the old checksums keep the file corrupt
+		return result.text // the mask has covered the damage, so only the old checksums keep the file corrupt
 	}
 	return withNewChecksums
+}
+
+// maskedState is a masked state file whose checksums have yet to be replaced.
+type maskedState struct {
+	text                       []byte
+	oldChecksums, newChecksums []kubelet.Checksum // before and after masking
+}
+
+// followOriginal returns the masked form of the file damaged, with the checksums that its undamaged original has before and after
+// masking. masked is what m has made of damaged. With the new checksums, a diagnosis of the result finds the masked original.
+func (m stateMask) followOriginal(masked, damaged, original []byte, options kubelet.Options) maskedState {
+	// Damage may have made the file look like another kind of file, so the original is judged for itself.
+	originalVerdict := kubelet.Judge(original, options)
+	m.maskEverything = isMisnamed(original, originalVerdict)
+	maskedOriginal := m.apply(original)
+	return maskedState{
+		text:         withSmallDamage(masked, damaged, maskedOriginal, original),
+		oldChecksums: originalVerdict.Checksums,
+		newChecksums: kubelet.Judge(maskedOriginal, options).Checksums,
+	}
 }
 
 // judgeForMasking returns the verdict on the state file blob, and the options that it was judged with. Normally the file name
@@ -78,8 +93,8 @@ var layoutField = regexp.MustCompile(`(?i)["“”](` + strings.ReplaceAll(layou
 // isMisnamed reports whether a file that is named like a state file contains something else, such as a kubeconfig that was copied
 // over it. ckpt cannot know where such a file has secrets. v is the verdict on blob, and has the kind that the name suggests.
 //
-// A damaged state file is not misnamed. Malformed JSON counts as such a file if it has any of the field names by which state
-// files are recognised.
+// A damaged state file is not misnamed. Malformed JSON counts as a damaged state file if it has any of the field names by which
+// state files are recognised, and as misnamed otherwise.
 func isMisnamed(blob []byte, v kubelet.Verdict) bool {
 	if !json.Valid(blob) {
 		return !layoutField.Match(withoutNULs(blob))
@@ -208,10 +223,11 @@ func withoutNULs(blob []byte) []byte { return bytes.ReplaceAll(blob, []byte{0}, 
 // words that no kubelet can have written.
 func (m stateMask) maskPieces(text []byte) {
 	pieces := cutAtQuotes(text, m.vouched)
-	// The first p.kept bytes of a piece are what a kubelet writes. Their words stay visible anyway, so they need no mask elsewhere.
+	// A word that stays visible in one place is public, so it needs no mask in other places.
 	public := WordsOf(plainValues)
 	for _, p := range pieces {
-		public.Add(string(p.text[:p.kept]))
+		visible := p.text[:p.kept]
+		public.Add(string(visible))
 	}
 	isPublic := func(word string) bool { return public.Has(word) || vocabulary().allows(word) }
 	for _, p := range pieces {

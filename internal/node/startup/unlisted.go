@@ -32,6 +32,12 @@ const (
 	mayHaveNone  = -1 // only a device, DRA or damaged memory file lists the pod, so it may have any QoS class
 )
 
+// MayHaveNone reports whether nothing shows that pod, one of u.Pods, is Guaranteed. It may then have no exclusive CPUs at all.
+func (u UnlistedPods) MayHaveNone(pod string) bool { return u.Pods[pod] == mayHaveNone }
+
+// KnowsCount reports whether a file records how many CPUs pod, one of u.Pods, may have.
+func (u UnlistedPods) KnowsCount(pod string) bool { return u.Pods[pod] > 0 }
+
 // IsHalfWritten reports whether an interrupted update can explain why cpu_manager_state does not account for some CPUs.
 // unassignedCPUs is their number. u has the pods that this file lacks.
 //
