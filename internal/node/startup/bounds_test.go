@@ -112,7 +112,7 @@ func TestManyContainers(t *testing.T) {
 	}
 	state := kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{"large": {}}}
 	for c := range 21 {
-		state.Entries["large"][fmt.Sprint("c", c)] = []kubelet.Block{{NUMAAffinity: []int{c % 2, 1 - c%2}, Type: "memory", Size: 1 << 20}}
+		state.Entries["large"][fmt.Sprint("c", c)] = []kubelet.Block{{NUMAAffinity: []int{0, 1}, Type: "memory", Size: 1 << 20}}
 	}
 	for p := range 8 {
 		state.Entries[fmt.Sprint("p", p)] = map[string][]kubelet.Block{"c": {{NUMAAffinity: []int{2}, Type: "memory", Size: 1 << 20}}}
@@ -125,9 +125,33 @@ func TestManyContainers(t *testing.T) {
 		t.Fatal(err)
 	}
 	rebuilt.MachineState[0].NumberOfAssignments++
+	rebuilt.Entries["large"]["c0"][0].NUMAAffinity = []int{1, 0} // the orders are walked only if the blocks differ in their nodes
 	in.Files = startup.Files{startup.MemoryManagerState: memoryFile(t, rebuilt)}
 	if a := startOne(t, in); a.Starts || a.Stage != startup.StageMemoryStart {
 		t.Errorf("starts %t, stage %s; want a wrong count to stop the memory manager", a.Starts, a.Stage)
+	}
+}
+
+// The totals are not rebuilt from a sample of the orders, because an order that was not tried may give other totals.
+func TestRebuildNeedsAllOrders(t *testing.T) {
+	m := machine.Machine{MemoryCapacity: 3 << 30}
+	for n := range 3 {
+		m.Nodes = append(m.Nodes, machine.Node{ID: n, Memory: 1 << 30})
+	}
+	// The first of these two containers fills NUMA node 1. The rest of the other one goes to node 0 or to node 2.
+	containers := map[string][]kubelet.Block{
+		"a": {{NUMAAffinity: []int{1, 0}, Type: "memory", Size: 600 << 20}},
+		"b": {{NUMAAffinity: []int{1, 2}, Type: "memory", Size: 600 << 20}},
+	}
+	for c := range 19 { // too many containers to try all orders
+		containers[fmt.Sprint("c", c)] = []kubelet.Block{{NUMAAffinity: []int{0}, Type: "memory", Size: 1 << 20}}
+	}
+	state := kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{"large": containers}}
+	in := startup.Input{Releases: []string{"1.37"}, Machine: m, Files: startup.Files{startup.MemoryManagerState: memoryFile(t, &state)},
+		Config: startup.Config{MemoryManagerPolicy: "Static", EvictionHard: map[string]string{}, SystemReserved: map[string]string{"memory": "1Mi"},
+			ReservedMemory: []startup.MemoryReservation{{Limits: map[string]string{"memory": "1Mi"}}}}}
+	if _, err := startup.RebuildMemoryState(in, &state); err == nil || !strings.Contains(err.Error(), "overlapping groups") {
+		t.Errorf("got the error %v, want one about overlapping groups", err)
 	}
 }
 

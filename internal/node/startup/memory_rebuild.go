@@ -10,7 +10,7 @@ import (
 
 // RebuildMemoryState returns the state that the memory manager of the one selected release
 // would have written on this machine for the assignments in st. It fails if they do not fit,
-// or if the state depends on the order in which the pods were admitted. It also fails if the
+// or if the state may depend on the order in which the pods were admitted. It also fails if the
 // amount of reserved memory is not known.
 func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState, error) {
 	s := newStart(newShared(&in), in.Releases[0])
@@ -23,6 +23,9 @@ func RebuildMemoryState(in Input, st *kubelet.MemoryState) (*kubelet.MemoryState
 	replay := s.replayMemory(st)
 	if len(replay.faults) > 0 {
 		return nil, errors.New(replay.faults[0].Error)
+	}
+	if replay.incomplete { // an order that was not tried may have another outcome
+		return nil, errors.New("the free memory of each NUMA node is not known, because too many containers use overlapping groups of NUMA nodes")
 	}
 	for _, p := range replay.partitions {
 		outcome, isOnlyOutcome := p.onlyOutcome()
