@@ -90,6 +90,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 	var writeErr error
 	if slices.ContainsFunc(result.Files, func(f *adoptedFile) bool { return f.Refused }) {
 		code = exitBad
+		changes = nil // the other file stays as it is too
 	} else if o.inPlace {
 		writeErr = repair.Write(cmd.Context(), o.root, changes)
 		if writeErr != nil {
@@ -97,7 +98,7 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 		}
 	}
 
-	// The summary also says whether the kubelet starts with the adapted files.
+	// The summary also says whether the kubelet starts with the resulting files.
 	in.Files = result.recordWrites(in.Files, changes, writeErr)
 	after, err := startup.Start(in)
 	if err != nil {

@@ -69,3 +69,17 @@ func TestAdoptOfDirectory(t *testing.T) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
+
+// If adopt refuses one file, it writes none. The kubelet then still fails on the file that could have been adapted.
+func TestAdoptSimulatesUnchangedFilesAfterRefusal(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.CPUs[1] = fakenode.CPURange(8, 18)                                  // adopt follows this change
+		n.Config["reservedMemory"] = []any{fakenode.ReservedMemory(0, "2Gi")} // adopt refuses this change
+	}}.Tree(t, runCkpt)
+	for _, mode := range []string{"--dry-run", "--in-place"} {
+		code, out, errs := run(0, nil, "adopt", mode, "--kubelet", "1.37", "--root", dir)
+		if code != exitBad || !strings.Contains(out, "cpu_manager_state can be adopted") || !strings.Contains(out, "current set of available CPUs") {
+			t.Errorf("%s: exit code %d, want %d and the kubelet's error about its CPUs:\n%s%s", mode, code, exitBad, out, errs)
+		}
+	}
+}
