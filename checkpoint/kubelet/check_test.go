@@ -1,7 +1,9 @@
 package kubelet
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -57,4 +59,27 @@ func TestManyFindings(t *testing.T) {
 	if n := len(v.Findings); n > 30 || v.Findings[n-1].Code != "more-findings" || !strings.HasPrefix(v.Findings[n-1].Message, "980 more") {
 		t.Errorf("%d findings, the last %+v", n, v.Findings[n-1])
 	}
+}
+
+// A kubelet that is killed between two writes leaves a checksum that matches. A corrupt file has another cause.
+func TestCorruptFileIsNotInterrupted(t *testing.T) {
+	table := &MemoryTable{TotalMemSize: 4096, Allocatable: 4096, Reserved: 1024, Free: 3072}
+	st := &MemoryState{PolicyName: "Static", Entries: ContainerMemory{},
+		MachineState: NUMANodes{0: {NumberOfAssignments: 1, Cells: []int{0}, MemoryMap: map[ResourceName]*MemoryTable{"memory": table}}}}
+	k := testedKind(Memory)
+	expectCodes := func(name string, blob []byte, want ...string) {
+		var got []string
+		for _, f := range Judge(blob, Options{Kind: Memory}).Findings {
+			got = append(got, f.Code)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+	expectCodes("entry not written yet", k.write(t, st, of(k, "1.35", nil), nil), "interrupted-change")
+
+	st.Entries["pod"] = map[string][]Block{"app": {{NUMAAffinity: []int{0}, Type: "memory", Size: 1024}}}
+	complete := k.write(t, st, of(k, "1.35", nil), nil)
+	edited := bytes.Replace(complete, []byte(`"numberOfAssignments":1`), []byte(`"numberOfAssignments":2`), 1)
+	expectCodes("count edited", edited, "checksum-mismatch", "machine-state")
 }

@@ -40,6 +40,8 @@ var (
 	WrongAssignmentCount = Row{"machine-state", Error, "the number of memory assignments on NUMA node %d is %d, but the pods' entries add up to %d",
 		notRestored}
 	WrongGroup = Row{"machine-state", Error, "the file lists NUMA node %d %s, but the pods' entries put it %s", notRestored}
+	// WrongTotals takes the place of Interrupted in a file whose checksum is wrong.
+	WrongTotals = Row{"machine-state", Error, "the totals of the NUMA nodes do not match the pods' entries", notRestored}
 	// Interrupted is for a file that looks as it does between the kubelet's two writes for one container.
 	Interrupted = Row{"interrupted-change", Error,
 		"the totals of %s do not match the pods' entries, possibly because the kubelet was killed between two writes of this file",

@@ -25,8 +25,20 @@ func (j *judging[S]) collectFindings() {
 		j.reportOddities()
 	}
 	j.reportOutcomes()
-	j.Findings = append(j.Findings, j.faults...)
+	j.reportFaults()
 	slices.SortStableFunc(j.Findings, finding.WorstFirst)
+}
+
+// reportFaults adds the findings about the file's content. An interrupted change is not given as the cause of a fault if
+// the checksum is wrong, because each of the kubelet's writes leaves a checksum that matches.
+func (j *judging[S]) reportFaults() {
+	hasWrongChecksum := j.State == Corrupt && !j.sumMatches
+	for _, f := range j.faults {
+		if hasWrongChecksum && f.Code == finding.Interrupted.Code {
+			f = finding.WrongTotals.At(f.Path)
+		}
+		j.report(f)
+	}
 }
 
 // Faults runs the kind's own checks on content, and returns their findings. It keeps only a limited number of findings
