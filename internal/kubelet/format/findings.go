@@ -319,9 +319,9 @@ const ancientRelease = 13
 // enough. Otherwise all kubelets must refuse the file, because it is normal that some releases cannot read a format.
 //
 // The finding quotes the error of the oldest kubelet that refuses the file. Release 1.13 is too old to be of interest, so
-// it is quoted only if no later release refuses the file.
+// it is quoted only if no later release refuses the file. If any kubelet crashes, the finding is about the oldest that does.
 func (j *judging[S]) reportRefusals() {
-	refusals, anyCrashes := 0, false
+	refusals := 0
 	var quoted *Answer[S]
 	for i := range j.Kubelets {
 		kubelet := &j.Kubelets[i]
@@ -329,8 +329,10 @@ func (j *judging[S]) reportRefusals() {
 			continue
 		}
 		refusals++
-		anyCrashes = anyCrashes || kubelet.Crashes
-		if quoted == nil || quoted.Release == ancientRelease { // any later release is more useful to quote
+		switch {
+		case quoted == nil, quoted.Release == ancientRelease: // any later release is more useful to quote
+			quoted = kubelet
+		case kubelet.Crashes && !quoted.Crashes:
 			quoted = kubelet
 		}
 	}
@@ -340,7 +342,7 @@ func (j *judging[S]) reportRefusals() {
 	}
 	row := finding.Refused
 	switch {
-	case anyCrashes:
+	case quoted.Crashes:
 		row = finding.Crash
 	case !j.Checksums[decidingSum].OK:
 		row = row.Hinting("the file's checksum does not match either; run ckpt explain for details")
