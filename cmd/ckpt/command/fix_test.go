@@ -132,18 +132,3 @@ func TestRestoreIsWorded(t *testing.T) {
 		}
 	}
 }
-
-// A pod that the kubelet may reject makes the result of a fix bad, even if the fix has an accepted loss of another kind.
-func TestAcceptedLossDoesNotExcuseRejections(t *testing.T) {
-	for maxPods, want := range map[int]int{3: exitGood, 2: exitBad} { // the node has three pods
-		dir := fakenode.Situation{Make: func(n *fakenode.Node) {
-			n.StartContainers()
-			n.Files["dra_manager_state"] = []byte("x")
-			n.Config["maxPods"] = maxPods
-		}}.Tree(t, runCkpt)
-		code, out, errs := run(0, nil, "fix", "--yes", "--allow-loss", "--root", dir)
-		if code != want || !strings.Contains(out, "Done: wrote dra_manager_state") {
-			t.Errorf("maxPods %d: exit code %d, want %d and a written file:\n%s%s", maxPods, code, want, out, errs)
-		}
-	}
-}

@@ -68,8 +68,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 // only remaining problems are the losses that the plan accepts, the new outcome is good. Its wording still names those
 // losses, as ckpt verify would.
 //
-// The outcome stays bad if the kubelet rejects or moves pods at admission, unless the answer treats that as a
-// consequence of an accepted loss. [Fix.Readmission] describes those pods in both cases.
+// If the plan accepts a loss, pods that the kubelet rejects or moves at admission do not keep the outcome from being
+// good. [Fix.Readmission] describes those pods.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
 	// ch.Planned is also set if the user names a release while a kubelet of unknown version runs. That does not count here.
@@ -86,8 +86,7 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	}
 	f.After = after
 	answer := after.Main
-	hasOtherProblem := slices.ContainsFunc(decisiveProblems(answer.found), func(p problem.Problem) bool { return !isAcceptedLoss(p, plan) })
-	onlyAcceptedLosses := plan.Lossy() && !answer.Stops && answer.Start.Starts && !hasOtherProblem
+	onlyAcceptedLosses := plan.Lossy() && !answer.Stops && answer.Start.Starts && len(f.unsolvedProblems()) == 0
 	if onlyAcceptedLosses {
 		// The new answer is good, and has no problems or actions. Only its wording still names the losses.
 		*answer = Answer{Outcome: Good, Release: answer.Release, Start: answer.Start, Basis: answer.Basis,
