@@ -303,9 +303,11 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 		d = t.wordAsHidden(d, t.search.node.stops())
 	}
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
+	notes := addOnce(nil, d.note)
 	for _, st := range ownSteps {
-		d.note = strings.Join(addOnce(nil, d.note, st.note), "; ")
+		notes = addOnce(notes, st.note)
 	}
+	d.note = strings.Join(notes, "; ")
 	d.Actions = plan{steps: ownSteps}.actions()
 	if slices.ContainsFunc(d.Actions, Action.isFix) {
 		d.Actions = append(slices.DeleteFunc(d.Actions, Action.isFix), fix...)
