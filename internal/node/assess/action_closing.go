@@ -3,11 +3,12 @@ package assess
 import "slices"
 
 // closingActions returns the steps that bring the node back into service after some actions. They undo each drain and
-// each pause of pods. Pods may return only to a kubelet that has read the changes, so a restart comes first, unless one
-// of the actions starts the kubelet already.
+// each pause of pods. If the actions evict or restart pods, those must come back to a kubelet that has read the changes.
+// The steps then begin with a restart of the kubelet, unless one of the actions starts it. Alternatives do not count.
 func (ev evictor) closingActions(actions []Action) []Action {
 	closing := undoingActions(actions)
-	movesPods := slices.ContainsFunc(actions, func(a Action) bool { return a.evicts() || (a.Kind == RestartPods && !a.Instead) })
+	restartsPods := func(a Action) bool { return a.Kind == RestartPods && !a.Instead }
+	movesPods := slices.ContainsFunc(actions, Action.evicts) || slices.ContainsFunc(actions, restartsPods)
 	if !movesPods || slices.ContainsFunc(actions, ev.startsKubelet) {
 		return closing
 	}
@@ -43,15 +44,19 @@ func undoingActions(actions []Action) (undoing []Action) {
 	return inOrder(undoing)
 }
 
-// withoutRepeats returns the actions in the order in which they are taken, each of them once. A command that repeats an
-// earlier drain is left out too, even in a later phase. It sorts its argument in place.
+// withoutRepeats returns the actions in the order in which they are taken, each of them once. An instruction may occur
+// in two phases, except that a drain is never repeated. It sorts its argument in place.
 func withoutRepeats(actions []Action) (distinct []Action) {
 	for _, a := range inOrder(actions) {
-		isSame := func(earlier Action) bool {
+		isRepeatOf := func(earlier Action) bool {
+			if earlier.Instead != a.Instead { // the advice and its alternative must each be complete
+				return false
+			}
+			sameTextAndPhase := earlier.id() == a.id()
 			drainsAgain := earlier.Kind == Drain && earlier.Run == a.Run // no pod comes to a drained node
-			return earlier.Instead == a.Instead && (earlier.id() == a.id() || drainsAgain)
+			return sameTextAndPhase || drainsAgain
 		}
-		if !slices.ContainsFunc(distinct, isSame) {
+		if !slices.ContainsFunc(distinct, isRepeatOf) {
 			distinct = append(distinct, a)
 		}
 	}

@@ -79,7 +79,8 @@ func (cmd commands) verifyOnNode() string {
 }
 
 // questionWithPodList returns a shell line that repeats the user's ckpt command, with kubectl piping a fresh list of
-// pods into it. If that command cannot be repeated, the line runs ckpt verify instead.
+// pods into it. If that command cannot be repeated, the line runs ckpt verify instead. For a copy of a node, that line
+// is preceded by the words that say to run it on the node.
 func (cmd commands) questionWithPodList() string {
 	switch {
 	case cmd.Question != "" && cmd.Several:

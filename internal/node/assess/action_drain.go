@@ -170,7 +170,9 @@ func (ev evictor) removePods(n *node.Snapshot, isRemoved func(uid string) bool) 
 		n.Running = presumedRunning(ev.original().pods())
 	}
 	n.Running = n.Running.Without(isRemoved)
-	n.Accepted = nil // losses that were accepted earlier are no longer reported
+	// A file with an accepted loss is not checked for missing entries. Without that record, the checks find out anew
+	// whether any remaining pod lacks one.
+	n.Accepted = nil
 	n.Specs.ByUID = maps.Clone(n.Specs.ByUID)
 	maps.DeleteFunc(n.Specs.ByUID, func(uid string, _ *inventory.Spec) bool { return isRemoved(uid) })
 	if blob := ev.cpuFileWithout(n, isRemoved); blob != nil {
@@ -208,7 +210,8 @@ func (ev evictor) cpuFileWithout(n *node.Snapshot, isRemoved func(uid string) bo
 		return nil
 	}
 	st, _ := remedy.WithoutCPUsOf(*old, isRemoved)
-	st.Baselines = old.Baselines // the simulation frees only the assignments
+	// WithoutCPUsOf also drops the pods' baselines. They hold no CPUs, and ckpt does not simulate their removal by the kubelet.
+	st.Baselines = old.Baselines
 	writer := config.Resolve(n.Configured, cmp.Or(n.Kubelet.Release, ev.Start.Release), n.Gates)
 	blob, _ := kubelet.Encode(st, writer.Release, writer.FormatGates()) // nil if that kubelet cannot write this state
 	return blob

@@ -35,17 +35,18 @@ func (ed editor) setAt(place config.Place, field, value string) Action {
 	isInFlagList := isFlag && ed.Node.FlagList != "" && path.Ext(a.File) == ".yaml"
 	switch {
 	case isBottlerocketSetting(ed.Node, a):
-		a.Flag, a.Text = "", ed.bottlerocketInstruction(a)
-	case isFlag && nested:
+		a.Text = ed.bottlerocketInstruction(a)
+		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
+	case isFlag && nested: // "set cpu=1 in --kube-reserved", even in a list of flags, because only one key changes
 		a.Text = fmt.Sprintf("in %s set %s in %s", where, config.FlagPair(a.Flag, key, a.Value), a.Flag)
-	case isInFlagList:
+	case isInFlagList: // "under kubelet-arg set max-pods=50"
 		name := strings.TrimPrefix(a.Flag, "--")
 		a.Text = fmt.Sprintf("in %s under %s set %s=%s", where, ed.Node.FlagList, name, config.FlagValue(a.Flag, a.Value))
-	case isFlag:
+	case isFlag: // "set --max-pods=50"
 		a.Text = fmt.Sprintf("in %s set %s=%s", where, a.Flag, config.FlagValue(a.Flag, a.Value))
-	case nested:
+	case nested: // "under kubeReserved set cpu: 1"
 		a.Text, a.YAML = fmt.Sprintf("in %s under %s set %s: %s", where, group, key, value), value
-	default:
+	default: // "set maxPods: 50"
 		a.Text, a.YAML = fmt.Sprintf("in %s set %s: %s", where, field, value), value
 	}
 	if mayDropTalosDefaults(ed.Node, a) {
@@ -63,10 +64,12 @@ func (ed editor) setText(field, value string) Action {
 // remove returns the action that removes a field, or one key of it, from the file, flag or distribution setting that
 // sets it.
 func (ed editor) remove(field string) Action {
-	a, where := editAction(ed.Node, RemoveConfig, placeOf(ed.Node, field), field, "null")
+	const removal = "null" // as in --set FIELD=null
+	a, where := editAction(ed.Node, RemoveConfig, placeOf(ed.Node, field), field, removal)
 	switch group, key, nested := strings.Cut(field, "."); {
 	case isBottlerocketSetting(ed.Node, a):
-		a.Flag, a.Text = "", ed.bottlerocketInstruction(a)
+		a.Text = ed.bottlerocketInstruction(a)
+		a.Flag = "" // the operator changes the setting, not a flag that is generated from it
 	case a.Flag != "" && nested:
 		a.Text = fmt.Sprintf("in %s remove %s from %s", where, key, a.Flag)
 	case nested: // the text is kept in two parts, so that removals of several keys can be printed as one line
@@ -88,10 +91,12 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 
 // placeOf returns the file or flag that sets a field now. If nothing sets the field, it returns the place to add it:
 // a configuration file if the kubelet has any, and otherwise the field's flag.
+//
+// The result is empty if there is no such file, and either the command line is unknown or the kubelet has a directory
+// for drop-ins. An instruction for an empty place normally names kubeadm's usual file, or a new drop-in.
 func placeOf(n *node.Snapshot, field string) config.Place {
 	place := n.Source.Place(field)
 	hasNoPlace := place == config.Place{}
-	// In these two cases the place stays empty, and persistentLocation normally names kubeadm's usual file or a new drop-in.
 	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
 	if hasNoPlace && !isCommandLineUnknown && !hasDropInDir {
 		place.Flag = config.FlagFor(field)

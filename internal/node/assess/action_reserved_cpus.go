@@ -40,22 +40,27 @@ func (ed editor) largestReservation(resource string) (field, amount string) {
 }
 
 // reservedCPUEdits returns candidates that set reservedSystemCPUs to CPUs that no pod has, the preferred one first.
-// wanted are the CPUs that the operator would like to reserve, and may be empty. count is how many CPUs to reserve if
-// those cannot be used. Whole cores are preferred, because a split core is useless to pods that need full ones.
+// wanted are the CPUs that the operator would like to reserve, and may be empty. count is how many CPUs to aim for if
+// those cannot be used; the last candidates may reserve fewer. Whole cores are preferred, because a split core is
+// useless to pods that need full ones.
 func (ed editor) reservedCPUEdits(wanted cpuset.CPUSet, count int) (all []candidate) {
 	free := unassignedCPUs(ed.Node)
 	wantedAndFree := wanted.Intersection(free)
-	// With strict-cpu-reservation, the best choice is the CPUs that were reserved when cpu_manager_state was written.
-	choices := []cpuset.CPUSet{ed.strictlyReservedCPUs()}
-	if !wanted.IsEmpty() && wanted.IsSubsetOf(free) {
-		choices = append(choices, wanted)
+	var allWanted, oneCPU cpuset.CPUSet // each stays empty if it is not free
+	if wanted.IsSubsetOf(free) {
+		allWanted = wanted
 	}
-	wantedCores := wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size())
-	anyCores := wholeCores(ed.Node, free, count)
-	oneCore := wholeCores(ed.Node, free, 1)
-	choices = append(choices, wantedCores, anyCores, wantedAndFree, oneCore)
-	if !free.IsEmpty() { // the last choice is a single CPU
-		choices = append(choices, cpuset.New(free.List()[0]))
+	if !free.IsEmpty() {
+		oneCPU = cpuset.New(free.List()[0])
+	}
+	choices := []cpuset.CPUSet{
+		ed.strictlyReservedCPUs(), // those that were strictly reserved when cpu_manager_state was written
+		allWanted,
+		wholeCores(ed.Node, wantedAndFree, wantedAndFree.Size()),
+		wholeCores(ed.Node, free, count),
+		wantedAndFree,
+		wholeCores(ed.Node, free, 1),
+		oneCPU,
 	}
 	for i, choice := range choices {
 		// Pods without exclusive CPUs need a free CPU too, so all free CPUs are reserved only if there is just one.

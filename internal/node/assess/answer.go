@@ -88,12 +88,13 @@ func AnswerFor(s *Scenario) Answer {
 // IsLike reports whether the answers for two releases can be printed as one. They must have the same actions, apart
 // from the release that ckpt fix is given, and otherwise the same wording.
 func (a *Answer) IsLike(b *Answer) bool {
-	return slices.EqualFunc(a.Actions, b.Actions, Action.isLike) && reflect.DeepEqual(a.wordingAroundActions(), b.wordingAroundActions())
+	haveLikeActions := slices.EqualFunc(a.Actions, b.Actions, Action.isLike)
+	return haveLikeActions && reflect.DeepEqual(a.wordingWithoutActions(), b.wordingWithoutActions())
 }
 
-// wordingAroundActions returns a copy of the answer's wording without the instructions (Fix), and without the notes
-// that only quote actions.
-func (a *Answer) wordingAroundActions() Wording {
+// wordingWithoutActions returns a copy of the answer's wording without the instructions (Fix), and without the notes
+// that only quote actions. Those texts may name the release, so IsLike must not compare them.
+func (a *Answer) wordingWithoutActions() Wording {
 	w := a.Wording
 	w.Fix, w.Notes = nil, nil
 	for _, note := range a.Notes {

@@ -12,8 +12,9 @@ const (
 	BySimulation Basis = "simulation"
 )
 
-// basis returns the evidence for the start of this scenario's kubelet. The running kubelet counts as evidence only if
-// the question is about its own release and feature gates, and ckpt simulates every --set change.
+// basis returns the evidence for the start of this scenario's kubelet. A running kubelet vouches for all that ckpt does
+// not simulate, so it is the evidence only if none of that changes: not the release, not the feature gates, and no
+// setting that ckpt does not simulate.
 func (an answerer) basis() Basis {
 	n := an.Node
 	if !n.Kubelet.StartedAsConfigured || an.Start.Release != n.Kubelet.Release || len(n.AskedGates) > 0 {

@@ -61,15 +61,18 @@ func (an answerer) sentence(a *Answer, basis Basis) string {
 // With several, it is a clause that sums them up. The result is "" if no problem has a headline for the first line.
 func mainReason(a *Answer) string {
 	reasons := mainReasons(a)
-	if len(reasons) > 1 {
-		return summaryOf(reasons)
+	switch len(reasons) {
+	case 0:
+		return ""
+	case 1:
+		return reasons[0].headline
 	}
-	return joinHeadlines(reasons)
+	return summaryOf(reasons)
 }
 
 // goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
 // assignments only if ckpt has compared those with the containers. A line about the whole node also says what the
-// prediction rests on, unless the running kubelet is the basis. A new node that may have pods always gets that qualifier.
+// prediction rests on, unless the running kubelet is the basis.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
 	switch {
@@ -84,9 +87,10 @@ func (an answerer) goodSentence(basis Basis) string {
 	if basis != ByRunningKubelet {
 		starts += ", judging by the state files and resource settings"
 	}
-	isNewNode := len(n.Files) == 0 && !n.HadPods
+	looksNew := len(n.Files) == 0 && !n.HadPods // it has neither state files nor logs of pods
+	podsMayRun := !n.Running.Idle()
 	switch {
-	case isNewNode && !n.Running.Idle():
+	case looksNew && podsMayRun: // whatever the basis, say that there were no files to check such pods against
 		return " will start" + with + ", judging by its resource settings. It has no state files yet."
 	case !an.hasComparedAssignments():
 		return starts + "."
@@ -173,8 +177,8 @@ func (an answerer) withSettings() string {
 }
 
 // mainReasons returns the problems that the first line of a bad answer is about. If the kubelet does not start, those are
-// the problems that stop it. Otherwise they are the problems that harm pods. Of several with the same headline, only
-// the first is returned.
+// the problems that stop it. If it starts, they are the others, which all harm pods, since a.Problems has no warnings.
+// A problem is left out if it has no headline, or the same one as an earlier problem.
 func mainReasons(a *Answer) (reasons []Problem) {
 	seen := map[string]bool{}
 	for _, p := range mergeGateProblems(a.Problems) {
@@ -187,6 +191,7 @@ func mainReasons(a *Answer) (reasons []Problem) {
 	return reasons
 }
 
+// joinHeadlines returns the headlines of the problems as one clause, such as "A, and B".
 func joinHeadlines(problems []Problem) string {
 	var headlines []string
 	for _, p := range problems {

@@ -36,11 +36,19 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	if an.isCopy() {
 		readLog = onNode + readLog
 	}
-	if n.Kubelet.Outage == node.Absent { // someone may have stopped it on purpose
+	switch n.Kubelet.Outage {
+	case node.Absent: // someone may have stopped it on purpose
 		a.Notes = append(a.Notes, "the kubelet is not running, and its state files are not the reason; to see why: "+readLog)
-		return
+	case node.Failed:
+		an.reportFailedService(a, readLog)
 	}
-	why := n.Service + " has failed, and the state files are not the reason"
+}
+
+// reportFailedService amends the answer a for a kubelet whose service has failed although it starts in the simulation.
+// A bad answer gets a note. Any other becomes unknown, and its first line names the failure. readLog is the command
+// that shows the kubelet's log.
+func (an answerer) reportFailedService(a *Answer, readLog string) {
+	why := an.Node.Service + " has failed, and the state files are not the reason"
 	const noNextStep = ""
 	an.withdrawAllClear(a, why, noNextStep)
 	if a.Outcome == Bad {

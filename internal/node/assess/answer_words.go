@@ -111,17 +111,21 @@ func wordBad(a *Answer) Wording {
 
 // addCauseOf adds the row that explains the problem p. Normally that is only its cause, because the answer's first line has
 // its headline. If the first line does not name the problem, the row starts with the headline.
+//
+// kubeletStops says which problems the first line is about: those that stop the kubelet, or else those that harm pods.
+// firstLineIsSummary is set if there are several of them, so that the line names none, as in "the machine has changed".
 func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
-	isMainReason := p.Stops == kubeletStops
-	isOnlySummedUp := firstLineIsSummary && isMainReason && !p.sumsUpDetails
+	isBehindSummary := firstLineIsSummary && p.Stops == kubeletStops
+	detailsReplaceHeadline := p.sumsUpDetails // the caller adds the details as further rows
+	needsHeadline := isBehindSummary && !detailsReplaceHeadline
 	showsAfterStart := kubeletStops && !p.Stops
 	row := p.cause
 	switch {
 	case p.headline == "": // there is nothing to put before the cause
-	case isOnlySummedUp && p.cause == "":
+	case needsHeadline && p.cause == "":
 		row = headlineAsRow(p)
-		w.reasons = append(w.reasons, row)
-	case isOnlySummedUp: // in a row of its own, the cause would look like one more problem
+		w.reasons = append(w.reasons, row) // a bare headline adds nothing to SentenceWithReasons
+	case needsHeadline: // in a row of its own, the cause would look like one more problem
 		row = headlineAsRow(p) + ": " + p.cause
 	case showsAfterStart && p.cause != "": // alone, the cause would seem to be why the kubelet stops
 		row = "in addition, " + p.headlineOnceStarted() + ": " + p.cause
@@ -159,9 +163,8 @@ func uncheckedNote(g *gap.Gap) string {
 // wordUnknown returns the rows of an outcome that is unknown because of the gap g: what is missing, and how to get it.
 func (an answerer) wordUnknown(g *gap.Gap) Wording {
 	why := g.Err.Error()
-	// The one text both names what is unknown (Clauses) and explains it (Causes). reasons records that the long form of
-	// the first line has it too, so that it is not printed again below that line.
-	w := Wording{Clauses: []string{why}, Causes: []string{why}, reasons: []string{why}}
+	w := Wording{Clauses: []string{why}, Causes: []string{why}}
+	w.reasons = []string{why} // SentenceWithReasons ends with this text, so it is not printed again below that line
 	switch {
 	case g.Next != "":
 		w.Next = g.Next

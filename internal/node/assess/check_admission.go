@@ -24,6 +24,7 @@ var admissionFields = map[admission.Cause]string{
 
 // Values of a problem's Cause that this check uses besides those of [admission.Cause].
 const (
+	podLevelMoved       = ""                      // a pod is admitted, but its pod-level resources are assigned anew
 	unpinned            = "unpinned"              // a container starts without its exclusive CPUs or memory
 	replacedAndMoved    = "replaced-and-moved"    // a static pod restarts with a new UID, and gets other assignments
 	replacedAndRejected = "replaced-and-rejected" // a static pod restarts with a new UID, and is rejected
@@ -65,9 +66,10 @@ func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem
 		pod.Why = rejection.String()
 	case loss.Unpinned:
 		row, p.Cause = finding.PodUnpinned, unpinned
-	case rejection == nil: // the pod is admitted, but with other pod-level assignments
-		row, p.File = finding.PodLevelMoved, startup.CPUManagerState
-	// A static pod that has not started yet cannot be helped by recreating it, unless only its device plugin was late.
+	case rejection == nil:
+		row, p.Cause, p.File = finding.PodLevelMoved, podLevelMoved, startup.CPUManagerState
+	// The usual advice for a rejected pod is to recreate it. A static pod that has not started yet would only be rejected
+	// again, unless its device plugin was late, so it gets a cause with advice of its own.
 	case known.IsStatic() && known.AwaitsStart && rejection.Cause != admission.PluginLate:
 		row, p.Cause = finding.PodRejected, lockedOut
 		pod.Why = rejection.String()
@@ -113,11 +115,12 @@ const (
 )
 
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
-// causes that lie in the kubelet itself. The details name each pod with its reason.
+// causes that lie in the kubelet itself. The details name each pod with its reason. p.Cause is either an
+// [admission.Cause] of a rejection, or one of the further causes that this file declares.
 func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: ch.rejectionHeadline(p), details: rejectionMessages(ch.Node, p)}
 	switch admission.Cause(p.Cause) {
-	case "": // the pods are admitted, but their pod-level resources are assigned anew
+	case podLevelMoved:
 		d.headline = willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"
 		// The first of the problem's pods decides the wording for all of them.
 		if hasPodLevelCPUs := ch.Start.CPU != nil && ch.Start.CPU.PodEntries[p.Pods[0].Pod] != ""; hasPodLevelCPUs {
@@ -145,7 +148,8 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 		// The release is to blame only if the pod has its CPUs already, because later releases exempt such a pod from
 		// full-pcpus-only. The first of the problem's pods stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
-		if hasCPUs && !admission.KeepsPartialCores(ch.Start.Release) {
+		ignoresAssignedCPUs := !admission.KeepsPartialCores(ch.Start.Release)
+		if hasCPUs && ignoresAssignedCPUs {
 			d.cause = "up to 1.36, a starting kubelet admits each running pod again, as if the pod had no CPUs yet"
 		}
 	}

@@ -39,8 +39,7 @@ func (ch reservedCgroupCheck) unusableCgroups() []unusableCgroup {
 }
 
 // suspectCgroups returns the reserved cgroups that the kubelet has to enforce and may be unable to use. A cgroup's path
-// depends on the cgroup driver, so a cgroup is returned only if it is faulty or unreadable under every driver that the
-// kubelet may use. It counts as unreadable if it is unreadable under any of them.
+// depends on the cgroup driver, so a cgroup is returned only if no possible driver gives a path that is known to work.
 func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 	faults := ch.Node.ReservedCgroups.Faults
 	if len(faults) == 0 || ch.Node.Only != "" {

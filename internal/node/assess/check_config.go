@@ -79,41 +79,64 @@ func (co corrector) faultOf(p problem.Problem) configFault {
 // fieldFault returns the wording and the corrections for a problem with the value of one configuration field, p.Field.
 // p.Was is the refused value, if the kubelet names one, and p.Is is what the machine has.
 func (co corrector) fieldFault(p problem.Problem) configFault {
-	isUnfit := p.Code == finding.ConfigUnfit.Code // the value is valid, but not on this machine
-	switch {
-	// What is reserved for the system: nothing, too much, or CPUs that cannot be reserved.
-	case p.Field == "systemReserved.cpu" && p.Was == "": // no amount is refused, because none is reserved
-		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", co.initialCPUReservations(cpuset.New())...)
-	case p.Cause == problem.Overcommitted:
-		return co.overcommitment(p.Field, p.Was, p.Is)
-	case p.Field == "systemReserved.cpu" && isUnfit: // p.Was is the sum of systemReserved and kubeReserved
-		return co.overcommitment("cpu", p.Was, strconv.Itoa(co.Node.Machine.CPUs))
-	case p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0:
-		return co.absentReservedCPUs(p)
-	case p.Field == "reservedSystemCPUs" && co.hasReservedCgroup():
-		return co.reservedCPUsWithCgroup(p)
-
-	// A policy or option that needs a feature gate, or conflicts with another or with the machine.
-	case len(p.Gate.Needs) > 0:
-		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
-			changing(co.edit.enableGates(p.Gate.Needs...)...), givingUp(co.edit.remove(p.Field)))
-	case p.Field == "cpuManagerPolicyOptions" && p.Was == "" && !co.settings().StaticCPU():
-		corrections := append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))
-		return fault("cpuManagerPolicy none accepts no options", "", corrections...)
-	case p.Field == "cpuManagerPolicyOptions" && p.Was != "": // p.Was names the two options that conflict
-		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...)
-	case p.Field == "topologyManagerPolicy" && isUnfit: // the machine has too many NUMA nodes
-		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
-			co.fittingNUMALimit(), givingUp(co.edit.set(p.Field, "none")))
-	case p.Field == "topologyManagerPolicy" && slices.Contains(fieldValues[p.Field], p.Was): // a valid policy, refused for an option
-		return fault("topologyManagerPolicy "+p.Was+" cannot be combined with option "+cpualloc.OptionBySocket, "",
-			givingUp(co.edit.remove("cpuManagerPolicyOptions."+cpualloc.OptionBySocket)))
-
-	// Any other value that does not fit the machine.
-	case p.Is != "":
+	if f, ok := co.reservationFault(p); ok {
+		return f
+	}
+	if f, ok := co.policyFault(p); ok {
+		return f
+	}
+	if conflictsWithMachine := p.Is != ""; conflictsWithMachine {
 		return fault(strings.TrimSpace(p.Field+" "+p.Was)+" does not fit the machine, which has "+p.Is, "", co.correctionsForValue(p)...)
 	}
 	return co.invalidValue(p)
+}
+
+// reservationFault returns the wording and the corrections if the problem p is about what is reserved for the system:
+// nothing, too much, or CPUs that cannot be reserved. ok is false for any other problem.
+func (co corrector) reservationFault(p problem.Problem) (f configFault, ok bool) {
+	reservedAmount := p.Was // the sum of systemReserved and kubeReserved
+	reservesNoCPU := p.Field == "systemReserved.cpu" && reservedAmount == ""
+	reservesTooManyCPUs := p.Field == "systemReserved.cpu" && p.Code == finding.ConfigUnfit.Code
+	reservesAbsentCPUs := p.Field == "reservedSystemCPUs" && len(p.CPUs) > 0
+	switch {
+	case reservesNoCPU:
+		return fault("cpuManagerPolicy static needs at least one reserved CPU", "", co.initialCPUReservations(cpuset.New())...), true
+	case p.Cause == problem.Overcommitted:
+		return co.overcommitment(p.Field, reservedAmount, p.Is), true
+	case reservesTooManyCPUs:
+		return co.overcommitment("cpu", reservedAmount, strconv.Itoa(co.Node.Machine.CPUs)), true
+	case reservesAbsentCPUs:
+		return co.absentReservedCPUs(p), true
+	case p.Field == "reservedSystemCPUs" && co.hasReservedCgroup():
+		return co.reservedCPUsWithCgroup(p), true
+	}
+	return configFault{}, false
+}
+
+// policyFault returns the wording and the corrections if the problem p is about a policy or an option that needs a
+// feature gate, or that conflicts with another one or with the machine. ok is false for any other problem.
+func (co corrector) policyFault(p problem.Problem) (f configFault, ok bool) {
+	isAboutOptions, isAboutTopology := p.Field == "cpuManagerPolicyOptions", p.Field == "topologyManagerPolicy"
+	optionsConflict := isAboutOptions && p.Was != "" // p.Was then names the two options
+	hasTooManyNUMANodes := isAboutTopology && p.Code == finding.ConfigUnfit.Code
+	isValidTopologyPolicy := isAboutTopology && slices.Contains(fieldValues[p.Field], p.Was)
+	switch {
+	case len(p.Gate.Needs) > 0:
+		return fault(p.Field+" needs feature gate "+words.And(p.Gate.Needs...), "",
+			changing(co.edit.enableGates(p.Gate.Needs...)...), givingUp(co.edit.remove(p.Field))), true
+	case optionsConflict:
+		return fault("two of the cpuManagerPolicyOptions cannot be combined", p.Text, co.optionRemovals()...), true
+	case isAboutOptions && !co.settings().StaticCPU():
+		corrections := append(co.recordedPolicyEdits("cpuManagerPolicy"), givingUp(co.edit.remove(p.Field)))
+		return fault("cpuManagerPolicy none accepts no options", "", corrections...), true
+	case hasTooManyNUMANodes:
+		return fault(fmt.Sprintf("topologyManagerPolicy %s does not allow %s", p.Was, p.Is), "",
+			co.fittingNUMALimit(), givingUp(co.edit.set(p.Field, "none"))), true
+	case isValidTopologyPolicy: // apart from the machine, only this one option makes the kubelet refuse a valid policy
+		return fault("topologyManagerPolicy "+p.Was+" cannot be combined with option "+cpualloc.OptionBySocket, "",
+			givingUp(co.edit.remove("cpuManagerPolicyOptions."+cpualloc.OptionBySocket))), true
+	}
+	return configFault{}, false
 }
 
 // invalidValue returns the wording and corrections for a value that the kubelet refuses on any machine. It lists the

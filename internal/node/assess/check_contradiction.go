@@ -38,8 +38,8 @@ func (ch contradictionCheck) describe(p problem.Problem) Problem {
 	return d
 }
 
-// interruptionCause returns the possible causes of a file that looks half written. Nothing records that a kubelet was
-// killed, and CPUs that have come back online are missing from the file in the same way.
+// interruptionCause returns the possible causes of a file that looks half written. The wording is cautious, because
+// nothing records that a kubelet was killed, and CPUs that have come back online would be missing from the file too.
 func interruptionCause(n *node.Snapshot, p problem.Problem) string {
 	switch {
 	case len(p.Pods) > 0:

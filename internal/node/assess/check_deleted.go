@@ -37,23 +37,30 @@ func (ch deletedFileCheck) find() (found []problem.Problem) {
 	return found
 }
 
-// deletionProblem returns the problem that the node deletes, or may delete, a state file before the kubelet starts. The
-// problem is only a warning unless running pods lose something. matters is false if there is nothing to report: nothing
-// deletes the file, or its deletion hurts no pod now or later.
+// deletionProblem returns the problem that the node deletes, or may delete, a state file before the kubelet starts.
+// matters is false if there is nothing to report.
 func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matters bool) {
 	deletion := deletionOf(ch.Node, file)
-	_, isCertain := ch.Node.Discarded[file] // Discarded has the files that are certain to be deleted
-	if !isCertain && deletion.When != node.Maybe {
+	if _, isCertain := ch.Node.Discarded[file]; isCertain {
+		return ch.certainDeletionProblem(file, deletion)
+	}
+	if deletion.When != node.Maybe {
 		return p, false
 	}
+	// This warning has no Cause, because problem.FileDeleted would replace a report that the file is missing.
+	warning := finding.FileDeleted.At(file, deletedBy(deletion), "may delete", file)
+	return problem.Problem{File: file, Warning: true, Finding: warning}, ch.mayAssignIn(file)
+}
+
+// certainDeletionProblem returns the problem that the node will delete a state file before the kubelet starts. It is only
+// a warning unless running pods lose something. matters is true if the deletion hurts pods now or later. It is also true
+// if the simulated start reports the file as missing, because this problem then replaces that report with its reason.
+func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Deletion) (p problem.Problem, matters bool) {
 	// Even if the file is unused now, pods may get entries in it and lose them at a later restart. That cannot happen at
 	// an ordinary restart if the node deletes the file only when it no longer fits.
 	onlyIfUnfit := deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit
 	canHurtLater := ch.mayAssignIn(file) && !onlyIfUnfit
-	if !isCertain {
-		warning := finding.FileDeleted.At(file, deletedBy(deletion), "may delete", file)
-		return problem.Problem{File: file, Warning: true, Finding: warning}, canHurtLater
-	}
+
 	pods, startNeedsFile := ch.podsLosingEntries(file)
 	// A broken file may have entries that cannot be read. Unless running pods were observed, nothing else shows which
 	// pods have such entries, so the deletion is assumed to hurt some.
@@ -136,8 +143,9 @@ func (ch deletedFileCheck) candidates(p problem.Problem) (all []candidate) {
 // editsPreventingDeletion is for a node that deletes a state file only if the file no longer fits its configuration or
 // machine. It returns the changes that may make the file fit again, without ckpt fix, an eviction or a loss.
 func (ch deletedFileCheck) editsPreventingDeletion(file string) (all []candidate) {
-	// Simulate a start with the file kept. What would solve the kubelet's problems with it makes the file fit.
+	// Simulate a start with the file kept. A change that solves the kubelet's problems with it also prevents its deletion.
 	snap := *ch.beforeDeletion()
+	// That snapshot still has the file, but lacks the changes that the search has simulated since.
 	snap.Source, snap.Config, snap.Machine = ch.Node.Source, ch.Node.Config, ch.Node.Machine
 	withFile := newChecker(ch.derived(&snap))
 	if withFile.simulateStart() == nil {

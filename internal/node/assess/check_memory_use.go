@@ -137,12 +137,13 @@ func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 		}
 		return nil
 	}
-	hasEnough := free+rule.availableHugepages >= rule.threshold
+	countedHugepages := rule.availableHugepages // all of them or none, depending on the kubelet
+	hasEnough := free+countedHugepages >= rule.threshold
 	if hasEnough || e.isInForce(rule) {
 		return nil
 	}
 	// Mention hugepages if they make the difference: the node would have enough memory if this kubelet counted them as available.
-	if free+hugepageBytes(e.Node) >= rule.threshold {
+	if allHugepages := hugepageBytes(e.Node); free+allHugepages >= rule.threshold {
 		return fmt.Errorf("the kubelet evicts pods below %s of free memory, and only %s is free outside hugepages",
 			threshold, readableBytes(free))
 	}
@@ -161,7 +162,7 @@ func (e evidence) doubtAboutPodMemory(rule evictionRule) error {
 	if knowsPodUse || !knowsNodeUse {
 		return nil
 	}
-	// The pods fit if they would do so even when all memory that is in use were theirs.
+	// Pods may use all memory except what the rule holds back. So they fit if at least that much is certainly not theirs.
 	notUsedByPods := n.UnusedMemory + hugepageBytes(n)
 	if rule.heldBack() <= notUsedByPods {
 		return nil

@@ -55,8 +55,10 @@ func (ch unsupportedPodLevelCheck) find() []problem.Problem {
 	allocated := ch.Node.AllocatedState()
 	memory := ch.Node.MemoryState()
 	isGateOn := ch.settings().GateOn(gate)
-	// Even with the gate, an older memory manager wants a request from each Guaranteed container.
-	needsMemoryRequests := !admission.SkipsPodLevel(ch.Start.Release) && ch.isStatic(startup.MemoryManagerState) && memory != nil
+	// Before 1.34, the memory manager takes such a pod for an ordinary Guaranteed one, even if the gate is on. It then
+	// wants a memory request from each container. Later releases skip the pod, or manage its pod-level resources.
+	treatsAsOrdinaryPod := !admission.SkipsPodLevel(ch.Start.Release)
+	needsMemoryRequests := treatsAsOrdinaryPod && ch.isStatic(startup.MemoryManagerState) && memory != nil
 	isFullySupported := isGateOn && !needsMemoryRequests
 	if allocated == nil || isFullySupported {
 		return nil

@@ -63,12 +63,15 @@ func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 }
 
 // candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on
-// again, evict the pods, or accept the loss. If the state file exists, it is damaged, and a note says how ckpt fix can
-// replace it with the policy kept off.
+// again, evict the pods, or accept the loss. The first has a note on how to keep the policy off instead.
 func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
-	turnOn := changing(ch.edit.set(p.Field, p.Was)).noting(drainToKeepPolicy(p))
-	if _, fileExists := ch.Node.Files[p.File]; fileExists {
+	// The check finds this problem only if the state file is missing or does not decode, so one that exists is damaged.
+	_, isDamaged := ch.Node.Files[p.File]
+	turnOn := changing(ch.edit.set(p.Field, p.Was))
+	if isDamaged {
 		turnOn.note = "to keep the policy off, for example because another program pins containers: " + ch.fixAction(p).allowingLoss().Text
+	} else {
+		turnOn.note = drainToKeepPolicy(p)
 	}
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 }

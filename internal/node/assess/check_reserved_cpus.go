@@ -18,38 +18,43 @@ type reservedCPUConflictCheck struct{ baseCheck }
 // itself, and now picks some that are assigned to pods, the cause names its earlier pick.
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
-	if earlierPick := p.Better; earlierPick != "" && len(p.Pods) > 0 {
+	if earlierPick := earlierPickOf(p); earlierPick != "" && len(p.Pods) > 0 {
 		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it probably picked " + earlierPick + " before"
 		d.causeIsGeneral = true
 	}
 	return d
 }
 
+// earlierPickOf returns the CPUs that the kubelet probably reserved before the conflict p arose: those that another
+// release picks, which accepts cpu_manager_state. It returns "" if there is no such release, or if the operator has
+// chosen the CPUs with reservedSystemCPUs.
+func earlierPickOf(p problem.Problem) string { return p.Better }
+
 // candidates returns the possible solutions if the reserved CPUs conflict with cpu_manager_state. Besides the standard
 // ones (ckpt fix, eviction, accepting a loss), they are edits that set reservedSystemCPUs to other CPUs. If a reserved
 // cgroup rules out that field, the edits reserve fewer CPUs instead. There are no edits if the user has set the
 // reservation with --set.
-//
-// p.Is are all reserved CPUs, and p.CPUs are those of them that the file's shared pool lacks.
 func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	if ch.asksAbout("reservedSystemCPUs", "kubeReserved.cpu", "systemReserved.cpu") {
 		return ch.standardCandidates(p)
 	}
 	reserved := cpulist.Set(p.Is)
+	notShared := p.CPUs                // the reserved CPUs that the file's shared pool lacks
+	operatorChoseCPUs := p.Field != "" // with reservedSystemCPUs; otherwise the kubelet picks them
 	var edits []candidate
-	switch {
+	switch earlierPick := earlierPickOf(p); {
 	case ch.hasReservedCgroup():
-		edits = ch.edit.smallerReservations(len(p.CPUs))
-	case p.Better != "": // the CPUs that another release has probably reserved
-		edits = ch.edit.reservedCPUEdits(cpulist.Set(p.Better), reserved.Size())
-	case p.Field == "": // the kubelet picks them, so only their number is wanted
-		edits = ch.edit.reservedCPUEdits(cpuset.New(), reserved.Size())
-	default:
+		edits = ch.edit.smallerReservations(len(notShared))
+	case earlierPick != "":
+		edits = ch.edit.reservedCPUEdits(cpulist.Set(earlierPick), reserved.Size())
+	case operatorChoseCPUs:
 		edits = ch.edit.reservedCPUEdits(reserved, reserved.Size())
+	default: // any CPUs will do, and only their number matters
+		edits = ch.edit.reservedCPUEdits(cpuset.New(), reserved.Size())
 	}
-	if operatorChoseCPUs := p.Field != ""; operatorChoseCPUs && len(p.CPUs) > 0 {
+	if operatorChoseCPUs && len(notShared) > 0 {
 		for i := range edits {
-			edits[i].note = "to reserve " + cpusPhrase(p.CPUs) + ", drain the node first"
+			edits[i].note = "to reserve " + cpusPhrase(notShared) + ", drain the node first"
 		}
 	}
 	return ch.standardCandidates(p, edits...)
@@ -58,7 +63,7 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 // releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
 // than the release that wrote the file, and none of them is assigned to a pod.
 func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
-	pickChanged := p.Better != "" // p.Better are the CPUs that the other release picks
+	pickChanged := earlierPickOf(p) != ""
 	heldByPods := len(p.Pods) > 0
 	return pickChanged && !heldByPods
 }
@@ -78,13 +83,13 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
 	case releaseReservesOtherFreeCPUs(p):
-		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, p.Better)
+		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, earlierPickOf(p))
 	case isNewlyStrict(p):
 		return fmt.Sprintf("%s %s now strictly reserved, but still in the shared pool of %s", reserved, words.Plural(count, "is", "are"), p.File)
 	case len(p.Pods) == 0:
 		return fmt.Sprintf("%s would be reserved, but %s not in the shared pool of %s",
 			notShared, words.Plural(len(p.CPUs), "is", "are"), p.File)
-	case p.Field != "":
+	case p.Field != "": // the operator has chosen the CPUs with this field
 		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, notShared, podsUse)
 	}
 	return fmt.Sprintf("the reserved CPUs would include %s, which %s", notShared, podsUse)

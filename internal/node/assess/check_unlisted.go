@@ -35,7 +35,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 			d.headline += " and " + harmToWaitingPods[p.File]
 		}
 	}
-	// If a directory is in the file's place, the file is missing only after the advised move of that directory.
+	// p may come from a simulation in which a directory was moved out of the file's place. Such a file is not missing yet.
 	_, isDirectory := ch.original().Node.Directories[p.File]
 	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
 	if isMissingNow && ch.Node.Kubelet.Running && p.File != startup.DRAManagerState {
@@ -47,7 +47,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 		d.cause = whatPodsHave + " that " + p.File + " does not list"
 	case isDirectory:
 		d.cause = whatPodsHave
-	case ch.canRebuild(p): // the pods need not be named
+	case ch.canRebuild(p): // ckpt fix can supply the entries, so the pods need not be named
 		d.cause = p.File + " is missing"
 	default:
 		d.cause = p.File + " is missing, and " + whatPodsHave

@@ -22,36 +22,42 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 }
 
 // standardCandidates returns the possible solutions that most problems share, the preferred one first: ckpt fix, the
-// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help. If the problem stops the
-// kubelet and ckpt fix may be impossible to simulate, an untested fix can take the place of the eviction and the loss.
+// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	fixMayHelp := p.File != "" || ch.repairOf(p) != nil
-	if !fixMayHelp {
+	if !fixMayHelp { // no repair harms further pods, so only those of the problem have to be evicted
 		return slices.Concat(edits, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
-	all := append([]candidate{fix}, edits...)
-	// Missing evidence or an error in the configuration can keep ckpt fix from being simulated. The fix is then listed
-	// a second time, marked as untested, so that the search can advise it without knowing its cost. That is not done
-	// before a planned change, where evicting the affected pods is safer.
-	mustEvictFirst := ch.Planned && len(p.Pods) > 0 && !ch.evicted
-	if p.Stops && !mustEvictFirst && (ch.needsEvidence(p) || ch.hasConfigError()) {
-		untestedFix := fix
+	if ch.mayAdviseUntestedFix(p) {
+		untestedFix := fix // the search falls back on this copy if it cannot verify the first
 		untestedFix.untested = true
-		return append(all, untestedFix)
+		return slices.Concat([]candidate{fix}, edits, []candidate{untestedFix})
 	}
-	// If ckpt fix cannot work without a loss, drop it here. The search would try it in vain with every edit for the
-	// other problems, and lossCandidates offers it with --allow-loss.
-	if ch.losesWhateverIsEdited(p) {
-		all = edits
+	// A fix that cannot work without a loss is left to lossCandidates, which offers it with --allow-loss. In first place,
+	// the search would try it in vain with every edit for the other problems.
+	var harmlessFix []candidate
+	if !ch.isLossUnavoidable(p) {
+		harmlessFix = []candidate{fix}
 	}
-	return slices.Concat(all, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
+	return slices.Concat(harmlessFix, edits, ch.evict.candidates(ch.podsAtRisk(p)), ch.lossCandidates(p))
 }
 
-// losesWhateverIsEdited reports whether ckpt fix harms pods in solving a problem, however the configuration is edited.
+// mayAdviseUntestedFix reports whether ckpt fix may be advised for a problem without knowing what it costs pods. That is
+// so if the problem stops the kubelet, and missing evidence or an error in the configuration may keep the fix from being
+// simulated. Before a planned change, it is safer to evict the affected pods first.
+func (ch checker) mayAdviseUntestedFix(p problem.Problem) bool {
+	mustEvictFirst := ch.Planned && len(p.Pods) > 0 && !ch.evicted
+	if !p.Stops || mustEvictFirst {
+		return false
+	}
+	return ch.needsEvidence(p) || ch.hasConfigError()
+}
+
+// isLossUnavoidable reports whether ckpt fix harms pods in solving a problem, no matter how the configuration is edited.
 // That is so if the problem's state file is broken, and its planned repair takes something from pods. The result is
 // always false for the CPU and memory files, because another configuration may allow a repair without a loss.
-func (ch checker) losesWhateverIsEdited(p problem.Problem) bool {
+func (ch checker) isLossUnavoidable(p problem.Problem) bool {
 	_, dependsOnConfig := pinningPolicies[p.File]
 	if dependsOnConfig || !ch.Node.IsBroken(p.File) {
 		return false
@@ -97,11 +103,17 @@ func (ch checker) lastResort(p problem.Problem) candidate {
 	return candidate{actions: []Action{ask}, unsolved: true}
 }
 
-// needsEvidence reports whether ckpt fix lacks evidence about the node that it needs to solve a problem. It needs none
-// to undo damage. A gap in ckpt's own model does not count, since no evidence closes that.
-func (ch checker) needsEvidence(p problem.Problem) bool {
+// fixLacksEvidence reports whether ckpt fix lacks evidence that it needs to adapt state files to the node. A gap in
+// ckpt's own model does not count, since no evidence closes that.
+func (ch checker) fixLacksEvidence() bool {
 	g := ch.blockingGap()
-	return g != nil && g.Part != gap.Model && !ch.onlyRestores(p)
+	return g != nil && g.Part != gap.Model
+}
+
+// needsEvidence reports whether ckpt fix lacks evidence about the node that it needs to solve a problem. It needs none
+// to undo damage.
+func (ch checker) needsEvidence(p problem.Problem) bool {
+	return ch.fixLacksEvidence() && !ch.onlyRestores(p)
 }
 
 // onlyRestores reports whether ckpt fix solves a problem just by undoing the damage to a file. Such a repair needs no
@@ -113,7 +125,8 @@ func (ch checker) onlyRestores(p problem.Problem) bool {
 
 // gapActions returns the instruction that supplies what ckpt fix has to know about the node in order to solve the
 // problem p. It returns nil if nothing is lacking. It also returns nil if ckpt reads only a copy of the node's files,
-// because ckpt fix will run on the node itself and see more there.
+// because ckpt fix will run on the node itself and see more there. An archive that ckpt collect has made on a running
+// node shows as much as the node, so it does get an instruction.
 func (ch checker) gapActions(p problem.Problem) []Action {
 	seesLiveNode := ch.Node.Live && !ch.lacksLiveEvidence()
 	if !ch.needsEvidence(p) || !seesLiveNode {
@@ -219,9 +232,12 @@ func (ch checker) fixAction(p problem.Problem) Action {
 func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	installed := ch.Node.Kubelet.Minor()
 	knowsInstalled := installed != ""
-	asksAboutOtherRelease := len(ch.Node.Releases) > 0 && ch.Start.Release != installed
-	// A copy of the node's files may not show the release, but ckpt fix will find it on the node.
-	willBeFound := !knowsInstalled && !ch.Planned && ch.Copied && ch.lacksLiveEvidence()
+	userNamesRelease := len(ch.Node.Releases) > 0
+	asksAboutOtherRelease := userNamesRelease && ch.Start.Release != installed
+	// A partial copy of the node may not show the release, but ckpt fix will find it on the node. Unless a change is
+	// planned, a release that the user names only stands in for that installed one.
+	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
+	willBeFound := isPartialCopy && !knowsInstalled && !ch.Planned
 	switch {
 	case willBeFound:
 		return ""

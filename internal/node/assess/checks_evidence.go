@@ -44,10 +44,13 @@ func (e evidence) missingEvidence() *gap.Gap {
 
 	// First come the gaps that keep the start from being simulated.
 	startGap := e.Start.Gap
+	startGapMatters := startGap != nil && (aboutCPUsOrMemory || !isMachineGap(startGap))
+	// A gap itself leaves the start undecided, so ignoring the gap means ignoring that too.
+	isUndecidedWithoutGap := startGap == nil && e.Start.Undecided != ""
 	switch {
-	case startGap != nil && (aboutCPUsOrMemory || !isMachineGap(startGap)):
+	case startGapMatters:
 		return startGap
-	case startGap == nil && e.Start.Undecided != "":
+	case isUndecidedWithoutGap:
 		return &gap.Gap{Part: gap.Model, Err: errors.New(e.Start.Undecided)}
 	case e.File != "" && !e.Start.Checked(e.File): // the kubelet stops before it gets to the file
 		return &gap.Gap{Part: gap.Model, Err: errors.New("the kubelet's configuration has to be corrected first"), Next: e.command.verify()}
@@ -187,14 +190,15 @@ func (e evidence) mayGetSpecs() bool {
 	return !hasPodList(e.Node) && !e.Node.Specs.NamesOnly && e.Node.Running.ListsAllPods()
 }
 
-// specsMayAvoid reports whether a list of pods (--pods) could spare any pod the loss that these changes of ckpt fix
+// specsMayAvoidLoss reports whether a list of pods (--pods) could spare any pod the loss that these changes of ckpt fix
 // would cause. The list has the pods' specs, from which some missing entries can be rebuilt.
-func (e evidence) specsMayAvoid(changes []remedy.Change) bool {
+func (e evidence) specsMayAvoidLoss(changes []remedy.Change) bool {
 	if !e.mayGetSpecs() {
 		return false
 	}
 	for _, change := range changes {
-		// A spec has the resources that the files of allocated and actuated pods record.
+		// Without the file of actuated pods, a spec shows whether a resize restarts a container. The file of allocated pods
+		// gains from a spec only in a rebuild, which takes resources from it.
 		needsResources := change.File == startup.ActuatedPods || (change.File == startup.AllocatedPods && change.Rebuilds())
 		for _, loser := range change.Loses {
 			// A waiting pod lacks only the entries of containers that have not started, and its spec names those containers.

@@ -110,10 +110,11 @@ func (r *Result) reportProblem(o *occurrence, severityOfStop kubelet.Severity) {
 	if advice.Do != "" {
 		f.Hint = advice.Do
 	}
-	// With --strict, any problem has to make the outcome bad. A problem that only some releases have may have left the
-	// outcome unknown, so it is then added to the warnings, for which --strict fails.
-	countsAsWarning := o.Warning || (r.Options.Strict && r.Outcome != Bad)
-	r.addFinding(f, countsAsWarning)
+	// --strict fails on any entry of r.Warnings. So if the outcome is not bad yet, as when only some of the possible
+	// releases have the problem, it is listed there too. addFinding does that only if f has the severity of a warning.
+	mustFailStrict := r.Options.Strict && r.Outcome != Bad
+	printAsWarning := o.Warning || mustFailStrict
+	r.addFinding(f, printAsWarning)
 }
 
 // reportReadmissions lists in r.Admission each pod that loses something when a restarted kubelet admits it again. It

@@ -56,7 +56,7 @@ func willDelete(snap *node.Snapshot, d node.Deletion) bool {
 	switch d.When {
 	case node.Always:
 		return true
-	case node.IfUnfit:
+	case node.IfUnfit: // only Talos deletes files on this condition
 		return talosDeletionReason(snap, &snap.Input, d.Name) != ""
 	case node.OnPolicyChange:
 		return refusalCode(snap, d.Name) == finding.PolicyChanged.Code

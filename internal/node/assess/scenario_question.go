@@ -55,7 +55,9 @@ func (s *Scenario) needsConfigFlag(g *gap.Gap) bool {
 
 // nodeShowsMore reports whether ckpt would find more evidence if it ran on the node itself.
 func (s *Scenario) nodeShowsMore() bool {
-	return (s.Copied && s.lacksLiveEvidence()) || !s.Node.Live
+	isPartialCopy := s.Copied && s.lacksLiveEvidence() // such as an sos report
+	isNotRunningSystem := !s.Node.Live                 // such as a disk that is given with --root, which is not Copied
+	return isPartialCopy || isNotRunningSystem
 }
 
 // asksAbout reports whether the user sets or removes any of the fields with --set.

@@ -50,13 +50,14 @@ func (s *Scenario) hasStaticPolicy() bool {
 // tell whether they have exclusive CPUs. file is the state file of the CPU or memory manager, and records nothing if it
 // is missing or does not decode.
 //
-// The result is false if ckpt could not read the configuration or the file, or if the node deletes the file before each
-// start.
+// The result is false if the node deletes the file before each start, if only one manager is simulated, if ckpt could
+// not read the configuration or the file, or if the kubelet's start does not read the file.
 func (s *Scenario) isPolicyUnrecorded(file string) bool {
 	n := s.Node
 	_, isDeletedByNode := n.Discarded[file] // the check of deleted files covers such a file
-	hasEvidence := n.Only == "" && n.FilesOnlyGap() == nil && n.Gaps.File(file) == nil
-	if isDeletedByNode || !hasEvidence {
+	simulatesOneManager := n.Only != ""
+	lacksEvidence := n.FilesOnlyGap() != nil || n.Gaps.File(file) != nil
+	if isDeletedByNode || simulatesOneManager || lacksEvidence {
 		return false
 	}
 	isOff := s.policyOf(file) == pinningPolicies[file].off

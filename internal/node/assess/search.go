@@ -92,8 +92,10 @@ func (x *search) effortOf(p plan) int {
 		}
 	}
 	const quarterOfLimit = maxPlans / 4
+	// However large the configuration is, about four plans are still simulated.
 	effortForSize := min(size/ordinarySize, quarterOfLimit)
-	fullBatches := corrections / startup.MaxFaults // one simulated start reports at most MaxFaults faults
+	// One simulated start reports a batch of at most MaxFaults faults. The search gives up after a few such batches.
+	fullBatches := corrections / startup.MaxFaults
 	return 1 + effortForSize + fullBatches*quarterOfLimit
 }
 
@@ -148,11 +150,12 @@ func (x *search) cheapest(p plan, best *trial) *trial {
 // nextSteps returns the choices with which the plan can go on, the preferred one first. They are the candidates of the
 // first open obstacle, and then leaving that obstacle to the operator. A choice is a list of steps, usually of one.
 //
-// The exception is a first obstacle that is one of several faults of the configuration with only one correction each.
-// There are then two choices: to correct all of those faults, or to leave them all to the operator.
+// If several faults of the configuration each have just one correction, they are handled together. The two choices are
+// then to correct all of them, or to leave them all to the operator.
 func (t *trial) nextSteps() (choices [][]step) {
 	first := t.open[0]
-	if first.hasOneCorrection() && !t.hasActionsOf(first.candidates[0]) {
+	hasUntriedCorrection := first.hasOneCorrection() && !t.hasActionsOf(first.candidates[0])
+	if hasUntriedCorrection {
 		// A release can drop dozens of feature gates. Correcting them one by one would exhaust the search.
 		if corrections, lastResorts := t.stepsForSimpleFaults(); len(corrections) > 1 {
 			return [][]step{corrections, lastResorts}
@@ -196,7 +199,7 @@ func (x *search) simulate(p plan) *trial {
 		return nil
 	}
 	t.fixed = t.prepared // the node after ckpt fix is the same as before it, unless runFix simulates a fix below
-	// An obstacle is expected to be still there if its step is ckpt fix (byFix) or cannot be simulated (byTrust).
+	// Obstacles that are taken on trust (byTrust) or left to ckpt fix (byFix) still show here, but do not count as open.
 	t.open = t.stillOpen(x.obstacles(t.prepared), byTrust, byFix)
 	if slices.ContainsFunc(t.open, obstacle.mayChangeNode) {
 		return t // a later step may edit the node, so it is too early to say what ckpt fix will do
@@ -292,13 +295,14 @@ func (t *trial) chooseFix() bool {
 	return true
 }
 
-// runFix simulates the plan's ckpt fix, and stores the result in t.written and t.fixed. Obstacles that show only after
-// the fix are added to t.open. It returns false if the plan does not work, because a problem remains that the fix was
+// runFix simulates the trial's ckpt fix, and stores the result in t.written and t.fixed. Obstacles that show only after
+// the fix are added to t.open. It returns false if the trial has failed, because a problem remains that the fix was
 // meant to solve.
 func (t *trial) runFix() bool {
 	before := t.prepared
-	if before.fixPlan() == nil {
-		return true // without a plan, chooseFix has let only untested fixes pass, and those are assumed to work
+	if changesAreUnknown := before.fixPlan() == nil; changesAreUnknown {
+		// There is nothing to simulate. The trial has come this far only because its steps take ckpt fix on trust.
+		return true
 	}
 	written := *before.Plan
 	if !t.fix.AllowLoss { // leave out the changes that ckpt fix makes only with that flag, as PlanFix does
@@ -313,8 +317,8 @@ func (t *trial) runFix() bool {
 	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
 	// An obstacle whose step cannot be simulated (byTrust) is expected to remain, so the loop skips it.
 	for _, o := range t.stillOpen(remaining, byTrust) {
-		// Some obstacles were found by trying out a restored copy of a damaged file. They do not count if the fix writes
-		// its own version of that file.
+		// obstaclesBehindDamage finds obstacles in another scenario, in which damaged files are restored. Those do not
+		// count if the fix writes its own version of the file.
 		isFromRestoredCopy := o.at != t.fixed
 		isVoid := isFromRestoredCopy && t.written.Change(o.File) != nil
 		if isVoid || isAcceptedLoss(o.Problem, t.written) {
@@ -356,7 +360,8 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 			continue
 		}
 		o := t.search.newObstacle(t.fixed, p)
-		// A plan without the fix has these rejections too, so they must not raise the price of this plan.
+		// A plan that lets A's loss happen without ckpt fix is not charged for B, because the checks do not report B. So
+		// that the two plans stay comparable, clear the flags by which a step raises the price of this one.
 		for i := range o.candidates {
 			o.candidates[i].loses, o.candidates[i].concedes = false, false
 		}

@@ -52,7 +52,8 @@ func (x *search) newObstacle(at checker, p problem.Problem) obstacle {
 
 // obstaclesBehindDamage returns the further problems that stop the kubelet once its damaged files are restored. visible
 // are the obstacles that show with the files as they are, and those are not returned again. A problem is also left out
-// if it may only come from the missing part of a partly salvaged file.
+// if it may only come from the missing part of a partly salvaged file. If the user has accepted a loss in a file, a
+// problem of that file is returned only if a harmless change may still solve it.
 func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden []obstacle) {
 	restored := s.afterRestore()
 	if restored == nil {
@@ -60,11 +61,11 @@ func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden 
 	}
 	for _, p := range decisiveProblems(restored.startProblems()) {
 		isVisible := findObstacle(visible, p) != nil
-		if !p.Stops || !s.asksAboutFile(p.File) || isVisible || !isRealDespiteDamage(s, p) {
+		isFurtherFailure := p.Stops && s.asksAboutFile(p.File) && !isVisible
+		if !isFurtherFailure || !isRealDespiteDamage(s, p) {
 			continue
 		}
 		o := x.newObstacle(newChecker(restored), p)
-		// If the user has accepted a loss in this file, the problem is worth naming only if a change may still avoid it.
 		isLossAccepted := s.Node.Accepted[p.File] != nil
 		if !isLossAccepted || slices.ContainsFunc(o.candidates, candidate.isHarmlessChange) {
 			hidden = append(hidden, o)
@@ -119,12 +120,12 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
 		return nil, false
 	}
-	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below, with an effect
+	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below
 	if slices.ContainsFunc(needs, x.node.edit.editsAskedField) {
 		return nil, false // the repair and --set would give one field two values, which cannot be simulated
 	}
-	// The action of ckpt fix normally has no effect on the simulated node, because the search simulates it last. Here the drain
-	// follows, and needs the repaired files.
+	// The action of ckpt fix has no effect function, because nothing is normally simulated after it. Here the drain follows,
+	// so give it one that writes the repaired files.
 	if runsFix := repair.written != nil; runsFix {
 		fix := *repair.fix
 		fix.effect = func(n *node.Snapshot) { maps.Copy(n.Files, repair.written.Input.Files) }

@@ -1,0 +1,147 @@
+package assess
+
+import (
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// addFixCosts adds to the solution's costs what the ckpt fix of the simulated plan t takes from pods. It returns that
+// command, with --allow-loss if pods may be harmed, or nil if the plan needs no fix. If a list of pods may avoid the
+// harm, it returns a command with --pods, followed by the one with --allow-loss as an alternative.
+func (out *solution) addFixCosts(t *trial) []Action {
+	if t.fix == nil {
+		return nil
+	}
+	fix, needsConsent := *t.fix, false
+	var losers []startup.Holder
+	for _, change := range t.lossyChanges() {
+		needsConsent = true
+		losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
+		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
+	}
+	if t.isSimulated() && !needsConsent {
+		needsConsent = out.addRiskOfStart(t)
+	}
+	if needsConsent && !fix.AllowLoss {
+		fix = fix.allowingLoss()
+	}
+	fix.Pods = t.prepared.evict.podsOf(distinctPods(losers))
+	if fix.AllowLoss && t.isPodListWorthAsking() {
+		return out.suggestPodListFirst(fix, t.prepared.Node)
+	}
+	return []Action{fix}
+}
+
+// addRiskOfStart reports whether ckpt fix needs --allow-loss although its changes take nothing from pods, because the
+// kubelet that it starts may harm running pods, for example by rejecting them. If missing evidence leaves that harm in
+// doubt, it adds the doubt to the costs.
+func (out *solution) addRiskOfStart(t *trial) (needsConsent bool) {
+	isRisky := t.fixRisksRunningPods()
+	if doubt := t.fixed.evidence().gap(); doubt != nil {
+		if isRisky || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
+			out.costs = append(out.costs, possibleImpact(doubt))
+		}
+		return isRisky
+	}
+	// Nothing is unknown, so any harm shows as a problem. That needs no cost here, because the answer lists the problem.
+	hasKnownHarm := len(t.fixed.harmfulProblems()) > 0
+	return isRisky && hasKnownHarm
+}
+
+// fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
+// false if the files are for another release, because ckpt fix then leaves the kubelet stopped.
+func (t *trial) fixRisksRunningPods() bool {
+	after := t.fixed
+	if isOtherRelease(after.Node, after.Start.Release) {
+		return false
+	}
+	if after.Node.Kubelet.Running {
+		return !after.evidence().sparesRunningPods()
+	}
+	return after.evidence().startEndangersPods()
+}
+
+// suggestPodListFirst returns two actions in place of lossyFix, a ckpt fix --allow-loss whose loss a list of pods may
+// avoid. The first is ckpt fix with that list and without --allow-loss. The second is lossyFix, as an alternative. It
+// also adds a note that quotes lossyFix.
+func (out *solution) suggestPodListFirst(lossyFix Action, n *node.Snapshot) []Action {
+	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossyFix.Text
+	out.notes = append(out.notes, note)
+	out.notesOnActions = append(out.notesOnActions, note)
+	out.simulated = false // the impact is known only once ckpt fix has the list
+	withList := lossyFix.withPodList(n)
+	withList.Pods = nil // these are the pods that an action may harm, and without --allow-loss there are none
+	return append([]Action{withList}, asAlternatives(lossyFix)...)
+}
+
+// lossyChanges returns the changes of the trial's ckpt fix that take something from pods, in the files that are asked
+// about. It returns nil if no fix was simulated, or if missing evidence blocks it.
+func (t *trial) lossyChanges() []remedy.Change {
+	if t.written == nil || t.prepared.fixLacksEvidence() {
+		return nil
+	}
+	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
+}
+
+// addCosts adds to the solution's costs what pods lose by the step st, other than by ckpt fix. The step may let a loss
+// happen and restart the pods afterwards, or it may delete a state file. d is the step's problem as the answer presents it.
+func (out *solution) addCosts(st step, d *Problem) {
+	if st.letsLossHappen && !isLossInFirstLine(st, d) {
+		loss := st.at.describe(st.Problem)
+		out.costs = addOnce(out.costs, loss.lossOnceStarted())
+		d.cause, d.details = "", nil // the cost includes these, so it replaces them
+		return
+	}
+	// Apart from ckpt fix, the only simulated change (byChange) by which pods lose something is the deletion of a state file.
+	if deletesFile := st.loses && st.proof() == byChange; deletesFile {
+		out.costs = addOnce(out.costs, st.at.costsOf(deletionAsChange(st.at.Node, st.File))...)
+	}
+}
+
+// isLossInFirstLine reports whether the answer's first line is about d, the loss that the step st lets happen. That is so
+// if d has a headline, and the kubelet starts on the node as it is.
+func isLossInFirstLine(st step, d *Problem) bool {
+	stopsNow := newChecker(st.at.original()).stops()
+	return d.headline != "" && !stopsNow
+}
+
+// addCostsOfActions adds a cost for each action that deletes pods which will not come back. If the action is only an
+// alternative, it adds a note instead. It also adds the actions' own notes.
+func (out *solution) addCostsOfActions() {
+	for _, a := range out.actions {
+		if a.Instead {
+			out.notes = addOnce(out.notes, a.cost)
+		} else {
+			out.costs = addOnce(out.costs, a.cost)
+		}
+		out.notes = addOnce(out.notes, a.note)
+	}
+}
+
+// rejectionsOnReturn returns a sentence for each pod that the plan pauses, and that does not fit any more when it comes
+// back. It checks only pods whose spec is known.
+func (t *trial) rejectionsOnReturn() (costs []string) {
+	var names []string
+	var pods []*admission.Pod
+	for _, a := range undoingActions(t.actions()) {
+		for _, p := range a.Pods {
+			if spec := t.fixed.evict.podBeforeActions(p.UID).Spec; spec != nil {
+				names = append(names, podName(t.fixed.Node, p.UID))
+				pods = append(pods, admission.NewPod(spec))
+			}
+		}
+	}
+	if pods == nil || !t.fixed.Start.Starts {
+		return nil
+	}
+	in := t.fixed.startInput()
+	for i, rejection := range admission.New(&in, &t.fixed.Start).FitInTurn(pods) {
+		if rejection != nil {
+			costs = append(costs, "when "+names[i]+" comes back, it may be rejected with "+rejection.String())
+		}
+	}
+	return costs
+}
