@@ -29,8 +29,8 @@ func (f nodeFiles) pathInRoot(path string) string {
 	if !f.bare {
 		return path
 	}
-	if rest, ok := strings.CutPrefix(path, node.StateDir); ok {
-		return cmp.Or(rest, "/")
+	if isWithin(path, node.StateDir) {
+		return cmp.Or(strings.TrimPrefix(path, node.StateDir), "/")
 	}
 	return "/nowhere" + path
 }

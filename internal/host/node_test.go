@@ -152,6 +152,18 @@ func TestBare(t *testing.T) {
 	}
 }
 
+// A copy of only the kubelet's directory has no files of a directory whose name merely begins alike.
+func TestBareLacksSiblingDirectories(t *testing.T) {
+	root := plant(t, map[string]string{"-old/config.yaml": "{}"})
+	files := nodeFiles{root: NewFileReader(root, nil), bare: true}
+	if _, err := files.readFile("/var/lib/kubelet/-old/config.yaml"); err != nil {
+		t.Errorf("a file in the kubelet's directory: %v", err)
+	}
+	if _, err := files.readFile("/var/lib/kubelet-old/config.yaml"); !IsMissing(err) {
+		t.Errorf("a file beside the kubelet's directory gives %v; want it to be missing", err)
+	}
+}
+
 func TestParseContainers(t *testing.T) {
 	const list = `{"containers":[{"id":"abc","podSandboxId":"x","metadata":{"name":"app"},
 		"labels":{"io.kubernetes.pod.uid":"u1","io.kubernetes.container.name":"app","io.kubernetes.pod.name":"p","io.kubernetes.pod.namespace":"n"}},{"id":"def"}]}`
