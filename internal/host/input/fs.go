@@ -88,11 +88,22 @@ func (f *fsFile) Readdirnames(n int) (names []string, err error) {
 }
 
 // ReadDir returns the next n entries, or all if n <= 0. It skips those that were removed since the listing.
-func (f *fsFile) ReadDir(n int) (entries []fs.DirEntry, err error) {
-	names, err := f.Readdirnames(n)
-	if err != nil {
-		return nil, err
+func (f *fsFile) ReadDir(n int) ([]fs.DirEntry, error) {
+	for {
+		names, err := f.Readdirnames(n)
+		if err != nil {
+			return nil, err
+		}
+		entries, err := f.existingEntries(names)
+		if err != nil || len(entries) > 0 || n <= 0 {
+			return entries, err
+		}
+		// The whole batch was removed. fs.ReadDirFile forbids an empty batch without an error, so read the next one.
 	}
+}
+
+// existingEntries returns the entries of the directory f that have these names, without those that no longer exist.
+func (f *fsFile) existingEntries(names []string) (entries []fs.DirEntry, _ error) {
 	for _, name := range names {
 		info, err := f.r.Lstat(joinUncleaned(f.path, name))
 		if errors.Is(err, fs.ErrNotExist) {
