@@ -235,6 +235,21 @@ func TestDeletedAtStart(t *testing.T) {
 	}
 }
 
+func TestDeletedByFind(t *testing.T) {
+	for args, want := range map[string]string{
+		"( -name cpu_* ) -delete":                  "cpu maybe",
+		"! -name *.sock -delete":                   "* maybe",
+		"-O2 -D stat /var/lib -name cpu_* -delete": "cpu maybe",
+		"-O2 -D stat /var/log -name cpu_* -delete": "",
+	} {
+		n := readLayers(t, plainUnit, layer{units + "kubelet.service.d/1.conf": "[Service]\nWorkingDirectory=/var/lib/kubelet\n" +
+			"ExecStartPre=/opt/find " + args})
+		if got := deletionsOf(n); got != want {
+			t.Errorf("find %s deletes %q, want %q", args, got, want)
+		}
+	}
+}
+
 // A script either deletes the named files, may delete any ("*"), or leaves the state files alone.
 func TestDeletedByScript(t *testing.T) {
 	const anyFile = "* maybe"

@@ -182,16 +182,24 @@ func (l *launch) findMayDelete(c command, file string) bool {
 	return false
 }
 
-// startingPoints returns the paths in which the find command c searches.
+// startingPoints returns the paths in which the find command c searches. Such a command has the form
+// "find [OPTIONS] [PATHS] [EXPRESSION]".
 func startingPoints(c command) (paths []string) {
-	for _, w := range c.argv[1:] {
-		if w.Text == "-H" || w.Text == "-L" || w.Text == "-P" { // these options come before the paths
+	for i := 1; i < len(c.argv); i++ {
+		arg := c.argv[i].Text
+		if arg == "-D" { // this option has a value
+			i++
 			continue
 		}
-		if strings.HasPrefix(w.Text, "-") { // the tests and actions begin here
+		isOption := arg == "-H" || arg == "-L" || arg == "-P" || strings.HasPrefix(arg, "-O")
+		if isOption {
+			continue
+		}
+		beginsExpression := strings.HasPrefix(arg, "-") || arg == "!" || arg == "("
+		if beginsExpression {
 			break
 		}
-		paths = append(paths, w.Text)
+		paths = append(paths, arg)
 	}
 	if paths == nil {
 		return []string{"."}
