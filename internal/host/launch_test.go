@@ -237,10 +237,19 @@ func TestDeletedAtStart(t *testing.T) {
 
 func TestDeletedByFind(t *testing.T) {
 	for args, want := range map[string]string{
-		"( -name cpu_* ) -delete":                  "cpu maybe",
-		"! -name *.sock -delete":                   "* maybe",
-		"-O2 -D stat /var/lib -name cpu_* -delete": "cpu maybe",
-		"-O2 -D stat /var/log -name cpu_* -delete": "",
+		"( -name cpu_* ) -delete":                          "cpu maybe",
+		"( -name *.tmp -o -mtime +1 ) -delete":             "* maybe",
+		"-name x -or -type f -delete":                      "* maybe",
+		"-type s -print , -name cpu_* -delete":             "cpu maybe",
+		"-type s -delete -o -name cpu_* -delete":           "cpu maybe",
+		"-delete -name *.tmp":                              "* maybe",
+		"( -name *.tmp -o -name cpu_* ) -type f -delete":   "cpu maybe",
+		"( -name *.tmp -o -name *.log ) -delete":           "",
+		"-name *.tmp ( -mtime +1 -o -empty ) -delete":      "",
+		"-path ./pods -prune -o -name *.tmp -exec rm {} +": "",
+		"! -name *.sock -delete":                           "* maybe",
+		"-O2 -D stat /var/lib -name cpu_* -delete":         "cpu maybe",
+		"-O2 -D stat /var/log -name cpu_* -delete":         "",
 	} {
 		n := readLayers(t, plainUnit, layer{units + "kubelet.service.d/1.conf": "[Service]\nWorkingDirectory=/var/lib/kubelet\n" +
 			"ExecStartPre=/opt/find " + args})

@@ -168,7 +168,7 @@ func mayMatch(pattern, name string) bool {
 // findMayDelete reports whether c, a command that runs the program find, may delete file. For that, c must delete what it finds,
 // its tests must admit the file's name, and it must start its search at the file or above it.
 func (l *launch) findMayDelete(c command, file string) bool {
-	if !hasDeletingWord(c.argv[1:]) || !mayFind(c, path.Base(file)) {
+	if !mayReachDeletion(c, path.Base(file)) {
 		return false
 	}
 	fileAndParents := append(withParents(file), "/")
@@ -207,16 +207,42 @@ func startingPoints(c command) (paths []string) {
 	return paths
 }
 
-// mayFind reports whether c, a command that runs the program find, may select a regular file with that name. Only the tests
-// -name and -type can rule the file out, and only if the command has no negation.
-func mayFind(c command, name string) bool {
+// mayReachDeletion reports whether c, a command that runs the program find, may get to an action such as -delete for a regular file
+// with that name. Only the tests -name and -type can rule the file out, and only if the command has no negation.
+func mayReachDeletion(c command, name string) bool {
 	if c.hasArg("!") || c.hasArg("-not") {
-		return true
+		return hasDeletingWord(c.argv[1:])
 	}
-	patterns, types := c.flagValues("name"), c.flagValues("type")
-	nameFits := patterns == nil || slices.ContainsFunc(patterns, func(w word) bool { return mayMatch(w.Text, name) })
-	typeFits := types == nil || slices.ContainsFunc(types, func(w word) bool { return strings.Contains(w.Text, "f") })
-	return nameFits && typeFits
+	// A group is the whole expression, or a part in parentheses. It consists of alternatives, as in "A B -o C".
+	type group struct {
+		mayEnter       bool // the file may pass the tests before the group
+		mayPassEarlier bool // the file may pass an earlier alternative of the group
+	}
+	open := []group{{mayEnter: true}} // the innermost group is last
+	mayGetHere := true
+	for i := 1; i < len(c.argv); i++ {
+		innermost := &open[len(open)-1]
+		hasValue := i+1 < len(c.argv)
+		switch arg := c.argv[i].Text; {
+		case arg == "(":
+			open = append(open, group{mayEnter: mayGetHere})
+		case arg == ")" && len(open) > 1:
+			mayGetHere = mayGetHere || innermost.mayPassEarlier
+			open = open[:len(open)-1]
+		case arg == "-o" || arg == "-or" || arg == ",":
+			innermost.mayPassEarlier = innermost.mayPassEarlier || mayGetHere
+			mayGetHere = innermost.mayEnter
+		case arg == "-name" && hasValue:
+			i++
+			mayGetHere = mayGetHere && mayMatch(c.argv[i].Text, name)
+		case arg == "-type" && hasValue:
+			i++
+			mayGetHere = mayGetHere && strings.Contains(c.argv[i].Text, "f")
+		case mayGetHere && hasDeletingWord(c.argv[i:i+1]):
+			return true
+		}
+	}
+	return false
 }
 
 var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
