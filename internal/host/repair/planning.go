@@ -196,8 +196,8 @@ func unchangedItem(path string, blob []byte, releases []string) Item {
 	}
 	if len(releases) > 0 {
 		notAccepted := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }
-		if slices.ContainsFunc(report.Kubelets, notAccepted) {
-			item.Left = "from another release, and contains data that kubelet " + releases[0] + " does not support"
+		if i := slices.IndexFunc(report.Kubelets, notAccepted); i >= 0 {
+			item.Left = "from another release, and contains data that kubelet " + report.Kubelets[i].Release + " does not support"
 		}
 		return item
 	}
