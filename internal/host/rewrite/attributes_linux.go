@@ -40,8 +40,11 @@ func checkNotProtected(path string) error {
 // the SELinux label and ACLs. A value that is already right is not set again, because setting it may be forbidden.
 func copyAttributes(from, to string) error {
 	var want, have syscall.Stat_t
-	if err := errors.Join(syscall.Stat(from, &want), syscall.Stat(to, &have)); err != nil {
+	if err := syscall.Stat(from, &want); err != nil {
 		return &os.PathError{Op: "stat", Path: from, Err: err}
+	}
+	if err := syscall.Stat(to, &have); err != nil {
+		return &os.PathError{Op: "stat", Path: to, Err: err}
 	}
 	if want.Uid != have.Uid || want.Gid != have.Gid {
 		if err := os.Chown(to, int(want.Uid), int(want.Gid)); err != nil {
