@@ -261,9 +261,14 @@ func (d *Dir) rollBack(files []File) (allErrors error) {
 	for i, f := range files {
 		err := d.restoreFile(f)
 		files[i].Restored = err == nil
-		if err != nil {
-			allErrors = errors.Join(allErrors, fmt.Errorf("%q could not be put back: %w\nits previous content is in %q", f.Path, err, f.Backup))
+		if err == nil {
+			continue
 		}
+		err = fmt.Errorf("%q could not be put back: %w", f.Path, err)
+		if f.Backup != "" { // a newly created file has no backup
+			err = fmt.Errorf("%w\nits previous content is in %q", err, f.Backup)
+		}
+		allErrors = errors.Join(allErrors, err)
 	}
 	return allErrors
 }

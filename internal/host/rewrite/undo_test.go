@@ -53,3 +53,14 @@ func TestUndoOfUnreadableNewFile(t *testing.T) {
 		t.Errorf("got %v, %v; want an error that names the file", last, err)
 	}
 }
+
+func TestFailedRollbackOfNewFileNamesNoBackup(t *testing.T) {
+	fs := faultfs.Wrap(fresh(t))
+	d := on(fs)
+	created := File{Path: todo(t, d)[0].Path, New: []byte("new")}
+	fs.Inject(faultfs.Rule{Call: faultfs.Remove, Err: syscall.EIO})
+	err := d.rollBack([]File{created})
+	if err == nil || strings.Contains(err.Error(), "previous content") {
+		t.Errorf("got %v; want an error that mentions no previous content", err)
+	}
+}
