@@ -65,8 +65,11 @@ func restartMayFollow(failedStart time.Time) bool {
 // KubeletDir returns the directory of the kubelet that keeps a file at path. ok is false unless the path, or the
 // target of its links, ends in the name of a state file.
 func KubeletDir(path string) (dir string, ok bool) {
-	linkTarget, _ := filepath.EvalSymlinks(path)
-	for _, candidate := range []string{path, linkTarget} {
+	candidates := []string{path}
+	if linkTarget, err := filepath.EvalSymlinks(path); err == nil {
+		candidates = append(candidates, linkTarget)
+	}
+	for _, candidate := range candidates {
 		abs, _ := filepath.Abs(candidate)
 		for _, f := range kubelet.Files() {
 			if dir, ok := strings.CutSuffix(filepath.ToSlash(abs), "/"+f.Name); ok {

@@ -229,3 +229,14 @@ func TestProcessWithUnusualCommandLine(t *testing.T) {
 		}
 	}
 }
+
+func TestKubeletDirOfMissingFileIgnoresWorkingDirectory(t *testing.T) {
+	workDir := t.TempDir() + "/cpu_manager_state"
+	if err := os.Mkdir(workDir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(workDir)
+	if dir, ok := KubeletDir(t.TempDir() + "/missing"); ok {
+		t.Errorf("a missing file of another name belongs to the kubelet in %s", dir)
+	}
+}
