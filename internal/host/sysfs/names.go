@@ -34,8 +34,11 @@ func readNames(fsys fs.FS, dir string, limit int, keep func(string) bool) ([]str
 			}
 		}
 		seen += len(entries)
-		if seen > entryLimit || len(names) > limit {
-			return nil, &TooManyError{Dir: dir, Limit: min(limit, entryLimit)}
+		if len(names) > limit {
+			return nil, &TooManyError{Dir: dir, Limit: limit}
+		}
+		if seen > entryLimit {
+			return nil, &TooManyError{Dir: dir, Limit: entryLimit}
 		}
 		if err == io.EOF {
 			slices.Sort(names)
