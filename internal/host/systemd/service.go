@@ -187,11 +187,27 @@ func (l *loader) loadWorkingDirectory() {
 	}
 	last := settings[len(settings)-1]
 	dir, err := l.specifiers.expand(strings.TrimPrefix(last.value, "-")) // "-" only makes the directory optional
+	if dir == "~" {
+		dir, err = l.homeDirectory()
+	}
 	if err != nil {
 		l.addError(last.wrapError(err))
 		return
 	}
 	l.WorkingDirectory = dir
+}
+
+// homeDirectory returns the home directory of the user that the service runs as, which is root by default. It fails for any other
+// user, because ckpt does not read the node's user database.
+func (l *loader) homeDirectory() (string, error) {
+	user := "root"
+	if settings := l.settings["User"]; len(settings) > 0 {
+		user = settings[len(settings)-1].value
+	}
+	if user != "root" && user != "0" {
+		return "", errors.New("the home directory of the service's user is not known")
+	}
+	return "/root", nil
 }
 
 // templateOf returns a@.service for a@b.service, and "" for a service that is no instance.

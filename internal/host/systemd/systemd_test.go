@@ -141,6 +141,21 @@ func TestLoad(t *testing.T) {
 	}
 }
 
+func TestHomeAsWorkingDirectory(t *testing.T) {
+	for settings, want := range map[string]string{ // "" means that the directory is not known
+		"WorkingDirectory=~":                   "/root",
+		"WorkingDirectory=-~\nUser=root":       "/root",
+		"WorkingDirectory=~\nUser=k8s\nUser=0": "/root",
+		"WorkingDirectory=~\nUser=k8s":         "",
+		"WorkingDirectory=/d\nUser=k8s":        "/d",
+	} {
+		s := Index(tree{etc + "a.service": "[Service]\nExecStart=/k\n" + settings}, "").Load("a.service")
+		if s.WorkingDirectory != want || (len(s.Errors) > 0) != (want == "") {
+			t.Errorf("%q: directory %q, errors %v; want %q", settings, s.WorkingDirectory, s.Errors, want)
+		}
+	}
+}
+
 func TestMasked(t *testing.T) {
 	for _, mask := range []string{"", "-> /dev/null"} {
 		s := Index(tree{etc + "a.service": mask, lib + "a.service": "[Service]\nExecStart=/k x"}, "").Load("a.service")
