@@ -64,6 +64,7 @@ type archive struct {
 	current      string   // the path of the member that was read last; "" at the end of the archive
 	waiting      []string // the queue: directories that are probably nodes, or in a node; the oldest first
 	trimmed      int      // the bytes that were in memory after makeRoom last called Trim
+	hasYielded   bool     // a node has been taken out of the archive and yielded
 	nested       bool     // one of the members is itself an archive
 	firstIgnored error    // says why the first skipped member was skipped; nil if none was
 }
@@ -89,8 +90,7 @@ func (a *archive) yieldNodes(members unpack.Reader) bool {
 		// Nodes wait in memory, because an archive may mix the files of several nodes. Once a node has been yielded before the
 		// end, the archive has proved too large for that. Waiting then helps little, so a lower limit is used.
 		maxBytes := maxWaiting
-		hasYieldedEarly := len(a.nodeParents) > 0 // takeAndYield fills this map
-		if hasYieldedEarly {
+		if a.hasYielded {
 			maxBytes = maxStreaming
 		}
 		if !a.yieldWaiting(maxBytes) || !a.makeRoom() {
@@ -188,24 +188,27 @@ func isWithin(name, dir string) bool {
 // is dropped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
 	holdsTooMuch := func() bool { return maxBytes == keepNoNode || a.Held() > maxBytes || len(a.waiting) > maxBehind }
-	kept := 0 // how many entries at the front of the queue stay there, because more of their files may follow
+	kept := 0                                                                // how many entries at the front of the queue stay there, because more of their files may follow
+	dequeue := func() { a.waiting = slices.Delete(a.waiting, kept, kept+1) } // removes the first entry behind those
 	for kept < len(a.waiting) && holdsTooMuch() {
 		dir := a.waiting[kept]
-		if isWithin(a.current, dir) {
+		if isWithin(a.current, dir) { // the usual case for the current node, which needs no search for its root
 			kept++
 			continue
 		}
-		owner, isInNode := a.enclosingNode(dir)
-		isInCurrentNode := isInNode && isWithin(a.current, owner.Root)
-		if isInCurrentNode && !slices.Contains(a.waiting[:kept], owner.Root) {
-			a.waiting[kept] = owner.Root // the current node stays in the queue, but only once, as its root directory
+		switch owner, isInNode := a.enclosingNode(dir); {
+		case !isInNode:
+			dequeue()
+		case !isWithin(a.current, owner.Root): // dir is in an earlier node
+			dequeue()
+			if !a.takeAndYield(owner) {
+				return false
+			}
+		case slices.Contains(a.waiting[:kept], owner.Root): // dir is in the current node, whose root is already kept
+			dequeue()
+		default: // dir is in the current node, whose root takes its place in the queue
+			a.waiting[kept] = owner.Root
 			kept++
-			continue
-		}
-		a.waiting = slices.Delete(a.waiting, kept, kept+1)
-		isInEarlierNode := isInNode && !isInCurrentNode
-		if isInEarlierNode && !a.takeAndYield(owner) {
-			return false
 		}
 	}
 	return true
@@ -218,6 +221,7 @@ func (a *archive) yieldWaiting(maxBytes int) bool {
 // later search from reporting them as failed copies of a node.
 func (a *archive) takeAndYield(found Options) bool {
 	found.Archive = a.Take(found.Root)
+	a.hasYielded = true
 	for dir := path.Dir(found.Root); !a.nodeParents[dir]; dir = path.Dir(dir) { // this ends at "/", which is its own parent
 		a.nodeParents[dir] = true
 	}
@@ -232,6 +236,7 @@ func (a *archive) takeAndYield(found Options) bool {
 func (a *archive) makeRoom() bool {
 	a.trimmed = min(a.trimmed, a.Held()) // the size after the last trim, or less if nodes have been yielded since
 	// Trim visits all files, which is slow. So it runs again only after the archive has grown by another maxOrdinary bytes.
+	// Growth up to maxWaiting does not count: that much may be waiting nodes, which yieldWaiting frees without losing a file.
 	nextTrimAt := max(a.trimmed, maxWaiting) + maxOrdinary
 	if a.Held() > nextTrimAt {
 		// Each call drops the largest files of one priority, until the others fit into the given number of bytes.

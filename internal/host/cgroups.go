@@ -58,8 +58,8 @@ func (r cgroupReader) readReservedCgroups() (found node.ReservedCgroups) {
 // reservedCgroupNames returns the distinct values of kubeReservedCgroup and systemReservedCgroup. It takes them from both
 // the node's own configuration and the simulated one, which has the user's --set options applied.
 //
-// It leaves out a value that is masked as a possible secret, because that is not the cgroup's real name. It also leaves out a
-// value that would be masked when printed, because ckpt collect stores the path of each faulty cgroup in its archive.
+// It leaves out a value that may be a secret. If the value is masked already, it is not the cgroup's real name. If it is not,
+// the secret would leak, because ckpt collect stores the path of each faulty cgroup in its archive.
 func (r cgroupReader) reservedCgroupNames() (names []string) {
 	release := r.snap.Kubelet.Release
 	if release == "" { // assume the newest release
@@ -68,7 +68,8 @@ func (r cgroupReader) reservedCgroupNames() (names []string) {
 	}
 	for _, c := range []config.Config{r.snap.Configured, r.snap.Input.Config} {
 		for _, cgroup := range config.Resolve(c, release, nil).ReservedCgroups() {
-			if !secret.HasMask(secret.Path(cgroup.Name)) && !slices.Contains(names, cgroup.Name) {
+			mayBeSecret := secret.HasMask(secret.Path(cgroup.Name)) // masked before, or by secret.Path
+			if !mayBeSecret && !slices.Contains(names, cgroup.Name) {
 				names = append(names, cgroup.Name)
 			}
 		}
@@ -114,17 +115,16 @@ func (r cgroupReader) cgroupV2Fault(cgroup string, available []string) node.Cgro
 	if lacking == nil || !isTopLevel {
 		return node.CgroupFault{Controllers: lacking}
 	}
-	// Before it checks this cgroup, the kubelet creates the cgroup of all pods. That step enables every controller for all
-	// cgroups at the top level. So a controller counts as lacking only if it is already enabled for the top level, which
-	// cgroup.subtree_control shows, and this cgroup still does not have it. If that file is missing, there is no evidence that
-	// the step will add anything, so the controllers that were found lacking above are reported.
+	// Before it checks this cgroup, the kubelet enables all controllers for the cgroups at the top level, as a part of creating the
+	// cgroup of all pods. So a controller that is not yet in the root's cgroup.subtree_control does not count as lacking.
 	topLevelControllers, err := r.files.readFile(cgroupMount + "/cgroup.subtree_control")
-	if err == nil {
-		lacking = lackingControllers(enabled, strings.Fields(string(topLevelControllers)))
-	} else if !IsMissing(err) {
+	switch {
+	case IsMissing(err): // nothing shows that the kubelet will add a controller
+		return node.CgroupFault{Controllers: lacking}
+	case err != nil:
 		return node.CgroupFault{Unreadable: true}
 	}
-	return node.CgroupFault{Controllers: lacking}
+	return node.CgroupFault{Controllers: lackingControllers(enabled, strings.Fields(string(topLevelControllers)))}
 }
 
 // lackingControllers returns the needed controllers of cgroup v2 that are available but not enabled.

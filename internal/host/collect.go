@@ -100,8 +100,8 @@ func maskState(ctx context.Context, name string, content []byte) []byte {
 	return secret.StateFile(ctx, name, content)
 }
 
-// MaskAlike masks the secrets in the nodes' state files, in place, as ckpt collect does. It skips the nodes that come from
-// ckpt collect, whose files are masked already. Without it, a collected file would differ from an unmasked copy of itself.
+// MaskAlike masks the secrets in the nodes' state files, in place, as ckpt collect does. That lets ckpt diff compare a node with
+// one from ckpt collect, without taking each mask for a difference. The nodes from ckpt collect are masked already, and are skipped.
 func MaskAlike(ctx context.Context, nodes []*node.Snapshot) {
 	for _, n := range nodes {
 		if n.Collected {

@@ -27,19 +27,14 @@ const (
 // Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
 // only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
-	// Normally the feature gates that the user has given to ckpt are passed to the simulated kubelet as a flag, so that it
-	// validates them as a real kubelet does. If only one manager, such as the CPU manager, is simulated, they stay in
-	// Input.Gates, where they apply even to a release that lacks them.
-	simulatesOneManager := r.opts.Only != ""
-	if !simulatesOneManager && len(r.opts.Gates) > 0 {
-		line = line.With("--feature-gates=" + config.GateList(r.opts.Gates))
-		r.snap.Input.Gates = nil
-		r.snap.AskedGates = r.opts.Gates
+	simulatesOneManager := r.opts.Only != "" // such as the CPU manager, and not the whole kubelet
+	if !simulatesOneManager {
+		line = r.moveGatesToFlag(line)
 	}
 	// If Source.Part is set, the configuration file need not declare its kind and apiVersion.
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
-	// The full versions are needed, because some feature gates exist only from a certain patch release on. The first version
-	// of a release counts: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
+	// The full versions are needed, because some feature gates exist only from a certain patch release on. The user's versions come
+	// first in the list, and so win: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
 	r.snap.Source.Versions = append(slices.Clip(r.opts.Versions), r.snap.Kubelet.Version)
 	r.readConfigFile()
 	if err := r.readDropIns(); err != nil {
@@ -57,6 +52,18 @@ func (r *reader) readConfig(line config.Line) error {
 	r.snap.Configured = r.snap.Source.Config()
 	r.snap.Input.Config = r.snap.Configured
 	return r.applySettings(line)
+}
+
+// moveGatesToFlag returns line with the feature gates that the user has given to ckpt as a flag, so that the simulated kubelet
+// validates them as a real one does. It removes them from Snapshot.Input.Gates, where readAll has put them, and where they would
+// apply even to a release that lacks them.
+func (r *reader) moveGatesToFlag(line config.Line) config.Line {
+	if len(r.opts.Gates) == 0 {
+		return line
+	}
+	r.snap.Input.Gates = nil
+	r.snap.AskedGates = r.opts.Gates
+	return line.With("--feature-gates=" + config.GateList(r.opts.Gates))
 }
 
 // applySettings applies the user's --set options to Snapshot.Source, and stores the configuration that results in

@@ -176,7 +176,9 @@ func (ch crossChecker) checkMovedDir() {
 	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
-	case ch.snap.Live && len(guaranteedPods) > 0: // a running system shows all its directories, so they are really elsewhere
+	case ch.snap.Live && len(guaranteedPods) > 0:
+		// A running system shows all its directories, so those of the pods are really elsewhere. A Guaranteed pod is required,
+		// because no other pod has exclusive CPUs or memory to lose.
 		ch.snap.StrayPods = true
 	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")):
 		// A copy of a node may simply have left the pods' directories out, so a second sign is needed: a container has
@@ -309,8 +311,9 @@ func (ch crossChecker) checkSimulation() {
 // gap if a patched kubelet may have written that file, because the refusal may then be wrong. unassigned are the online CPUs
 // that the file does not mention. kubeletAccepts says that the real kubelet runs with the current configuration.
 //
-// There are two signs of a patch. The first is that the real kubelet runs, and has itself left those CPUs out of the file.
-// The second is that the kubelet may be patched, and the file leaves out exactly the reserved CPUs.
+// There are two signs of a patch:
+//   - The real kubelet runs, and nothing else explains why the file lacks the unassigned CPUs.
+//   - The kubelet may be patched, and the file leaves out exactly the reserved CPUs.
 func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cpuset.CPUSet, kubeletAccepts bool) {
 	cfg := ch.snap.Configured.In(ch.snap.Kubelet.Release)
 	reserved := cpulist.Set(result.ReservedCPUs)
@@ -319,8 +322,10 @@ func (ch crossChecker) checkRefusedCPUState(result startup.Result, unassigned cp
 	if unassigned.IsEmpty() || !cfg.StaticCPU() || explainedByConfig {
 		return // the file was refused for another reason than the CPUs that it leaves out
 	}
+	// Some vendors' kubelets leave out the reserved CPUs on purpose, so only the others may need another explanation.
+	unassignedUnreserved := unassigned.Difference(reserved)
 	switch {
-	case kubeletAccepts && ch.omittedByKubelet(unassigned.Difference(reserved)):
+	case kubeletAccepts && ch.omittedByKubelet(unassignedUnreserved):
 		ch.addRunsAnywayGap("a "+startup.CPUManagerState, result.Error)
 	case ch.mayBePatched() && unassigned.Equals(reserved):
 		ch.addMaybePatchedGap(fmt.Errorf("%s leaves out exactly the reserved CPUs %s, as some vendors' kubelets do",

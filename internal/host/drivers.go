@@ -108,14 +108,15 @@ func (r driverReader) driverCheckpoints(claimed map[string][]string) (found map[
 	return found, unread
 }
 
-// readCheckpoint reads and decodes a driver's checkpoint. It returns nil if the file is not a checkpoint. A file that
-// does not parse counts as a corrupt checkpoint only if isDriver says that its directory belongs to a DRA driver.
+// readCheckpoint reads a driver's checkpoint through withQuota, and decodes it. It returns nil if the file is not a checkpoint. A
+// file that does not parse counts as a corrupt checkpoint only if isDriver says that its directory belongs to a DRA driver.
 //
 // Not every driver replaces its file atomically. So while the kubelet runs, a corrupt file is read again after a
 // moment.
-func (r driverReader) readCheckpoint(files *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
+func (r driverReader) readCheckpoint(withQuota *input.Reader, file string, isDriver bool) (*dradriver.Checkpoint, error) {
 	read := func() (*dradriver.Checkpoint, error) {
-		c, err := files.ReadFile(r.files.pathInRoot(file), nil)
+		var noBuffer []byte
+		c, err := withQuota.ReadFile(r.files.pathInRoot(file), noBuffer)
 		if err != nil {
 			return nil, err
 		}

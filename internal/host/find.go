@@ -69,10 +69,14 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 			return copied, onNode, path.Dir(onNode) == kubeletDir(copied)
 		}
 	}
-	// kubeletDir has to read the node's systemd units, which takes time. On this machine, most state files outside
-	// /var/lib/kubelet are mere copies, so the units are read only if dir has a pods directory, as a kubelet's directory does.
-	mayBeOnNode := opts.Root != "" || isDir(s.files, dir+"/pods")
-	return opts, file, mayBeOnNode && dir == kubeletDir(opts)
+	// Only the node at opts remains, and file is already a path on that node. kubeletDir has to read the node's systemd units, which
+	// takes time. On this machine, most state files outside /var/lib/kubelet are mere copies, so that time is spent only if dir
+	// has a pods directory, as a kubelet's directory does.
+	isThisMachine := opts.Root == ""
+	if isThisMachine && !isDir(s.files, dir+"/pods") {
+		return opts, file, false
+	}
+	return opts, file, dir == kubeletDir(opts)
 }
 
 // kubeletDir returns the path of the kubelet's directory (--root-dir) on the node at opts, or "" if the node cannot be

@@ -48,10 +48,11 @@ func (r *reader) readLaunch() config.Line {
 	line := config.NewLine(r.snap.Args.Strings())
 	if r.opts.Flags != nil {
 		line = *r.opts.Flags
-		// The node's own flags no longer matter, and so neither do the doubts about them: that a copy may lack one of their
-		// files, or that they were read from a running process and may differ at the next start.
-		r.snap.Omitted = nil
+		// The node's own flags no longer matter, and so neither do the doubts about them.
+		r.snap.Omitted = nil // the files with flags that a copy may lack
 		if r.snap.Origin == node.FromProcess {
+			// With FromProcess, the answer would say that it used the flags of the running kubelet. Presumed stands in for the
+			// user's flags, because no file on the node is known to contain them.
 			r.snap.Origin = node.Presumed
 		}
 	}

@@ -92,9 +92,10 @@ func (r *reader) checkPageSizes() {
 	}
 }
 
-// loadMachine reads the node's CPUs and memory, normally with ReadMachine. But while ckpt collect records the node, or its
-// output is being read, it reads /sys and /proc through r.files.root. That way the files are packed into the archive, and
-// are read back from it.
+// loadMachine reads the node's CPUs and memory, normally with ReadMachine.
+//
+// For ckpt collect and its archives, loadMachine reads /sys and /proc through r.files.root instead. That way the files are packed
+// into the archive, and are read back from there. A machine that the user gives in place of the node's is never recorded.
 func (r *reader) loadMachine() (Machine, error) {
 	// The tap records the files that are read for ckpt collect, or replays such a recording.
 	recordsOrReplays := r.files.root.Tap != nil

@@ -119,12 +119,13 @@ func (opts Options) StatePath(snap *node.Snapshot, f kubelet.File) string {
 		}
 		return filepath.Join(snap.HostDir, f.Name)
 	}
+	// snap.HostDir is where this process reaches the kubelet's directory, snap.Dir. With a custom --root-dir, the device manager's
+	// file is outside that directory, because it always stays below /var/lib/kubelet.
 	onNode := f.Path(snap.RootDir)
-	ignoresRootDir := onNode != path.Join(snap.Dir, f.Name) // as the device manager's checkpoint does
-	if ignoresRootDir {
-		return filepath.Join(opts.Root, onNode)
+	if isInKubeletDir := onNode == path.Join(snap.Dir, f.Name); isInKubeletDir {
+		return filepath.Join(snap.HostDir, f.Name)
 	}
-	return filepath.Join(snap.HostDir, f.Name)
+	return filepath.Join(opts.Root, onNode)
 }
 
 // newReader returns a reader of the node at opts, with its manifest loaded if it was collected. It fails if the root
@@ -133,7 +134,7 @@ func newReader(opts Options) (*reader, error) {
 	r := readerThrough(NewFileReader(opts.Root, opts.Stdin), opts)
 	if opts.Archive != nil {
 		r.files.root.Archive = opts.Archive
-		r.files.root.Limit = maxState
+		r.files.root.Limit = maxState // no larger file of an archive is kept in memory, whether it is a state file or not
 	}
 	// Reading a directory always fails, but the reason shows whether the root itself is usable.
 	if _, err := r.files.root.ReadFile("/", nil); input.ReasonOf(err) == input.BadRoot {
@@ -220,12 +221,14 @@ func (r *reader) hostDir() string {
 	if r.opts.Root == "" {
 		return r.snap.Dir
 	}
-	// Links are resolved inside the node's root first, because an absolute link would lead this process out of that root.
-	if dir, err := r.files.resolve(r.snap.Dir); err == nil {
-		root, _ := r.files.root.Resolve("/")
-		return filepath.Join(r.opts.Root, strings.TrimPrefix(dir, root))
+	// Links are resolved inside the node's root, because an absolute link would lead this process out of that root.
+	resolved, err := r.files.resolve(r.snap.Dir)
+	if err != nil { // for example, the node is in an archive, or a directory on the path is missing
+		return filepath.Join(r.opts.Root, r.files.pathInRoot(r.snap.Dir))
 	}
-	return filepath.Join(r.opts.Root, r.files.pathInRoot(r.snap.Dir))
+	// The result appears in messages, so it begins with the root as the user has spelled it.
+	resolvedRoot, _ := r.files.root.Resolve("/")
+	return filepath.Join(r.opts.Root, strings.TrimPrefix(resolved, resolvedRoot))
 }
 
 // Current and Next stand for releases that depend on the node: the installed release, and the release after it.

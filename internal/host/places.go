@@ -132,11 +132,11 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	return all
 }
 
-// searchEntries returns the nodes, archives and errors in dir that a command for single files would otherwise miss. Such a command
-// reads only files that lie directly in dir, so searchEntries always searches the subdirectories.
+// searchEntries returns the nodes, archives and errors that it finds in the subdirectories of dir. If dir has state files, it also
+// examines the files directly in dir.
 //
-// If dir has state files, the command reads only those, and would miss an archive beside them. In that case searchEntries
-// examines the files in dir too.
+// That is what a command such as "ckpt explain DIR" would otherwise miss. The command reads only files directly in dir, and if
+// there are state files among them, it reads only those and not an archive beside them.
 func (s *search) searchEntries(dir string) (found []match) {
 	entries, _ := s.files.Entries(dir)
 	hasStateFiles := hasStateFile(s.files, dir)

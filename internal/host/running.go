@@ -255,11 +255,13 @@ func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]runn
 // containerdSockets returns the paths at which containerd may listen. If the kubelet's runtime socket is evidently containerd's,
 // that is the only one. Otherwise no socket is configured, or it belongs to a proxy, and the result has the usual paths.
 func (r runningReader) containerdSockets() (sockets []string) {
-	isContainerd := strings.Contains(r.snap.RuntimeSocket, "containerd") || r.snap.RuntimeDir != ""
+	hasContainerdDir := r.snap.RuntimeDir != "" // set only if containerd's state directory was found at the configured socket
+	isContainerd := hasContainerdDir || strings.Contains(r.snap.RuntimeSocket, "containerd")
 	if r.snap.RuntimeSocket != "" && isContainerd {
 		return []string{r.snap.RuntimeSocket}
 	}
 	for _, dir := range r.containerdDirs() {
+		// The socket is in the state directory, or beside it as in /run/k0s/containerd.sock.
 		sockets = append(sockets, dir+"/containerd.sock", dir+".sock")
 	}
 	return sockets

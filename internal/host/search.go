@@ -83,9 +83,10 @@ func hasKubeletDir(files *input.Reader, l node.Layout) bool {
 	return isDir(files, l.Dir) || config.NewLine(l.Args.Strings()).Misspells("--root-dir")
 }
 
-// nodeOfKubeletDir returns the node whose kubelet's directory is dir. If dir is ROOT/var/lib/kubelet and not in an archive,
-// the node's root is ROOT. Otherwise dir is taken for a copy of only the kubelet's directory (Options.Bare). The bool is
-// false if dir cannot be resolved.
+// nodeOfKubeletDir returns the node whose kubelet's directory is dir. The bool is false if dir cannot be resolved.
+//
+// If dir is ROOT/var/lib/kubelet, the node's root is ROOT. Otherwise dir is taken for a copy of only the kubelet's directory
+// (Options.Bare). In an archive, dir is always such a copy: an archive is searched from its top, so ROOT would have been found first.
 func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 	opts, ok := s.rootedAt(dir)
 	// At this point opts.Root is dir itself.
@@ -99,12 +100,12 @@ func (s *search) nodeOfKubeletDir(dir string) (Options, bool) {
 }
 
 // nodeOfStateFiles returns the node whose kubelet's directory is dir, and reports whether there is one. There is none if
-// dir has no state file. There is also none if other nodes lie below dir: its state files are then single files that belong
-// to no node.
+// dir has no state file. There is also none if other nodes lie closely below dir: its state files are then single files that
+// belong to no node.
 func (s *search) nodeOfStateFiles(dir string) (Options, bool) {
-	const twoLevels = 2
+	const maxNodeDepth = 2             // as in DIR/nodes/node-1; deeper nodes are not looked for
 	hadNodeBelow := s.nodeParents[dir] // in an archive, a node is removed once it has been yielded
-	if hadNodeBelow || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, twoLevels) {
+	if hadNodeBelow || !hasStateFile(s.files, dir) || s.hasNodeRootBelow(dir, maxNodeDepth) {
 		return Options{}, false
 	}
 	return s.nodeOfKubeletDir(dir)
@@ -190,7 +191,7 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	}
 	entries = slices.DeleteFunc(entries, func(entry input.Entry) bool { return entry.Special || isMetadata(entry.Name) })
 	systemDirCount := s.countSystemDirs(dir)
-	isSystemRoot := systemDirCount > 1 && !hadNodeBelow // dir has etc, usr or the like, and is not a collection of nodes
+	isSystemRoot := systemDirCount > 1 && !hadNodeBelow // dir has several of etc, usr and the like, and is no collection of nodes
 	for _, entry := range entries {
 		entryPath := path.Join(dir, entry.Name)
 		if entry.Regular || !isDir(s.files, entryPath) {
@@ -208,15 +209,26 @@ func (s *search) findNodesBelow(dir string, depth int) (found []match, hasNode b
 	if hasNode || depth == startDepth || slices.ContainsFunc(found, match.isArchive) {
 		return found, hasNode
 	}
-	// This subdirectory has neither a node nor an archive, but the user may expect a node here. For example, an empty node-3
-	// beside node-1 and node-2 suggests that copying has failed. Far from any node, an empty directory means nothing. So the
-	// error is marked as doubtful, and the parent decides whether to keep it. For the root of a system, there is no doubt.
-	mayBeFailedCopyOfNode := len(entries) == 0 || systemDirCount > 0
+	return errorsOfDirWithoutNodes(dir, len(entries), systemDirCount, found), false
+}
+
+// errorsOfDirWithoutNodes returns what a search reports for a subdirectory dir in which it has found neither a node nor an archive.
+// dir has entryCount entries, of which systemDirCount are directories such as etc and usr. errorsBelow are the errors from those
+// entries.
+//
+// A doubtful error is reported only if there are nodes or archives beside its directory. For example, an empty node-3 beside node-1
+// and node-2 suggests that copying has failed. Far from any node, an empty directory means nothing.
+func errorsOfDirWithoutNodes(dir string, entryCount, systemDirCount int, errorsBelow []match) []match {
+	isSystemRoot := systemDirCount > 1
+	if isSystemRoot {
+		return []match{{err: notCheckedError(dir)}}
+	}
+	mayBeFailedCopyOfNode := entryCount == 0 || systemDirCount == 1
 	if mayBeFailedCopyOfNode {
-		return []match{{err: notCheckedError(dir), doubtful: !isSystemRoot}}, false
+		return []match{{err: notCheckedError(dir), doubtful: true}}
 	}
 	// The subdirectories of dir have no node beside them, so the doubtful errors about them are dropped.
-	return slices.DeleteFunc(found, func(m match) bool { return m.doubtful }), false
+	return slices.DeleteFunc(errorsBelow, func(m match) bool { return m.doubtful })
 }
 
 // isMetadata reports whether a file name belongs to the internal data of macOS, Git or a Kubernetes projected volume (such
@@ -253,7 +265,7 @@ func (s *search) searchFile(file string) []match {
 func (s *search) hasArchiveContent(file string) (bool, error) {
 	f, err := s.files.Open(file)
 	if s.opts.Archive != nil { // when the outer archive was read, a member that is an archive was marked with errNested
-		return errors.Is(err, errNested), nil
+		return errors.Is(err, errNested), nil // f is in memory, and needs no Close
 	}
 	if err != nil {
 		return false, err

@@ -150,6 +150,7 @@ func (r *reader) checkKubeletDir() {
 	}
 	if problem != "" {
 		err := errors.New(problem + ", so the kubelet is unlikely to start")
+		// The gap needs the path of a file, and cpu_manager_state stands for all. A gap in any state file makes the answer unknown.
 		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), err)
 	}
 }

@@ -38,8 +38,8 @@ type staticPodReader struct {
 // node has now. Pods are matched to manifests by name, because the UID is a hash that depends on the kubelet's build. A pod
 // is left out if it has several different manifests, or if its UID cannot be determined.
 //
-// The result's field Dir says whether the list can be trusted to be complete. If Dir is DirUnknown, a running static pod may
-// be missing from the list although its manifest exists. With any other value, the next kubelet will stop such a pod.
+// The result's field Dir says what it means if a running static pod is not in the list. With DirUnknown, the pod may still have a
+// manifest. With any other value, the pod has no manifest, and the next kubelet will stop it.
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dirState := r.readStaticManifests()
 	uids, allIdentified := r.staticPodUIDs(evidence)
@@ -147,8 +147,8 @@ func (r staticPodReader) matchManifest(manifest staticManifest, uids []string, e
 		}
 		return "", "" // no edit explains the difference, so the pod does not come from this manifest
 	}
-	manifestGivesOtherUID := !uidIsHash && manifest.spec.UID != uid
-	if manifestGivesOtherUID {
+	uidCanComeFromManifest := uidIsHash || manifest.spec.UID == uid
+	if !uidCanComeFromManifest {
 		return "", ""
 	}
 	// A manifest that is older than the kubelet's last start has already been read by that kubelet.

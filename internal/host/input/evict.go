@@ -80,7 +80,7 @@ type shedChoice struct {
 // whether a itself must stay.
 func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) shedChoice {
 	choice := shedChoice{mustStay: a.Priority > priority}
-	mostFreeable := minBytes
+	mostFreeable := 0 // in the child that leads to choice.dirPath
 	for name, child := range a.files {
 		inChild := child.findDirToShed(priority, minBytes)
 		choice.freeable += inChild.freeable
@@ -89,12 +89,12 @@ func (a *archiveEntry) findDirToShed(priority Priority, minBytes int) shedChoice
 		} else {
 			choice.freeable += child.ownCost(name)
 		}
-		if inChild.freeable < mostFreeable {
+		if inChild.freeable < minBytes {
 			continue
 		}
 		dirPath := "/" + name + inChild.dirPath
 		freesMore := inChild.freeable > mostFreeable
-		winsTie := dirPath > choice.dirPath // so that the result does not depend on the order of the map
+		winsTie := inChild.freeable == mostFreeable && dirPath > choice.dirPath // so that the order of the map does not matter
 		if freesMore || winsTie {
 			mostFreeable, choice.dirPath = inChild.freeable, dirPath
 		}

@@ -151,10 +151,11 @@ func (r *Recording) recordParents(name string) {
 func (e *recorded) setFound(name string, p place) {
 	e.exists = true
 	if p.mode()&fs.ModeSymlink != 0 {
-		// p is a link only if it comes from Lstat. Other lookups of the same path follow the link, and record its target in e. If
-		// the target was already read or is a directory, its metadata must not be replaced by that of the link.
-		targetRecorded := e.wasRead || e.mode.IsDir()
-		if !targetRecorded {
+		// p is a link only if it comes from Lstat. Other lookups of the same path follow the link, and share the record e. A target
+		// that was read or is a directory has content to pack, so its metadata must stay. Any other path can be packed as a link.
+		// e.missing stays as it is, because a link also exists if its target does not.
+		targetHasContent := e.wasRead || e.mode.IsDir()
+		if !targetHasContent {
 			e.status, _ = p.stat()
 		}
 		return

@@ -58,6 +58,7 @@ func resolveBelow(realRoot, path string) (string, error) {
 	if err != nil {
 		return "", &rootError{realRoot, err}
 	}
+	// Every step that the walk derives from start is a stepWithPath too. If a name does not exist, that step sets missingPath.
 	var missingPath string
 	start := stepWithPath{step: top, path: filepath.Clean(realRoot), missing: &missingPath}
 	w := &walk{steps: []step{start}}

@@ -101,9 +101,8 @@ func (r *Result) restoreDistributionTexts() {
 		r.GeneratedFrom = k0sProfiles
 	case r.Distribution == "k3s" || r.Distribution == "RKE2":
 		r.FlagList = rancherFlagList
-		// Older releases have the advice "kubelet-arg in FILE", and newer ones an advice that names the directory of drop-ins.
-		adviceBeforeFile := flagListAdvice("")
-		if file, namesFile := strings.CutPrefix(stored, adviceBeforeFile); namesFile {
+		// The stored text is "kubelet-arg in FILE" if k3s or RKE2 uses no drop-ins. Otherwise it names the directory of drop-ins.
+		if file, namesFile := strings.CutPrefix(stored, flagListAdvicePrefix); namesFile {
 			r.GeneratedFrom = flagListAdvice(secret.Path(file))
 		} else if r.GatedDropIns != nil {
 			r.GeneratedFrom = dropInAdvice(secret.Path(r.GatedDropIns.Dir))

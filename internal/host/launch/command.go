@@ -206,12 +206,15 @@ func (l *launch) unwrapCommand(c command) []command {
 	return append(all, skippedCommands(sh, c.setting)...)
 }
 
+// noOpCommand is the shell's built-in command that does nothing. skippedCommands passes it the text that was not evaluated.
+const noOpCommand = ":"
+
 // skippedCommands returns the parts of a script that sh has not evaluated, such as here-documents and $(...), in the form of
 // commands. Those parts may still delete state files, and ckpt searches only commands for deletions. So each part becomes the
-// argument of ":", the shell's command that does nothing. setting names where the script is run, such as ExecStartPre.
+// argument of noOpCommand. setting names where the script is run, such as ExecStartPre.
 func skippedCommands(sh *shell.Shell, setting string) (all []command) {
 	for _, text := range sh.Skipped {
-		all = append(all, command{argv: []word{{Text: ":", File: text.File}, text}, setting: setting})
+		all = append(all, command{argv: []word{{Text: noOpCommand, File: text.File}, text}, setting: setting})
 	}
 	return all
 }

@@ -40,7 +40,7 @@ func (l *launch) findDeletions(commands []command) {
 		}
 		mayDeleteAnyFile := deletesIndirectly || len(maybeDeleted) == len(stateFiles)
 		if mayDeleteAnyFile {
-			if !anyMentionsState && l.isGeneralPurpose(c, writtenIn) {
+			if !anyMentionsState && l.isUnrelatedDeletion(c, writtenIn) {
 				continue
 			}
 			maybeDeleted = []string{node.AnyStateFile}

@@ -39,11 +39,11 @@ func (l *launch) hiddenDeletion(c command) (file string, found bool) {
 	return script.File, hasDeletingWord([]word{script})
 }
 
-// unfollowedScript returns the text and the path of the script that c runs. It is for scripts that ckpt has not evaluated,
+// unfollowedScript returns the text and the path of the script file that c runs. It is for scripts that ckpt has not evaluated,
 // because they are not shell scripts or are nested too deeply. If c runs an interpreter, the script is its first argument
 // that is a readable file. The text is empty if c runs no script.
 func (l *launch) unfollowedScript(c command) word {
-	if c.program() == ":" { // not a program, but the marker for script text that was not evaluated
+	if c.program() == noOpCommand { // it runs no file; any text is in its own arguments
 		return word{}
 	}
 	if !interpreter.MatchString(c.baseName()) {
@@ -62,16 +62,16 @@ func (l *launch) unfollowedScript(c command) word {
 // notAboutFiles are programs for which an argument such as "rm" is normally a subcommand or a message.
 var notAboutFiles = []string{"crictl", "ctr", "docker", "nerdctl", "podman", "rkt", "echo", "logger", "printf"}
 
-// isGeneralPurpose reports whether a deletion most likely has nothing to do with the kubelet. c is the command that may
-// delete something, and file is the file that contains the deleting word.
+// isUnrelatedDeletion reports whether a deletion most likely has nothing to do with the kubelet. c is the command that may
+// delete something, and file is the unit or script in which a word such as "rm" was found.
 //
 // That holds if file is one of the system's standard tools, or a sourced library, most of whose functions never run. It
 // also holds for a command such as "docker rm", which does not remove files.
-func (l *launch) isGeneralPurpose(c command, file string) bool {
+func (l *launch) isUnrelatedDeletion(c command, file string) bool {
 	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
 	}
-	isUnevaluatedText := c.program() == ":" // skippedCommands marks script text that was not evaluated in this way
+	isUnevaluatedText := c.program() == noOpCommand // see skippedCommands
 	if slices.Contains(deleters, c.baseName()) || isUnevaluatedText {
 		return false
 	}

@@ -145,13 +145,19 @@ func (l *launch) compareWithProcess(p *process) {
 			}
 		}
 	}
+	socketCreated := l.host.Listening(l.Dir)
 	l.Process = &node.Process{}
-	pastStartup := l.readStartTimes(p)
+	l.Process.Started, l.Process.Ready = p.startTimes(l.host, socketCreated)
+	// It is not enough that p exists, because a kubelet that rejects its flags also exists for a moment at each restart.
+	listens := !socketCreated.IsZero()
+	pastStartup := listens || p.hasRunFor(l.host, time.Minute)
 	if !pastStartup || l.Version == "" {
 		return
 	}
-	runsOtherBinary := p.exe != l.Binary && l.runningVersion(p) != l.Version
-	if runsOtherBinary {
+	// A binary at another path counts as the same if it has the same version. If an upgrade has replaced the file, the paths
+	// differ, because the kernel then adds " (deleted)" to p.exe.
+	runsSameBinary := p.exe == l.Binary || l.runningVersion(p) == l.Version
+	if !runsSameBinary {
 		return
 	}
 	// Current means that p has the binary and the arguments that the next start will have. k0s and RKE2 add flags that ckpt does
@@ -184,28 +190,29 @@ func (l *launch) runningVersion(p *process) string {
 
 var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
 
-// readStartTimes records in l.Process when the kubelet p started and when it became ready. The kubelet counts as ready from the
-// creation of the socket at which it listens. Both times stay zero if it does not listen.
-//
-// The result reports whether p has got past its startup, which is so if it listens or has run for a minute. It is not enough
-// that the process exists, because a kubelet that rejects its flags also exists for a moment at each restart.
-func (l *launch) readStartTimes(p *process) (pastStartup bool) {
-	socketCreated := l.host.Listening(l.Dir)
-	listens := !socketCreated.IsZero()
-	l.Process.Ready = socketCreated
-	l.Process.Started = socketCreated // an estimate, which is replaced below if /proc shows the exact time
-	startedAfterBoot, known := p.readStartAfterBoot(l.host)
-	if !known {
-		return listens
+// startTimes returns when the kubelet p started and when it became ready. socketCreated is the time of the socket for device
+// plugins, whose creation makes a kubelet ready. If no kubelet listens, socketCreated is zero, and so are both results.
+func (p *process) startTimes(h Host, socketCreated time.Time) (started, ready time.Time) {
+	if socketCreated.IsZero() {
+		return time.Time{}, time.Time{}
 	}
-	if booted, known := readBootTime(l.host); known && listens {
-		l.Process.Started = booted.Add(startedAfterBoot)
-		if socketCreated.Before(l.Process.Started) {
-			l.Process.Ready = time.Time{} // the socket is that of an earlier kubelet
-		}
+	afterBoot, startIsKnown := p.readStartAfterBoot(h)
+	booted, bootIsKnown := readBootTime(h)
+	if !startIsKnown || !bootIsKnown {
+		return socketCreated, socketCreated // the start is an estimate
 	}
-	ranForAMinute := uptimeExceeds(l.host, startedAfterBoot+time.Minute)
-	return listens || ranForAMinute
+	started = booted.Add(afterBoot)
+	if socketCreated.Before(started) {
+		// An earlier kubelet has left that socket. p may already listen at its pod resources socket, but is not ready yet.
+		return started, time.Time{}
+	}
+	return started, socketCreated
+}
+
+// hasRunFor reports whether the process p started more than d ago. It is false if /proc does not show that.
+func (p *process) hasRunFor(h Host, d time.Duration) bool {
+	afterBoot, known := p.readStartAfterBoot(h)
+	return known && uptimeExceeds(h, afterBoot+d)
 }
 
 // uptimeExceeds reports whether the node was booted more than d ago. It is false if /proc/uptime cannot be read.

@@ -37,7 +37,9 @@ const rancherFlagList = "kubelet-arg"
 
 // flagListAdvice tells an operator where to change a setting if k3s or RKE2 uses no drop-ins: in the kubelet-arg list
 // of its configuration file.
-func flagListAdvice(file string) string { return rancherFlagList + " in " + file }
+func flagListAdvice(file string) string { return flagListAdvicePrefix + file }
+
+const flagListAdvicePrefix = rancherFlagList + " in "
 
 // dropInAdvice tells an operator where to change a setting if k3s or RKE2 reads drop-ins from dir.
 func dropInAdvice(dir string) string {

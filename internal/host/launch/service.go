@@ -306,22 +306,22 @@ func (l launch) fromOpenRC(name string) *launch {
 	sh.Run(l.readOptional(settingsFile), settingsFile)
 	sh.Run(script, scriptFile)
 	l.workDir = sh.Var("directory").Text
-	beforeKubelet := sh.Commands
+	scriptCommands := sh.Commands // those of the two files; the next Run appends the kubelet's command
 	// OpenRC passes the command and its arguments through the shell once more, as one line, which splits them and removes
 	// quotes. The same is done here. If the line turns into several commands, or none, it is not understood.
 	args := sh.Var("command_args")
 	sh.Run(`"$command" `+strings.ReplaceAll(args.Text, "\n", " "), cmp.Or(args.File, scriptFile))
-	added := sh.Commands[len(beforeKubelet):]
+	added := sh.Commands[len(scriptCommands):]
 	if len(added) != 1 {
 		l.addNotUnderstoodGap(scriptFile, fmt.Errorf("ckpt cannot work out command_args in %s", scriptFile))
 		return &l
 	}
 	l.followMainCommand(command{argv: added[0].Argv, env: sh.Vars()})
 	// The rest of the script may delete state files.
-	const setting = "the init script"
-	commands := skippedCommands(sh, setting)
-	for _, c := range beforeKubelet {
-		commands = append(commands, command{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: setting})
+	const runBy = "the init script" // OpenRC has no setting such as ExecStartPre that a message could name
+	commands := skippedCommands(sh, runBy)
+	for _, c := range scriptCommands {
+		commands = append(commands, command{argv: c.Argv, conditional: c.Conditional, scripted: true, setting: runBy})
 	}
 	l.findDeletions(commands)
 	return &l

@@ -91,7 +91,7 @@ func (l *launch) readVersion(file string) {
 	if l.Version != "" {
 		return
 	}
-	file = l.printablePath(file)
+	file = l.printablePath(file) // this changes only a path that does not exist, so an existing binary can still be opened
 	switch version, err := l.host.Version(file); {
 	case errors.Is(err, systemd.ErrMissing):
 		l.versionErr = cmp.Or(l.versionErr, fmt.Errorf("%s is missing", file))
@@ -136,19 +136,21 @@ func (l *launch) findVersion(p *process) {
 	case l.mayStartAnyKubelet: // the service's command is not understood, so a binary at a usual path may be the wrong one
 	default:
 		l.findUsualBinary()
-		l.Guessed = l.Version != "" && l.host.Exists("/proc/1") // on a running system, nothing confirms that the binary is in use
-	}
-	// l.versionErr is reported only if the version stays unknown. If a service or a process was found, the node does have a
-	// kubelet, so the reason must say that only its binary is missing.
-	if l.Origin != node.Presumed {
-		l.versionErr = cmp.Or(l.versionErr, errors.New("the kubelet's binary was not found"))
+		// A running system would show a service or a process that uses the binary. A copy may just have left those out.
+		isRunningSystem := l.host.Exists("/proc/1")
+		l.Guessed = l.Version != "" && isRunningSystem
 	}
 	if l.Version == "" {
 		l.Version = packagedVersion(l.host)
 	}
-	if l.Version == "" {
-		l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, errors.New("no kubelet was found on this node")))
+	if l.Version != "" {
+		return
 	}
+	notFound := errors.New("no kubelet was found on this node")
+	if foundServiceOrProcess := l.Origin != node.Presumed; foundServiceOrProcess {
+		notFound = errors.New("the kubelet's binary was not found")
+	}
+	l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, notFound))
 }
 
 // packagedVersion returns the version of the kubelet's package in the package lists of an sos report, or "" if there is none.

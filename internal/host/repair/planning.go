@@ -82,9 +82,8 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 // setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now, without the
 // fix. A job uses this to decide whether it may start the kubelet when it has written nothing.
 //
-// p.Harm stays nil if the pods lose nothing. It also stays nil if the plan is for the installed release, has nothing to write,
-// and the user has allowed losses, because the start is then all that the user asks for. If the effect of the start is not known,
-// p.Harm is set only if pods may be running. The returned error means that the node could not be assessed.
+// p.Harm stays nil if the pods lose nothing, or if the user has accepted the loss. If the effect of the start is not known, p.Harm
+// is set only if pods may be running. The returned error means that the node could not be assessed.
 func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOptions) (err error) {
 	installed := p.Assessment.Before
 	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet
@@ -97,7 +96,9 @@ func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOpt
 	}
 	// A kubelet that fails to start leaves the running pods alone too.
 	podsAreSafe := installed.Main.Stops || installed.SparesRunningPods()
-	lossAccepted := o.AllowLoss && len(p.Files) == 0 && !p.OtherRelease
+	// --allow-loss accepts the losses of the plan. Those are the losses of this start only if the plan consists of just this start.
+	planIsOnlyThisStart := len(p.Files) == 0 && !p.OtherRelease
+	lossAccepted := o.AllowLoss && planIsOnlyThisStart
 	if podsAreSafe || lossAccepted {
 		return nil
 	}

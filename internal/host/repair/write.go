@@ -12,16 +12,13 @@ import (
 // Write replaces state files of one kubelet, or any single file, without stopping or starting anything. It fails if that
 // kubelet runs or is about to start.
 //
-// Each Path in files is given as a path on the node at root. Write overwrites it with the path at which this process reaches the
-// file: with the root /host, /var/lib/kubelet/x becomes /host/var/lib/kubelet/x.
+// Each files[i].Path is given as a path on the node at root. Write changes that field in place, to the path at which this process
+// reaches the file: with the root /host, /var/lib/kubelet/x becomes /host/var/lib/kubelet/x.
 func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	if len(files) == 0 {
 		return nil
 	}
-	// The first file shows which kubelet is concerned. For that, links are resolved only in its directory: a state file that is
-	// a link to elsewhere still belongs to the kubelet in whose directory the link is.
-	parent, name := filepath.Split(files[0].Path)
-	parent, err = resolvePath(root, parent+".") // the "." is for a bare file name, whose parent is ""
+	kubeletDir, isStateFile, err := kubeletDirOf(root, files[0].Path) // the first file shows which kubelet is concerned
 	if err != nil {
 		return err
 	}
@@ -32,7 +29,6 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 		}
 	}
 	plan := Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}
-	kubeletDir, isStateFile := rewrite.KubeletDir(filepath.Join(parent, name))
 	if isStateFile {
 		// With this scope, FindService recognizes the kubelet by its directory, even if the files do not exist yet.
 		plan.Scope, plan.Dir = WholeNode, kubeletDir
@@ -52,4 +48,17 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	releaseSignals := HoldSignals()
 	defer releaseSignals()
 	return job.Apply(ctx)
+}
+
+// kubeletDirOf returns where this process reaches the directory of the kubelet that owns file, a path on the node at root.
+// isStateFile is false if no kubelet owns it. A state file that is a link to elsewhere still belongs to the kubelet in whose
+// directory the link is.
+func kubeletDirOf(root, file string) (dir string, isStateFile bool, err error) {
+	parent, name := filepath.Split(file)
+	parent, err = resolvePath(root, parent+".") // the "." is for a bare file name, whose parent is ""
+	if err != nil {
+		return "", false, err
+	}
+	dir, isStateFile = rewrite.KubeletDir(filepath.Join(parent, name))
+	return dir, isStateFile, nil
 }

@@ -181,6 +181,9 @@ func guessMarkup(text []byte) Kind {
 
 // looksLikeYAML reports whether text starts like a YAML document. It judges by the first line that is neither empty nor a
 // comment, which must be "---", or start with "key:" or "- key:".
+//
+// A second ": " in that line suggests an error of a shell, such as "cat: x: No such file". Such a line is rejected, although it may
+// be valid YAML, as "a: {b: c}" is.
 func looksLikeYAML(text []byte) bool {
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSpace(line)
@@ -193,7 +196,6 @@ func looksLikeYAML(text []byte) bool {
 		line = bytes.TrimPrefix(line, []byte("- "))
 		key, value, found := bytes.Cut(line, []byte(":"))
 		startsWithKey := found && yamlKey.Match(key) && (len(value) == 0 || value[0] == ' ')
-		// YAML allows ": " in a value only within quotes or brackets. Such a line is more likely an error message of a shell.
 		hasSecondColon := bytes.Contains(value, []byte(": "))
 		return startsWithKey && !hasSecondColon
 	}

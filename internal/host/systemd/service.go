@@ -151,7 +151,8 @@ func (u *Units) Load(name string) *Service {
 func (l *loader) readUnitFile(u *Units) {
 	for _, file := range slices.Concat(u.paths[l.Name], u.paths[templateOf(l.Name)]) {
 		text, exists := l.readFile(file)
-		isMask := exists && text == "" && len(l.Errors) == 0 // empty, and not because reading failed
+		readFailed := len(l.Errors) > 0 // the unit file is read first, so any error is from this read
+		isMask := exists && text == "" && !readFailed
 		if isMask {
 			l.Mask = file
 			continue
