@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
@@ -66,7 +67,7 @@ func cutEmbeddedJSON(file []byte) (name string, embedded []byte, ok bool) {
 	openingQuote := len(match[0]) - 1
 	unclosed := bytes.TrimRight(file[openingQuote:], `\`) // a backslash at the end would escape the closing quote
 	var content string
-	if json.Unmarshal(append(unclosed, '"'), &content) != nil {
+	if json.Unmarshal(slices.Concat(unclosed, []byte(`"`)), &content) != nil {
 		return "", nil, false
 	}
 	return string(match[1]), []byte(content), true

@@ -12,6 +12,7 @@ var truncatedFiles = map[string]string{
 	`{"policyName":"static","entries":{"a":{"c":"1"}, ...},"checksum":1}`:     `{"policyName":"static","entries":{"a":{"c":"1"}}}`,
 	`{"Data":"{\"kind\":\"K\",\"List\":[{\"a\":\`:                             `{"Data":"{\"kind\":\"K\",\"List\":[{}]}"}`,
 	`{"data":"{\"entries\":{\"a`:                                              `{"data":"{\"entries\":{}}","checksum":0}`,
+	`{"data":"{}","note":"cut\`:                                               `{"data":"{}"}`,
 	`{"policyName":"static","checksum":1,"data":"{\"entries\":{}`:             `{"policyName":"static","checksum":1}`,
 
 	`{"policyName":"static","checksum":1}`:  "",
