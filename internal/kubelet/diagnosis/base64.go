@@ -9,7 +9,7 @@ import (
 func (s *search) tryBase64Edits(p *place) {
 	candidate := []byte(p.Value)
 	var decoded [3]byte
-	var printed [12]byte
+	var printed [len("255 255 255")]byte
 	for i, current := range candidate {
 		for letter := range len(base64Kind.letters) {
 			candidate[i] = base64Kind.letters[letter]
@@ -18,7 +18,7 @@ func (s *search) tryBase64Edits(p *place) {
 			if err != nil || candidate[i] == current {
 				continue
 			}
-			if s.text.ReplaceBytes(p.From, p.To, appendNumbers(printed[:0], decoded[:n])) {
+			if s.text.FitsWithBytes(p.From, p.To, appendNumbers(printed[:0], decoded[:n])) {
 				s.recordOldValue(p, string(candidate))
 			}
 		}

@@ -26,7 +26,7 @@ func (s *search) tryBetweenValues() {
 	// Such damage is plausible only if it has broken the JSON or the name of a field.
 	isPlausible := !json.Valid(s.doc.Text) || slices.ContainsFunc(s.doc.Nodes, func(n *node) bool { return n.Unknown })
 	record := func(from, to int, old string) { s.recordMatch(isPlausible, bytesChange(from, to, old)) }
-	tryGap := func(first, last int) {
+	tryOffsets := func(first, last int) { // includes last
 		for i := first; i <= last && !s.stopped(); i++ {
 			s.tryByteEdits(i, len(s.doc.Text), record)
 		}
@@ -35,10 +35,10 @@ func (s *search) tryBetweenValues() {
 	s.triedImplausible += byteValues * uint64(len(s.doc.Text))
 	gapStart := 0
 	for _, p := range s.places {
-		tryGap(gapStart, p.contentFrom-1)
-		gapStart = p.contentTo + 1
+		tryOffsets(gapStart, p.contentFrom-1)
+		gapStart = p.contentTo + 1 // the offset contentTo is left to tryCharacterEdits, which tries to append a byte to p there
 	}
-	tryGap(gapStart, len(s.doc.Text))
+	tryOffsets(gapStart, len(s.doc.Text))
 }
 
 // byteValues is the number of values that a byte can have.
@@ -60,12 +60,12 @@ func (s *search) tryByteEdits(i, end int, onMatch func(from, to int, replacement
 	if replacement, ok := s.text.OneByte(i, i+size); ok {
 		onMatch(i, i+size, string([]byte{replacement}))
 	}
-	if s.text.Without(i, i+size) {
+	if s.text.FitsWithout(i, i+size) {
 		onMatch(i, i+size, "")
 	}
 	if i+1 < end {
 		swappedPair := string([]byte{s.doc.Text[i+1], s.doc.Text[i]})
-		if s.text.Replace(i, i+2, swappedPair) {
+		if s.text.FitsWith(i, i+2, swappedPair) {
 			onMatch(i, i+2, swappedPair)
 		}
 	}

@@ -112,10 +112,12 @@ func (s *search) tryAddedCPUEntry(c *cpuSets) {
 	if c.defaultIndex < 0 {
 		return
 	}
+	isMapEntry := func(n *node) bool { return n != nil && n.Key }
 	for i, p := range c.places {
-		// The added entry may be the container at p, or the whole pod around it. The CPUs are collected from p to the end of
-		// the entry, so a pod gets all of its CPUs when p is its first container.
-		for entry := p.node; entry != nil && entry.Key && !s.stopped(); entry = entry.Up {
+		// The added entry may be the container at p, or the whole pod around it.
+		for entry := p.node; isMapEntry(entry) && !s.stopped(); entry = entry.Up {
+			// Collect the CPUs from p to the end of the entry. For a pod, the candidate that matters is the one from its first
+			// container, which has all of its CPUs. The later containers only add candidates with fewer CPUs.
 			assigned := new(big.Int)
 			for j := i; j < len(c.places) && c.places[j].From < entry.To; j++ {
 				assigned.Or(assigned, c.sets[j])

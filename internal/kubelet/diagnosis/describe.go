@@ -10,7 +10,7 @@ import (
 )
 
 // describe sets the kind, path and values of x from a list of differences, which must not be empty. One difference
-// becomes the main one, and the others go into x.Also.
+// becomes the main one, and the others go into x.Also. describe may reorder the list.
 //
 // If the only difference is in a value that may contain secrets, x shows at most the changed bytes, and describe returns
 // their offset within the value. Otherwise it returns 0.
@@ -22,10 +22,10 @@ func (x *Explanation) describe(list []difference) (offsetInValue int) {
 		x.Path, x.Old, x.New = added.Path(), removed.Written, added.Written
 		return 0
 	case KindPair: // several changes without a pattern
-		// The file lists the shared resources before the containers, but the change to a container should be named first.
+		// The last difference becomes the main one, because the file lists the containers after the shared resources.
 		slices.Reverse(list)
-		// For example, a container was added, and its CPUs were removed from the default cpuset.
-		if startsWithAddedEntry := list[0].was == nil; startsWithAddedEntry {
+		// An added entry decides the kind, as when a container was added and its CPUs were removed from the default cpuset.
+		if mainIsAddedEntry := list[0].was == nil; mainIsAddedEntry {
 			x.Kind = KindAdded
 		}
 	}
@@ -68,8 +68,10 @@ func kindOfDifferences(list []difference) string {
 		allNullOrEmpty = allNullOrEmpty && d.isInBothFiles() && isNullOrEmpty(d.was) && isNullOrEmpty(d.now)
 	}
 	first := list[0]
-	// KindNull also stands for a struct field that only one of the two files writes.
+	// A struct field that only the damaged file has is KindNull if it is empty and nothing else differs. Otherwise it is KindAdded.
 	emptyFieldAdded := allAdded && len(list) == 1 && isField(first.now) && isNullOrEmpty(first.now)
+	// A struct field that only the original has is KindNull whatever its value, because KindMissing is for entries of maps and
+	// lists. If several things are missing, the first decides, since the explanation names that one.
 	fieldLeftOut := allMissing && isField(first.was)
 	switch {
 	case len(list) == 2 && first.isRenamed(list[1]):
@@ -161,8 +163,11 @@ func (x *Explanation) locate(blob []byte, v Version, offsetInValue int) {
 
 // pinpoint fills in x for a damaged file that cannot be parsed, and so cannot be compared value by value. was is the
 // original file, and now is the damaged one. x describes the range from the first to the last byte in which they
-// differ. If that range lies within one name or value, x shows all of that name or value, unless it may contain
-// secrets.
+// differ, in the first of these ways that applies:
+//   - The range has NUL bytes: x says where the damage starts.
+//   - It lies within one name or value: x shows all of that name or value, unless it may contain secrets.
+//   - It is short: x shows the changed bytes.
+//   - It is long: x says that one of the file's two copies of the state is damaged.
 func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	const maxShown = 40
 	from, wasEnd, nowEnd := differingRange(was, now)
@@ -177,7 +182,8 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	}
 	switch {
 	case bytes.IndexByte(now[from:nowEnd], 0) >= 0:
-		x.Kind, x.Path = KindTruncated, v.Data
+		x.Kind = KindTruncated
+		x.Path = v.Data // this kind names no single value, only the member with the embedded JSON, if the version has one
 		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
 	case around != nil && !around.isName && isSecret(around.node): // show none of the value
 		x.Kind = KindByte

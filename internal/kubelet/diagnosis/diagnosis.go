@@ -154,18 +154,19 @@ func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
 // Explain returns what may have happened to a file, the best explanation first. It returns one explanation of
 // KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
 //
-// Explain returns nothing for a file whose checksums all match, unless the file has two copies of the state that differ.
+// Some files contain the state twice, with a checksum for each copy. The checksum for newer kubelets is the deciding one.
+// Explain returns nothing if all checksums match and the copies agree. It also returns nothing if the only mismatch is a
+// checksum of 0 for older kubelets, because 0 means that the checksum is absent.
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
 	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
 	decidingSumMatches, allSumsMatch := core.Good(blob)
 	versions := core.Read(blob) // the versions that the file may be, the likeliest first
-	// Some files contain the state twice, with a checksum for each copy. The one for newer kubelets decides.
 	switch {
 	case allSumsMatch: // the two copies can still differ in their content
 		e.explainDifferentHalves(versions, allSumsMatch)
 	case !decidingSumMatches:
 		e.explain(versions)
-	case versions[0].Sums[legacySumIndex].Stored != 0: // a checksum of 0 is absent, and needs no explanation
+	case versions[0].Sums[legacySumIndex].Stored != 0: // only the checksum for older kubelets is wrong
 		e.explainLegacyMismatch(versions)
 	}
 	// Chance is the probability that an explanation matches the checksum by accident. It grows with each candidate that was tried.
@@ -317,8 +318,8 @@ func (e *explainer) search(v Version, sumIndex int) {
 // confirmMatches turns the matches of the search s into explanations in e.found, and reports whether there are any. It
 // removes the matches from s.
 //
-// A match is a list of changes that makes the checksum right when it is undone in the text that the checksum covers. It
-// becomes an explanation only if undoing it in the file itself also gives a valid checksum. Only one explanation can be
+// A match is a list of changes that the search has tested only in the text that the checksum covers. confirmMatches undoes
+// them in the file itself, and proposeOriginal records the result if its checksum matches too. Only one explanation can be
 // true, so the confidence is lowered if there are several. It is also lowered if the search was stopped early.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
 	matches, tried := s.plausible, s.tried
@@ -329,12 +330,12 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 	seen := map[string]bool{}
 	e.tried = tried
 	for _, changes := range matches {
-		was := s.undo(v, changes)
-		if was == nil || seen[string(was)] {
+		original := s.undo(v, changes)
+		if original == nil || seen[string(original)] {
 			continue
 		}
-		seen[string(was)] = true
-		e.proposeOriginal(was, noEvidence)
+		seen[string(original)] = true
+		e.proposeOriginal(original, noEvidence)
 	}
 	stopped := e.stopped()
 	for i := range e.found {

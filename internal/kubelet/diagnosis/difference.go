@@ -28,20 +28,23 @@ func (c *comparison) compare(was, now *node) {
 	if was.Raw == now.Raw {
 		return
 	}
-	bothAre := func(kind byte) bool { return was.Kind == kind && now.Kind == kind }
-	// An empty object or list against a filled one is a single difference, not one for each part.
-	sameShape := was.Kind == now.Kind && isNullOrEmpty(was) == isNullOrEmpty(now)
-	// The exception is a map with only one entry, because naming that entry tells the user more than naming the map.
-	isSingleEntry := hasOneEntry(was) || hasOneEntry(now)
-	switch {
 	// c.version.Data is the name of the string that embeds JSON, or empty if the version has none.
-	case bothAre('"') && c.version.Data != "" && was.Path() == c.version.Data:
+	embedsJSON := was.Kind == '"' && c.version.Data != "" && was.Path() == c.version.Data
+	onlyOneIsEmpty := isNullOrEmpty(was) != isNullOrEmpty(now)
+	switch {
+	case was.Kind != now.Kind:
+		c.addDifference(was, now)
+	case embedsJSON:
 		c.compareEmbedded(was.Value, now.Value)
-	case bothAre('{') && (sameShape || isSingleEntry):
+	case onlyOneIsEmpty && (hasOneEntry(was) || hasOneEntry(now)): // naming the only entry tells the user more than naming the map
 		c.compareMembers(was, now)
-	case bothAre('[') && sameShape:
+	case onlyOneIsEmpty: // one difference, and not one for each part
+		c.addDifference(was, now)
+	case was.Kind == '{':
+		c.compareMembers(was, now)
+	case was.Kind == '[':
 		c.compareElements(was, now)
-	case !sameShape || was.Value != now.Value:
+	case was.Value != now.Value:
 		c.addDifference(was, now)
 	}
 }
@@ -107,8 +110,9 @@ func (d difference) isInBothFiles() bool { return d.was != nil && d.now != nil }
 // either returns the original value, or the current one if the value was added.
 func (d difference) either() *node { return cmp.Or(d.was, d.now) }
 
-// compareElements compares two lists. If their lengths differ only because elements were inserted or removed in one
-// place, it records those elements. Otherwise it records the whole lists.
+// compareElements records the differences between two lists. Lists of equal length are compared element by element. If
+// the lengths differ because elements were inserted or removed in one place, it records those elements. If they differ in
+// any other way, it records the whole lists as one difference.
 func (c *comparison) compareElements(was, now *node) {
 	before, after := was.Parts, now.Parts
 	if len(before) == len(after) {
@@ -142,9 +146,10 @@ func (c *comparison) compareElements(was, now *node) {
 //
 // The kubelet leaves an empty map out of the file. If the first pod is added, for example, the whole map of pods
 // therefore seems to be new. A map that only one of the two files has is replaced by its entries, so that the user sees
-// the pod. The exception is a map that was only renamed: it stays one missing and one added member.
+// the pod.
 func (c *comparison) entries() (list []difference) {
-	if len(c.differences) == 2 && c.differences[0].isRenamed(c.differences[1]) {
+	isOnlyARename := len(c.differences) == 2 && c.differences[0].isRenamed(c.differences[1])
+	if isOnlyARename { // kindOfDifferences recognises a rename only as exactly this pair, so a renamed map must stay whole
 		return c.differences
 	}
 	for _, d := range c.differences {

@@ -35,6 +35,9 @@ type document struct {
 // that member, so that each value has the same path as in the file.
 func dumpDocument(v any, names checksum.Names, member string) (*document, error) {
 	text, root, err := checksum.DumpParts(v, names)
+	if err != nil {
+		return nil, err
+	}
 	d := &document{Tree: &jsontree.Tree{Text: []byte(text)}, isDump: true, text: text, names: names,
 		printedDifferently: map[reflect.Type]bool{}, dumps: map[dumpKey]string{}}
 	top := &node{To: len(text), Whole: true}
@@ -45,7 +48,7 @@ func dumpDocument(v any, names checksum.Names, member string) (*document, error)
 		d.Nodes = append(d.Nodes, top)
 	}
 	d.add(top, root)
-	return d, err
+	return d, nil
 }
 
 // add fills the node n from a part of the dump, the printed Go value that a checksum covers. It also adds a node for
@@ -56,7 +59,7 @@ func (d *document) add(n *node, part *checksum.Part) {
 		v = v.Elem()
 	}
 	n.Type, n.Whole = v.Type(), true
-	if n.Type.Kind() == reflect.Pointer {
+	if isNilPointer := v.Kind() == reflect.Pointer; isNilPointer {
 		n.Type = n.Type.Elem()
 	}
 	// n.Kind is the first byte of the value's JSON. Assume a number until the value turns out to be something else.
@@ -73,7 +76,7 @@ func (d *document) add(n *node, part *checksum.Part) {
 	}
 	if text, ok := customJSONString(v); ok {
 		n.Value, n.Kind = text, '"'
-		d.printedDifferently[n.Type] = true
+		d.printedDifferently[n.Type] = true // the search must convert its candidates for this type; see spell
 	} else if data, ok := v.Interface().([]byte); ok {
 		d.addGroups(n, data)
 	} else {
@@ -105,8 +108,9 @@ func (d *document) addChildren(n *node, v reflect.Value, parts []*checksum.Part)
 	}
 }
 
-// addGroups adds a node below n for each group of three bytes of data. In the file, such a group is four base64 characters.
-// In the checksummed text, it is three decimal numbers. For example, [1 2 3 4 5 6] has the groups "1 2 3" and "4 5 6".
+// addGroups adds a node below n for each group of three bytes of data, because a damaged base64 character changes only its
+// own group. The node's Value is the group's four base64 characters in the file, but its offsets refer to the dump, which
+// has decimal numbers. For example, the dump [1 2 3 4 5 6] has the groups "1 2 3" and "4 5 6".
 func (d *document) addGroups(n *node, data []byte) {
 	from := n.From + len("[")
 	for group := range slices.Chunk(data, 3) {
@@ -326,8 +330,9 @@ func (d *document) rename(list []sumsearch.Edit, n *node, old string) ([]sumsear
 	if taken {
 		return list, false
 	}
-	// If the entry is now out of order, it was likely renamed without being moved, and so must not be moved back.
-	if isNextTo(n, position) || !d.isInOrder(n) {
+	oldNameSortsHere := isNextTo(n, position)
+	wasRenamedInPlace := !d.isInOrder(n) // the damaged key is out of order, so the damage likely did not move the entry
+	if oldNameSortsHere || wasRenamedInPlace {
 		return append(list, renameInPlace), true
 	}
 	return d.move(list, n, oldName, position), true

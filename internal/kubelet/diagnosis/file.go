@@ -52,14 +52,14 @@ func (e *explainer) explainTrailingData([]Version) {
 	x.Text = describeTail(e.blob[intact:], intact)
 }
 
-// describeTail returns the sentence for a file whose first intact bytes are valid, and are followed by tail. It names
-// the likely origin of the tail if the bytes show one.
-func describeTail(tail []byte, intact int) string {
-	start := fmt.Sprintf("the file is intact up to byte %d, and %d ", intact, len(tail))
+// describeTail returns the sentence for a valid file of intactLength bytes that is followed by tail. It names the likely
+// origin of the tail if the bytes show one.
+func describeTail(tail []byte, intactLength int) string {
+	start := fmt.Sprintf("the file is intact up to byte %d, and %d ", intactLength, len(tail))
 	switch {
 	case len(bytes.Trim(tail, "\x00")) == 0:
 		return start + "NUL bytes follow, possibly from disk blocks that were never written"
-	case bytes.Contains(tail, []byte(`"`)):
+	case bytes.Contains(tail, []byte(`"`)): // a quotation mark suggests left-over JSON
 		return start + "more bytes follow, likely the end of an older, longer file"
 	}
 	return start + "more bytes follow"

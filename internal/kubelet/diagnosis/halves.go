@@ -200,8 +200,9 @@ func joinMembers(parts ...string) string {
 // proposeIfAllSumsMatch tests whether original is the undamaged file. If all of its checksums match, it records an
 // explanation and returns true. evidence tells the user why the explanation is credible.
 func (e *explainer) proposeIfAllSumsMatch(original []byte, evidence string) bool {
-	if _, all := e.core.Good(original); !all {
-		e.tried++
+	// proposeOriginal alone would accept a file in which only the deciding checksum matches.
+	if _, allSumsMatch := e.core.Good(original); !allSumsMatch {
+		e.tried++ // proposeOriginal counts the candidates that get further
 		return false
 	}
 	return e.proposeOriginal(original, evidence)

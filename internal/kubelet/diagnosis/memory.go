@@ -238,7 +238,7 @@ func (s *search) tryMultiples() {
 			for _, unit := range [...]uint64{mib, 1e6} {
 				var buf [20]byte
 				s.tried++
-				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.ReplaceBytes(p.contentFrom, p.contentTo, text) {
+				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.FitsWithBytes(p.contentFrom, p.contentTo, text) {
 					s.recordOldValue(p, string(text))
 				}
 			}

@@ -251,25 +251,26 @@ func (s *search) existingMemoryEntries() (pods []string, blocksByJSON map[string
 	return pods, blocksByJSON
 }
 
-// blocks returns the amounts as the blocks of one container, both as JSON and as a list. It returns nothing if
-// they are on several NUMA nodes.
-func (a amounts) blocks() (doc string, list []block) {
+// blocks returns the amounts as the memory blocks of one container, in two forms: as the JSON that the file would have, and
+// as parsed blocks. It returns nothing if the amounts are on several NUMA nodes.
+func (a amounts) blocks() (asJSON string, parsed []block) {
 	type jsonBlock struct {
 		Nodes []int  `json:"numaAffinity"`
 		Type  string `json:"type"`
 		Size  uint64 `json:"size"`
 	}
-	var all []jsonBlock
+	var jsonBlocks []jsonBlock
 	byResource := func(x, y memoryKey) int { return strings.Compare(x.resource, y.resource) }
 	for _, key := range slices.SortedFunc(maps.Keys(a), byResource) {
-		id, _ := strconv.Atoi(key.numaNode)
-		all = append(all, jsonBlock{Nodes: []int{id}, Type: key.resource, Size: a[key]})
-		if firstID := all[0].Nodes[0]; id != firstID {
+		numaID, _ := strconv.Atoi(key.numaNode)
+		if isOnOtherNUMANode := len(jsonBlocks) > 0 && numaID != jsonBlocks[0].Nodes[0]; isOnOtherNUMANode {
 			return "", nil
 		}
-		size := &node{Value: strconv.FormatUint(a[key], 10)}
-		list = append(list, block{size: size, resource: key.resource, numaNodes: []*node{{Value: key.numaNode}}})
+		jsonBlocks = append(jsonBlocks, jsonBlock{Nodes: []int{numaID}, Type: key.resource, Size: a[key]})
+		// A parsed block refers to values of a JSON tree. These values are in no file, so they have no position.
+		size, numaNode := &node{Value: strconv.FormatUint(a[key], 10)}, &node{Value: key.numaNode}
+		parsed = append(parsed, block{size: size, resource: key.resource, numaNodes: []*node{numaNode}})
 	}
-	b, _ := json.Marshal(all)
-	return string(b), list
+	text, _ := json.Marshal(jsonBlocks)
+	return string(text), parsed
 }

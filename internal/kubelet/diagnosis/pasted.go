@@ -20,17 +20,19 @@ func (e *explainer) explainPasted([]Version) {
 		x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: pasted.Cause(), Evidence: []string{evidence}}
 		e.found = append(e.found, x)
 	}
-	if pasted.Ambiguous() {
+	switch {
+	case pasted.Ambiguous():
 		explainWithoutOriginal("ckpt cannot determine which of them is the node's current state")
-	} else if recovered := e.propose(pasted.Files[0], pasted.Cause(), "the checksum matches once that is undone"); !recovered {
-		if !pasted.Evident() || e.stopped() {
-			return // without a matching checksum, the signs of pasting prove nothing
-		}
+	case e.propose(pasted.Files[0], pasted.Cause(), "the checksum matches once that is undone"):
+		// propose has recorded the explanation, with the original.
+	case pasted.Evident() && !e.stopped():
 		explainWithoutOriginal("the file is still not valid once that is undone")
+	default:
+		return // without a matching checksum, weak signs of pasting prove nothing
 	}
 	if pasted.Appended() { // the first state file is untouched, so report the rest as trailing data
-		// x is the explanation that was recorded above, and intact is the length of the first state file.
-		x, intact := &e.found[0], jsonfault.FirstObject(e.blob)
-		x.Kind, x.Offset, x.Length = KindTrailing, intact, int64(len(e.blob))-intact
+		recorded := &e.found[len(e.found)-1]
+		intactLength := jsonfault.FirstObject(e.blob)
+		recorded.Kind, recorded.Offset, recorded.Length = KindTrailing, intactLength, int64(len(e.blob))-intactLength
 	}
 }

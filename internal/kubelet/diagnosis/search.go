@@ -176,7 +176,8 @@ func (s *search) recordPlausible(changes ...change) {
 
 // tryOldValue tests whether old is the original name or value at p, and records a match if so.
 func (s *search) tryOldValue(p *place, old string) {
-	// The current value is known to fail, unless it is hashed in another spelling. A quantity has several of those.
+	// Skip the current value, with which the checksum is known not to match. A value that is not hashed verbatim, such as a
+	// quantity, is tried all the same, because its text may be hashed differently once it is parsed again.
 	if p.isVerbatim && old == p.currentValue() {
 		return
 	}
@@ -195,10 +196,10 @@ func (s *search) matchesWith(p *place, old string) bool {
 	}
 	needsEscapes := !s.doc.isDump && p.Kind == '"' && !fastsum.IsPlain(old)
 	if p.isVerbatim && !needsEscapes { // old would be hashed as it is
-		return s.text.Replace(p.contentFrom, p.contentTo, old)
+		return s.text.FitsWith(p.contentFrom, p.contentTo, old)
 	}
 	text, ok := s.doc.spell(p.node, old)
-	return ok && s.text.Replace(p.From, p.To, text)
+	return ok && s.text.FitsWith(p.From, p.To, text)
 }
 
 // recordOldValue records that the checksum matches with old as the name or value at p.

@@ -20,14 +20,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// explainUnknown describes the damage of a file whose original was not found.
+// explainUnknown describes the damage of a file for which no rule has found a cause. e.found must be empty.
 func (e *explainer) explainUnknown(versions []Version) {
 	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
 	// versions[0] is the likeliest version of the file. It has checksums (Sums) only if the file can be read as that version.
 	switch fault := jsonfault.Find(e.blob); {
 	case fault != nil:
 		e.explainTruncation(versions, fault)
-		if len(e.found) > 0 {
+		if isExplained := len(e.found) > 0; isExplained {
 			return
 		}
 		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
@@ -36,7 +36,7 @@ func (e *explainer) explainUnknown(versions []Version) {
 			e.explainNoChecksum(versions[0])
 			return
 		}
-		e.explainMissingEntry(versions[0]) // this adds only hints without an original, so x is still recorded below
+		e.explainMissingEntry(versions[0]) // this only adds guesses, so the general explanation x is still needed
 	default: // valid JSON that does not decode
 		x.Text = "could not reconstruct a valid file"
 		var wrong *json.UnmarshalTypeError
@@ -101,12 +101,13 @@ var fileEnd = regexp.MustCompile(`"(dataC|c|C)hecksum"\s*:\s*[0-9]+\s*}\s*$`)
 // explainTruncation explains a file whose JSON ends early or has a syntax error, and lists the entries that are
 // complete before that point. It records nothing for a file that is empty or does not look like a state file.
 //
-// The explanation includes an original only if the start of the file and a closing bracket form a valid file.
+// The explanation has an original, in its field Was, only if the start of the file and a closing brace form a valid file.
 func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault) {
 	v, tree := closestVersion(e.blob, versions)
 	if fault.Reason == jsonfault.Empty || len(tree.Nodes) == 0 {
 		return
 	}
+	// A state file can lose even its first member: it may be cut off as early as `{"pol`, or consist of NUL bytes.
 	hasMembers := len(tree.Nodes) > 1
 	endsInObject := tree.Top().Kind == '{' && tree.End >= len(e.blob)
 	if mayBeStateFile := hasMembers || endsInObject || fault.Reason == jsonfault.NUL; !mayBeStateFile {
@@ -160,10 +161,11 @@ func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsed 
 // result whose checksum matches, or nil. This recovers a file that contains the state twice and breaks off in the second
 // copy, because the first copy is a valid file of an older version.
 func (e *explainer) validPrefix(tree *jsontree.Tree) []byte {
-	const maxMembers = 16 // more than a kubelet's file has
+	// Each attempt reads the file again, so limit the work on a foreign file. A kubelet's file has fewer members than this.
+	const maxAttempts = 16
 	members := tree.Top().Parts
-	lastMembers := members[max(len(members)-maxMembers, 0):]
-	for _, member := range slices.Backward(lastMembers) {
+	cutPoints := members[max(len(members)-maxAttempts, 0):] // the last members give the longest results
+	for _, member := range slices.Backward(cutPoints) {
 		closed := append(bytes.Clone(e.blob[:member.To]), '}')
 		if isValid, _ := e.core.Good(closed); isValid {
 			return closed
@@ -196,12 +198,12 @@ func closestVersion(blob []byte, versions []Version) (best Version, tree *jsontr
 }
 
 // entriesOf returns the paths of the entries that have survived in a truncated document, so that the user can see what
-// is left. These are the complete entries of the maps and lists directly below top. The device manager's file has its
-// maps and lists one level deeper, in the member Data. resizeStatusEntries is left out, because it assigns no
-// resources.
-func entriesOf(top *node) (paths []string) {
-	for _, n := range top.Parts {
-		if isTopLevel := n.Up.Up == nil; isTopLevel && n.Name == "Data" {
+// is left. These are the complete entries of the maps and lists directly below parent. resizeStatusEntries is left out,
+// because it assigns no resources.
+func entriesOf(parent *node) (paths []string) {
+	isRoot := parent.Up == nil
+	for _, n := range parent.Parts {
+		if isRoot && n.Name == "Data" { // the device manager's file has its maps and lists one level deeper
 			paths = append(paths, entriesOf(n)...)
 		}
 		for _, entry := range n.Parts {

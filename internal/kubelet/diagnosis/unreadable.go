@@ -37,12 +37,14 @@ func (e *explainer) explainUndecodable(versions []Version) {
 		}
 	}
 	for _, v := range versions {
-		fileDecodes := len(v.Sums) > 0
+		// With computed checksums, the ordinary search can find a damaged value, and needs no placeholder for it. The file may
+		// still have a key that does not decode, because a checksum over embedded JSON is computed even then.
+		hasComputedSums := len(v.Sums) > 0
 		for _, n := range e.tree(v.Type).Nodes {
 			if budget < 0 || e.done() {
 				return
 			}
-			if !fileDecodes {
+			if !hasComputedSums {
 				if placeholder, isNeeded := placeholderFor(n); isNeeded {
 					searchIfAffordable(replaced(e.blob, n.From, n.To, placeholder), &place{node: n})
 				}
@@ -93,14 +95,15 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	if s == nil {
 		return
 	}
-	name := damaged.Name
+	nameInBlob := damaged.Name
 	if damaged.isName {
-		name = unusedNUMANode
+		nameInBlob = unusedNUMANode
 	}
-	// damaged is a position in the file, but the search works on the text that the checksum covers. Find the place in that
-	// text that corresponds to damaged. Find is slow, so first rule out the places with both another index and another name.
+	// damaged is a position in the file, but the search works on the text that the checksum covers. Look for the place in that
+	// text that Find maps to damaged. The placeholder moves only later text, so damaged.Start is valid in blob too.
 	s.eachPlace(func(p *place) {
-		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == name)
+		// Find is slow. It goes by the index for an element of a list and by the name for a member, so one of them must agree.
+		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == nameInBlob)
 		if !mayBeSame {
 			return
 		}

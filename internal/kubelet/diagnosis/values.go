@@ -9,11 +9,11 @@ func (s *search) tryAllValues(p *place) {
 	s.tryCharacterEdits(p)
 	s.tryMovedNames(p)
 	s.tryCommonValuesAt(p)
-	s.tryUsualValues(p)
+	s.trySuggestedValues(p)
 }
 
-// tryUsualValues tries the originals that p's kind of value suggests, such as small numbers or round amounts of memory.
-func (s *search) tryUsualValues(p *place) {
+// trySuggestedValues tries the originals that p's kind of value suggests, such as small numbers or round amounts of memory.
+func (s *search) trySuggestedValues(p *place) {
 	if p.kind.suggest != nil {
 		p.kind.suggest(p.currentValue(), func(old string) { s.tryOldValue(p, old) })
 	}
@@ -68,13 +68,17 @@ func (s *search) tryNullAndEmpty() {
 func (s *search) tryWithoutEntries() {
 	const maxRun = 64
 	for _, parent := range s.doc.Nodes {
+		// The parts of one parent are all of the same sort, so the first one shows whether they are entries.
+		if len(parent.Parts) == 0 || isField(parent.Parts[0]) || isBase64Group(parent.Parts[0]) {
+			continue
+		}
 		for i, first := range parent.Parts {
-			if isEntry := !isField(first) && !isBase64Group(first); !isEntry || s.stopped() {
-				break
+			if s.stopped() {
+				return
 			}
 			for _, last := range parent.Parts[i:min(i+maxRun, len(parent.Parts))] {
 				s.tried++
-				if s.text.Without(removalRange(first, last)) {
+				if s.text.FitsWithout(removalRange(first, last)) {
 					s.recordAddedEntries(parent.Parts[i : last.Index+1])
 				}
 			}
@@ -91,11 +95,11 @@ func (s *search) recordAddedEntries(entries []*node) {
 	s.recordPlausible(changes...)
 }
 
-// tryCommonValues tries at each place the usual values of its kind, the values of other places, and upper and lower
-// case. It also tries other lists of NUMA nodes.
+// tryCommonValues tests whether a whole name or value was replaced. At each place, it tries the well-known values of its kind
+// and those found elsewhere. It also tries small numbers for counts and NUMA IDs, and other lists of NUMA nodes.
 func (s *search) tryCommonValues() {
 	s.eachPlace(s.tryCommonValuesAt)
-	s.eachPlace(s.tryUsualValues, countKind, numaKind)
+	s.eachPlace(s.trySuggestedValues, countKind, numaKind) // the suggestions for amounts of memory are left to tryCommonAmounts
 	for _, n := range s.doc.Nodes {
 		if n.Name == "cells" || n.Name == "numaAffinity" { // the memory manager's two lists of NUMA nodes
 			s.tryNUMALists(n)
@@ -135,7 +139,7 @@ func (s *search) tryCommonAmounts() {
 	const fewAmounts = 60
 	amountCount := 0
 	s.eachPlace(func(p *place) {
-		s.tryUsualValues(p)
+		s.trySuggestedValues(p)
 		amountCount++
 	}, bytesKind)
 	if len(s.plausible) == 0 && (s.deep || amountCount <= fewAmounts) {
@@ -164,14 +168,17 @@ func (s *search) trySwaps() {
 }
 
 // trySwap tests whether the values of two nodes were swapped, and whether their map keys were. It does nothing unless
-// first ends before second starts.
+// first comes before second in the text.
 func (s *search) trySwap(first, second *node) {
-	if first.To <= second.From && first.Raw != second.Raw {
+	if first.To > second.From {
+		return
+	}
+	if first.Raw != second.Raw {
 		s.try(change{what: swappedValues, at: first, swappedWith: second})
 	}
 	// A dump prints a map sorted by key, so swapped keys look like swapped values there.
 	keysCanSwap := first.Key && !s.doc.isDump
-	if keysCanSwap && first.To <= second.Start && first.Name != second.Name {
+	if keysCanSwap && first.Name != second.Name {
 		s.try(change{what: swappedNames, at: first, swappedWith: second})
 	}
 }

@@ -63,7 +63,7 @@ func (x *Explanation) sentence() string {
 			return fmt.Sprintf("%s and %d more are %s, but were %s when the checksum was computed", x.Path, len(x.Also), now, old)
 		}
 		return fmt.Sprintf("%s is %s, but was %s when the checksum was computed", x.Path, now, old)
-	case KindHalves:
+	case KindHalves: // the copy for newer kubelets counts as the original, so Old is its value, and New that of the other copy
 		if len(x.Also) == 0 {
 			return fmt.Sprintf("the two copies of the state differ in %s, which is %s for newer kubelets and %s for older ones",
 				x.Path, displayValue(x.Old), displayValue(x.New))

@@ -129,6 +129,9 @@ func (s *scanner) copyString(open rune) {
 	s.writeQuote(open)
 	for escaped := false; len(s.rest) > 0; {
 		r := s.next()
+		// The closing mark may differ from open, as in a pair of curly quotes, or if only one of the two marks was replaced.
+		// A single quote counts only in a string that it has opened.
+		isQuoteMark := r == open || strings.ContainsRune(`"`+curlyQuotes, r)
 		switch {
 		case r == '\r' || r == '\n':
 			// One space beside the break belongs to the string; more are indentation or padding.
@@ -137,9 +140,9 @@ func (s *scanner) copyString(open rune) {
 			}
 			s.edits[wrapped]++
 			continue
-		case r == open || strings.ContainsRune(`"`+curlyQuotes, r):
+		case isQuoteMark:
 			s.writeQuote(r)
-			if !escaped { // a mark after a backslash is a part of the string, and any other mark ends it
+			if !escaped { // after a backslash, the mark is a part of the string
 				return
 			}
 		default:

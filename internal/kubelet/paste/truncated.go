@@ -27,7 +27,7 @@ func Readable(blob []byte) []byte {
 	if len(blob) > MaxSize {
 		return nil
 	}
-	text := new(Text).decode(blob)
+	text := new(Text).decode(blob) // the Text only counts what was undone, which is not needed here
 	match := fileStart.FindIndex(text)
 	if match == nil {
 		return nil
@@ -39,22 +39,22 @@ func Readable(blob []byte) []byte {
 	if fault == nil {
 		return nil // the JSON is complete
 	}
+	kept, afterBreak := s.out, s.rest
 	if fault.Reason != jsonfault.Truncated {
-		// Keep only what precedes the syntax error, and let the check below see what was copied after it. A "..." is
-		// found there, because the scanner copies dots as parts of a number.
-		s.out, s.rest = s.out[:fault.Offset], s.out[fault.Offset:]
+		// The scanner has copied past a syntax error. It does so for "...", because it takes dots for parts of a number.
+		kept, afterBreak = s.out[:fault.Offset], s.out[fault.Offset:]
 	}
 	// A file whose end is present is not truncated. The exception is a file in which somebody has replaced a part by "...",
 	// for example to shorten it for a bug report.
-	isElided := bytes.HasPrefix(s.rest, []byte("..."))
+	isElided := bytes.HasPrefix(afterBreak, []byte("..."))
 	hasEnd := isClosed || fileEnd.Match(text[start:])
 	if hasEnd && !isElided {
 		return nil // the file is not truncated, but damaged in another way
 	}
-	if name, embedded, ok := cutEmbeddedJSON(s.out); ok {
+	if name, embedded, ok := cutEmbeddedJSON(kept); ok {
 		return wrapData(name, closeAfterValue(embedded))
 	}
-	return closeAfterValue(s.out)
+	return closeAfterValue(kept)
 }
 
 // cutEmbeddedJSON handles a file that was truncated within the string that embeds its JSON. It returns the name of that

@@ -88,19 +88,19 @@ func (b Beginning) Fits(edits ...Edit) bool {
 	return b.state == b.t.neededAt[b.end]
 }
 
-// Replace reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
-func (t *Text) Replace(a, b int, s string) bool {
+// FitsWith reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
+func (t *Text) FitsWith(a, b int, s string) bool {
 	return hashFrom(t.alg, t.stateAt[a], s) == t.neededAt[b]
 }
 
-// ReplaceBytes reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
-func (t *Text) ReplaceBytes(a, b int, s []byte) bool {
+// FitsWithBytes reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
+func (t *Text) FitsWithBytes(a, b int, s []byte) bool {
 	return hashFrom(t.alg, t.stateAt[a], s) == t.neededAt[b]
 }
 
-// Without reports whether the text has the wanted checksum once the bytes [a:b] are removed. That is so if the hash's
+// FitsWithout reports whether the text has the wanted checksum once the bytes [a:b] are removed. That is so if the hash's
 // state after the bytes before a is the state from which the bytes from b on lead to that checksum.
-func (t *Text) Without(a, b int) bool { return t.stateAt[a] == t.neededAt[b] }
+func (t *Text) FitsWithout(a, b int) bool { return t.stateAt[a] == t.neededAt[b] }
 
 // OneByte returns the single byte that gives the text its wanted checksum when it replaces the bytes [a:b], and whether
 // there is one. With b == a+1 it finds a byte that was changed, and with b == a one that was lost.

@@ -57,11 +57,11 @@ func TestOneEdit(t *testing.T) {
 				j := i + r.IntN(len(old)-i) + 1
 				put := string(randomText(r, r.IntN(9)))
 				replaced := string(old[:i]) + put + string(old[j:])
-				if !New(alg, "", []byte(replaced), sum).Replace(i, i+len(put), string(old[i:j])) {
+				if !New(alg, "", []byte(replaced), sum).FitsWith(i, i+len(put), string(old[i:j])) {
 					t.Fatal("what was replaced does not fit in its place")
 				}
 				added := string(old[:i]) + put + string(old[i:])
-				if !New(alg, "", []byte(added), sum).Without(i, i+len(put)) {
+				if !New(alg, "", []byte(added), sum).FitsWithout(i, i+len(put)) {
 					t.Fatal("without what was added the text does not have its sum")
 				}
 			}
@@ -136,7 +136,7 @@ func FuzzReplace(f *testing.F) {
 		}
 		for _, alg := range algorithms {
 			sum := sumOf(alg, text[:a]+old+text[b:])
-			if !New(alg, "", []byte(text), sum).Replace(a, b, old) {
+			if !New(alg, "", []byte(text), sum).FitsWith(a, b, old) {
 				t.Errorf("algorithm %d: %q in place of %q does not give its own sum", alg, old, text[a:b])
 			}
 		}

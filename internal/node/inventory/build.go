@@ -208,7 +208,7 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	c := Container{Name: name, Assigned: assigned}
 	var spec *ContainerSpec
 	if p.Spec != nil {
-		spec = p.Spec.Container(name)
+		spec = p.Spec.Container(name) // never nil, because containerNames takes the names from the spec if there is one
 		c.Role = spec.Role
 	}
 	if p.Observed != nil {

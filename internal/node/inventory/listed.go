@@ -114,7 +114,7 @@ func withStatusOf(manifest, mirror *Spec) *Spec {
 // observed is the pod's cgroup. cgroupsKnown says whether the node's cgroups could be read; if so, a nil observed means
 // that the pod has no cgroup.
 func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *Spec {
-	runs := map[string]bool{} // by name; false for a container that has ended
+	runs := map[string]bool{} // has a key for each container that has started; the value is false if it has ended
 	if observed != nil {
 		for _, c := range observed.Containers {
 			runs[c.Name] = c.Runs
@@ -128,8 +128,9 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 	isContradicted := slices.ContainsFunc(spec.Containers, contradictsNode)
 	cgroupShowsContainers := observed != nil && observed.Unknown == ""
 	confirmedNotStarted := observed == nil && cgroupsKnown && !spec.hasStarted()
-	// The status of a finished pod does not change any more, so it needs no confirmation.
-	if !isContradicted && (cgroupShowsContainers || confirmedNotStarted || spec.Finished) {
+	isFinal := spec.Finished // the status of a finished pod does not change any more
+	isTrustworthy := cgroupShowsContainers || confirmedNotStarted || isFinal
+	if isTrustworthy && !isContradicted { // a contradiction overrules even a final status
 		return spec
 	}
 	spec = spec.clone()

@@ -34,19 +34,19 @@ func (src *Sources) markInitContainers(p *Pod) {
 
 // looksLikeInit reports whether a container of a pod without a spec shows any sign of being an init container:
 //   - A later container reuses its CPUs or devices.
-//   - The pod's entry in allocated_pods_state omits it.
-//   - It has completed, or its state is [NotRunning] while another container of the pod runs.
-//   - Its memory was released.
-//
-// The first sign always counts. The container's state or the kubelet's release can rule out the other signs.
+//   - The pod's entry in allocated_pods_state omits it. If it runs, another container must also be stopped.
+//   - Its state is unknown, and its memory was released.
+//   - It has completed, or is [NotRunning] while another container runs, or has stopped and its memory was released. None
+//     of these counts if allocated_pods_state lists it, in a release that lists no init containers there.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	if src.isReusedByLaterContainer(p, c) {
 		return true
 	}
 	_, isListed := p.Allocated.ContainerResources[c.Name]
-	// Older releases leave init containers out of a pod's entry in allocated_pods_state. An ephemeral container is not in
-	// that entry either, but it requests no memory.
-	isOmitted := !isListed && p.IsAllocated() && c.MemoryKnown()
+	// Older releases leave init containers out of a pod's entry in allocated_pods_state. Ephemeral containers are not in
+	// that entry either, so they must be ruled out.
+	isNotEphemeral := c.MemoryKnown() // an ephemeral container has no memory request that could be known
+	isOmitted := p.IsAllocated() && !isListed && isNotEphemeral
 	switch {
 	// While an init container runs, the app containers of its pod do not. So a running container is an init container
 	// only if allocated_pods_state omits it and another container is stopped.

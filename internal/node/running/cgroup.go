@@ -71,7 +71,7 @@ func (r *reader) readCgroups() {
 		r.hierarchy = cpusetV1
 	}
 	podlessCgroups := r.searchForPods(r.hierarchy, maxKubepodsDepth)
-	if len(r.pods) > 0 {
+	if len(r.foundByUID) > 0 {
 		r.Busy = true
 	} else {
 		// A kubelet can be configured to create no cgroups for pods. The node is not idle if containers run elsewhere.
@@ -113,7 +113,7 @@ func (r *reader) checkProcessesVisible() error {
 
 // hasLivePod reports whether any of the pods found so far has, or may have, a process.
 func (r *reader) hasLivePod() bool {
-	for _, p := range r.pods {
+	for _, p := range r.foundByUID {
 		if !p.Stopped {
 			return true
 		}
@@ -121,7 +121,7 @@ func (r *reader) hasLivePod() bool {
 	return false
 }
 
-// searchForPods looks for the cgroups of pods up to depth levels below dir, and records those pods in r.pods.
+// searchForPods looks for the cgroups of pods up to depth levels below dir, and records those pods in r.foundByUID.
 //
 // A kubelet can be configured to create no cgroups for pods, and the runtime then puts containers in other cgroups, such as
 // k8s.io. searchForPods returns the paths of those cgroups, so that the caller can check whether anything runs in them.
@@ -333,8 +333,8 @@ func (r *reader) isPopulated(dir string) (bool, error) {
 var errTooManyCgroups = fmt.Errorf("more than %d cgroups", maxVisits)
 
 // searchProcessLists reports whether the file cgroup.procs lists a process, in the cgroup dir or in any below it. If it finds no
-// process, doubt says whether that can be trusted. It is nil if the cgroups are really empty, and otherwise gives the reason,
-// such as a file that could not be read.
+// process, doubt is the reason why there may be one all the same, such as a file that could not be read, or nil if there is none.
+// In cgroup v2, the search can find processes, but an existing cgroup that seems empty always leaves a doubt.
 func (r *reader) searchProcessLists(dir string) (found bool, doubt error) {
 	queue := []string{dir}
 	for i := 0; i < len(queue); i++ { // the queue grows during the loop

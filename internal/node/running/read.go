@@ -17,7 +17,7 @@ import (
 // Read returns the pods and containers of a node, from its cgroups and the runtime's records. It does not fail: the result says
 // what could not be read. If any pod may have been missed, the result has Incomplete set and lists no pods at all.
 func Read(src Source) Observation {
-	r := &reader{Source: src, pods: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
+	r := &reader{Source: src, foundByUID: map[string]*pod{}, inCgroup: map[string]bool{}, sets: map[string]cpuset.CPUSet{}}
 	r.crioRecords = sync.OnceValue(func() map[containerKey]Container { return newestRecords(r.readCRIORecords()) })
 	// List the runtime's containers (tasks) before reading the cgroups. Otherwise a container that starts in between would look
 	// like a task without a cgroup.
@@ -45,10 +45,11 @@ func Read(src Source) Observation {
 	return r.Observation
 }
 
-// listPods fills in the observation's lists of pods from the pods that were found, and adds their ended containers.
-// podsWithDir are the UIDs in the kubelet's pods directory. Those that were not found are listed in r.NoCgroup.
+// listPods lists the pods that were found in r.Pods if they are Guaranteed, and otherwise in r.Shared, with their ended
+// containers. podsWithDir are the UIDs in the kubelet's pods directory. For those that were not found, it fills in r.NoCgroup
+// and r.HasToken.
 func (r *reader) listPods(podsWithDir []string) {
-	for _, p := range sorted.All(r.pods) {
+	for _, p := range sorted.All(r.foundByUID) {
 		if p.guaranteed {
 			r.Pods = append(r.Pods, p.Pod)
 		} else {
@@ -59,8 +60,8 @@ func (r *reader) listPods(podsWithDir []string) {
 	for _, p := range slices.Concat(r.Pods, r.Shared) {
 		slices.SortStableFunc(p.Containers, func(a, b Container) int { return cmp.Compare(a.Name, b.Name) })
 	}
-	wasFound := func(uid string) bool { return r.pods[uid] != nil }
-	r.NoCgroup = slices.DeleteFunc(podsWithDir, wasFound)
+	wasFound := func(uid string) bool { return r.foundByUID[uid] != nil }
+	r.NoCgroup = slices.DeleteFunc(slices.Clone(podsWithDir), wasFound)
 	r.HasToken = r.readTokenVolumes(r.NoCgroup)
 }
 
@@ -68,11 +69,11 @@ func (r *reader) listPods(podsWithDir []string) {
 type reader struct {
 	Source
 	Observation
-	hierarchy string                   // the cgroup hierarchy that has cpusets
-	stores    []store                  // the runtimes' state directories that exist on this node
-	sets      map[string]cpuset.CPUSet // the cache of readSet, by the text of the file
-	pods      map[string]*pod          // the pods found so far, by UID
-	inCgroup  map[string]bool          // IDs of the containers whose cgroup was found
+	hierarchy  string                   // the cgroup hierarchy that has cpusets
+	stores     []store                  // the runtimes' state directories that exist on this node
+	sets       map[string]cpuset.CPUSet // the cache of readSet, by the text of the file
+	foundByUID map[string]*pod          // the pods of all QoS classes that were found so far
+	inCgroup   map[string]bool          // IDs of the containers whose cgroup was found
 	// reliedOnEmptyProcs is set once a cgroup has been considered empty only because its cgroup.procs lists no process.
 	reliedOnEmptyProcs bool
 	// crioRecords returns the newest record that CRI-O has of each container.
@@ -87,10 +88,10 @@ type pod struct {
 
 // getOrAddPod returns the pod with this UID. A new one counts as stopped until a process of it is found.
 func (r *reader) getOrAddPod(uid string, guaranteed bool) *pod {
-	if r.pods[uid] == nil {
-		r.pods[uid] = &pod{Pod: Pod{UID: uid, Stopped: true}, guaranteed: guaranteed}
+	if r.foundByUID[uid] == nil {
+		r.foundByUID[uid] = &pod{Pod: Pod{UID: uid, Stopped: true}, guaranteed: guaranteed}
 	}
-	return r.pods[uid]
+	return r.foundByUID[uid]
 }
 
 // markUnknown records why the pod's containers or their resources are unknown. Only the first reason is kept.
@@ -131,8 +132,8 @@ func (r *reader) readText(file string) (string, error) {
 // may be running with CPUs that ckpt cannot see, so its pod is marked as unknown. podsWithDir are the UIDs in the kubelet's pods
 // directory.
 //
-// A task is normally ignored if it has ended, is a sandbox, or belongs to no existing pod. If its pod cannot be identified, or if
-// the cgroups show no pod at all, the doubt cannot be confined to one pod. The whole observation is then marked as incomplete.
+// A task is ignored if it has ended, is harmless, or belongs to a deleted pod. If the doubt cannot be confined to one pod, the
+// whole observation is marked as incomplete.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	byCRIO, crioStatus := t.store == crioRunStore, ""
 	if byCRIO {
@@ -142,27 +143,19 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 		}
 	}
 	rec, err := r.readRecord(t.store.recordPath(t.id))
+	if r.isHarmlessTask(t, rec, err) {
+		return
+	}
 	sawNoPod := !r.Busy
-	// A sandbox, a container that no kubelet has created and a task without a record have no assignments.
-	hasNoAssignments := rec.sandbox || errors.Is(err, errForeign) || errors.Is(err, ErrMissing)
-	// But any task of containerd should have a cgroup. If the cgroups show no pod at all, ckpt probably cannot see them.
-	suggestsHiddenCgroups := sawNoPod && !byCRIO
-	if hasNoAssignments && !suggestsHiddenCgroups {
+	podIsUnknown := rec.pod == "" // for example, because the record cannot be read
+	if sawNoPod || podIsUnknown {
+		r.markIncompleteForTask(t)
 		return
 	}
-	if sawNoPod || rec.pod == "" {
-		if isFirstDoubt := r.Incomplete == ""; isFirstDoubt {
-			r.Transient = true // the runtime may be in the middle of writing the record
-		}
-		r.markIncomplete(fmt.Errorf("the runtime has container %.12s, whose cgroup was not found", t.id))
+	if r.isDeletedPod(rec.pod, podsWithDir) { // the runtime has leaked the container
 		return
 	}
-	p := r.pods[rec.pod]
-	podDirsKnown := len(podsWithDir) > 0 // the list is also empty if the pods directory is missing or unreadable
-	podDeleted := p == nil && podDirsKnown && !slices.Contains(podsWithDir, rec.pod)
-	if podDeleted { // the runtime has leaked the container
-		return
-	}
+	p := r.foundByUID[rec.pod]
 	podHasCgroup := p != nil && p.hasCgroup
 	lacksCRIOStatus := byCRIO && crioStatus == ""
 	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioDiskStore.recordPath(t.id)) {
@@ -171,6 +164,33 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	p = r.getOrAddPod(rec.pod, rec.guaranteed)
 	p.Stopped = false
 	p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
+}
+
+// isHarmlessTask reports whether it does not matter that the cgroup of the task t was not found. rec and readErr are the result
+// of reading the runtime's record of t.
+func (r *reader) isHarmlessTask(t task, rec record, readErr error) bool {
+	// Any task of containerd should have a cgroup. If the cgroups show no pod at all, ckpt probably cannot see them.
+	if sawNoPod := !r.Busy; sawNoPod && t.store != crioRunStore {
+		return false
+	}
+	// A sandbox, a container that no kubelet has created and a task without a record have no assignments.
+	return rec.sandbox || errors.Is(readErr, errForeign) || errors.Is(readErr, ErrMissing)
+}
+
+// markIncompleteForTask records that pods may be missing, because the cgroup of the task t was not found. The runtime may just
+// be creating that container, so the reason counts as transient. An earlier reason is kept, and decides whether to read again.
+func (r *reader) markIncompleteForTask(t task) {
+	if r.Incomplete == "" {
+		r.Incomplete = fmt.Sprintf("the runtime has container %.12s, whose cgroup was not found", t.id)
+		r.Transient = true
+	}
+}
+
+// isDeletedPod reports whether the pod with this UID was not found, and has no directory either. podsWithDir are the UIDs in
+// the kubelet's pods directory.
+func (r *reader) isDeletedPod(uid string, podsWithDir []string) bool {
+	podDirsKnown := len(podsWithDir) > 0 // the list is also empty if the pods directory is missing or unreadable
+	return r.foundByUID[uid] == nil && podDirsKnown && !slices.Contains(podsWithDir, uid)
 }
 
 // hadContainers reports whether a pod's directory shows that the kubelet ever created a container for it.
