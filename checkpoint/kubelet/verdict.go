@@ -146,5 +146,5 @@ const (
 	DamageTrailing  = format.DamageTrailing
 	DamageSyntax    = format.DamageSyntax
 	DamageType      = format.DamageType
-	DamageCPUs      = format.DamageTooLarge
+	DamageCPUs      = format.DamageTooManyCPUs
 )

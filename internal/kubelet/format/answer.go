@@ -101,15 +101,17 @@ func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) er
 }
 
 // restore simulates kubelet k of generation g reading the file, and fills in result. That includes the data that the
-// kubelet ignores, and whether it still starts. full is the file's whole content, with each value in the form that a
-// kubelet writes, so that a different spelling does not count as lost data. It is nil if the file does not decode.
-func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, result *Restored[S]) {
+// kubelet ignores, and whether it still starts.
+//
+// canonical is j.Content, the file's whole content, in the form that a kubelet writes. Lost data is found by comparing
+// with that form, so that a different spelling does not count as a loss. canonical is nil if the file does not decode.
+func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, canonical *S, result *Restored[S]) {
 	restored, err := j.runAttempts(g, k, result)
 	result.setOutcome(j.kind, restored, err, k, &j.Node)
-	if restored == nil || full == nil {
+	if restored == nil || canonical == nil {
 		return
 	}
-	result.Lost = j.kind.Lost(full, restored)
+	result.Lost = j.kind.Lost(canonical, restored)
 	if len(result.Lost) == 0 {
 		// The kubelet restores everything, so its state has the same faults as the file.
 		result.Stops = whatStopsKubelet(j.kind, j.faults)
@@ -119,6 +121,7 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, full *S, resul
 	result.Outcome = Lossy
 	result.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
 	if result.Stops == "" {
+		// Ask the kind what follows from the loss. It gets j.Content, because canonical omits CPUs that are listed by container ID.
 		result.Stops, result.Frees = j.kind.Without(j.Content, restored)
 	}
 }
@@ -175,7 +178,7 @@ func (a *Restored[S]) setOutcome(kind Kind[S], held *S, err error, k release.Kub
 // after another, and uses the first one that decodes and passes its checksum test. runAttempts returns the state that
 // the kubelet then has, or the kubelet's error. It notes in result how the file was read.
 func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Restored[S]) (*S, error) {
-	var err error
+	var reported error
 	for i := range g.Attempts {
 		attempt := &g.Attempts[i]
 		r := j.asVersion(attempt.Version)
@@ -183,27 +186,29 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 		skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
 		// The hashed text starts with a Go type name. attempt.Sums lists the names that this kubelet accepts.
 		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
-		if sumMatches || skipsCheck {
-			if err = r.versionTagError(); err != nil {
-				continue // the file says that it is of another version
-			}
+		var failure error
+		switch {
+		case r.err != nil:
+			result.quotesJSONError = true
+			failure = errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
+		case !sumMatches && !skipsCheck:
+			failure = checksum.ErrCorruptCheckpoint
+		default:
+			failure = r.versionTagError() // nil unless the file says that it is of another version
+		}
+		if failure == nil {
 			result.unsigned = skipsCheck || r.lacksChecksum
 			return j.restoreAttempt(g, attempt, k, r, result)
 		}
-		var failure error = checksum.ErrCorruptCheckpoint
-		if r.err != nil {
-			result.quotesJSONError = true
-			failure = errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
-		}
 		// Once the kubelet has seen that the file contains the state twice, it does not fall back to an older version.
-		if storesStateTwice := r.version.legacyVersion != nil; storesStateTwice && r.isCertain() {
+		if r.version.storesStateTwice() && r.isCertain() {
 			return nil, fmt.Errorf("could not load %s checkpoint: %w", r.version.Name, failure)
 		}
 		if i == 0 || !g.FirstError { // some generations report the first failure, and the others the last
-			err = failure
+			reported = failure
 		}
 	}
-	return nil, err
+	return nil, reported
 }
 
 // restoreAttempt returns the state that kubelet k has after an attempt in which the file has passed the checksum test.
@@ -219,7 +224,7 @@ func (j *judging[S]) restoreAttempt(
 		result.quotesJSONError = true
 		return nil, &InnerError{kubeletErrorText(r.decodeErrorOf(k), attempt.names())}
 	}
-	isCanonical := r.canonicalContent() == content
+	isCanonical := r.isCanonical()
 	node := j.Node
 	// If the configured policy is unknown, assume the one in the content that this kubelet reads.
 	node.Policy = cmp.Or(node.Policy, j.kind.Policy(content))

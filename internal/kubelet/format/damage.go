@@ -18,13 +18,13 @@ type Damage struct {
 
 // Reasons of a Damage. The first five are those of jsonfault.
 const (
-	DamageEmpty     = "empty"
-	DamageNUL       = "nul-bytes"
-	DamageTruncated = "truncated"
-	DamageTrailing  = "trailing-data"
-	DamageSyntax    = "syntax"
-	DamageType      = "type"
-	DamageTooLarge  = "cpu-count"
+	DamageEmpty       = "empty"
+	DamageNUL         = "nul-bytes"
+	DamageTruncated   = "truncated"
+	DamageTrailing    = "trailing-data"
+	DamageSyntax      = "syntax"
+	DamageType        = "type"
+	DamageTooManyCPUs = "cpu-count"
 )
 
 // SyntaxDamage returns why blob is not valid JSON, or nil if it is.
@@ -58,7 +58,7 @@ func (d *Damage) Finding(blob []byte) finding.Finding {
 		return finding.Truncated.At("", size)
 	case DamageTrailing:
 		return finding.Trailing.At("", int64(size)-offset, offset, size)
-	case DamageTooLarge:
+	case DamageTooManyCPUs:
 		return finding.CPUCount.At("", d.Error)
 	case DamageType:
 		return finding.WrongType.At("", strings.TrimPrefix(d.Error, "json: "))

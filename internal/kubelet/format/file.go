@@ -22,15 +22,15 @@ type File[S any] struct {
 	// exact is set if the file is byte for byte what a kubelet writes in some version.
 	exact         *reading[S]
 	exactSearched bool // the search for an exact version has run
-	// For an exact file with two halves, legacyFile is the legacy half as a file of its own, and legacyPrefix is the
-	// text that the data half is expected to start with. For other files, legacyFile is the whole file.
-	legacyFile   []byte
+	// textToScan is the whole file, until cutOutLegacyHalf replaces it with the file's copy for older kubelets.
+	textToScan []byte
+	// legacyPrefix is the text that the embedded JSON is expected to start with. It is set by cutOutLegacyHalf.
 	legacyPrefix string
 }
 
 // Open begins to read a file of kind k.
 func Open[S any](k Kind[S], blob []byte) *File[S] {
-	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, legacyFile: blob}
+	return &File[S]{kind: k, blob: blob, readings: map[*Version[S]]*reading[S]{}, textToScan: blob}
 }
 
 // OpenPlainly is like Open, but turns off the fast path for files that are byte for byte what a kubelet writes. Tests
@@ -50,7 +50,8 @@ func (f *File[S]) AsWritten() bool {
 }
 
 // findExact looks for a version in which the file is byte for byte what a kubelet writes, and stores that reading in
-// f.exact. It takes the first such version whose checksum matches, or else the first one.
+// f.exact. It takes the first such version whose checksum matches, or else the first one. If that version stores the
+// state twice, findExact also cuts out the copy for older kubelets.
 func (f *File[S]) findExact() {
 	f.exactSearched = true
 	for _, v := range f.kind.Versions() {
@@ -66,32 +67,35 @@ func (f *File[S]) findExact() {
 			f.exact = r
 		}
 	}
-	if f.exact == nil || f.exact.version.legacyVersion == nil {
-		return
+	if f.exact != nil && f.exact.version.storesStateTwice() {
+		f.cutOutLegacyHalf(f.exact.legacyChecksum) // scan has set legacyChecksum for such a version
 	}
-	// The file contains the state twice. The copy for older kubelets comes first and ends with its checksum. Cut it out,
-	// so that it can be scanned as a file of an older version.
-	legacySum := f.exact.legacyChecksum
-	f.legacyPrefix = string(f.blob[:legacySum.at-len(`,"checksum":`)])
-	f.legacyFile = append(bytes.Clone(f.blob[:legacySum.end]), '}')
 }
 
-// scan is the fast way to read the file as version v. It computes the checksums without decoding the file, and returns
-// a reading that has only those. It returns nil unless the file is spelled exactly as a kubelet writes v.
+// cutOutLegacyHalf stores the file's copy of the state for older kubelets in f.textToScan, so that it can be scanned as
+// a file of an older version. That copy comes first in the file, and ends with the checksum sum. The text before that
+// member is stored in f.legacyPrefix.
+func (f *File[S]) cutOutLegacyHalf(sum *legacySum) {
+	f.legacyPrefix = string(f.blob[:sum.at-len(`,"checksum":`)])
+	f.textToScan = append(bytes.Clone(f.blob[:sum.end]), '}')
+}
+
+// scan returns a reading of the file as version v that has only the checksums. It is fast, because it decodes nothing.
+// It returns nil unless f.textToScan is spelled exactly as a kubelet writes v.
 //
-// The scanned text, f.legacyFile, is normally the whole file. Once findExact has found that the file contains the state
-// twice, it is only the copy for older kubelets, because that is the part that the other versions can read.
+// If v stores the state twice, the reading also gets the checksum of the copy for older kubelets.
 func (f *File[S]) scan(v *Version[S]) *reading[S] {
-	if !v.Scan(&f.scanner, f.legacyFile) {
+	if !v.Scan(&f.scanner, f.textToScan) {
 		return nil
 	}
-	deciding, legacy := &f.scanner.Sums[decidingSum], &f.scanner.Sums[legacyHalfSum]
+	deciding := &f.scanner.Sums[decidingSum]
 	r := f.newReading(v)
-	r.storedSum, r.isExactSpelling = deciding.Stored, true
+	r.storedSum, r.wasScanned = deciding.Stored, true
 	for i, typeName := range orTextName(v.Sums[decidingSum].Names) { // the checksum depends on the Go type name that is hashed
 		r.computedSums[typeName] = uint64(deciding.Computed[i])
 	}
-	if v.legacyVersion != nil {
+	if v.storesStateTwice() {
+		legacy := &f.scanner.Sums[legacyHalfSum]
 		r.legacyChecksum = &legacySum{stored: legacy.Stored, computed: uint64(legacy.Computed[0]), at: legacy.At, end: legacy.End}
 	}
 	return r
@@ -118,11 +122,15 @@ func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	return r
 }
 
-// shortcutTo returns a reading that can serve as version v without a full decoding, or nil. There is one only if the
-// file is byte for byte what a kubelet writes in some version, which f.exact then holds.
+// shortcutTo returns a reading that can serve as version v, so that the file need not be decoded as v. It returns nil if
+// there is none. Shortcuts exist only if the file is byte for byte what a kubelet writes in some version (f.exact):
 //
-// Earlier releases may know a version with fewer fields. A file that decodes with all fields also decodes as such an
-// older variant, so the reading with all fields can stand in for it. Kind.Restore later drops the extra fields.
+//  1. f.exact serves if v is an older variant of its version.
+//  2. A scan serves if the file is also spelled as a kubelet writes v.
+//  3. Another version's reading serves if v is an older variant of it, and it has the same embedded JSON as f.exact.
+//
+// An older variant is the same version with fewer fields, as earlier releases know it. Kind.Restore later drops the
+// fields that the variant lacks.
 func (f *File[S]) shortcutTo(v *Version[S]) *reading[S] {
 	if f.exact == nil {
 		return nil
@@ -133,13 +141,11 @@ func (f *File[S]) shortcutTo(v *Version[S]) *reading[S] {
 	if r := f.scan(v); r != nil {
 		return r
 	}
-	// v may also be an older variant of a version other than the one in which the file was written. The reading of that
-	// version can stand in for v if it has decoded without an error and has the same embedded JSON as f.exact.
 	for _, newer := range f.kind.Versions() {
 		if !slices.Contains(newer.olderVariants, v) {
 			continue
 		}
-		if r := f.asVersion(newer); r.err == nil && r.reusableInner() != nil {
+		if r := f.asVersion(newer); r.err == nil && r.sharesEmbeddedJSON() {
 			return r
 		}
 	}

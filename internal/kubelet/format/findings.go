@@ -207,8 +207,8 @@ func (j *judging[S]) reportOutcomes() {
 	var usableContent *S // stays nil unless the file is intact, and in a format that the selected kubelets read
 	switch {
 	case onlyLegacyHalfIsCorrupt:
-		// Damage to the copy for older kubelets is reported only as a warning. Here the selected kubelets need that copy,
-		// so the user must also learn that they refuse the file.
+		// The state is Corrupt although the newer copy's checksum matches, as when the selected kubelets try only the
+		// older copy. Damage to that copy is reported only as a warning, so the refusals need findings of their own.
 		j.reportRefusals()
 	case isBroken: // the damage has its own finding, so the refusals are not reported again
 	case j.State == Other && !hasWriter: // no release writes this version

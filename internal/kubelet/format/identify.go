@@ -11,7 +11,7 @@ func (f *File[S]) damage() *Damage {
 		return d
 	}
 	if why := f.kind.TooLarge(f.blob); why != "" {
-		return &Damage{Reason: DamageTooLarge, Error: why}
+		return &Damage{Reason: DamageTooManyCPUs, Error: why}
 	}
 	return nil
 }
@@ -62,34 +62,41 @@ func (f *File[S]) searchIdentity() identity[S] {
 			withValidChecksum = append(withValidChecksum, r)
 		}
 	}
-	// In steps 1 and 3, no matching checksum selects the Go type name. AllNames()[0], the name used for writing, is taken then.
 	valid := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
 		if r := f.asVersion(v); r.isCertain() && f.claimOutweighs(r, valid) {
-			return identity[S]{identified: r, typeName: v.Sums[decidingSum].AllNames()[0]}
+			return r.identityWithoutChecksum()
 		}
 	}
 	if valid != nil {
 		return identity[S]{identified: valid, typeName: valid.validTypeName(), sumMatches: true}
 	}
 	if closest := f.bestFit(decodable); closest != nil {
-		return identity[S]{identified: closest, typeName: closest.version.Sums[decidingSum].AllNames()[0]}
+		return closest.identityWithoutChecksum()
 	}
 	return identity[S]{}
 }
 
-// claimOutweighs decides between two readings of the file, and reports whether claimed is the better one. claimed is a
-// version that the file's members clearly point to. valid is a version whose checksum matches, or nil if there is none.
-// The two differ for a file that contains the state twice: if the newer copy is damaged, the older copy is still a valid
-// file of an older version.
+// identityWithoutChecksum returns the identity of a file that is taken to be of r's version although no checksum confirms
+// that. Only a matching checksum shows which Go type name was hashed, so it assumes the name that is used for writing.
+func (r *reading[S]) identityWithoutChecksum() identity[S] {
+	nameForWriting := r.version.Sums[decidingSum].AllNames()[0]
+	return identity[S]{identified: r, typeName: nameForWriting}
+}
+
+// claimOutweighs reports whether claimed, a version that the file's members clearly point to, fits the file better than
+// valid, a version whose checksum matches. For example, a file that contains the state twice is still a valid file of
+// an older version if only its newer copy is damaged. The first of these rules that applies decides:
 //
-// The matching checksum normally decides. claimed wins only if it leaves fewer members of the file unknown.
+//  1. claimed wins if no checksum matches, so that valid is nil.
+//  2. valid wins if it is also a version that can be recognised by its members (selfIdentifying).
+//  3. claimed wins only if it leaves fewer members of the file unknown.
 func (f *File[S]) claimOutweighs(claimed, valid *reading[S]) bool {
 	if valid == nil {
 		return true
 	}
 	if valid.version.selfIdentifying {
-		return false // valid's version can be recognised by its members too, and it also has the matching checksum
+		return false
 	}
 	return f.countUnknown(claimed) < f.countUnknown(valid)
 }

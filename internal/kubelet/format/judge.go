@@ -88,7 +88,7 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if needsCheck := j.Content != nil && j.Content != f.checked; needsCheck {
 		f.checked, f.faults = j.Content, Faults(j.kind, j.Content)
 	}
-	tooLargeToDecode := j.Damage != nil && j.Damage.Reason == DamageTooLarge
+	tooLargeToDecode := j.Damage != nil && j.Damage.Reason == DamageTooManyCPUs
 	if !tooLargeToDecode {
 		j.fillAnswers()
 	}
@@ -156,12 +156,16 @@ func (j *judging[S]) state() State {
 		isRead = isRead || a.Read != nil
 		unsigned = unsigned || (a.Read != nil && a.unsigned)
 	}
+	// A kubelet that does not try the file's version may still read the file as another version.
+	isUnderstood := triesVersion || isRead
 	switch {
-	case j.sumMatches && (triesVersion || isRead):
-		return OK
-	case !triesVersion && !isRead && !triesLegacy:
+	case !isUnderstood && triesLegacy: // the kubelets try only the older copy, and all of them fail
+		return Corrupt
+	case !isUnderstood:
 		return Other
-	case !j.sumMatches && unsigned:
+	case j.sumMatches:
+		return OK
+	case unsigned:
 		return Unsigned
 	}
 	return Corrupt

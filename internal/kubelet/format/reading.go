@@ -12,12 +12,12 @@ import (
 
 // reading is the file as one version reads it.
 type reading[S any] struct {
-	file            *File[S]
-	version         *Version[S]
-	storedSum       uint64            // the stored value of the deciding checksum
-	computedSums    map[string]uint64 // the computed checksum, by Go type name
-	legacyChecksum  *legacySum        // the checksum of the legacy half; nil until it is needed
-	isExactSpelling bool              // the file, or its legacy half, is exact for this version
+	file           *File[S]
+	version        *Version[S]
+	storedSum      uint64            // the stored value of the deciding checksum
+	computedSums   map[string]uint64 // the computed checksum, by Go type name
+	legacyChecksum *legacySum        // the checksum of the legacy half; nil until it is needed
+	wasScanned     bool              // File.textToScan is spelled as a kubelet writes this version
 
 	document Document[S] // nil until decode has run; only partly filled if err is set
 	err      error       // why the file does not decode as this version
@@ -59,21 +59,27 @@ func (r *reading[S]) decode() {
 	}
 }
 
-// fillDocument decodes the outer JSON of the file into r.document, and stores a failure in r.err. The standard decoder is
-// slow, so it is the last resort. The faster ways need a file that is byte for byte what a kubelet writes in some
-// version. file.exact is the reading of that version, or nil for any other file.
+// isAsWritten reports whether r is the reading in r.file.exact: the file is byte for byte what a kubelet writes, and r's
+// version is the one in which it was written.
+func (r *reading[S]) isAsWritten() bool { return r.file.exact == r }
+
+// fillDocument decodes the outer JSON of the file into r.document, and stores a failure in r.err. The standard decoder
+// is slow, so three faster ways are tried first. They apply only to a file that is byte for byte what a kubelet writes.
 func (r *reading[S]) fillDocument() {
 	file := r.file
 	r.document = r.version.New()
-	if file.exact == r {
+	// The file was written in r's version, so the fast decoder can read it.
+	if r.isAsWritten() {
 		r.err = fastsum.Decode(string(file.blob), r.document)
 		return
 	}
-	if file.exact != nil && r.copyFromExact(file.exact) {
+	// The file was written in another version, from whose reading the members may be copied.
+	if other := file.exact; other != nil && r.copyFromExact(other) {
 		return
 	}
-	if r.isExactSpelling { // the file, or its copy for older kubelets, is also what a kubelet writes in r's version
-		r.err = fastsum.Decode(string(file.legacyFile), r.document)
+	// A scan has shown that the fast decoder can also read the file, or its copy for older kubelets, as r's version.
+	if r.wasScanned {
+		r.err = fastsum.Decode(string(file.textToScan), r.document)
 		return
 	}
 	r.err = oldjson.Unmarshal(file.blob, r.document)
@@ -86,7 +92,7 @@ func (r *reading[S]) fillDocument() {
 // (r.file.legacyPrefix). Those members are then copied from the top level, and only the rest of the string is decoded.
 func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	text, into := doc.Inner()
-	if spelledAsWritten := r.file.exact == r; !spelledAsWritten {
+	if !r.isAsWritten() {
 		return oldjson.Unmarshal([]byte(*text), into)
 	}
 	rest, repeatsLegacyHalf := strings.CutPrefix(*text, r.file.legacyPrefix)
@@ -134,8 +140,9 @@ func (r *reading[S]) decodedContent() (*S, error) {
 		return r.content, r.innerErr
 	}
 	r.decode()
-	// For a file that contains the state twice, decode has already handled the embedded JSON.
-	if in, ok := r.document.(InString[S]); ok && r.version.legacyVersion == nil {
+	in, hasEmbeddedJSON := r.document.(InString[S])
+	isDecodedAlready := r.version.storesStateTwice() // for such a version, decode handles the embedded JSON too
+	if hasEmbeddedJSON && !isDecodedAlready {
 		r.innerErr = withPrefix(r.version.innerErrorPrefix, r.decodeEmbedded(in))
 		if r.innerErr != nil {
 			return nil, r.innerErr
@@ -145,11 +152,12 @@ func (r *reading[S]) decodedContent() (*S, error) {
 	return r.content, nil
 }
 
-// decodeEmbedded decodes the JSON that doc embeds in a string. If the file was already decoded as another version with
-// the same embedded JSON and the same member types, it copies that result instead.
+// decodeEmbedded decodes the JSON that doc embeds in a string, in the fastest way that applies. If the file is byte for
+// byte what a kubelet writes in r's version, the fast decoder is enough. If another version has already decoded the same
+// JSON into the same member types, that result is copied. Otherwise the standard decoder is used.
 func (r *reading[S]) decodeEmbedded(doc InString[S]) error {
 	text, into := doc.Inner()
-	if spelledAsWritten := r.file.exact == r; spelledAsWritten {
+	if r.isAsWritten() {
 		return fastsum.Decode(*text, into)
 	}
 	if decoded := r.reusableInner(); decoded != nil {
@@ -163,18 +171,19 @@ func (r *reading[S]) decodeEmbedded(doc InString[S]) error {
 	return oldjson.Unmarshal([]byte(*text), into)
 }
 
-// reusableInner returns the already decoded value of the JSON that the file embeds in a string, so that r need not
-// decode that JSON again. The value comes from the version in which a kubelet wrote the file. reusableInner returns nil
-// unless the file is byte for byte what a kubelet writes, and both versions find the same embedded JSON in it. It also
-// returns nil if either version stores the state twice.
+// reusableInner returns the decoded value of the JSON that r's document embeds in a string, or nil if there is none to
+// reuse. A file is read once for each version, and this saves decoding the same JSON each time.
+//
+// The value is taken from r.file.exact, the reading in the version in which a kubelet wrote the file. It is returned only
+// if r and that reading find the same embedded JSON.
 func (r *reading[S]) reusableInner() any {
 	doc, hasEmbeddedJSON := r.document.(InString[S])
-	exact := r.file.exact // the reading of the version in which a kubelet wrote the file, if there is one
+	exact := r.file.exact // nil unless the file is byte for byte what a kubelet writes
 	if !hasEmbeddedJSON || exact == nil {
 		return nil
 	}
-	if storesStateTwice := r.version.legacyVersion != nil || exact.version.legacyVersion != nil; storesStateTwice {
-		return nil
+	if r.version.storesStateTwice() || exact.version.storesStateTwice() {
+		return nil // such a version has its own way to decode the embedded JSON, in decodeDataHalf
 	}
 	exact.decodedContent() // fills exact.document, and decodes the JSON that it embeds
 	exactDoc, hasEmbeddedJSON := exact.document.(InString[S])
@@ -187,6 +196,16 @@ func (r *reading[S]) reusableInner() any {
 		return nil
 	}
 	return decoded
+}
+
+// sharesEmbeddedJSON reports whether r can reuse the embedded JSON that r.file.exact has decoded. It is false if
+// r.file.exact is nil.
+func (r *reading[S]) sharesEmbeddedJSON() bool { return r.reusableInner() != nil }
+
+// isCanonical reports whether each value in r.content is already in the form that a kubelet writes. decodedContent must
+// have filled r.content before.
+func (r *reading[S]) isCanonical() bool {
+	return r.canonicalContent() == r.content // Kind.Canonical returns the same pointer if nothing has to change
 }
 
 // canonicalContent returns r.content with each value in the form that a kubelet writes. decodedContent must have filled
@@ -242,12 +261,13 @@ func (r *reading[S]) sum(name string) uint64 {
 		return cached
 	}
 	r.decode()
-	// exact is the file read as the version in which a kubelet wrote it, and already has its checksum. r can use that
-	// checksum if both versions hash the same embedded JSON with the same algorithm.
-	exact := r.file.exact
-	hasSameEmbeddedJSON := r.reusableInner() != nil // false if exact is nil
-	if hasSameEmbeddedJSON && r.version.Sums[decidingSum].CRC == exact.version.Sums[decidingSum].CRC {
-		return exact.sum(name)
+	// exact is the file read as the version in which a kubelet wrote it. Any other version has the same checksum if it
+	// hashes the same embedded JSON with the same algorithm.
+	if exact := r.file.exact; r != exact && r.sharesEmbeddedJSON() {
+		hasSameAlgorithm := r.version.Sums[decidingSum].CRC == exact.version.Sums[decidingSum].CRC
+		if hasSameAlgorithm {
+			return exact.sum(name)
+		}
 	}
 	computed, err := r.version.computeSum(decidingSum, r.document, name)
 	if err != nil {
@@ -289,14 +309,14 @@ func (r *reading[S]) hasValidChecksum() bool {
 // isCertain reports whether the file is certainly of r's version, whether or not its checksum matches.
 func (r *reading[S]) isCertain() bool {
 	if r.document == nil {
-		// The file was scanned but not decoded, which happens only if it is spelled exactly as a kubelet writes this
-		// version. A file with one copy of the state can fit several versions in that way. A file with two copies cannot.
-		return r.version.legacyVersion != nil
+		// The file was only scanned, so it is spelled exactly as a kubelet writes this version. That is proof only for a
+		// version that stores the state twice. Any other file may have the exact spelling of several versions.
+		return r.version.storesStateTwice()
 	}
 	switch doc := r.document.(type) {
 	case Halves[S]: // the version stores the state twice, so the embedded copy or its checksum gives it away
-		text, _ := doc.Inner()
-		return *text != "" || r.storedSum != 0
+		embeddedJSON, _ := doc.Inner() // the second result is what that JSON is decoded into
+		return *embeddedJSON != "" || r.storedSum != 0
 	case Sure:
 		return doc.Sure()
 	}

@@ -56,9 +56,11 @@ func Writers[S any](k Kind[S], v *Version[S]) []string {
 // describeGenerations returns, as text, the releases of the generations for which include returns true. A generation is
 // a range of releases that read a file with the same code. Adjacent ranges are merged into one.
 //
-// Some releases have two generations: one with a feature gate on, and one with it off. If only the first is included,
-// its range ends in "with GATE". If only the second is included, its range ends in "without GATE", but only if
-// nameGatesOff is set.
+// A feature gate can split a release into two generations, which are called twins. If include selects both, the text
+// does not name the gate. If it selects only one, the text for the release 1.36 is:
+//
+//   - "1.36 with GATE" for the twin that has the gate on;
+//   - "1.36 without GATE" for the twin that has it off, or just "1.36" if nameGatesOff is false.
 func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include func(*Generation[S]) bool) []string {
 	ranges := []string{}
 	var pending *release.Span // the range that the next generation may still extend
@@ -77,15 +79,18 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include 
 		// The twin is the generation of the same releases with the other setting of a feature gate.
 		twin := slices.IndexFunc(all, func(other Generation[S]) bool { return other.Since == g.Since && other.Gate != g.Gate })
 		dependsOnGate := twin >= 0 && !include(&all[twin])
+		hasGateOn := g.Gate != 0
+		isCoveredByTwin := pending != nil && pending.Has(span.From) // both twins are included, and g is the second
+		extendsPending := pending != nil && pending.To+1 == span.From
 		switch {
-		case dependsOnGate && g.Gate != 0:
+		case dependsOnGate && hasGateOn:
 			flush()
 			ranges = append(ranges, span.String()+" with "+g.Gate.Names()[0])
 		case dependsOnGate && nameGatesOff:
 			flush()
 			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
-		case pending != nil && pending.Has(span.From): // the twin has already covered these releases
-		case pending != nil && pending.To+1 == span.From: // the two ranges are adjacent
+		case isCoveredByTwin: // there is nothing to add
+		case extendsPending:
 			pending.To = span.To
 		default:
 			flush()

@@ -150,6 +150,9 @@ func InHalves[S any](about About, legacy *Version[S], manager string, newDocumen
 	return v.initialized()
 }
 
+// storesStateTwice reports whether a file of version v contains a second copy of the state, for older kubelets.
+func (v *Version[S]) storesStateTwice() bool { return v.legacyVersion != nil }
+
 // initialized sets the fields of v that follow from its document type, and returns v.
 func (v *Version[S]) initialized() *Version[S] {
 	empty := v.New()
@@ -157,8 +160,7 @@ func (v *Version[S]) initialized() *Version[S] {
 	v.Prefilled = v.storedChecksum(empty) != 0
 	_, v.tagged = empty.(Tagged)
 	_, recognisesItself := empty.(Sure)
-	storesStateTwice := v.legacyVersion != nil
-	v.selfIdentifying = recognisesItself || storesStateTwice
+	v.selfIdentifying = recognisesItself || v.storesStateTwice()
 	v.plan = sync.OnceValue(v.compile)
 	return v
 }
@@ -183,18 +185,20 @@ func (v *Version[S]) compile() *fastsum.Plan {
 // and with which type names at the start of the hashed text.
 func (v *Version[S]) describeSum(i int) fastsum.Sum {
 	s := v.Sums[i]
-	sum := fastsum.Sum{Field: s.Field, Member: s.Member, Of: v.typ}
+	sum := fastsum.Sum{Field: s.Field, Member: s.Member, Algorithm: fastsum.Dump, Of: v.typ}
 	typePrefix := "*" // the kubelet prints a whole document through a pointer
-	switch member := jsonfields.Find(v.typ, s.Member); {
-	case s.CRC:
-		sum.Algorithm = fastsum.CRC
-	case i == legacyHalfSum:
-		sum.Of = v.legacyVersion.typ
-	case s.Member == "": // the checksum covers the whole document
-	case member.Type.Kind() == reflect.String:
-		sum.Algorithm = fastsum.Text
-	default: // the checksum covers a struct, which is printed as a value
-		sum.Of, typePrefix = member.Type, ""
+	if i == legacyHalfSum {
+		sum.Of = v.legacyVersion.typ // this checksum covers the whole document of the older version
+	} else if coversOneMember := s.Member != ""; coversOneMember {
+		memberType := jsonfields.Find(v.typ, s.Member).Type
+		switch {
+		case s.CRC:
+			sum.Algorithm = fastsum.CRC
+		case memberType.Kind() == reflect.String:
+			sum.Algorithm = fastsum.Text
+		default: // the member is a struct, which is printed as a value
+			sum.Of, typePrefix = memberType, ""
+		}
 	}
 	for _, name := range s.Names {
 		sum.Heads = append(sum.Heads, typePrefix+name)

@@ -90,7 +90,7 @@ func (v *Version[S]) Types() (document reflect.Type, within []reflect.Type) {
 
 // Covered is a checksum of a file, and what it covers.
 type Covered struct {
-	Stored, Computed uint64
+	Stored, Computed uint64         // Stored is 0 if the file lacks the checksum
 	CRC              bool           // see Sum.CRC
 	Covers           any            // the Go value whose dump is hashed, or the string with the embedded JSON
 	Names            checksum.Names // the names that the Go types have in that dump
@@ -113,10 +113,10 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 			Stored: result.Stored, Computed: result.Sum, CRC: sum.CRC,
 			Covers: coveredValue, Names: v.dumpNames(coveredValue, result.TypeName), Member: sum.Member,
 		}
-		// For some versions, v.New stores a default checksum, which stays in the document if the file has none of its own.
-		// Report that as a missing checksum.
+		// Decoding starts from v.New(). As in the kubelet, that has the checksum of an empty state for v3 of the DRA file.
+		// If that default is still there, report the checksum as missing.
 		if isDefault := i == decidingSum && c.Stored == v.storedChecksum(v.New()); isDefault {
-			c.Stored = 0
+			c.Stored = 0 // 0 stands for a missing checksum
 		}
 		all = append(all, c)
 	}

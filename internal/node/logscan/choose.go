@@ -14,7 +14,7 @@ import (
 // further causes that do not overlap it. who is the program that wrote the record, and isFatal is set if that program
 // ended with it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
-	all = slices.DeleteFunc(all, func(m match) bool { return !r.isSpeltRight(m) })
+	all = slices.DeleteFunc(all, r.isAccidental)
 	slices.SortStableFunc(all, mostInformativeFirst)
 	for _, m := range all {
 		isFirst := chosen == nil
@@ -83,35 +83,37 @@ var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\
 // single word.
 func isStatus(text message.Text) bool { return !strings.Contains(string(text), " ") }
 
-// isSpeltRight reports whether the record's original text really has the matched message. The search ignores case,
-// spaces and punctuation, so a match can have the right letters by accident. The message must therefore begin at the
-// start of a word. If the message is a status such as OutOfmemory, it must also stand where kubectl prints a status,
-// or be pasted alone.
-func (r *record) isSpeltRight(m match) bool {
+// isAccidental reports whether the match m has the letters of its message only by accident. That can happen because the
+// search ignores case, spaces and punctuation. A match is accidental if:
+//
+//   - it begins in the middle of a word;
+//   - its message has the rank Wrapper, and so few words, and the case of the letters differs;
+//   - its message is a status such as OutOfmemory, but the record does not use it as one.
+func (r *record) isAccidental(m match) bool {
 	from, to := r.span(m, 0) // of the message's first phrase
 	if startsWithinWord := from > 0 && isAlphanumeric(r.text[from-1]); startsWithinWord {
-		return false
+		return true
 	}
-	if m.entry.Rank == message.Wrapper { // such a message has few words, so their case must match too
-		// m.text is the whole message as the catalogue has it. inRecord covers only its first phrase, so it must be a prefix.
-		inCatalogue, inRecord := onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to]))
-		if !strings.HasPrefix(inCatalogue, inRecord) {
-			return false
+	if m.entry.Rank == message.Wrapper {
+		wholeMessage, firstPhraseInRecord := onlyLetters(string(m.text)), onlyLetters(string(r.text[from:to]))
+		if hasSameCase := strings.HasPrefix(wholeMessage, firstPhraseInRecord); !hasSameCase {
+			return true
 		}
 	}
-	return !isStatus(m.text) || r.isUsedAsStatus(m)
+	return isStatus(m.text) && !r.isUsedAsStatus(m)
 }
 
-// isUsedAsStatus reports whether a match of a pod's status, such as OutOfmemory, is a whole word in a place where
-// kubectl prints a status.
+// isUsedAsStatus reports whether a match of a pod's status, such as OutOfmemory, is a whole word. The word must also
+// stand where kubectl prints a status, or be pasted alone.
 func (r *record) isUsedAsStatus(m match) bool {
+	// A status has exactly one literal phrase, which lies between m.gaps[0] and m.gaps[1].
 	from, to := r.span(m, 0)
-	// The match must not be just the start of another word, so normally no letter may follow it. But some statuses end
-	// in a value: in OutOfmemory, the resource follows the literal "OutOf". For those, a letter must follow.
+	endsInValue := m.gaps[1].names != nil // as in "OutOf{resource}"
 	letterFollows := to < len(r.text) && 'a' <= r.text[to] && r.text[to] <= 'z'
-	gapAfterLiteral := m.gaps[1] // gaps[0] comes before it
-	endsInValue := gapAfterLiteral.names != nil
-	if letterFollows != endsInValue {
+	switch {
+	case endsInValue && !letterFollows: // the value is missing, as in a bare "OutOf"
+		return false
+	case !endsInValue && letterFollows: // the match is only the start of a longer word
 		return false
 	}
 	return r.isPastedAlone(m) || beforeStatus.Match(r.text[:from])

@@ -75,11 +75,11 @@ func (j *joiner) add(line []byte, number int) {
 // continueRecord appends the text of a line to the record being read. Normally it puts a line break between them. It
 // leaves that out if a terminal seems to have wrapped one long log entry here, so that a split word is whole again.
 func (j *joiner) continueRecord(prefix, text []byte) {
-	// A terminal wraps at a fixed width, so all the lines that it breaks have the same length. Compare the length of the
-	// previous line (j.lastLength) with that of the last line that was continued before it (j.wrapWidth).
+	// A terminal wraps at a fixed width, so two broken lines of equal length indicate wrapping.
 	brokeAtSameWidth := j.lastLength == j.wrapWidth
 	isLogEntry := j.record.severity != noSeverity
-	isWrapped := isLogEntry && len(prefix) == 0 && brokeAtSameWidth && !j.hasLongValue()
+	// A wrapped line has no prefix, because a terminal does not repeat it. In a long value, the line breaks are klog's own.
+	isWrapped := isLogEntry && brokeAtSameWidth && len(prefix) == 0 && !j.hasLongValue()
 	if !isWrapped {
 		j.raw = append(j.raw, '\n')
 	}
@@ -114,14 +114,17 @@ func (j *joiner) isContinuedBy(prefix, text []byte) bool {
 	current := &j.record
 	isLogEntry := current.severity != noSeverity
 	hasOtherPrefix := len(prefix) > 0 && !bytes.Equal(prefix, current.prefix) // it is of another time or process
-	switch {
-	case j.records == 0, hasOtherPrefix, len(j.raw) >= maxRecord:
+	noRecordYet, recordIsFull := j.records == 0, len(j.raw) >= maxRecord
+	// An empty line separates only if there is text before it. The record has none if the input begins with empty lines.
+	isSeparated := j.afterEmptyLine && !isBlank(j.raw)
+	switch { // the first case that applies decides
+	case noRecordYet, recordIsFull, hasOtherPrefix:
 		return false
 	case isBlank(text):
 		return true
 	case current.isPrompt, promptLine.Match(head(text)): // a typed command is a record by itself
 		return false
-	case j.afterEmptyLine && !isBlank(j.raw): // only a long value of klog or a stack trace goes on after an empty line
+	case isSeparated: // only a long value of klog or a stack trace goes on after an empty line
 		isInLongValue := indentOf(text) > 0 && j.hasLongValue()
 		return isInLongValue || bytes.HasPrefix(text, []byte("goroutine "))
 	case isLogEntry && len(prefix) == 0 && endsInQuotes(j.raw): // the entry was wrapped within a quoted value

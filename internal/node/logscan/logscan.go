@@ -116,10 +116,13 @@ func (events latestEvents) add(name string, p Place) Place {
 	return events[key]
 }
 
+// latest returns the latest known place of the event with this name, on the same host or in the same log as p. It
+// returns the zero Place if there is none.
+func (events latestEvents) latest(name string, p Place) Place { return events[p.origin+name] }
+
 // hasAfter reports whether the event with this name is known to have happened after p, on the same host or in the same log.
 func (events latestEvents) hasAfter(name string, p Place) bool {
-	latest := events[p.origin+name]
-	return latest.isAfter(p)
+	return events.latest(name, p).isAfter(p)
 }
 
 var (
@@ -235,14 +238,14 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 	if uid := firstGroup(podUID, r.text); isAmbiguous && uid != "" {
 		// A rejection is final, while a resize is retried. So it is a resize if one kubelet process denies a pod twice.
 		processAndPod := firstGroup(klogProcess, head(r.text)) + uid
-		lastDenial := s.denials[f.Newest.origin+processAndPod]
+		lastDenial := s.denials.latest(processAndPod, f.Newest)
 		// Compare in both directions, because a log may be sorted either way. Two lines with the same time are one
 		// denial.
 		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
 			isResize = true
 		}
-		// f takes the place of the pod's newest denial. In a log with the newest line first, a resize would otherwise
-		// look older than the denial that was read before it, and hasVerdictSince would ignore it.
+		// Record this denial, and give f the time and line of the pod's newest one. In a log with the newest line first, a
+		// resize would otherwise look older than the denial that was read before it, and hasVerdictSince would ignore it.
 		f.Newest = s.denials.add(processAndPod, f.Newest)
 	}
 	if isResize {

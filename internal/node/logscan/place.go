@@ -124,7 +124,8 @@ func parseTime(text string) time.Time {
 
 const day = 24 * time.Hour
 
-// parseAge reads an age as kubectl prints it, such as 2d3h.
+// parseAge reads an age as kubectl prints it, such as 2d3h. The only units are d, h, m and s, because eventAge does not
+// match an age in years.
 func parseAge(text string) time.Duration {
 	// time.ParseDuration has no unit for days.
 	days := 0

@@ -104,13 +104,15 @@ func (s *subject) follow(r *record) {
 		return
 	}
 	isIndented, field, value := groups[1] != "", groups[2], groups[3]
+	isName, isNamespace := strings.EqualFold(field, "name"), strings.EqualFold(field, "namespace")
+	startsDescription := !isIndented && field == "Name" // the first line of kubectl describe
 	switch {
 	case isIndented && s.isDescribed: // the name of a variable or a volume, which is ignored
-	case !isIndented && field == "Name": // the first line of kubectl describe
+	case startsDescription:
 		*s = subject{pod: value, name: value, isDescribed: true}
-	case strings.EqualFold(field, "name"): // in YAML or JSON, this is the pod's name only if a namespace comes next
+	case isName: // in YAML or JSON, this is the pod's name only if a namespace comes next
 		s.name = value
-	case previousName != "": // a namespace directly after a name
+	case isNamespace && previousName != "":
 		s.pod = value + "/" + previousName
 	}
 }

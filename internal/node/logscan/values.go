@@ -106,19 +106,22 @@ var fileSigns = []struct{ letters, file string }{
 	{"dramanagerstate", "dra_manager_state"},
 }
 
-// leadingPart cuts off what a record has before a message, such as a log header. text is everything that precedes the
-// message's first literal phrase. g, the message's first gap, says what of that belongs to the message: a value, or
-// only punctuation such as the "[" of "[memorymanager] failed". The result is that part of text.
+// leadingPart returns the end of text that belongs to a message. text is all that a record has before the message's
+// first literal phrase, and g is the message's first gap. For example:
+//
+//   - for the message "{flag} is unknown", the text "error: --x " gives "--x ";
+//   - for the message "[memorymanager] failed", the text "error: [" gives "[".
 func (g gap) leadingPart(text string) string {
 	punctuation := g.after // what the catalogue's text has directly before the first phrase
 	withoutPunctuation := strings.TrimRight(text, blanks+punctuation)
-	if g.names != nil { // the message begins with a value, which is the last word
+	if beginsWithValue := g.names != nil; beginsWithValue { // the value is the last word of text
 		wordStart := strings.LastIndexAny(withoutPunctuation, " \t"+quotes+"[") + 1
 		return text[wordStart:]
 	}
 	// Keep the punctuation at the end of text, but no more of it than the message begins with.
-	length := min(len(text)-len(withoutPunctuation), len(punctuation))
-	return text[len(text)-length:]
+	trailingLength := len(text) - len(withoutPunctuation)
+	keptLength := min(trailingLength, len(punctuation))
+	return text[len(text)-keptLength:]
 }
 
 // readWords stores the values of a gap, the part of a message between two literal phrases, in values. text is what the
@@ -163,38 +166,43 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 	// These characters are skipped before each value. They include the message's own punctuation, except for a dash,
 	// with which a value may begin.
 	separators := blanks + quotes + ":,=" + strings.Trim(g.before, "-")
-	unread := text
+	end := 0 // text[:end] has been read
 	for _, name := range g.names {
-		fromValue := strings.TrimLeft(unread, separators)
+		start := len(text) - len(strings.TrimLeft(text[end:], separators)) // of this value
 		switch {
 		case name == message.List: // a list is stored even if it is empty
-			values[name] = r.freeText(fromValue)
-			return strings.TrimSuffix(text, fromValue) + values[name]
+			values[name] = r.freeText(text[start:])
+			return text[:start] + values[name]
 		case name == message.FreeText:
-			fromValue = strings.TrimPrefix(fromValue, errorKey.FindString(fromValue))
-			errorText := r.freeText(fromValue)
+			start += len(errorKey.FindString(text[start:]))
+			errorText := r.freeText(text[start:])
 			if errorText != "" {
 				values[name] = errorText
 			}
-			return strings.TrimSuffix(text, fromValue) + errorText
-		case emptyValue.MatchString(unread): // the value is "", and the quotation ends with those two quotes
+			return text[:start] + errorText
+		case emptyValue.MatchString(text[end:]): // the value is "", and the quotation ends at the first such pair of quotes
 			values[name] = ""
-			return text[:strings.Index(text, `""`)+len(`""`)]
+			beforeQuotes, _, _ := strings.Cut(text, `""`)
+			return beforeQuotes + `""`
 		}
-		punctuation := strings.TrimSuffix(unread, fromValue)
-		value := firstValue(punctuation, fromValue)
+		value := firstValue(text[end:start], text[start:])
 		if name == "flag" { // keep only the flag's name, since its value may be secret
 			value, _, _ = strings.Cut(value, "=")
 		}
-		unread = fromValue[len(value):]
-		hasClosingQuote := strings.HasSuffix(value, `"`) // so the value is complete, even at the end of a truncated record
-		endsAtCut := r.isTruncated && unread == "" && !hasClosingQuote
-		if value == "" || endsAtCut || hasCutMark([]byte(value)) {
+		end = start + len(value)
+		if value == "" || r.mayHaveCut(value, text[end:]) {
 			break
 		}
 		setValue(values, name, strings.TrimRight(value, quotes+".,:;)]}"))
 	}
-	return strings.TrimSuffix(text, unread)
+	return text[:end]
+}
+
+// mayHaveCut reports whether a value in the record may be truncated. rest is the text that follows the value.
+func (r *record) mayHaveCut(value, rest string) bool {
+	hasClosingQuote := strings.HasSuffix(value, `"`) // so the value is complete, even at the end of a truncated record
+	endsAtCut := r.isTruncated && rest == "" && !hasClosingQuote
+	return endsAtCut || hasCutMark([]byte(value))
 }
 
 // firstValue returns the value at the start of text, which is normally one word. If the punctuation that precedes text
@@ -245,8 +253,9 @@ func (r *record) freeText(rest string) string {
 // Markdown, and a stack.
 var afterError = regexp.MustCompile("^\\s*$|^[> ]*```|^goroutine |^\\[signal ")
 
-// continuesError reports whether a further line of the record belongs to the error before it. In a field of kubectl,
-// only the lines that are indented more than the field do; the others are the next fields.
+// continuesError reports whether a further line of the record belongs to the error before it. Normally it does, unless
+// afterError matches it. If the record begins with a field of kubectl's output, such as "Message:" in kubectl describe,
+// the line must also be indented more than that field. Otherwise it is the next field.
 func (r *record) continuesError(line string) bool {
 	if afterError.MatchString(line) {
 		return false
@@ -255,7 +264,7 @@ func (r *record) continuesError(line string) bool {
 	if field == nil {
 		return true
 	}
-	fieldIndent := len(field) - len(bytes.TrimLeft(field, " -"))
+	fieldIndent := len(field) - len(bytes.TrimLeft(field, " -")) // the dash of a YAML list counts as indentation
 	return indentOf([]byte(line)) > fieldIndent
 }
 

@@ -40,12 +40,13 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 // release has either removed them, or locked them to the other value.
 func gatesRefusedNext(configured map[string]bool, release, next string) (removed, locked []string) {
 	for _, gate := range sorted.Keys(configured) {
+		// GateOn returns the configured value, unless the release has locked the gate.
+		lockedToOtherValue := config.GateOn(next, gate, configured) != config.GateOn(release, gate, configured)
 		switch {
 		case !config.KnowsGate(release, gate): // release refuses it already
 		case !config.KnowsGate(next, gate):
 			removed = append(removed, gate)
-		case config.GateOn(next, gate, configured) != config.GateOn(release, gate, configured):
-			// GateOn returns the configured value unless the gate is locked.
+		case lockedToOtherValue:
 			locked = append(locked, gate)
 		}
 	}

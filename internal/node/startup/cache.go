@@ -39,8 +39,10 @@ type openedFile struct {
 	conversions  memo[writer, []byte]                   // for [Input.Convert]
 }
 
-// judge returns the file's verdict under the given options. The verdict of an intact file is also cached for
-// [Input.Verdict].
+// judge returns the file's verdict under the given options. It always checks the file, since its caller caches the result.
+//
+// If the file is intact, judge also saves [Input.Verdict] a check. For an intact file, that method promises only the
+// state and the content, so any options will do. For any other file, it needs the answers of all releases.
 func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	// Judge, with a capital letter, is the uncached check of the embedded kubelet.Opened.
 	v := f.Judge(o)

@@ -92,9 +92,9 @@ func (s *start) checkAlignBySocket() {
 	}
 }
 
-// reserveCPUs decides which CPUs the static policy reserves, and stores them in s.reservedCPUs. If reservedSystemCPUs is
-// set, it names these CPUs. Otherwise the kubelet chooses them. amount is the configured CPU reservation, and is rounded
-// up to give their number.
+// reserveCPUs decides which CPUs the static policy reserves, and stores them in s.reservedCPUs. The kubelet uses the CPUs
+// in reservedSystemCPUs if that is set, and otherwise chooses them. amount is the configured CPU reservation, and is
+// rounded up to give their number.
 //
 // reserveCPUs fails the start if the machine has too few CPUs or the kubelet would panic. It leaves the start undecided if
 // the choice cannot be simulated.
@@ -118,9 +118,14 @@ func (s *start) reserveCPUs(amount quantity.Quantity) {
 		s.stopUndecided(StageCPUNew, err.Error())
 		return
 	case len(reserved) != number: // the machine has too few CPUs
-		s.fail(StageCPUNew, Step{Path: "systemReserved.cpu", File: amount.String(),
-			Machine: fmt.Sprintf("%d CPUs", len(s.topology.CPUs)), capacity: words.Count(len(s.topology.CPUs), "CPU", "CPUs"),
-			Error: staticPolicyPrefix + message.TooManyCPUsReserved.With(reserved, number)})
+		total := len(s.topology.CPUs)
+		s.fail(StageCPUNew, Step{
+			Path:     "systemReserved.cpu",
+			File:     amount.String(),                   // the value in the configuration
+			Machine:  fmt.Sprintf("%d CPUs", total),     // for the JSON output
+			capacity: words.Count(total, "CPU", "CPUs"), // for the sentence of Step.Because, which needs the singular too
+			Error:    staticPolicyPrefix + message.TooManyCPUsReserved.With(reserved, number),
+		})
 		return
 	}
 	s.reservedCPUs, s.reservedCPUsKnown = reserved, true
@@ -262,7 +267,7 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 // refuses such a state if it assigns CPUs to containers. Newer releases also refuse it if it has baselines, which the
 // kubelet records for in-place resizes.
 //
-// A refusal fails the start. The fault names expected as the default cpuset that the file should have.
+// A refusal fails the start. expected is the default cpuset that the file should have, and is shown in the fault.
 func (s *start) checkEmptyDefaultCPUSet(st *kubelet.CPUState, expected cpulist.List) (refused bool) {
 	knowsBaselines := checksBaselines.Has(s.release)
 	hasAssignments := len(st.Entries) > 0

@@ -14,8 +14,8 @@ import (
 )
 
 // IsMidUpdate reports whether blob, the content of a CPU or memory state file, may have been read in the middle of an
-// update. The kubelet updates these files with several writes, and between them the content does not add up. A finished CPU
-// state looks the same if it omits online CPUs, as it does with strict-cpu-reservation.
+// update. The kubelet updates these files with several writes, and between them the content does not add up. IsMidUpdate
+// also returns true for a complete CPU state that omits online CPUs, as with strict-cpu-reservation, because the two look alike.
 //
 // online returns the machine's online CPUs, such as "0-7". It is called only for a CPU state of the static policy.
 func IsMidUpdate(file string, blob []byte, online func() string) bool {

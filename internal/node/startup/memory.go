@@ -55,7 +55,8 @@ func (s *start) checkReservedMemory() {
 			totals[name] = limit.Add(totals[name]) // the kubelet prints the sum in the notation of its last part
 		}
 	}
-	if !s.memoryReservationKnown { // the sum of ordinary memory cannot be checked
+	if !s.memoryReservationKnown {
+		// Only the sum of ordinary memory is skipped. The sums of hugepages are still checked below.
 		s.markNotReached(StageMemoryNew)
 	}
 	sumFaults := s.reservedSumFaults(totals)
@@ -78,12 +79,11 @@ func absentNodeFault(m *machine.Machine, index int, reservation MemoryReservatio
 	if nodes[int(reservation.NUMANode)] {
 		return nil
 	}
-	// File is the configured value. Machine and capacity both say what the machine has; Step.Because prints capacity.
 	return &Step{
 		Path:     fmt.Sprintf("reservedMemory[%d].numaNode", index),
-		File:     fmt.Sprint(reservation.NUMANode),
-		Machine:  fmt.Sprintf("%d NUMA nodes", len(nodes)),
-		capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"),
+		File:     fmt.Sprint(reservation.NUMANode),                   // the value in the configuration
+		Machine:  fmt.Sprintf("%d NUMA nodes", len(nodes)),           // for the JSON output
+		capacity: words.Count(len(nodes), "NUMA node", "NUMA nodes"), // for the sentence of Step.Because, which needs the singular too
 		Error:    message.ReservedNUMANodeGone.With(reservation.NUMANode),
 	}
 }

@@ -52,9 +52,11 @@ func (replay *memoryReplay) compareWithFile(file kubelet.NUMANodes, byGroup bool
 	return limitFaults(faults), slices.Contains(roundMatches, true)
 }
 
-// comparePartition compares some NUMA nodes in memory_manager_state with each state that the kubelet can compute for them
-// from the assignments. p has these nodes and states. With byGroup, free and reserved memory are compared as sums over
-// each group of nodes.
+// comparePartition compares the NUMA nodes of the partition p in memory_manager_state with each state that the kubelet
+// can compute for them from the assignments (p.outcomes).
+//
+// byGroup is set for kubelets from 1.32 on. They compare free and reserved memory as sums over each group, which is a
+// set of NUMA nodes that one block of memory spans. Older kubelets compare each node by itself.
 //
 // It returns the differences as faults. mayEqual has an element for each round, that is, for each choice of the pod that
 // the kubelet restores first. The element is true if some state of that round matches the file.

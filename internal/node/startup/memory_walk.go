@@ -183,7 +183,8 @@ func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
 	distinct, counts := countByShape(pods)
 	restorePod := func(before nodesState, i int) stateSet {
 		outcomes := replay.walkContainers(before, distinct[i])
-		replay.budget -= len(outcomes) * len(counts) // the work of building a map key for each outcome
+		// Charge for the work of walkAllOrders, which builds a key with len(counts) numbers for each of these outcomes.
+		replay.budget -= len(outcomes) * len(counts)
 		return outcomes
 	}
 	return replay.walkAllOrders(st, counts, restorePod)

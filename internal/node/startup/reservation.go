@@ -238,12 +238,13 @@ func (s *start) checkNodeAllocatable() {
 		if unknown || amount.Cmp(available) <= 0 {
 			continue
 		}
+		amountText, amountIsExact := s.formatAsStruct(amount)
+		availableText, availableIsExact := s.formatAsStruct(available)
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
-			name, s.formatAsStruct(amount), s.formatAsStruct(available))
+			name, amountText, availableText)
 		texts = append(texts, text)
-		// The kubelet prints the amounts as Go structs. If ckpt could reproduce neither, the text is only its own wording.
-		// An amount that is printed as a struct begins with "{{".
-		isOwnWording := !strings.Contains(text, "of {{")
+		// The text counts as the kubelet's if at least one of the two amounts is printed as the kubelet prints it.
+		isOwnWording := !amountIsExact && !availableIsExact
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
 			Own: isOwnWording})
 	}
@@ -261,17 +262,21 @@ func (s *start) checkNodeAllocatable() {
 
 const notAllocatable = "invalid Node Allocatable configuration. "
 
-// formatAsStruct prints a quantity as the kubelet does in its "invalid Node Allocatable configuration" error: as a Go
-// struct. If the struct would show a pointer, it prints the plain quantity.
-func (s *start) formatAsStruct(q quantity.Quantity) string {
-	text := quantity.Fields(q)
+// formatAsStruct returns a quantity as the kubelet prints it in its "invalid Node Allocatable configuration" error,
+// which is as a Go struct. If the struct would show a pointer, it returns the plain quantity, and isExact is false.
+//
+// The struct's third field caches text, and is empty here. From 1.38 on, that field is itself a struct. So 0.5 is:
+//
+//	{{5 -1} {<nil>}  DecimalSI}       up to 1.37
+//	{{5 -1} {<nil>} { 0} DecimalSI}   from 1.38 on
+func (s *start) formatAsStruct(q quantity.Quantity) (text string, isExact bool) {
+	text = quantity.Fields(q)                                       // the form up to 1.37
 	if showsPointer := strings.Contains(text, "0x"); showsPointer { // an address, which ckpt cannot predict
-		return q.String()
+		return q.String(), false
 	}
 	if keepsFormat.Has(s.release) {
-		// The struct has a field for cached text, which is empty. From 1.38 on, that field is a struct instead of a string.
-		const emptyString, emptyStruct = "}  ", "} { 0} "
-		return strings.Replace(text, emptyString, emptyStruct, 1)
+		const emptyString, emptyStruct = "}  ", "} { 0} " // the third field, with the brace and the spaces around it
+		text = strings.Replace(text, emptyString, emptyStruct, 1)
 	}
-	return text
+	return text, true
 }

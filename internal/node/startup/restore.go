@@ -31,7 +31,8 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 	for _, gate := range []string{gatePodManagers, gateCPUResize} {
 		release := s.release
 		if !config.KnowsGate(release, gate) {
-			// This release ignores the gate, so any value is right for it. The newest release's value lets both share a verdict.
+			// This release ignores the gate, so any value is right for it. Use the newest release's value, so that this
+			// release gets the same cache key as the newest one.
 			release = config.NewestRelease()
 		}
 		options.Gates[gate] = s.config.GateOnIn(release, gate)
@@ -71,11 +72,12 @@ func (s *start) answerOn(name, policy string) (a *kubelet.Answer, damage string)
 func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 	unreadable := s.stopIfUnreadable(stage, name)
 	if !s.input.exists(name) {
-		if unreadable { // the input lacks such a file too, but the kubelet may find it
+		if unreadable { // a file that ckpt could not read is absent from the input, but need not be missing for the kubelet
 			return nil
 		}
 		return ifMissing
 	}
+	// Content that the input has is checked even if the file counts as unreadable. The start then stays undecided.
 	answer, damage := s.answerOn(name, policy)
 	switch {
 	case answer == nil:

@@ -209,7 +209,7 @@ func (s *start) markNotReached(stage string) {
 	s.result.Steps = append(s.result.Steps, Step{Stage: stage})
 }
 
-// stageSucceeded reports whether all steps of a stage were reached and passed.
+// stageSucceeded reports whether no step of a stage has failed or was skipped. A stage without any step counts as succeeded.
 func (s *start) stageSucceeded(stage string) bool {
 	for _, st := range s.result.Steps {
 		if st.Stage == stage && !st.OK {
@@ -287,10 +287,11 @@ func (s *start) buildResult(successStage string) Result {
 	r.Gap = cmp.Or(r.Gap, s.machineGap()) // the first piece of missing information, if any
 	switch {
 	case len(s.possibleEnds) > 0: // the errors with which the kubelet may exit
-		// A start that has not ended in a fault fails only for some of the orders in which the kubelet may check pods.
-		failureIsCertain := s.ended && r.Undecided == ""
+		// A start ends either in a fault, or at a step that is undecided. Only a fault makes the failure certain. Otherwise
+		// the errors depend on the order in which the kubelet checks the pods, and it may also start.
+		endedInFault := s.ended && r.Undecided == ""
 		r.Undecided = "" // a known error is reported even if a later step is undecided
-		r.setFailure(s.possibleEnds, failureIsCertain)
+		r.setFailure(s.possibleEnds, endedInFault)
 	case r.Undecided != "": // the step that was undecided has set the stage
 	case r.Gap != nil: // no check has failed, but that proves nothing while information is missing
 		r.Stage = successStage

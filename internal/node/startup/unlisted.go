@@ -130,15 +130,18 @@ func (in *Input) UnlistedPods(st *kubelet.CPUState) UnlistedPods {
 // addPod adds a pod to u if it requests more exclusive CPUs than the CPU state st lists for it. allocated are the pod's
 // recorded resources, and hasLimits says whether they include limits as well as requests.
 //
-// It returns true if every container has its entry in st, and only the pod-level entry is missing or too small.
-func (u *UnlistedPods) addPod(in *Input, st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool) bool {
+// The result does not say whether the pod was added. lacksOnlyPodLevel is true if every container has its entry in st,
+// and only the pod-level entry is missing or too small.
+func (u *UnlistedPods) addPod(
+	in *Input, st *kubelet.CPUState, pod string, allocated kubelet.PodResources, hasLimits bool,
+) (lacksOnlyPodLevel bool) {
 	containerCPUs := u.addContainers(st, pod, allocated, hasLimits)
 	podLevelCPUs := in.unlistedPodLevelCPUs(st, pod, allocated, hasLimits)
 	if podLevelCPUs == 0 {
 		if containerCPUs > 0 {
 			u.Pods[pod] = containerCPUs
 		}
-		return false
+		return false // st lacks no pod-level CPUs
 	}
 	u.Pods[pod] = podLevelCPUs // they include the CPUs of the containers
 	u.entrySizes = append(u.entrySizes, podLevelCPUs)

@@ -29,7 +29,8 @@ func (s *start) checkValidation() {
 	}
 	s.recordValidation(s.violations(config.AtValidation), groups)
 
-	// During the setup, the first fault ends the start again. A real kubelet would notice a bad reservation before these.
+	// During the setup, the first fault ends the start again. A real kubelet parses kubeReserved and systemReserved between
+	// these checks, but ckpt does so in the next stage. With a fault in both, it may name another error than the kubelet.
 	s.failAtFirst(s.violations(config.AtSetup))
 }
 
