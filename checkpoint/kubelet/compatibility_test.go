@@ -55,10 +55,10 @@ func (k typed[S]) compatibility(t *testing.T) string {
 		for i, a := range Judge(blob, Options{Kind: Kind(k.Name()), Containers: running}).Kubelets {
 			cell := map[Outcome]string{Accepted: "yes", Refused: "no"}[a.Verdict]
 			if a.Verdict == Lossy {
-				what := strings.Join(lastNames(a.Lost), " and ")
+				what := "`" + strings.Join(lastNames(a.Lost), "` and `") + "`"
 				if !slices.Contains(ignored, what) {
 					ignored = append(ignored, what)
-					notes = append(notes, fmt.Sprintf("- **%c**: ignores %s\n", 'a'+len(notes), what))
+					notes = append(notes, fmt.Sprintf("- **%c**: ignores the data in %s\n", 'a'+len(notes), what))
 				}
 				cell = string(rune('a' + slices.Index(ignored, what)))
 			}

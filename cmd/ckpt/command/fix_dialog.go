@@ -152,7 +152,16 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	if job.Plan.Refusal == repair.Loss {
 		return "Nothing was changed, because this repair could harm pods. Follow the advice above."
 	}
+	if node := job.Plan.Assessment; node != nil && startsWithOtherStep(node.Before.Main.Actions) {
+		return "Nothing was changed, because ckpt fix cannot take the first of the steps above."
+	}
 	return nothingChanged
+}
+
+// startsWithOtherStep reports whether the advice begins with something other than ckpt fix, such as an edit of the
+// kubelet's configuration.
+func startsWithOtherStep(advice []assess.Action) bool {
+	return len(advice) > 0 && advice[0].Kind != assess.RunFix
 }
 
 // reportOfJob converts a job to the form that package report prints.

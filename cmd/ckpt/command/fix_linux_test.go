@@ -190,7 +190,7 @@ func TestFixOfCopyIsNotInJournal(t *testing.T) {
 
 func TestDryRunSaysWhatFollows(t *testing.T) {
 	good := brokenNode(t)
-	const want = "\nAfter that, kubelet 1.36 will start, judging by the state files and resource settings.\n"
+	const want = "\nAfter this fix, kubelet 1.36 will start, judging by the state files and resource settings.\n"
 	if code, said, now := fixNode(t, "--dry-run"); code != exitBad || now == good || !strings.Contains(said, want) {
 		t.Errorf("code %d, want 1, no change and %q: %s", code, want, said)
 	}

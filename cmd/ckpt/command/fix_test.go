@@ -50,7 +50,8 @@ func TestFixDoesWhatVerifySays(t *testing.T) {
 		dir := s.Tree(t, runCkpt)
 		_, said, _ := run(0, nil, "verify", "--root", dir)
 		steps := advice.FindAllStringSubmatch(said, -1)
-		own := slices.ContainsFunc(steps, func(step []string) bool { return strings.HasPrefix(step[1], "sudo ckpt fix") }) || strings.Contains(said, "offline: sudo ckpt fix")
+		own := slices.ContainsFunc(steps, func(step []string) bool { return strings.HasPrefix(step[1], "sudo ckpt fix") }) ||
+			strings.Contains(said, "offline, do this instead: sudo ckpt fix")
 		before := contents(t, dir)
 		args := []string{"fix", "--root", dir, "--yes"}
 		if strings.Contains(said, "--allow-loss") {
@@ -100,7 +101,8 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 		}}.Tree(t, runCkpt)
 		code, out, errs := run(0, nil, "fix", "--yes", flag, "--root", dir)
 		plan, result, _ := strings.Cut(out, " should start, but ")
-		if code != exitBad || !regexp.MustCompile(`impact +once (it|the kubelet) starts, .*dra_manager_state`).MatchString(plan) || !strings.Contains(result, "dra_manager_state") {
+		namesLoss := regexp.MustCompile(`impact +not solved by this fix: once (it|the kubelet) starts, .*dra_manager_state`).MatchString(plan)
+		if code != exitBad || !namesLoss || !strings.Contains(result, "dra_manager_state") {
 			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
 		}
 	}

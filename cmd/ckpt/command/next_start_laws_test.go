@@ -113,7 +113,7 @@ func TestVerifySaysWhatFixHasPromised(t *testing.T) {
 	forAllTrees(t, func(t *testing.T, dir string, random *rand.Rand) {
 		allowLoss := fmt.Sprint("--allow-loss=", random.IntN(2) == 0)
 		_, plan, _ := run(0, nil, "fix", "--dry-run", allowLoss, "--root", dir)
-		_, promise, hasPlan := strings.Cut(plan, "\nAfter that, ")
+		_, promise, hasPlan := strings.Cut(plan, "\nAfter this fix, ")
 		before := contents(t, dir)
 		run(0, nil, "fix", "--yes", allowLoss, "--root", dir)
 		if changed := contents(t, dir) != before; changed != hasPlan {

@@ -101,7 +101,9 @@ func (a *NodeAnswer) askedFileRows() (rows output.Rows) {
 	}
 	name := a.result.Options.File
 	v := kubelet.Judge(a.result.Snapshot.Files[name], kubelet.Options{FileName: name, Releases: a.result.Releases})
-	rows.Add("file", fileanswer.MatchingChecksums(&v))
+	if matching := fileanswer.MatchingChecksums(&v); matching != "" {
+		rows.Add("file", matching+", so the file is not corrupt")
+	}
 	return rows
 }
 

@@ -32,9 +32,11 @@ func (f Fit) Outcome() Outcome {
 	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
 }
 
-// simulateNewPod returns whether this release would admit a new pod, and what to do if that is unknown. The verdict is
-// unknown if the kubelet does not start, a state file has a problem, or evidence is missing. podArgument is the value of
-// --fits for suggested commands.
+// simulateNewPod returns whether this release would admit a new pod, and what to do if that is unknown. podArgument is the
+// value of --fits for suggested commands.
+//
+// The verdict is unknown if the kubelet does not start, a state file has a problem, or evidence is missing. A problem that
+// only --set causes is an exception: the pod is then offered to the node as it would be after that problem is solved.
 func (a *Answer) simulateNewPod(pod *admission.Pod, podArgument string) Fit {
 	s := a.scenario
 	advise := fitAdviser{commands{s}, a, podArgument}

@@ -128,7 +128,7 @@ func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
 	case needsHeadline: // in a row of its own, the cause would look like one more problem
 		row = headlineAsRow(p) + ": " + p.cause
 	case showsAfterStart && p.cause != "": // alone, the cause would seem to be why the kubelet stops
-		row = "in addition, " + p.headlineOnceStarted() + ": " + p.cause
+		row = separateProblem + p.headlineOnceStarted() + ", because " + p.cause
 	}
 	w.Causes = addOnce(w.Causes, row)
 }
@@ -157,7 +157,7 @@ func uncheckedNote(g *gap.Gap) string {
 	case gap.Config:
 		return "not checked against the configuration: " + g.Err.Error()
 	}
-	return "not checked any further: " + g.Err.Error()
+	return "ckpt could not check everything: " + g.Err.Error()
 }
 
 // wordUnknown returns the rows of an outcome that is unknown because of the gap g: what is missing, and how to get it.

@@ -143,14 +143,14 @@ func (ch readmissionCheck) describe(p problem.Problem) Problem {
 	case replacedAndRejected:
 		d.cause = replacedCause
 	case admission.InitMemory:
-		d.cause = "the kubelet reserves memory for completed init containers again, and too little memory is free"
+		d.cause = "a completed init container has no entry in " + p.File + ", so the starting kubelet assigns it memory again"
 	case admission.WholeCores:
 		// The release is to blame only if the pod has its CPUs already, because later releases exempt such a pod from
 		// full-pcpus-only. The first of the problem's pods stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		ignoresAssignedCPUs := !admission.KeepsPartialCores(ch.Start.Release)
 		if hasCPUs && ignoresAssignedCPUs {
-			d.cause = "up to 1.36, a starting kubelet admits each running pod again, as if the pod had no CPUs yet"
+			d.cause = "kubelets up to 1.36 check each running pod again at every start, as if it were a new pod"
 		}
 	}
 	return d
@@ -219,6 +219,6 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 // they are: evict the pods, relax the setting with the given edit, or accept the loss.
 func (ch readmissionCheck) candidatesForStrictSetting(p problem.Problem, edit Action) []candidate {
 	relax := givingUp(edit)
-	relax.alternativeIntro = "or, without a drain: "
+	relax.alternativeIntro = "to avoid the drain, do this instead: "
 	return slices.Concat(ch.evict.candidates(p.Pods), []candidate{relax}, ch.lossCandidates(p))
 }

@@ -46,7 +46,7 @@ func (ch badFileCheck) wordFault(p problem.Problem) (headline, cause string) {
 	if p.Code == finding.FileRefused.Code {
 		return whyRefused(ch.Node, p.File), ""
 	}
-	cause = "the file is intact, but this kubelet reads only a part of it"
+	cause = "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
 	if ch.lacksPodLevelGate(p) {
 		cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
 	}
@@ -108,7 +108,7 @@ func whyRefused(n *node.Snapshot, file string) string {
 	}
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
 	if slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.LegacyMismatch.Code }) {
-		return "the part of " + file + " for older kubelets is damaged"
+		return file + " has a second copy of its state for older kubelets, and that copy is damaged"
 	}
 	return file + " is from another release"
 }
@@ -124,7 +124,7 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	step := ch.restoreStep(p.File)
 	switch {
 	case step == nil && p.Cause == problem.FileCorrupt:
-		return "the checksum does not match for an unknown reason; no single edit explains the difference"
+		return "the checksum does not match, and ckpt could not find out what was changed"
 	case step == nil:
 		return ""
 	// step.Undone is the diagnosis of the damage that the step undoes.

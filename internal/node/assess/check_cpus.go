@@ -64,7 +64,7 @@ func (ch changedCPUsCheck) describeGoneCPUs(p problem.Problem) Problem {
 // is off.
 func (ch changedCPUsCheck) describeIgnoredPodCPUs(p problem.Problem) Problem {
 	const gate = kubelet.GatePodLevelResourceManagers
-	headline := "the kubelet does not read pod-level CPUs, and so refuses " + p.File
+	headline := p.File + " has pod-level CPUs, which this kubelet cannot read"
 	d := Problem{headline: headline, cause: podsHave(ch.Node, p.Pods, "pod-level CPUs")}
 	if ch.gateTurnedOff(gate) {
 		d.headline = "feature gate " + gate + " was turned off"

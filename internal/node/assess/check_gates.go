@@ -73,7 +73,7 @@ func gatesHeadline(gates []problem.Problem) string {
 	case problem.GateLocked: // p.Was is the value that the configuration asks for
 		return subject + " cannot be turned " + map[string]string{"true": "on", "false": "off"}[p.Was]
 	case problem.GateLacks:
-		return subject + words.Plural(n, " needs ", " need ") + words.And(p.Gate.Needs...)
+		return subject + words.Plural(n, " needs ", " need ") + words.And(p.Gate.Needs...) + words.Plural(len(p.Gate.Needs), ", which is off", ", which are off")
 	}
 	return subject + words.Plural(n, " is unknown", " are unknown")
 }

@@ -133,7 +133,7 @@ func (e evidence) doubtAboutNodeMemory(rule evictionRule) error {
 	if isFreeUnknown := free == 0; isFreeUnknown {
 		// The pods run under the previous threshold, so only a higher one is a risk.
 		if rule.threshold > e.previousEvictionRule().threshold {
-			return fmt.Errorf("%s is %s, and the node's free memory is not known", rule.thresholdField, threshold)
+			return fmt.Errorf("it is unknown whether the node has the %s of free memory that %s requires", threshold, rule.thresholdField)
 		}
 		return nil
 	}

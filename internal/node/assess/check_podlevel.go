@@ -2,6 +2,7 @@ package assess
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -138,7 +139,8 @@ func (ch unsupportedPodLevelCheck) describe(p problem.Problem) Problem {
 func (ch ignoredPodLevelCheck) describe(p problem.Problem) Problem {
 	return Problem{
 		headline: "ignores the pod-level resources of " + podsPhrase(ch.Node, p.Pods),
-		cause:    "an older kubelet did not record these resources; such a pod may get other CPUs, or be stopped",
+		cause: "an older kubelet left these resources out of " + p.File + ", and the feature gate " + strings.TrimPrefix(p.Field, "featureGates.") +
+			" makes this kubelet rely on that file. Such a pod may get other CPUs, or be stopped",
 	}
 }
 

@@ -59,7 +59,7 @@ func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
 // describe names the pinned pods that the kubelet ignores now that their manager's policy is off.
 func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 	headline := "ignores the " + pinningPolicies[p.File].holds + " of " + podsPhrase(ch.Node, p.Pods)
-	return Problem{headline: headline, cause: p.Field + " is " + p.Is}
+	return Problem{headline: headline, cause: p.Field + " is " + p.Is + ", although the containers are still pinned, as under the policy " + p.Was}
 }
 
 // candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on

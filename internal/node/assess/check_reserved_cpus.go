@@ -19,7 +19,7 @@ type reservedCPUConflictCheck struct{ baseCheck }
 func (ch reservedCPUConflictCheck) describe(p problem.Problem) Problem {
 	d := Problem{headline: reservedCPUsHeadline(ch.Node, p)}
 	if earlierPick := earlierPickOf(p); earlierPick != "" && len(p.Pods) > 0 {
-		d.cause = "without reservedSystemCPUs the kubelet picks the CPUs itself, and it probably picked " + earlierPick + " before"
+		d.cause = "reservedSystemCPUs is not set, so each release picks its own reserved CPUs, and the last one probably picked " + earlierPick
 		d.causeIsGeneral = true
 	}
 	return d
@@ -92,5 +92,5 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	case p.Field != "": // the operator has chosen the CPUs with this field
 		return fmt.Sprintf("%s %s includes %s, which %s", p.Field, p.Is, notShared, podsUse)
 	}
-	return fmt.Sprintf("the reserved CPUs would include %s, which %s", notShared, podsUse)
+	return fmt.Sprintf("this kubelet would reserve %s, which %s", notShared, podsUse)
 }

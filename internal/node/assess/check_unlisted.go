@@ -46,7 +46,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	case p.Code == finding.EntryMissing.Code:
 		d.cause = whatPodsHave + " that " + p.File + " does not list"
 	case isDirectory:
-		d.cause = whatPodsHave
+		d.cause = whatPodsHave + " that a new " + p.File + " would not list"
 	case ch.canRebuild(p): // ckpt fix can supply the entries, so the pods need not be named
 		d.cause = p.File + " is missing"
 	default:
@@ -121,7 +121,7 @@ func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
-	return candidate{actions: actions, note: "without a copy: " + inOneLine(withoutCopy)}
+	return candidate{actions: actions, note: "if there is no copy, do this instead: " + inOneLine(withoutCopy)}
 }
 
 // restoreAction returns the command that copies the named backup over a state file. If ckpt reads a copy of a single

@@ -42,13 +42,19 @@ func (p *Problem) Message() string {
 }
 
 // lossOnceStarted words the problem as a loss that pods will suffer only after another problem is solved and the
-// kubelet starts. An example is "once it starts, the kubelet may move pods to other CPUs: cpu_manager_state is
-// missing".
+// kubelet starts. An example is "once it starts, the kubelet may move pods to other CPUs, because cpu_manager_state
+// is missing".
 func (p *Problem) lossOnceStarted() string {
 	causes := addOnce(nil, p.cause)
 	causes = addOnce(causes, p.details...)
-	return p.headlineOnceStarted() + ": " + strings.Join(causes, "; ")
+	if len(causes) == 0 {
+		return p.headlineOnceStarted()
+	}
+	return p.headlineOnceStarted() + ", because " + strings.Join(causes, "; ")
 }
+
+// separateProblem introduces a row about a problem that the answer's first line does not name.
+const separateProblem = "a separate problem: "
 
 // headlineOnceStarted returns the headline of a problem that harms pods as a complete clause, for a node whose kubelet does
 // not start yet.

@@ -33,8 +33,10 @@ type Fix struct {
 }
 
 // PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
-// Without o.AllowLoss, the plan leaves out lossy changes that the kubelet does not need in order to start. It can
-// still have a lossy change that rebuilds a file or frees unused entries; see [remedy.Plan.DropOptionalChanges].
+//
+// The plan always undoes damage to the files. It also adapts them to the node if the node's answer is bad, or if the user
+// asks for that with --boot or --allow-loss. Without --allow-loss, [remedy.Plan.DropOptionalChanges] then removes the
+// changes that can be done without.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -42,10 +44,10 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	}
 	ch := before.mainChecker()
 	lacksEvidence := before.AnyRelease || ch.blockingGap() != nil
-	needsRepair := before.Outcome == Bad || o.Boot || o.AllowLoss
+	wantsAdaptation := before.Outcome == Bad || o.Boot || o.AllowLoss
 	var plan remedy.Plan
 	switch {
-	case lacksEvidence || !needsRepair: // only undo damage to the files, and do not adapt them to the node
+	case lacksEvidence || !wantsAdaptation:
 		plan, err = remedy.FindRestores(ctx, ch.startInput())
 	case ch.Plan != nil: // the assessment has made the plan already
 		plan = *ch.Plan
@@ -72,7 +74,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 // good. [Fix.Readmission] describes those pods.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
-	// ch.Planned is also set if the user names a release while a kubelet of unknown version runs. That does not count here.
+	// ckpt fix has no --set, so ch.Planned means that the user has named a release. If the installed version is not known,
+	// that release is taken to be the installed one.
 	isForOtherRelease := ch.Planned && ch.Node.Kubelet.Version != ""
 	f := &Fix{Before: before, After: before, Plan: plan, Planned: isForOtherRelease}
 	if len(plan.Changes) == 0 {
@@ -119,14 +122,14 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 func (f *Fix) UnsolvedLosses() (losses []string) {
 	for _, p := range f.unsolvedProblems() {
 		d := f.After.mainChecker().describe(p)
-		losses = addOnce(losses, d.lossOnceStarted())
+		losses = addOnce(losses, "not solved by this fix: "+d.lossOnceStarted())
 	}
 	return losses
 }
 
-// unsolvedProblems returns the problems by which pods still lose something when the kubelet starts with the fixed files.
-// It leaves out the losses that the plan accepts, and pods that are rejected or moved at admission. It returns nil if
-// the kubelet does not start.
+// unsolvedProblems returns the problems that still harm pods when the kubelet starts with the fixed files. It leaves out
+// the losses that the plan accepts and those at admission, because [Fix.Costs] and [Fix.Readmission] report them. It
+// returns nil if the kubelet does not start, because the first line of the new answer says so.
 func (f *Fix) unsolvedProblems() []problem.Problem {
 	if f.After.Main.Stops {
 		return nil
@@ -181,8 +184,9 @@ func (f *Fix) Undecided() error {
 // Costs returns sentences that say how a change affects running pods.
 func (f *Fix) Costs(c *remedy.Change) []string { return f.Before.mainChecker().costsOf(c) }
 
-// NotesOnRefusal returns notes for an operator whose kubelet does not start, and who cannot follow advice such as
-// bringing CPUs back online. The notes say what pods lose if only ckpt fix is run, and which command accepts that loss.
+// NotesOnRefusal returns the notes that ckpt fix prints when it refuses its own plan in favour of other advice, such as
+// bringing CPUs back online. For an operator who cannot follow that advice, they say what pods lose if only the files are
+// repaired, and which command accepts that loss.
 //
 // It returns nil if the advice is already ckpt fix --allow-loss, if the fix does not let the kubelet start, or if it
 // costs pods nothing.

@@ -60,7 +60,7 @@ func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
 			cost = problem.WaitingLoss
 		}
 		if h.Why != "" {
-			cost += ". The risk arises because " + h.Why
+			cost += ". ckpt cannot rebuild every assignment, because " + h.Why
 		}
 		byCost[cost] = append(byCost[cost], h)
 	}

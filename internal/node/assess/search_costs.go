@@ -91,7 +91,7 @@ func (t *trial) lossyChanges() []remedy.Change {
 func (out *solution) addCosts(st step, d *Problem) {
 	if st.letsLossHappen && !isLossInFirstLine(st, d) {
 		loss := st.at.describe(st.Problem)
-		out.costs = addOnce(out.costs, loss.lossOnceStarted())
+		out.costs = addOnce(out.costs, separateProblem+loss.lossOnceStarted())
 		d.cause, d.details = "", nil // the cost includes these, so it replaces them
 		return
 	}

@@ -171,7 +171,7 @@ func (inf *Inferred) looksLikeOutdatedSharedPool(ctr running.Container) bool {
 // addCPUAmbiguity records why the CPUs of the container of an assignment are unknown. The formatted text continues the
 // sentence "container NAME …". The container's memory is not affected.
 func (inf *Inferred) addCPUAmbiguity(a Assignment, format string, args ...any) {
-	why := "container " + a.Container + " " + fmt.Sprintf(format, args...)
+	why := fmt.Sprintf("container %q ", a.Container) + fmt.Sprintf(format, args...)
 	inf.Ambiguities = append(inf.Ambiguities, Ambiguity{Pod: a.Pod, Container: a.Container, Why: why, onlyFile: kubelet.CPU})
 }
 
@@ -278,7 +278,7 @@ func isUnlistedInit(container string, admitted kubelet.PodResources) bool {
 // an ambiguity is recorded unless it is known to have run in the shared pool.
 func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
 	if a.Restarts {
-		why := "container " + a.Container + " is waiting to restart, and the runtime has no record of its CPUs and memory"
+		why := fmt.Sprintf("container %q is waiting to restart, and the runtime has no record of its CPUs and memory", a.Container)
 		inf.addAmbiguity(a.Pod, a.Container, why)
 		return a
 	}

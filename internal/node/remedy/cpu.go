@@ -140,7 +140,7 @@ func (p *planner) assessUnlistedCPUs(st *kubelet.CPUState, unlisted, listed cpus
 	case missingPods.IsHalfWritten(unlisted.Size()) && !p.salvaging:
 		return cpuRisk{basis: "the kubelet was probably releasing these CPUs, so the change only completes its work"}
 	case len(missingPods.Pods) > 0:
-		const basis = "the file does not say who has some of the CPUs, and pods that it does not list may be using them"
+		const basis = "the file has no owner for some CPUs, and pods that are missing from the file may be using those CPUs"
 		return cpuRisk{basis: basis, losers: asHolders(missingPods)}
 	case missingPods.All: // the other files name every pod, and none is missing
 		return cpuRisk{basis: "every pod on the node is accounted for, and no pod has these CPUs"}

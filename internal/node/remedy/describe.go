@@ -44,7 +44,7 @@ func (s *Step) describeRestore() string {
 	case kubelet.KindTrailing:
 		return "remove the extra data after the end of the JSON"
 	case kubelet.KindTruncated:
-		return "add the missing end"
+		return "recreate the end that was cut off"
 	}
 	var edits []string
 	for _, e := range s.Edits() {

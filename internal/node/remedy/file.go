@@ -41,7 +41,7 @@ func (p *planner) restore(file string) *Step {
 	if machineUnknown := p.fileOnly || p.restoreOnly; machineUnknown && !isFreeOfFindings(file, only.Was) {
 		return nil
 	}
-	step := &Step{Does: Restore, Basis: "the checksum matches again, and nothing is missing", Undone: only, newBytes: only.Was}
+	step := &Step{Does: Restore, Basis: "a checksum in the file matches the restored content, and that content is consistent", Undone: only, newBytes: only.Was}
 	if checksumMatches > 1 {
 		step.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", checksumMatches)
 	}

@@ -27,7 +27,7 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 			// There are no losers if, for example, the totals are off by exactly the request of one container.
 			step.losers = p.input.PodsUnlistedInMemory(st)
 			if step.losers != nil {
-				step.Basis = "the file counts memory as used without naming a pod, and pods that it does not list may be using that memory"
+				step.Basis = "the file has no owner for some used memory, and pods that are missing from the file may be using that memory"
 			}
 			return p.propose(step, rebuilt)
 		case f.Severity == kubelet.SeverityError:

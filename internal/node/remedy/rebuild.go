@@ -300,7 +300,7 @@ var evidenceSources = []struct{ by, phrase string }{
 	{"runtime record", "read from the container runtime's records"},
 	{byOldEntry, "kept from the existing file"},
 	{bySamePod, "derived from other containers of the same pod"},
-	{byAdmission, "chosen as the kubelet would choose"},
+	{byAdmission, "new, and made as the kubelet would make it"},
 	{byActuated, "read from " + startup.ActuatedPods},
 }
 

@@ -2,12 +2,12 @@ package startup
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // AnnouncedRefusals returns findings for what release accepts but its successor is announced to refuse: feature gates
@@ -21,10 +21,12 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 	next := fmt.Sprintf("1.%d", minor+1)
 	removed, locked := gatesRefusedNext(in.Config.In(release).FeatureGates, release, next)
 	if removed != nil {
-		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that names the feature gate "+strings.Join(removed, " or ")))
+		text := "remove " + gatesPhrase(removed) + ", and will then refuse this configuration"
+		all = append(all, finding.Announced.At("featureGates", next, text))
 	}
 	if locked != nil {
-		all = append(all, finding.Announced.At("featureGates", next, "refuse a configuration that changes the feature gate "+strings.Join(locked, " or ")))
+		text := "accept only the default value of " + gatesPhrase(locked) + ", and will then refuse this configuration"
+		all = append(all, finding.Announced.At("featureGates", next, text))
 	}
 	verdict := in.Verdict(AllocatedPods)
 	hasOldFormat := verdict.State == kubelet.StateOK && verdict.Format != currentAllocatedFormat
@@ -34,6 +36,11 @@ func (in *Input) AnnouncedRefusals(release string) (all []kubelet.Finding) {
 		all = append(all, finding.Announced.At(AllocatedPods, next, text))
 	}
 	return all
+}
+
+// gatesPhrase returns a phrase such as "the feature gates A and B".
+func gatesPhrase(gates []string) string {
+	return words.Plural(len(gates), "the feature gate ", "the feature gates ") + words.And(gates...)
 }
 
 // gatesRefusedNext returns the configured feature gates that release accepts and the next release does not. The next

@@ -53,7 +53,7 @@ func (b *builder) addCauseOfMismatch() {
 		return
 	}
 	const wasChanged = "the file was changed after the kubelet wrote it"
-	const noSingleEdit = wasChanged + "; ckpt found no single edit that explains the difference"
+	const noSingleEdit = wasChanged + ", and ckpt could not find out what was changed"
 	if len(b.Explanations) == 0 { // no diagnosis has run
 		b.addCause(wasChanged)
 		if b.Name != "-" {
@@ -121,7 +121,7 @@ func (b *builder) brokenCopyPrefix() string {
 // changed from 8,10,12 to 8,10,13". podName returns the name of a pod by its UID, or "".
 func Cause(e kubelet.Explanation, kind kubelet.Kind, podName func(uid string) string) string {
 	if e.Kind == kubelet.KindUnknown {
-		return "unknown; no single edit explains the difference"
+		return "unknown; ckpt could not find out what was changed"
 	}
 	// Equal values are either both masked, or differ only in their quotes. The explanation's own text says which.
 	if e.Kind == kubelet.KindValue && e.Old == e.New {
