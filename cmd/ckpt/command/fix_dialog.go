@@ -153,7 +153,7 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 		return "Nothing was changed, because this repair could harm pods. Follow the advice above."
 	}
 	if node := job.Plan.Assessment; node != nil && startsWithOtherStep(node.Before.Main.Actions) {
-		return "Nothing was changed, because ckpt fix cannot take the first of the steps above."
+		return "Nothing was changed. Start with the step marked \"fix\" above, which ckpt cannot take for you."
 	}
 	return nothingChanged
 }

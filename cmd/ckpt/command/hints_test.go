@@ -228,7 +228,7 @@ func TestOldFormatKeepsItsWarnings(t *testing.T) {
 	if err := os.WriteFile("cpu_manager_state", []byte(twoOnTheSameCPUs), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	says(t, "verify cpu_manager_state", exitGood, "its format is too old for kubelet 1.37",
+	says(t, "verify cpu_manager_state", exitGood, "it has the format of kubelet 1.10–1.17, which is too old for kubelet 1.37",
 		"  warning   CPUs 2-3 are assigned to both container aa and container bb")
 }
 

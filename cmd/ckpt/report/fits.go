@@ -79,7 +79,7 @@ func rejectionRows(f assess.Fit) (rows output.Rows) {
 	case admission.Rejected:
 		cause := "the pod would not fit even if the node had no other pods"
 		if !repeats(empty.Rejection, f.Rejection) {
-			cause += ": " + describeRejection(empty.Rejection, withName)
+			cause += ". On an empty node, the reason would be: " + describeRejection(empty.Rejection, withName)
 		}
 		rows.Add("cause", cause)
 		rows.Add("next", otherWayToFit(empty))

@@ -195,10 +195,10 @@ func sentenceStart(f *logscan.Finding) string {
 		return "the kubelet did not admit " + pods + ": "
 	case f.Effect == message.MayReject:
 		return "the kubelet either rejected " + pods + " or only deferred a resize: "
-	case len(f.Pods) > 0:
+	case f.Effect == message.Blocks && len(f.Pods) > 0:
 		return pods + " had to wait: "
 	}
-	return ""
+	return "" // the log does not show which pod had to wait, so the sentence only says what the message means
 }
 
 // listPods names the pods of a message in a sentence: the first three, "and others" if there are more.

@@ -62,3 +62,16 @@ func withoutRepeats(actions []Action) (distinct []Action) {
 	}
 	return distinct
 }
+
+// noteOnRestartByFix says how the kubelet is restarted if the steps drain the node and run ckpt fix, but have no restart
+// of their own. The operator would otherwise miss that step before kubectl uncordon. It returns "" for other steps.
+func noteOnRestartByFix(actions []Action) string {
+	has := func(kind Kind) bool {
+		return slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == kind && !a.Instead })
+	}
+	hasOwnRestart := has(StartService) || has(RestartService)
+	if !has(Drain) || !has(RunFix) || hasOwnRestart {
+		return ""
+	}
+	return "ckpt fix restarts the kubelet if systemd runs it. Otherwise stop the kubelet before that step, and start it afterwards"
+}

@@ -15,7 +15,7 @@ type Fit struct {
 	// Releases are the releases that the answer applies to.
 	Releases []string `json:"releases"`
 	// Settings are the user's --set changes. Assumes is the condition under which the answer applies with those changes,
-	// such as that the node is drained first, or that all running pods stay. It is "" if there is no such condition.
+	// such as that the node is drained first, or that no running pod is stopped. It is "" if there is no such condition.
 	Settings []string `json:"plan,omitempty"`
 	Assumes  string   `json:"assumes,omitempty"`
 	// HasOneContainer is set if the pod has a single container, so that text need not name it.
@@ -60,7 +60,7 @@ func (a *Answer) simulateNewPod(pod *admission.Pod, podArgument string) Fit {
 	}
 	fit := offerPod(s, pod, advise)
 	if hasSettings && len(a.Problems) > 0 {
-		fit.Assumes = "all running pods stay. The change may affect some of them; to see which, run ckpt verify with the same --set"
+		fit.Assumes = "the new settings stop no running pod. They may do so; to check, run ckpt verify with the same --set"
 	}
 	return fit
 }

@@ -99,6 +99,7 @@ func wordBad(a *Answer) Wording {
 		w.Notes = addOnce(w.Notes, p.note)
 	}
 	w.Notes = addOnce(w.Notes, a.advice.notes...)
+	w.Notes = addOnce(w.Notes, noteOnRestartByFix(a.Actions))
 	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}

@@ -108,7 +108,7 @@ func whyRefused(n *node.Snapshot, file string) string {
 	}
 	findings := kubelet.Judge(blob, kubelet.Options{FileName: file}).Findings
 	if slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.LegacyMismatch.Code }) {
-		return file + " has a second copy of its state for older kubelets, and that copy is damaged"
+		return file + " stores its state in two formats, and the older one, which this kubelet reads, is damaged"
 	}
 	return file + " is from another release"
 }

@@ -40,6 +40,8 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 		}
 		return d
 	case problem.CPUsLost:
+		notInFile.cause = "the file has probably lost an entry, and a pod may still be using " + words.Plural(len(p.CPUs), "this CPU", "these CPUs")
+		notInFile.causeIsGeneral = true
 		return notInFile
 	}
 	return ch.describeGoneCPUs(p)

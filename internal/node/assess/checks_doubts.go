@@ -50,7 +50,8 @@ func (e evidence) admissionGap() *gap.Gap {
 }
 
 // splitByFirstRejection divides the UIDs of the pods whose admission is in doubt into two lists. likeFirst has the pod
-// of the first doubt, and the pods that risk the same rejection. others has the rest. doubts must not be empty.
+// of the first doubt, and the pods that risk the same rejection. others has the rest. doubts must not be empty. If the
+// first doubt is about the node as a whole, it has no pod, and only others is meaningful.
 func splitByFirstRejection(doubts []admission.UnknownOutcome) (likeFirst, others []string) {
 	first := doubts[0]
 	likeFirst = []string{first.Pod}

@@ -209,12 +209,12 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 	}
 	for _, cost := range costs {
 		if !slices.Contains(advice.Causes, cost) {
-			notes = append(notes, "if you only repair the files and skip the other steps, "+cost)
+			notes = append(notes, "if you repair the files without the other steps above, "+cost)
 		}
 	}
 	var noParticularProblem problem.Problem
 	lossyFix := f.Before.mainChecker().fixAction(noParticularProblem).allowingLoss()
-	return append(notes, "to only repair the files, and accept the harm to pods: "+lossyFix.Text)
+	return append(notes, "to skip the other steps, and accept the harm to pods: "+lossyFix.Text)
 }
 
 // OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of

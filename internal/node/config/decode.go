@@ -172,12 +172,12 @@ func (l *loader) checkKind(doc, original []byte) error {
 // The kubelet quotes the whole document, but this quotes only the start of a long one.
 func missingTypeError(missing string, doc []byte) error {
 	const maxQuoted = 16 << 10
-	const format = "Object '%s' is missing in '%s'"
+	quoting := func(text string) string { return "Object '" + missing + "' is missing in '" + text + "'" }
 	var err error
 	if len(doc) <= maxQuoted {
-		err = fmt.Errorf(format, missing, doc)
+		err = errors.New(quoting(string(doc)))
 	} else {
-		err = rewordedError{fmt.Errorf(format, missing, string(doc[:maxQuoted])+"…")} // no longer the kubelet's exact text
+		err = rewordedError{errors.New(quoting(string(doc[:maxQuoted]) + "…"))} // no longer the kubelet's exact text
 	}
 	return valueError{path: []string{"kind"}, error: err}
 }

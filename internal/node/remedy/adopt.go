@@ -84,7 +84,7 @@ func (p *planner) checkAdoptable(a *Adoption, verdict *kubelet.Verdict) error {
 		return fmt.Errorf("kubelet %s starts with it as it is", a.Release)
 	case slices.Contains(a.Before.Possible, ""): // among the possible errors, "" stands for a start that succeeds
 		return fmt.Errorf("kubelet %s sometimes starts with it: try again", a.Release)
-	case !acceptsConfig(a.Before):
+	case !hasUsableConfig(a.Before):
 		return fmt.Errorf("kubelet %s stops before it reads the file: %s", a.Release, a.Before.Error)
 	}
 	return nil

@@ -67,7 +67,7 @@ func (s *Step) describeCPUAdaptation() string {
 	var parts []string
 	for _, loser := range s.losers {
 		if lost := cpulist.Set(loser.CPUs); !lost.IsEmpty() {
-			parts = append(parts, "take "+words.CPUs(lost.String())+" from "+loser.Pod)
+			parts = append(parts, "remove the whole assignment of "+loser.Pod+" ("+words.CPUs(lost.String())+")")
 			newShared = newShared.Difference(lost) // so that they are not named again as added
 		}
 	}
@@ -80,5 +80,5 @@ func (s *Step) describeCPUAdaptation() string {
 	if len(parts) == 0 { // no CPU moves, so the step only drops fields
 		return "keep only the fields that this kubelet reads"
 	}
-	return strings.Join(parts, ", ")
+	return words.And(parts...)
 }

@@ -8,8 +8,8 @@ import (
 
 func TestAdaptationSaysWhatChanges(t *testing.T) {
 	for machine, want := range map[string]string{
-		`"memoryPerNuma":[68719476736],"offline":[8,10,12]`:    "take CPUs 8,10,12 from " + worker, // the shared pool stays
-		`"memoryPerNuma":[68719476736],"offline":[8,10,12,15]`: "take CPUs 8,10,12 from " + worker + ", take CPU 15 out of the shared pool",
+		`"memoryPerNuma":[68719476736],"offline":[8,10,12]`:    "remove the whole assignment of " + worker + " (CPUs 8,10,12)", // the shared pool stays
+		`"memoryPerNuma":[68719476736],"offline":[8,10,12,15]`: "remove the whole assignment of " + worker + " (CPUs 8,10,12) and take CPU 15 out of the shared pool",
 		`"memoryPerNuma":[68719476736,68719472640]`:            "recalculate NUMA memory totals",
 	} {
 		q := healthy(t)

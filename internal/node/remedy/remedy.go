@@ -158,7 +158,7 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 	if err != nil {
 		return Plan{}, err
 	}
-	p.mayAdapt = acceptsConfig(before) && !restoreOnly
+	p.mayAdapt = hasUsableConfig(before) && !restoreOnly
 	changes := p.planChanges()
 	plan := Plan{Release: in.Releases[0], Before: before, Changes: []Change{}}
 	for _, f := range startup.StateFiles {
@@ -182,18 +182,19 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 	return plan, err
 }
 
-// DropOptionalChanges removes the changes that cost pods something although the kubelet starts without them, and
-// simulates the start again. With alsoHarmless, it also removes the harmless changes that the start does not need.
-// Copies of the plan are not affected.
+// DropOptionalChanges removes optional changes from the plan, and simulates the start again. A change is optional if the
+// kubelet starts without it. Normally only those that harm pods are removed. With alsoHarmless, all of them are. Copies
+// of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Input.Files = maps.Clone(p.Input.Files)
 	kept := make([]Change, 0, len(p.Changes))
 	for _, c := range p.Changes {
-		// A rebuilt file does not count as costly, since more pods would lose their assignments without it.
-		isCostly := c.Lossy() && !c.Rebuilds()
+		// A rebuild counts as harmless even if it is incomplete, since more pods would lose their assignments without it.
+		isHarmless := !c.Lossy() || c.Rebuilds()
 		// A change that frees unused entries always stays, since the kubelet would reject pods without it.
 		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c)
-		if isNeeded || (!isCostly && !alsoHarmless) {
+		isWorthKeeping := isHarmless && !alsoHarmless
+		if isNeeded || isWorthKeeping {
 			kept = append(kept, c)
 			continue
 		}
@@ -263,9 +264,10 @@ type planner struct {
 	displaced []string
 }
 
-// acceptsConfig reports whether the kubelet accepts its configuration in a simulated start. An error about a feature
-// gate does not count, since it changes nothing in the state files.
-func acceptsConfig(start startup.Result) bool {
+// hasUsableConfig reports whether state files can be adapted to the configuration of a simulated start. That needs a
+// configuration without errors, because correcting one may change what the files must contain. An error about a feature
+// gate, such as an unknown name, is allowed, so that it does not hold up the repair.
+func hasUsableConfig(start startup.Result) bool {
 	for _, step := range start.Steps {
 		isConfigError := step.Error != "" && !startup.ReadsFile(step.Stage)
 		if isConfigError && !strings.HasPrefix(step.Path, "featureGates.") {

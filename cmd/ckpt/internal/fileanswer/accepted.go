@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 const (
@@ -52,9 +53,10 @@ func (b *builder) describeAccepted() {
 // describeOldFormat answers for a file without an error that names containers by their IDs. It is not called valid,
 // because the containers on its node decide whether a kubelet can convert it.
 func (b *builder) describeOldFormat() {
-	b.say(b.intactPrefix() + "its format is too old for " + Kubelets(b.readers.cannotDecode))
+	writer := "kubelet " + words.And(b.Verdict.Written...)
+	b.say(b.intactPrefix() + "it has the format of " + writer + ", which is too old for " + Kubelets(b.readers.cannotDecode))
 	b.answer.Warnings = append(b.answer.Warnings, b.finding(finding.NeedsContainers).Message)
-	b.answer.Next = "nothing needs to be done while the node keeps the kubelet that wrote the file. " +
+	b.answer.Next = "nothing needs to be done while the node runs " + writer + ". " +
 		"Before an upgrade, check the file again with --kubelet and the new release"
 	b.addImportantWarnings()
 }

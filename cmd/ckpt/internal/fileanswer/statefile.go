@@ -235,7 +235,7 @@ func (b *builder) intactPrefix() string {
 // user can keep the old policy, or change it and replace the file.
 func (b *builder) describeOtherPolicy() {
 	policy := b.Verdict.Policy
-	b.say(b.intactPrefix() + "a kubelet can only start with it under the policy " + policy)
+	b.say(b.intactPrefix() + "a kubelet does not start with it unless its policy is " + policy)
 	b.addCause("the file was written under the policy " + policy + ", and you asked about " + b.askedPolicy())
 	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
 		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
