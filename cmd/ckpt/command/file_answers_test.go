@@ -187,8 +187,6 @@ func TestAnswerNamesWhatWasAsked(t *testing.T) {
 	for question, want := range map[string]string{
 		"--set memoryManagerPolicy=None " + dir + "memory/1.29/static-1numa-1pod.json": "you asked about the policy None\n",
 		"--set cpuManagerPolicy=none " + dir + "cpu/1.29/static-3pods.json":            "you asked about the policy none\n",
-		"--set cpuManagerPolicy=static " + dir + "cpu/1.29/static-3pods.json":          "the policy static, which is the policy that you asked about\n",
-		"--policy static " + dir + "memory/1.29/static-1numa-1pod.json":                "the policy Static, which is the policy that you asked about\n",
 		dir + "cpu/1.13/v1-static-default-only.json":                                   "and kubelets 1.29–",
 		"--kubelet 1.13,1.29 " + dir + "cpu/1.13/v1-static-default-only.json":          "and kubelets 1.13 and 1.29 can read it",
 	} {

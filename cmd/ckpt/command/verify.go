@@ -188,7 +188,6 @@ func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) repor
 	if known, _ := parseSimulatedReleases(releases); len(known) == 1 {
 		show.Asked.Release = known[0]
 	}
-	show.Asked.Policy = o.askedPolicy()
 	return show
 }
 

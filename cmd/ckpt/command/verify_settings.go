@@ -66,18 +66,6 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 	return s, nil
 }
 
-// askedPolicy returns the manager policy that the user gave with --policy or --set, or "" if there is none.
-func (o *verifyOptions) askedPolicy() string {
-	policy := o.policy
-	for _, setting := range o.set {
-		name, value, _ := strings.Cut(setting, "=")
-		if _, choosesPolicy := policySettings[name]; choosesPolicy {
-			policy = value
-		}
-	}
-	return policy
-}
-
 // add records what --set name=value means for a file that is judged without its node. A valid policy applies to the
 // files of its manager, unless it contradicts --policy. A feature gate applies if it affects a state file. Any other
 // setting can be checked only on a node, and goes into s.needNode.

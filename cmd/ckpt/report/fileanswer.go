@@ -57,7 +57,6 @@ func (f File) answer(o Options, d detail) fileanswer.Answer {
 		RootFlag:  o.rootFlag(),
 		NodeFlags: o.rootFlag() + o.Asked.Flags,
 		Release:   o.Asked.Release,
-		Policy:    o.Asked.Policy,
 		PodName:   o.podName,
 	})
 }

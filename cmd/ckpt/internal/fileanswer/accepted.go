@@ -2,7 +2,6 @@ package fileanswer
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -37,11 +36,6 @@ func (b *builder) describeAccepted() {
 	default:
 		b.answer.Valid = true
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
-	}
-	hasAskedPolicy := b.Policy != "" && strings.EqualFold(b.Policy, b.Verdict.Policy)
-	allFlagsWereChecked := b.finding(finding.NeedsNode) == nil // otherwise the policy may be meant for the other manager
-	if hasAskedPolicy && allFlagsWereChecked {
-		b.addNote("the file was written under the policy " + b.Verdict.Policy + ", which is the policy that you asked about")
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
 	if r.askedAllReleases {

@@ -54,8 +54,6 @@ type Question struct {
 	RootFlag, NodeFlags string
 	// Release is the one release that the user asked about, if ckpt fix accepts it.
 	Release string
-	// Policy is the manager policy that the user gave with --policy or --set. It may be empty.
-	Policy string
 	// PodName returns the name of a pod, or its UID if no name is known.
 	PodName func(uid string) string
 }
