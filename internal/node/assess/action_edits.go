@@ -89,19 +89,21 @@ func editAction(n *node.Snapshot, kind Kind, place config.Place, field, value st
 	return Action{Kind: kind, File: file, Field: field, Value: value, Flag: place.Flag, edit: edit}, where
 }
 
-// placeOf returns the file or flag that sets a field now. If nothing sets the field, it returns the place to add it:
-// a configuration file if the kubelet has any, and otherwise the field's flag.
-//
-// The result is empty if there is no such file, and either the command line is unknown or the kubelet has a directory
-// for drop-ins. An instruction for an empty place normally names kubeadm's usual file, or a new drop-in.
+// placeOf returns the file or flag in which to change a field. It is the first of these that applies:
+//   - the file or flag that sets the field now;
+//   - the main configuration file;
+//   - an empty place, if the command line is unknown or there is a directory for drop-ins. [persistentLocation] then
+//     normally names kubeadm's usual file, or a new drop-in;
+//   - the field's flag.
 func placeOf(n *node.Snapshot, field string) config.Place {
-	place := n.Source.Place(field)
-	hasNoPlace := place == config.Place{}
-	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
-	if hasNoPlace && !isCommandLineUnknown && !hasDropInDir {
-		place.Flag = config.FlagFor(field)
+	if place := n.Source.Place(field); place != (config.Place{}) {
+		return place
 	}
-	return place
+	isCommandLineUnknown, hasDropInDir := n.Origin == node.Presumed, n.Source.Dir != nil
+	if isCommandLineUnknown || hasDropInDir {
+		return config.Place{}
+	}
+	return config.Place{Flag: config.FlagFor(field)}
 }
 
 // persistentLocation says where an operator has to change the setting at place. If the node generates the file that has

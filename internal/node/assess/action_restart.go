@@ -16,9 +16,11 @@ func (ev evictor) restart(pods []startup.Holder) []Action {
 	return append([]Action{startKubeletAction()}, ev.recreate(pods)...)
 }
 
-// recreate returns the actions that have pods deleted, so that they are created and admitted anew. A few pods are
-// deleted one by one. For many or unknown pods, the node is drained and uncordoned, unless a drain may leave any of them
-// running.
+// recreate returns the actions that have pods deleted, so that they are created and admitted anew. It skips pods that
+// a simulated eviction has removed. The others are deleted one by one if they are few, or if a drain may leave any of
+// them running. Otherwise the node is drained and uncordoned.
+//
+// An empty list means that the affected pods are unknown, so it leads to a drain. So does a list of which every pod is skipped.
 func (ev evictor) recreate(pods []startup.Holder) []Action {
 	pods = ev.withoutEvicted(pods)
 	mayOutliveDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })

@@ -78,6 +78,7 @@ func AnswerFor(s *Scenario) Answer {
 		a.Outcome = Unknown
 	}
 	an := answerer{ch}
+	// The simulated start can succeed although another check finds that the kubelet does not start, as when its unit is masked.
 	if a.Start.Starts && !a.Stops {
 		a.Basis = an.basis()
 	}

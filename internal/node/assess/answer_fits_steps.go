@@ -46,7 +46,8 @@ func (f fitAdviser) onGap(g *gap.Gap) FitSteps {
 	case len(unchecked) > 0:
 		return FitSteps{Next: "ask again without changing " + words.And(unchecked...), Note: tryOnTestNode}
 	case g.Part == gap.Model:
-		// More evidence may not help, so the advice of ckpt verify is never the only step.
+		// The gap, or else the answer about the node, may say how to get more evidence. Even with that evidence, ckpt may be
+		// unable to simulate this kubelet, so a test node is always suggested.
 		if next := cmp.Or(g.Next, f.answer.Next); next != "" {
 			return FitSteps{Next: next, Note: tryOnTestNode}
 		}

@@ -249,7 +249,8 @@ func areAllDamagedFiles(problems []Problem) bool {
 func subjectOf(p Problem) string {
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	switch {
-	case p.Cause == problem.CPUsIgnored: // the kubelet mistakes ignored pod-level CPUs for a change of the machine
+	case p.Cause == problem.CPUsIgnored:
+		// This has the code CPUsChanged, but the machine has not changed: the file has pod-level CPUs that the kubelet ignores.
 		return "its state files"
 	case isOneOf(p.Problem, finding.CPUsChanged, finding.MemoryChanged, finding.NoCPUs):
 		return "the machine"

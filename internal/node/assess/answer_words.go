@@ -110,25 +110,28 @@ func wordBad(a *Answer) Wording {
 	return w
 }
 
-// addCauseOf adds the row that explains the problem p. Normally that is only its cause, because the answer's first line has
-// its headline. If the first line does not name the problem, the row starts with the headline.
+// addCauseOf adds the row that explains the problem p. Normally the row is only the cause, because the answer's first
+// line has the headline. If the first line does not name p, the row starts with the headline.
 //
-// kubeletStops says which problems the first line is about: those that stop the kubelet, or else those that harm pods.
-// firstLineIsSummary is set if there are several of them, so that the line names none, as in "the machine has changed".
+// If kubeletStops is set, the first line is about the problems that stop the kubelet. Otherwise it is about those that
+// harm pods. firstLineIsSummary is set if that line only sums up several problems, as in "the machine has changed".
 func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
-	isBehindSummary := firstLineIsSummary && p.Stops == kubeletStops
-	detailsReplaceHeadline := p.sumsUpDetails // the caller adds the details as further rows
-	needsHeadline := isBehindSummary && !detailsReplaceHeadline
-	showsAfterStart := kubeletStops && !p.Stops
+	isInSummary := firstLineIsSummary && p.Stops == kubeletStops
+	// A headline that only sums up the details is not needed, because the caller adds a row for each detail.
+	needsHeadline := isInSummary && !p.sumsUpDetails
+	harmsPodsOnceStarted := kubeletStops && !p.Stops
 	row := p.cause
 	switch {
 	case p.headline == "": // there is nothing to put before the cause
-	case needsHeadline && p.cause == "":
+	case needsHeadline && p.cause == "": // "CPUs 4-7 are gone"
 		row = headlineAsRow(p)
-		w.reasons = append(w.reasons, row) // a bare headline adds nothing to SentenceWithReasons
-	case needsHeadline: // in a row of its own, the cause would look like one more problem
+		// SentenceWithReasons has this headline too. Record that, so that the row is not printed below that sentence.
+		w.reasons = append(w.reasons, row)
+	case needsHeadline: // "HEADLINE: CAUSE", since the cause would look like one more problem in a row of its own
 		row = headlineAsRow(p) + ": " + p.cause
-	case showsAfterStart && p.cause != "": // alone, the cause would seem to be why the kubelet stops
+	case harmsPodsOnceStarted && p.cause != "":
+		// "a separate problem: once it starts, the kubelet HEADLINE, because CAUSE". Alone, the cause would seem to be why
+		// the kubelet stops.
 		row = separateProblem + p.headlineOnceStarted() + ", because " + p.cause
 	}
 	w.Causes = addOnce(w.Causes, row)

@@ -86,20 +86,20 @@ func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem
 }
 
 // rejectionMessages says what happens to the pods of a problem of admission: they are rejected, moved or left unpinned.
-// Pods with the same reason share a sentence.
+// Pods with the same reason for their rejection share a sentence.
 func rejectionMessages(n *node.Snapshot, p problem.Problem) (lines []string) {
-	byReason := map[string][]startup.Holder{}
+	byRejection := map[string][]startup.Holder{} // the key is "" for pods that are admitted
 	for _, pod := range p.Pods {
-		byReason[pod.Why] = append(byReason[pod.Why], pod)
+		byRejection[pod.Why] = append(byRejection[pod.Why], pod)
 	}
-	for why, pods := range byReason {
-		outcome := " be rejected with " + why
+	for rejection, pods := range byRejection {
+		outcome := " be rejected with " + rejection
 		switch {
 		case p.Cause == unpinned:
 			outcome = " start a container without its exclusive CPUs or memory"
 		case p.Cause == replacedAndMoved:
 			outcome = " be restarted with other CPUs, memory or devices"
-		case why == "":
+		case rejection == "": // the only other harm to an admitted pod is podLevelMoved
 			outcome = " get other CPUs or memory"
 		}
 		lines = append(lines, namedPods(n, pods)+" "+willOrMay(p)+outcome)

@@ -47,17 +47,20 @@ func (ch deletedFileCheck) deletionProblem(file string) (p problem.Problem, matt
 	if deletion.When != node.Maybe {
 		return p, false
 	}
-	// This warning has no Cause, because problem.FileDeleted would replace a report that the file is missing.
+	// The warning has no Cause. With problem.FileDeleted, makesRedundant would drop the problem that the file is missing,
+	// and a deletion that is only possible must not hide that problem.
 	warning := finding.FileDeleted.At(file, deletedBy(deletion), "may delete", file)
 	return problem.Problem{File: file, Warning: true, Finding: warning}, ch.mayAssignIn(file)
 }
 
 // certainDeletionProblem returns the problem that the node will delete a state file before the kubelet starts. It is only
-// a warning unless running pods lose something. matters is true if the deletion hurts pods now or later. It is also true
-// if the simulated start reports the file as missing, because this problem then replaces that report with its reason.
+// a warning unless running pods lose something.
+//
+// matters tells the caller to report p. It is true if the deletion hurts pods now or later. It is also true if the
+// simulated start reports the file as missing. p then replaces that report, because p says why the file is missing.
 func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Deletion) (p problem.Problem, matters bool) {
-	// Even if the file is unused now, pods may get entries in it and lose them at a later restart. That cannot happen at
-	// an ordinary restart if the node deletes the file only when it no longer fits.
+	// Even if the file is unused now, pods may get entries in it and lose them at a later restart. But an ordinary restart
+	// is safe if the node deletes only a file that no longer fits the configuration or the machine.
 	onlyIfUnfit := deletion.When == node.OnPolicyChange || deletion.When == node.IfUnfit
 	canHurtLater := ch.mayAssignIn(file) && !onlyIfUnfit
 

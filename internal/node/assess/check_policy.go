@@ -96,8 +96,10 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 
 // candidates returns the possible solutions for a state file that was written under another policy, p.Was. Besides the
 // standard candidates, they include setting the policy back to p.Was. That is left out if p.Was is not a valid policy,
-// or if the change of policy cannot affect any pod.
+// or if the file lists no pod and ckpt fix has no repair for it.
 func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
+	// p.Pods are only the pods that the file lists. A repair can harm others too, such as a pod that gets no entry for a
+	// container that has yet to start.
 	mayCostPods := len(p.Pods) > 0 || ch.repairOf(p) != nil
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
 		return ch.standardCandidates(p)

@@ -81,7 +81,8 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 // The result is nil if total is 0, or if the field is invalid or would have to become negative.
 func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
 	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
-	if amount == "" && !ch.asksAbout(field) { // kubeReserved is not in use
+	// If the user removes the field with --set, it is still the one in use. Its empty amount is invalid, so there is no candidate.
+	if isUnused := amount == "" && !ch.asksAbout(field); isUnused {
 		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")
 	}
 	current, isValid := bytesOf(amount)

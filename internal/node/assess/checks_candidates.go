@@ -22,7 +22,8 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 }
 
 // standardCandidates returns the possible solutions that most problems share, the preferred one first: ckpt fix, the
-// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help.
+// given edits, evicting the pods, and accepting a loss. ckpt fix is left out if it cannot help. If ckpt fix may be
+// advised without a simulation, that untested fix replaces the eviction and the loss.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	fixMayHelp := p.File != "" || ch.repairOf(p) != nil
 	if !fixMayHelp { // no repair harms further pods, so only those of the problem have to be evicted
@@ -30,12 +31,15 @@ func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []ca
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
 	if ch.mayAdviseUntestedFix(p) {
-		untestedFix := fix // the search falls back on this copy if it cannot verify the first
+		// The search falls back on this copy if it cannot verify the first. It takes the copy on trust and counts no
+		// drawback, so it would not prefer an eviction or a loss.
+		untestedFix := fix
 		untestedFix.untested = true
 		return slices.Concat([]candidate{fix}, edits, []candidate{untestedFix})
 	}
-	// A fix that cannot work without a loss is left to lossCandidates, which offers it with --allow-loss. In first place,
-	// the search would try it in vain with every edit for the other problems.
+	// A fix that cannot work without a loss is left to lossCandidates, which offers it with --allow-loss. The search has
+	// a limited number of tries, and combines the first candidate with all solutions of the other problems before it goes
+	// on. A hopeless first candidate would waste those tries.
 	var harmlessFix []candidate
 	if !ch.isLossUnavoidable(p) {
 		harmlessFix = []candidate{fix}
@@ -128,6 +132,8 @@ func (ch checker) onlyRestores(p problem.Problem) bool {
 // because ckpt fix will run on the node itself and see more there. An archive that ckpt collect has made on a running
 // node shows as much as the node, so it does get an instruction.
 func (ch checker) gapActions(p problem.Problem) []Action {
+	// Live means that ckpt sees /proc/self. An archive that was collected on a running node has that too. But so may any
+	// other copy, such as an sos report, and the second test rules those out.
 	seesLiveNode := ch.Node.Live && !ch.lacksLiveEvidence()
 	if !ch.needsEvidence(p) || !seesLiveNode {
 		return nil
@@ -234,8 +240,8 @@ func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	knowsInstalled := installed != ""
 	userNamesRelease := len(ch.Node.Releases) > 0
 	asksAboutOtherRelease := userNamesRelease && ch.Start.Release != installed
-	// A partial copy of the node may not show the release, but ckpt fix will find it on the node. Unless a change is
-	// planned, a release that the user names only stands in for that installed one.
+	// A partial copy of the node may not show the release, but ckpt fix will find it on the node and needs no flag. If such a
+	// copy shows no running kubelet either, --kubelet is taken to name the installed release, so it does not set Planned.
 	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
 	willBeFound := isPartialCopy && !knowsInstalled && !ch.Planned
 	switch {

@@ -45,7 +45,7 @@ func (e evidence) missingEvidence() *gap.Gap {
 	// First come the gaps that keep the start from being simulated.
 	startGap := e.Start.Gap
 	startGapMatters := startGap != nil && (aboutCPUsOrMemory || !isMachineGap(startGap))
-	// A gap itself leaves the start undecided, so ignoring the gap means ignoring that too.
+	// A gap can set Start.Undecided too. That must not bring back a gap that is ignored, so Undecided counts only without a gap.
 	isUndecidedWithoutGap := startGap == nil && e.Start.Undecided != ""
 	switch {
 	case startGapMatters:
@@ -197,14 +197,16 @@ func (e evidence) specsMayAvoidLoss(changes []remedy.Change) bool {
 		return false
 	}
 	for _, change := range changes {
-		// Without the file of actuated pods, a spec shows whether a resize restarts a container. The file of allocated pods
-		// gains from a spec only in a rebuild, which takes resources from it.
-		needsResources := change.File == startup.ActuatedPods || (change.File == startup.AllocatedPods && change.Rebuilds())
+		// A lost entry of actuated_pods_state harms only a container that restarts on a resize. Its spec says whether it does.
+		needsResizePolicy := change.File == startup.ActuatedPods
+		// A rebuild of allocated_pods_state takes resources from the specs.
+		needsResources := change.File == startup.AllocatedPods && change.Rebuilds()
 		for _, loser := range change.Loses {
 			// A waiting pod lacks only the entries of containers that have not started, and its spec names those containers.
 			// That does not help if the change drops entries on purpose, to make room for other pods.
 			needsContainers := slices.Contains(change.Waiting, loser.Pod) && !remedy.Frees(&change)
-			if (needsResources || needsContainers) && lacksSpec(e.pods().Pod(loser.Pod)) {
+			needsSpec := needsResizePolicy || needsResources || needsContainers
+			if needsSpec && lacksSpec(e.pods().Pod(loser.Pod)) {
 				return true
 			}
 		}
@@ -224,7 +226,7 @@ func lacksSpec(p *inventory.Pod) bool {
 
 // sparesRunningPods reports whether the kubelet's start is safe for the pods that run now. For example, after a reboot
 // the kubelet may reject a pod that has yet to start, but that harms no running pod. The start is safe if no evidence
-// is missing, and every problem or doubt is about the admission of such pods.
+// is missing, and every problem or doubt is about the admission of pods that have yet to start.
 func (e evidence) sparesRunningPods() bool {
 	// A doubt without a UID may be about any pod, so it counts as one about a running pod.
 	runs := func(uid string) bool { return uid == "" || !e.pods().Pod(uid).AwaitsStart }

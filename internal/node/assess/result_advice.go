@@ -88,7 +88,9 @@ func (ad *Advice) lastResort() string {
 // node would have to be drained first.
 func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
 	held, readable := r.Snapshot.Holders(o.File)
-	if len(held) == 0 && readable { // the file is missing, or lacks these pods
+	if len(held) == 0 && readable {
+		// The file is missing or lists no pod. The problem's pods, if any, have assignments that it should list. A kubelet
+		// without the file would not know those either, so they count as lost.
 		held = o.Pods
 	}
 	ad.File = o.File

@@ -35,8 +35,11 @@ type Fix struct {
 // PlanFix plans the changes that ckpt fix makes to a node's state files, and assesses the node before and after them.
 //
 // The plan always undoes damage to the files. It also adapts them to the node if the node's answer is bad, or if the user
-// asks for that with --boot or --allow-loss. Without --allow-loss, [remedy.Plan.DropOptionalChanges] then removes the
-// changes that can be done without.
+// asks for that with --boot or --allow-loss. But it never adapts them if the kubelet's release or other necessary evidence
+// is missing.
+//
+// Without --allow-loss, optional changes that harm pods are then removed. A change is optional unless the kubelet needs
+// it in order to start, or it frees unused entries to make room for pods.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -55,8 +58,7 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
-		// At boot, or if no pod is at risk, only the changes that the kubelet needs in order to start are made, and those
-		// that free unused entries.
+		// At boot, or if no pod is at risk, the harmless optional changes are removed too.
 		dropHarmlessToo := o.Boot || snap.Running.Idle() || before.Outcome != Bad
 		err = plan.DropOptionalChanges(dropHarmlessToo)
 	}

@@ -40,7 +40,10 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 		spec := snap.Specs.ByUID[m.Pod]
 		lacksEntry := m.Kind == holdings.NoCPUEntry || m.Kind == holdings.NoMemoryEntry
 		hasPodLevelResources := spec != nil && spec.Resources != nil
-		if lacksEntry && hasPodLevelResources { // 1.34 and 1.35 record pod-level resources in no file
+		// Since 1.34, the managers normally give no entries to a pod with pod-level resources. Compare cannot always recognize
+		// such a pod, because 1.34 and 1.35 record these resources in no state file. The release is not tested here, because
+		// the answers for all releases share one list of mismatches.
+		if lacksEntry && hasPodLevelResources {
 			continue
 		}
 		if worded := wordMismatch(snap, m); file == "" || worded.File == file {

@@ -110,10 +110,11 @@ func (r *Result) reportProblem(o *occurrence, severityOfStop kubelet.Severity) {
 	if advice.Do != "" {
 		f.Hint = advice.Do
 	}
-	// --strict fails on any entry of r.Warnings. So if the outcome is not bad yet, as when only some of the possible
-	// releases have the problem, it is listed there too. addFinding does that only if f has the severity of a warning.
-	mustFailStrict := r.Options.Strict && r.Outcome != Bad
-	printAsWarning := o.Warning || mustFailStrict
+	// With --strict, a finding with the severity of a warning must fail the run. The outcome may not be bad, as when only
+	// some of the possible releases have the problem. Then only an entry in r.Warnings fails the run. addFinding makes no
+	// such entry for a finding of another severity.
+	strictNeedsEntry := r.Options.Strict && r.Outcome != Bad
+	printAsWarning := o.Warning || strictNeedsEntry
 	r.addFinding(f, printAsWarning)
 }
 

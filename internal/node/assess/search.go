@@ -300,11 +300,12 @@ func (t *trial) chooseFix() bool {
 // meant to solve.
 func (t *trial) runFix() bool {
 	before := t.prepared
-	if changesAreUnknown := before.fixPlan() == nil; changesAreUnknown {
+	fullPlan := before.fixPlan()
+	if changesAreUnknown := fullPlan == nil; changesAreUnknown {
 		// There is nothing to simulate. The trial has come this far only because its steps take ckpt fix on trust.
 		return true
 	}
-	written := *before.Plan
+	written := *fullPlan
 	if !t.fix.AllowLoss { // leave out the changes that ckpt fix makes only with that flag, as PlanFix does
 		// If no pod runs, ckpt fix also leaves out the harmless changes that the kubelet does not need in order to start.
 		dropHarmlessToo := before.Node.Running.Idle()
@@ -317,11 +318,7 @@ func (t *trial) runFix() bool {
 	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
 	// An obstacle whose step cannot be simulated (byTrust) is expected to remain, so the loop skips it.
 	for _, o := range t.stillOpen(remaining, byTrust) {
-		// obstaclesBehindDamage finds obstacles in another scenario, in which damaged files are restored. Those do not
-		// count if the fix writes its own version of the file.
-		isFromRestoredCopy := o.at != t.fixed
-		isVoid := isFromRestoredCopy && t.written.Change(o.File) != nil
-		if isVoid || isAcceptedLoss(o.Problem, t.written) {
+		if t.isInReplacedFile(o) || isAcceptedLoss(o.Problem, t.written) {
 			continue
 		}
 		if wasLeftToFix := t.hasStepFor(o.Problem, byFix); wasLeftToFix {
@@ -335,6 +332,14 @@ func (t *trial) runFix() bool {
 		t.fixed = newChecker(t.fixed.withConfigOverwritten())
 	}
 	return true
+}
+
+// isInReplacedFile reports whether the obstacle o was found in a version of a file that the kubelet will never read.
+// [search.obstacles] also examines a copy of the node whose damaged files are restored. An obstacle in such a restored
+// file does not count if ckpt fix writes its own version of that file.
+func (t *trial) isInReplacedFile(o obstacle) bool {
+	isFromRestoredCopy := o.at != t.fixed
+	return isFromRestoredCopy && t.written.Change(o.File) != nil
 }
 
 // rejectionsBehindLoss returns obstacles for pods that a lossy ckpt fix harms only indirectly. For example, the fix
@@ -360,8 +365,8 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 			continue
 		}
 		o := t.search.newObstacle(t.fixed, p)
-		// A plan that lets A's loss happen without ckpt fix is not charged for B, because the checks do not report B. So
-		// that the two plans stay comparable, clear the flags by which a step raises the price of this one.
+		// The search ranks plans by their drawbacks, such as loses and concedes. In a plan where A loses its entry without
+		// ckpt fix, the harm to B goes unnoticed. This plan must not rank lower for dealing with B, so those two are cleared.
 		for i := range o.candidates {
 			o.candidates[i].loses, o.candidates[i].concedes = false, false
 		}

@@ -23,7 +23,8 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
 	}
 	if t.isSimulated() && !needsConsent {
-		needsConsent = out.addRiskOfStart(t)
+		needsConsent = t.startNeedsConsent()
+		out.addDoubtAboutStart(t, needsConsent)
 	}
 	if needsConsent && !fix.AllowLoss {
 		fix = fix.allowingLoss()
@@ -35,20 +36,27 @@ func (out *solution) addFixCosts(t *trial) []Action {
 	return []Action{fix}
 }
 
-// addRiskOfStart reports whether ckpt fix needs --allow-loss although its changes take nothing from pods, because the
-// kubelet that it starts may harm running pods, for example by rejecting them. If missing evidence leaves that harm in
-// doubt, it adds the doubt to the costs.
-func (out *solution) addRiskOfStart(t *trial) (needsConsent bool) {
-	isRisky := t.fixRisksRunningPods()
-	if doubt := t.fixed.evidence().gap(); doubt != nil {
-		if isRisky || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
-			out.costs = append(out.costs, possibleImpact(doubt))
-		}
-		return isRisky
+// startNeedsConsent reports whether ckpt fix needs --allow-loss for starting the kubelet after its changes. That is so if
+// the kubelet may harm running pods, for example by rejecting them.
+func (t *trial) startNeedsConsent() bool {
+	if !t.fixRisksRunningPods() {
+		return false
 	}
-	// Nothing is unknown, so any harm shows as a problem. That needs no cost here, because the answer lists the problem.
-	hasKnownHarm := len(t.fixed.harmfulProblems()) > 0
-	return isRisky && hasKnownHarm
+	// The risk may come from a problem of pods that the plan has evicted. So it counts only if evidence is missing, or if a
+	// harmful problem remains.
+	return t.fixed.evidence().gap() != nil || len(t.fixed.harmfulProblems()) > 0
+}
+
+// addDoubtAboutStart adds a cost if missing evidence leaves open whether the kubelet harms pods after ckpt fix. Harm that
+// is known needs no cost, because the answer lists it as a problem. needsConsent is the result of startNeedsConsent.
+func (out *solution) addDoubtAboutStart(t *trial, needsConsent bool) {
+	doubt := t.fixed.evidence().gap()
+	if doubt == nil {
+		return
+	}
+	if needsConsent || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
+		out.costs = append(out.costs, possibleImpact(doubt))
+	}
 }
 
 // fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
@@ -86,20 +94,25 @@ func (t *trial) lossyChanges() []remedy.Change {
 	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
 }
 
-// addCosts adds to the solution's costs what pods lose by the step st, other than by ckpt fix. The step may let a loss
-// happen and restart the pods afterwards, or it may delete a state file. d is the step's problem as the answer presents it.
+// addCosts adds to the solution's costs what pods lose by the step st, other than by ckpt fix. d is the step's problem as
+// the answer presents it. There are two cases:
+//   - The step lets a loss happen, and the answer's first line does not name that loss already. The cost then includes
+//     the cause and the details, so they are cleared in d.
+//   - The step deletes a state file that pods need.
 func (out *solution) addCosts(st step, d *Problem) {
-	if st.letsLossHappen && !isLossInFirstLine(st, d) {
+	switch {
+	case st.letsLossHappen && !isLossInFirstLine(st, d):
 		loss := st.at.describe(st.Problem)
 		out.costs = addOnce(out.costs, separateProblem+loss.lossOnceStarted())
-		d.cause, d.details = "", nil // the cost includes these, so it replaces them
-		return
-	}
-	// Apart from ckpt fix, the only simulated change (byChange) by which pods lose something is the deletion of a state file.
-	if deletesFile := st.loses && st.proof() == byChange; deletesFile {
+		d.cause, d.details = "", nil
+	case st.deletesNeededFile():
 		out.costs = addOnce(out.costs, st.at.costsOf(deletionAsChange(st.at.Node, st.File))...)
 	}
 }
+
+// deletesNeededFile reports whether the step deletes a state file, and pods lose something by that. No other step that
+// is verified byChange makes pods lose anything.
+func (st step) deletesNeededFile() bool { return st.loses && st.proof() == byChange }
 
 // isLossInFirstLine reports whether the answer's first line is about d, the loss that the step st lets happen. That is so
 // if d has a headline, and the kubelet starts on the node as it is.

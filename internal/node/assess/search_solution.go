@@ -203,9 +203,11 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 // says whether the kubelet fails on the node as it is. The result has Stops set only if both d.Stops and stopsNow are true.
 func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
 	if harmsPods := !d.Stops; harmsPods {
-		// The first line names harm to pods only if the kubelet starts now. Pods may face a rejection at admission already,
-		// because the checks leave it out for as long as assignments are missing.
-		if !stopsNow && !isReadmission(d.Problem) {
+		// If the kubelet starts now, the first line would show this headline, and claim a harm that pods do not face yet.
+		// A rejection at admission is the exception. Pods may face it now, but the checks do not report it while
+		// assignments are missing.
+		wouldBeInFirstLine := !stopsNow
+		if wouldBeInFirstLine && !isReadmission(d.Problem) {
 			d.headline = ""
 		}
 		return d

@@ -183,8 +183,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 }
 
 // DropOptionalChanges removes optional changes from the plan, and simulates the start again. A change is optional if the
-// kubelet starts without it. Normally only those that harm pods are removed. With alsoHarmless, all of them are. Copies
-// of the plan are not affected.
+// kubelet starts without it, unless it frees unused entries. Normally only the optional changes that harm pods are removed.
+// With alsoHarmless, all of them are. Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Input.Files = maps.Clone(p.Input.Files)
 	kept := make([]Change, 0, len(p.Changes))
