@@ -137,6 +137,10 @@ var assignment = regexp.MustCompile(`^[A-Za-z_]\w*\+?=`)
 // conditions, loops and groups. What follows them is either a builtin that this shell handles itself, or a command for
 // s.Commands.
 func (s *Shell) evaluateStatement(argv []Word, chained bool) {
+	lastNonAssignment := len(argv) - 1 // an assignment before this index is followed by a command
+	for lastNonAssignment >= 0 && assignment.MatchString(argv[lastNonAssignment].Text) {
+		lastNonAssignment--
+	}
 	for i, word := range argv {
 		switch word.Text {
 		case "if", "while", "until", "{":
@@ -154,8 +158,7 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 		conditional := chained || s.depth != 0
 		// In "A=1 command", A has that value for the command alone. This shell has no such scopes, so A becomes Unknown, as it
 		// does after an assignment that may not run.
-		endsWithCommand := !assignment.MatchString(argv[len(argv)-1].Text)
-		valueIsUncertain := conditional || endsWithCommand
+		valueIsUncertain := conditional || i < lastNonAssignment
 		if s.tryAssign(word, valueIsUncertain) {
 			continue
 		}

@@ -31,6 +31,8 @@ func TestRun(t *testing.T) {
 		"t || exit 0\nk":                   "maybe k",
 		"if t; then A=1; fi; k $A":         "k|?",
 		"A=1 t; k $A":                      "k|?",
+		"A=1 t B=2; k $A":                  "k|?",
+		"A=1 B=2; k $A $B":                 "k|1|2",
 		"k $(cat /x) `y` ${E%f}":           "k|?|?|?",
 		". /absent; k $F":                  "maybe k|?|?",
 		`shift; k "$@"`:                    "maybe k|?|?",
