@@ -290,12 +290,12 @@ func (l *launch) scriptOfShell(shellArgs []word) (script word, args []word) {
 	return word{}, nil
 }
 
-// interpreterOf returns the name of the program in a script's "#!" line, such as "bash" for both /bin/bash and
-// /usr/bin/env bash.
+// interpreterOf returns the name of the program in a script's "#!" line, such as "bash" for /bin/bash, /usr/bin/env bash and
+// /usr/bin/env -S bash -e. Other options of env are not skipped, because they may change the script's environment.
 func interpreterOf(script string) string {
 	line, _, _ := strings.Cut(script, "\n")
 	for program := range strings.FieldsSeq(strings.TrimPrefix(line, "#!")) {
-		if name := path.Base(program); name != "env" {
+		if name := path.Base(program); name != "env" && name != "-S" {
 			return name
 		}
 	}

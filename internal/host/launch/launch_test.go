@@ -76,3 +76,16 @@ func FuzzFind(f *testing.F) {
 		}
 	})
 }
+
+func TestInterpreterOf(t *testing.T) {
+	for line, want := range map[string]string{
+		"#!/bin/bash -e":            "bash",
+		"#! /usr/bin/env bash":      "bash",
+		"#!/usr/bin/env -S bash -e": "bash",
+		"#!/usr/bin/env":            "",
+	} {
+		if got := interpreterOf(line + "\nexec kubelet"); got != want {
+			t.Errorf("the interpreter of %q is %q, want %q", line, got, want)
+		}
+	}
+}
