@@ -235,9 +235,10 @@ func (a *archive) takeAndYield(found Options) bool {
 // the least important first. If it has to remove a directory with state files, it yields an error that says so.
 func (a *archive) makeRoom() bool {
 	a.trimmed = min(a.trimmed, a.Held()) // the size after the last trim, or less if nodes have been yielded since
-	// Trim visits all files, which is slow. So it runs again only after the archive has grown by another maxOrdinary bytes.
-	// Growth up to maxWaiting does not count: that much may be waiting nodes, which yieldWaiting frees without losing a file.
-	nextTrimAt := max(a.trimmed, maxWaiting) + maxOrdinary
+	// Trim visits all files, which is slow, so the archive must grow by trimInterval bytes between two trims. Trim also loses
+	// content, so it never runs below maxWaiting+trimInterval bytes, which leaves room for the nodes that wait in the queue.
+	const trimInterval = 4 << 20
+	nextTrimAt := max(a.trimmed, maxWaiting) + trimInterval
 	if a.Held() > nextTrimAt {
 		// Each call drops the largest files of one priority, until the others fit into the given number of bytes.
 		a.Trim(input.Ordinary, maxOrdinary)
@@ -252,9 +253,9 @@ func (a *archive) makeRoom() bool {
 		if removedLesserFiles {
 			continue
 		}
-		dir := a.Shed(input.Essential, minFreed)
+		dir := a.Shed(input.Essential, minFreed) // this may remove any file, so it always finds a directory
 		err := fmt.Errorf("%q was skipped: the limit for a node is %d MiB", dir, maxHeld>>20)
-		nothingRemains := dir == "" || dir == "/"
+		nothingRemains := dir == "/" || dir == "" // the test for "" only guards against an endless loop
 		if !a.yield(Options{}, err) || nothingRemains {
 			return false
 		}

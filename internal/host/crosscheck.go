@@ -176,13 +176,14 @@ func (ch crossChecker) checkMovedDir() {
 	case ch.hasDirOfRunningPod(node.StateDir):
 		ch.snap.Gaps = append(ch.snap.Gaps, gap.Gap{Part: gap.Config, Next: "set --root-dir back to " + node.StateDir,
 			Err: fmt.Errorf("--root-dir is %s, but the directories of the running pods are in %s", ch.snap.Dir, node.StateDir)})
-	case ch.snap.Live && len(guaranteedPods) > 0:
+	case ch.snap.Live:
 		// A running system shows all its directories, so those of the pods are really elsewhere. A Guaranteed pod is required,
 		// because no other pod has exclusive CPUs or memory to lose.
-		ch.snap.StrayPods = true
-	case ch.files.isDir(path.Join(ch.snap.Dir, "pods")):
-		// A copy of a node may simply have left the pods' directories out, so a second sign is needed: a container has
-		// exclusive CPUs, although no static policy is in use.
+		ch.snap.StrayPods = len(guaranteedPods) > 0
+	case !ch.files.isDir(path.Join(ch.snap.Dir, "pods")): // a copy without this directory shows nothing about what was in it
+	default:
+		// The copy has the directory pods, but may have left out some of its content. So a second sign is needed: a container
+		// has exclusive CPUs, although no static policy is in use.
 		ch.snap.StrayPods = !mayUseStaticPolicy(ch.snap) && slices.ContainsFunc(guaranteedPods, hasPinnedContainer)
 	}
 }

@@ -51,8 +51,8 @@ func (r *reader) readLaunch() config.Line {
 		// The node's own flags no longer matter, and so neither do the doubts about them.
 		r.snap.Omitted = nil // the files with flags that a copy may lack
 		if r.snap.Origin == node.FromProcess {
-			// With FromProcess, the answer would say that it used the flags of the running kubelet. Presumed stands in for the
-			// user's flags, because no file on the node is known to contain them.
+			// The answer must not say that it used the flags of the running kubelet. No service was found either, or Origin would
+			// be FromService. That leaves Presumed, for which the answer names no source of the flags.
 			r.snap.Origin = node.Presumed
 		}
 	}

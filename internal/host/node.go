@@ -163,7 +163,8 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	line := r.readLaunch()
 	r.snap.Input.Previous = r.snap.Kubelet.Minor()
 	r.snap.HostDir = r.hostDir()
-	// A running system has /proc/self, but so may a copy, such as an sos report. Only an sos report has /sos_commands.
+	// Live and SOS are independent: an sos report that includes /proc/self gets both, although it is a copy. Code that must
+	// rule out such a report has to test SOS too.
 	r.snap.Live = exists(r.files.root, "/proc/self")
 	r.snap.SOS = isDir(r.files.root, "/sos_commands")
 	if err := r.chooseReleases(); err != nil {

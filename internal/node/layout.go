@@ -78,7 +78,8 @@ type Origin string
 
 // The origins of a command line.
 const (
-	// Presumed means that nothing was found that starts a kubelet, so kubeadm's defaults are assumed.
+	// Presumed means that the command line comes from neither a service nor a process. Unless the user has given the
+	// kubelet's flags, kubeadm's defaults are assumed.
 	Presumed    Origin = ""
 	FromService Origin = "service"
 	// FromProcess means that the command line is that of the running kubelet. The next start may use another.

@@ -40,7 +40,8 @@ type Snapshot struct {
 	// StrayPods is set if the running pods seem to have been started by a kubelet with another state directory: none of
 	// them has its own directory in Dir, or in the default StateDir.
 	StrayPods bool
-	// Live is set for a running system, as opposed to a copy. SOS is set for an sos report.
+	// Live is set if the node has /proc/self, which a running system has and most copies lack. SOS is set for an sos report.
+	// Both can be set.
 	Live, SOS bool
 	// Collected is set for an archive from ckpt collect, in which secrets are masked.
 	Collected bool

@@ -71,7 +71,7 @@ func (o *explainOptions) readLog(cmd *cobra.Command, path string) (*logscan.Repo
 		return nil, err
 	}
 	isEmptyPipe := path == input.Stdin && len(head) == 0 // as after a grep that found no line
-	countsAsLog := isEmptyPipe || isOnlyALog(path, head)
+	countsAsLog := isEmptyPipe || isLogWithoutStateFile(path, head)
 	if !countsAsLog {
 		if path == input.Stdin {
 			cmd.SetIn(io.MultiReader(bytes.NewReader(head), cmd.InOrStdin()))
@@ -114,26 +114,27 @@ func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, e
 	return file, nil
 }
 
-// isOnlyALog reports whether the file at path is a log and nothing else. Text that also has a state file in it, or the
-// readable start of one, does not count. head is the first few MiB of the file, or all of a smaller file, and may be
-// compressed.
-func isOnlyALog(path string, head []byte) bool {
-	if sniff.Guess(head).IsPacked() {
-		text, err := unpack.Decompress(bytes.NewReader(head))
+// isLogWithoutStateFile reports whether the file at path is to be explained as a log. Any text counts if it has a known
+// message of the kubelet, even a ticket that only quotes one. But it must have no state file in it, not even a truncated one.
+//
+// start is the first few MiB of the file, or all of a smaller file. If it is compressed, only the first input.HeadSize
+// bytes of its text are examined.
+func isLogWithoutStateFile(path string, start []byte) bool {
+	text := start
+	if sniff.Guess(start).IsPacked() {
+		unpacked, err := unpack.Decompress(bytes.NewReader(start))
 		if err != nil {
 			return false
 		}
-		head, _ = io.ReadAll(io.LimitReader(text, input.HeadSize)) // a truncated archive still yields its start
+		text, _ = io.ReadAll(io.LimitReader(unpacked, input.HeadSize)) // a truncated archive still yields its start
 	}
-	hasStateFile := judgeBytes(path, head, kubelet.Options{}).Kind != kubelet.Unknown
-	if hasStateFile || readablePart(head) != nil {
+	hasStateFile := judgeBytes(path, text, kubelet.Options{}).Kind != kubelet.Unknown
+	if hasStateFile || readablePart(text) != nil {
 		return false
 	}
-	firstLines := head[:min(len(head), input.HeadSize)]
-	if scanLog(firstLines) != nil { // most logs are recognised by these 64 KiB, which saves scanning all of head
-		return true
-	}
-	return scanLog(head) != nil // other text may quote a message of the kubelet anywhere
+	// Most logs are recognised by their first lines, which saves scanning all of the text.
+	firstLines := text[:min(len(text), input.HeadSize)]
+	return scanLog(firstLines) != nil || scanLog(text) != nil
 }
 
 // explainIfLog handles ckpt explain if paths are one or more logs, and at most one node. The logs are explained

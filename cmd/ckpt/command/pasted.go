@@ -27,7 +27,8 @@ func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
 	return found.Files[:1]
 }
 
-// readablePart returns the verdict on what is left of a state file that lacks its end; nil if blob has none.
+// readablePart returns the verdict on the surviving part of a truncated state file in blob. It returns nil if blob has no
+// such file, or if that part cannot be decoded.
 func readablePart(blob []byte) *kubelet.Verdict {
 	part := paste.Readable(blob)
 	if part == nil {

@@ -101,8 +101,7 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	if err != nil {
 		return nil, err
 	}
-	allOnFirstFilesNode := judgeOnNode && n.allOnLastNode(paths) // that node is the one that was read last
-	if allOnFirstFilesNode {
+	if judgeOnNode && n.allOnOneNode(paths) {
 		flags.releases = snap.Releases // the snapshot has resolved keywords such as "next" to releases
 		flags.gates = onlyFileGates(o.gates)
 	} else {
@@ -111,11 +110,13 @@ func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
 	return flags, nil
 }
 
-// allOnLastNode reports whether each of paths lies in the kubelet's directory of the node that was read last.
-func (n *fileNodes) allOnLastNode(paths []string) bool {
+// allOnOneNode reports whether all of paths lie in the kubelet's directory of the same node. paths must not be empty.
+func (n *fileNodes) allOnOneNode(paths []string) bool {
+	opts := host.Options{Root: n.o.root}
+	first, _, _ := host.NodeOfFile(opts, paths[0])
 	for _, path := range paths {
-		location, _, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, path)
-		if !inKubeletDir || location.Root != n.where.Root {
+		location, _, inKubeletDir := host.NodeOfFile(opts, path)
+		if !inKubeletDir || location.Root != first.Root {
 			return false
 		}
 	}

@@ -38,15 +38,14 @@ func DiffOf(a, b string, old, now kubelet.Verdict, olderCopiesDiffer bool) Diff 
 	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: olderCopiesDiffer}
 	d.old, d.now = old.Content, now.Content
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
-	// The verdict on a corrupt allocated_pods_state has the resources of its pods, but hides their Pod objects. If only one
-	// file is corrupt, different computed checksums count as a change in those objects. Two corrupt files are compared
-	// only by the resources.
-	oneFileMayHidePods := d.Kind == kubelet.Allocated && old.State != now.State
+	// The verdict on a corrupt allocated_pods_state has the resources of its pods, but hides their Pod objects, so a change in
+	// those shows only in the computed checksums. It is reported as a change of the file's state, such as from "ok" to
+	// "corrupt". Two corrupt files have no such change to report, so a difference in only their Pod objects goes unnoticed.
+	statesDiffer := old.State != now.State
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
 	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
-	hiddenPodsDiffer := oneFileMayHidePods && sumsDiffer
+	hiddenPodsDiffer := d.Kind == kubelet.Allocated && statesDiffer && sumsDiffer
 	if len(d.Differences) == 0 && hiddenPodsDiffer {
-		// The pods themselves cannot be shown, so the change has the state of each file, such as "ok" and "corrupt".
 		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
 	}
 	d.Same = len(d.Differences) == 0 && !olderCopiesDiffer

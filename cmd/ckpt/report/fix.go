@@ -79,7 +79,8 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	p := o.newPage()
 	var rows output.Rows
 	switch {
-	case node != nil: // the plan starts with the node's answer before the fix, and keeps only the causes of its rows
+	case node != nil:
+		// The first line is what verify says before the fix. The causes and the steps replace the rows that verify would add.
 		answer := decidingGroupOf(node.Before)
 		rows.Add("cause", node.Before.Main.Causes...)
 		f.describeSteps(p, &rows, node, answer.Release, o)
@@ -87,7 +88,7 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 	case f.Undo && len(f.Files) > 0:
 		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
 		p.Answer(page.Plain, "The last fix can be undone.", rows...)
-	default: // single files, or nothing to undo; describeSteps writes the sentences
+	default: // single files, or nothing to undo; there is no common first line, and each file gets a sentence of its own
 		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
 		p.Rows(rows...)
 	}

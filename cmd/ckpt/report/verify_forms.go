@@ -173,9 +173,13 @@ func (a *NodeAnswer) Line() string {
 	case group.Stops, group.Outcome == Unknown: // "PROBLEM, and PROBLEM: kubelet 1.36 will not start", or "cannot be judged"
 		return strings.Join(group.Problems, ", and ") + ": " + group.subject + a.startPredicate(group.Told)
 	}
-	// The problems harm pods: "kubelet 1.36 will start, but PROBLEM". In front, they would read as the cause of the start.
-	// Only fullSentence names all of them. It is empty in a Told that another program has built.
-	return group.subject + strings.TrimSuffix(cmp.Or(group.fullSentence, group.Sentence), ".")
+	// The kubelet starts, but pods are harmed. Here the problems come last: "kubelet 1.36 will start, but PROBLEM".
+	// "PROBLEM: kubelet 1.36 will start" would sound as if the problem made the kubelet start.
+	sentence := group.fullSentence // it names all problems, whereas Sentence gives only one
+	if sentence == "" {            // another program has built the answer, and cannot set that field
+		sentence = group.Sentence
+	}
+	return group.subject + strings.TrimSuffix(sentence, ".")
 }
 
 // startPredicate returns the words after "kubelet 1.36" that say whether it starts, and how certain that is. told is the

@@ -151,9 +151,9 @@ func (r *Recording) recordParents(name string) {
 func (e *recorded) setFound(name string, p place) {
 	e.exists = true
 	if p.mode()&fs.ModeSymlink != 0 {
-		// p is a link only if it comes from Lstat. Other lookups of the same path follow the link, and share the record e. A target
-		// that was read or is a directory has content to pack, so its metadata must stay. Any other path can be packed as a link.
-		// e.missing stays as it is, because a link also exists if its target does not.
+		// p comes from Lstat, but e may already describe the link's target, from an earlier lookup that followed the link. If that
+		// target has content to pack, e keeps describing it. Otherwise e describes the link itself from now on.
+		// e.missing is left alone, because it says whether the target is missing.
 		targetHasContent := e.wasRead || e.mode.IsDir()
 		if !targetHasContent {
 			e.status, _ = p.stat()

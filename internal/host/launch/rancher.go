@@ -104,8 +104,8 @@ func (l *launch) readRancherOptions(c command) rancherOptions {
 	return rancherOptions{command: c, configFile: file, fromFiles: l.rancherSettings(file, read(file))}
 }
 
-// rancherVariable returns the value of the environment variable K3S_NAME or RKE2_NAME, depending on which program c runs. If
-// ckpt cannot work out the value, it adds a gap and returns "".
+// rancherVariable returns the value of the environment variable K3S_<name> or RKE2_<name>, such as K3S_NODE_NAME. The prefix
+// depends on which program c runs. If ckpt cannot work out the value, it adds a gap and returns "".
 func (l *launch) rancherVariable(c command, name string) string {
 	value := c.env[strings.ToUpper(c.baseName())+"_"+name]
 	if strings.Contains(value.Text, shell.Unknown) {

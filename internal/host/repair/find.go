@@ -94,7 +94,8 @@ func AskService(ctx context.Context, root, unit string) *host.ServiceStatus {
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	// The default directory will do even for a kubelet that uses another. The sockets there do not affect whether the unit has failed.
+	// State also looks at the sockets in the kubelet's directory, but only to tell a starting kubelet from a running one. That
+	// does not matter here, so the default directory will do even for a kubelet that uses another.
 	service := &systemd{unit: unit, kubelet: rewrite.Kubelet{Root: root, Dir: filepath.Join(root, node.StateDir)}}
 	state, err := service.State(ctx)
 	if err != nil {

@@ -136,8 +136,10 @@ func riskyRestartError(after *assess.Result) error {
 // If the job itself has left no problem, the result is normally the assessment of the node with the new files. A plan
 // without such an assessment, as for single files or an undo, then counts as Good.
 func (j *Job) Outcome(err error) assess.Outcome {
-	dryRunFoundWork := j.DryRun && (err != nil || j.Needed())
-	if j.Plan.Refused() || dryRunFoundWork || j.kubeletFailedToStart(err) {
+	dryRunFoundWork := j.DryRun && j.Needed()
+	// A dry run applies nothing, so its error comes from Prepare. It shows that a real fix would not go ahead.
+	dryRunFoundObstacle := j.DryRun && err != nil
+	if j.Plan.Refused() || dryRunFoundWork || dryRunFoundObstacle || j.kubeletFailedToStart(err) {
 		return assess.Bad
 	}
 	if err != nil {

@@ -349,7 +349,9 @@ func (s *scanner) lookUp(name string) []Word {
 // allArgs returns the value of $@, with one word for each argument of the script. In an assignment such as A="$@", a shell
 // joins the arguments into one word. The scanner cannot do that, so it then marks the script as unsupported.
 func (s *scanner) allArgs() []Word {
-	if len(s.args) == 0 && s.mayRunLater() { // a function may be called with arguments of its own
+	// In a function, $@ has the function's own arguments, which the scanner does not track. If the script has arguments, it
+	// assumes that they are passed on, as in: main "$@". If the script has none, there is nothing to assume.
+	if len(s.args) == 0 && s.mayRunLater() {
 		return []Word{{Text: Unknown}}
 	}
 	if s.inAssignment() {

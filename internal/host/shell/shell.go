@@ -77,8 +77,10 @@ func New(env map[string]Word, args []Word, source func(path string) (text string
 }
 
 // Var returns the value of a variable. The value is Unknown for an unset HOSTNAME, PWD or HOME, which the real shell would
-// set itself. After a construct that this shell does not support, every variable is Unknown, except one that holds a path
-// from mktemp.
+// set itself. After a construct that this shell does not support, any variable may have changed, and is Unknown too.
+//
+// The exception is a path from mktemp: Var assumes that a script does not reuse such a variable. Otherwise the common
+// cleanup rm "$tmp" would look as if it might delete a state file.
 func (s *Shell) Var(name string) Word {
 	value, set := s.env[name]
 	setByShell := !set && (name == "HOSTNAME" || name == "PWD" || name == "HOME")

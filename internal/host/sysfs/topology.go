@@ -62,6 +62,8 @@ func (r *reader) readNode(name string) (numaNode machine.Node, err error) {
 	if err != nil {
 		return numaNode, fmt.Errorf("/sys/%s does not have a valid NUMA node number", dir)
 	}
+	// Only an ID that a machine's description cannot have is refused. Limit is just for the message, which names the much
+	// lower limit of Linux.
 	if numaNode.ID > math.MaxInt32 {
 		return numaNode, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, idTooLarge: true}
 	}

@@ -44,8 +44,8 @@ func (b *builder) describeAccepted() {
 	b.addImportantWarnings()
 }
 
-// describeOldFormat answers for a file without an error that names containers by their IDs. It is not called valid,
-// because the containers on its node decide whether a kubelet can convert it.
+// describeOldFormat answers for an undamaged file in the old format, which names containers by their IDs. The file is not
+// called valid, because the containers on its node decide whether a kubelet can convert it.
 func (b *builder) describeOldFormat() {
 	writer := "kubelet " + words.And(b.Verdict.Written...)
 	b.say(b.intactPrefix() + "it has the format of " + writer + ", which is too old for " + Kubelets(b.readers.cannotDecode))
@@ -55,20 +55,19 @@ func (b *builder) describeOldFormat() {
 	b.addImportantWarnings()
 }
 
-// adviseOnOtherReleases may set the next step for an accepted file, to prepare for an upgrade or a rollback to a release
-// that cannot read it. The advice on an upgrade replaces any other next step, and the advice on a rollback does not.
+// adviseOnOtherReleases may set the next step for an accepted file that some releases cannot read. The step tells the user
+// to ask again with --kubelet before an upgrade or a rollback.
 func (b *builder) adviseOnOtherReleases() {
 	r := b.readers
-	gatesHelp := len(r.acceptWithGates) > 0 // the answer already names feature gates with which more releases read the file
-	if upgradeWouldFail := slices.Contains(r.refuse, r.newest.Release); upgradeWouldFail {
-		if !gatesHelp { // otherwise those gates are the advice
-			b.answer.Next = beforeUpgrade
-		}
-		return
-	}
-	// Only older releases refuse the file, if any do. That is normal for a newer format, and by itself gets no step. But if
-	// the answer tells an older kubelet to use a feature gate, this step leads to the alternative of converting the file.
-	if gatesHelp && b.answer.Next == "" {
+	upgradeWouldFail := slices.Contains(r.refuse, r.newest.Release)
+	answerNamesGates := len(r.acceptWithGates) > 0 // a note says that more releases read the file with certain feature gates
+	switch {
+	case upgradeWouldFail && answerNamesGates: // that note is advice enough
+	case upgradeWouldFail: // this matters more than any earlier next step
+		b.answer.Next = beforeUpgrade
+	case answerNamesGates && b.answer.Next == "":
+		// The gates are for older releases. Asking with --kubelet shows how to convert the file instead of setting them.
+		// Without such gates there is no step, because it is normal that older releases cannot read a newer format.
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }

@@ -38,10 +38,12 @@ func (b *builder) describeMissingOlderChecksum() {
 		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
 		return
 	}
-	if someRefuseTheCopy := len(r.cannotDecode) > 0; someRefuseTheCopy {
+	if someStopAtTheChecksum := len(r.cannotDecode) > 0; someStopAtTheChecksum {
 		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
 		b.addNotesOnOtherReleases()
 	} else {
+		// The kubelets that do not start get past the checksum, and fail for another reason. So the sentence above would be
+		// wrong, and the general one for a file with one bad copy is used.
 		b.sayPartlyCorrupt()
 	}
 	b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")

@@ -46,8 +46,9 @@ func (b *builder) describeStateFile() {
 	case hasError:
 		b.describeOtherKubelet()
 	case b.listsContainerIDs() && b.readers.askedAllReleases && !failsOnlyByStrict:
-		// This answer names the releases for which the format is too old. If the user has named releases, none of them is
-		// among those, or the file would have an error.
+		// This answer says which releases find the format too old, so it is only for a question about all releases. If the user
+		// has named releases, they all accept the file, since it has no error. describeAccepted answers for that case, and for
+		// a file that fails only because of --strict.
 		b.describeOldFormat()
 	default:
 		b.describeAccepted()
