@@ -12,7 +12,7 @@ type v4Draft struct {
 	Data     string            `json:"data"`
 	Checksum checksum.Checksum `json:"checksum"`
 
-	whole v4DraftData
+	whole v4DraftData // the decoded form of the JSON in Data
 }
 
 type v4DraftData struct {
@@ -46,5 +46,6 @@ func (d *v4Draft) Inner() (*string, any) { return &d.Data, &d.whole }
 // Content returns the state in the embedded JSON. The draft has the same fields as v4, so it can use v4's conversion.
 func (d *v4Draft) Content() *State { return (*v4Data)(&d.whole).content() }
 
-// Write stores s for the embedded JSON. The draft has the same fields as v4, so it can use v4's conversion.
+// Write fills d.whole from s. [format.Version.Encode] then encodes d.whole into d.Data, and computes d.Checksum. The draft has
+// the same fields as v4, so it can use v4's conversion.
 func (d *v4Draft) Write(s *State) error { return (*v4Data)(&d.whole).write(s) }

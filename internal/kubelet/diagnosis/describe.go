@@ -22,7 +22,8 @@ func (x *Explanation) describe(list []difference) (offsetInValue int) {
 		x.Path, x.Old, x.New = added.Path(), removed.Written, added.Written
 		return 0
 	case KindPair: // several changes without a pattern
-		// The last difference becomes the main one, because the file lists the containers after the shared resources.
+		// A change to a container tells the user more than one to the shared resources, such as the default cpuset. The file
+		// lists the containers after those resources, so make the last difference the main one.
 		slices.Reverse(list)
 		// An added entry decides the kind, as when a container was added and its CPUs were removed from the default cpuset.
 		if mainIsAddedEntry := list[0].was == nil; mainIsAddedEntry {

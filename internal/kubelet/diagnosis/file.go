@@ -30,7 +30,7 @@ var fileRules = []func(*explainer, []Version){
 }
 
 // explainTrailingData tests whether a complete, valid file is followed by extra bytes. If so, it adds an explanation
-// to e.found.
+// to e.found. Like all fileRules, it runs only while e.found is empty.
 func (e *explainer) explainTrailingData([]Version) {
 	intact := int(jsonfault.FirstObject(e.blob)) // the length of the JSON object that the file starts with, or 0
 	// If a second state file follows, the first may be outdated and must not be proposed as the original. explainPasted
@@ -47,7 +47,7 @@ func (e *explainer) explainTrailingData([]Version) {
 	if !e.propose(slices.Clip(e.blob[:intact]), placeholder, evidence) {
 		return
 	}
-	x := &e.found[0] // the explanation that propose has just recorded
+	x := &e.found[0] // the only explanation, which propose has just recorded
 	x.Kind, x.Offset, x.Length = KindTrailing, int64(intact), int64(len(e.blob)-intact)
 	x.Text = describeTail(e.blob[intact:], intact)
 }

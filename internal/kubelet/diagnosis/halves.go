@@ -165,7 +165,7 @@ func (e *explainer) proposeLegacyFromData(h twoHalves) bool {
 // explainDifferentHalves records an explanation if the file's two copies of the state, for older and for newer
 // kubelets, have different content. The file does not show which copy was changed, so the one for newer kubelets is
 // taken as the original. The checksum of that copy must match. allSumsMatch says whether the checksum of the other copy
-// matches too.
+// matches too. e.found must be empty.
 func (e *explainer) explainDifferentHalves(versions []Version, allSumsMatch bool) {
 	evidence := "only the copy for newer kubelets has a matching checksum"
 	if allSumsMatch {
@@ -180,7 +180,7 @@ func (e *explainer) explainDifferentHalves(versions []Version, allSumsMatch bool
 		if !e.proposeResealed(h, legacySumIndex, evidence) {
 			continue
 		}
-		x := &e.found[0] // the explanation that proposeResealed has just recorded
+		x := &e.found[0] // the only explanation, which proposeResealed has just recorded
 		if x.Kind == KindEncoding {
 			// The copies differ only in order or white space. Their content is the same, so withdraw the explanation.
 			e.found = nil

@@ -37,14 +37,15 @@ func (e *explainer) explainUndecodable(versions []Version) {
 		}
 	}
 	for _, v := range versions {
-		// With computed checksums, the ordinary search can find a damaged value, and needs no placeholder for it. The file may
-		// still have a key that does not decode, because a checksum over embedded JSON is computed even then.
-		hasComputedSums := len(v.Sums) > 0
+		// v.Sums is empty if the file does not decode as this version. A version that embeds JSON in a string is the exception:
+		// it hashes that string without decoding it. The ordinary search can then find a damaged value, so only keys need a
+		// placeholder.
+		valuesNeedPlaceholder := len(v.Sums) == 0
 		for _, n := range e.tree(v.Type).Nodes {
 			if budget < 0 || e.done() {
 				return
 			}
-			if !hasComputedSums {
+			if valuesNeedPlaceholder {
 				if placeholder, isNeeded := placeholderFor(n); isNeeded {
 					searchIfAffordable(replaced(e.blob, n.From, n.To, placeholder), &place{node: n})
 				}
@@ -154,7 +155,8 @@ func (e *explainer) explainSyntaxError([]Version) {
 		}
 		return
 	}
-	// A bracket that was another character breaks the JSON before a further bracket opens, so only the innermost can be wrong.
+	// Damage may have turned some character into { or [. Parsing then fails before another bracket opens, so try to mend
+	// the last bracket that is still open.
 	if at, found := innermostOpenBracket(e.blob); found && e.mendByte(at) {
 		return
 	}

@@ -144,7 +144,9 @@ func (c *compiler) fieldValue(t reflect.Type, pre string) *node {
 		return c.value(t, pre)
 	}
 	pre += "(" + c.doc.Names.TypeString(t) + ")"
-	if t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer { // after its type, a pointer has no <*> mark
+	// A pointer is printed as (*T){...} in a field, but as <*>{...} in a list or map. c.value would add that <*>, so it gets
+	// only the pointer's target. A pointer to a pointer is not supported, and is left for c.value to refuse.
+	if t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer {
 		return &node{kind: pointer, elem: c.value(t.Elem(), pre)}
 	}
 	return c.value(t, pre)

@@ -17,7 +17,7 @@ func membersOf(t reflect.Type) ([]jsonfields.Field, bool) {
 	fields, names := jsonfields.Of(t), map[string]bool{}
 	for _, f := range fields {
 		hasOptions := strings.Contains(t.FieldByIndex(f.Index).Tag.Get("json"), ",")
-		hasUnsupportedTag := hasOptions && !f.OmitEmpty
+		hasUnsupportedTag := hasOptions && !f.OmitEmpty // OmitEmpty is set only if omitempty is the tag's only option
 		if names[f.Name] || !IsPlain(f.Name) || hasUnsupportedTag {
 			return nil, false
 		}

@@ -189,7 +189,8 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if m.crc { // the scan has only validated the string, and its FNV sum is not needed
 		sum = s.crc(s.src[i:end])
 	}
-	// Computed has a place for each name of a struct type. The checksum of a string does not depend on such a name.
+	// The hashed text of a struct starts with its Go type name, which differs between kubelet releases, so Computed has a slot
+	// for each name. A string has the same checksum in every release, so both slots get it.
 	s.Sums[m.coveredBySum].Computed = [MaxHeads]uint32{sum, sum}
 	return end + 1
 }

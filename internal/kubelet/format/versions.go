@@ -113,8 +113,8 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 			Stored: result.Stored, Computed: result.Sum, CRC: sum.CRC,
 			Covers: coveredValue, Names: v.dumpNames(coveredValue, result.TypeName), Member: sum.Member,
 		}
-		// Decoding starts from v.New(). As in the kubelet, that has the checksum of an empty state for v3 of the DRA file.
-		// If that default is still there, report the checksum as missing.
+		// A file without a checksum keeps the default from v.New(). That default is normally 0. For v3 of the DRA file, it is
+		// the checksum of an empty state, as in the kubelet. So a stored value that equals the default counts as missing.
 		if isDefault := i == decidingSum && c.Stored == v.storedChecksum(v.New()); isDefault {
 			c.Stored = 0 // 0 stands for a missing checksum
 		}

@@ -90,9 +90,11 @@ func (s *State) listsReusedMemoryTwice(diff imbalance) bool {
 	return false
 }
 
-// isCoveredBy reports whether the blocks on the NUMA nodes diff.group add up to at least timesListed times the memory that the
-// machine state fails to count there. For example, if 1 GiB is not counted and timesListed is 2, the blocks must have at least 2 GiB.
-// It returns false if the machine state counts too much of any resource.
+// isCoveredBy reports whether a pod's blocks are large enough to contain the memory that the machine state fails to count on the
+// NUMA nodes diff.group. It returns false if the machine state counts too much of any resource.
+//
+// timesListed is how often that memory is expected in blocks. It is 2 if a container has taken over the memory of an init
+// container, and both still list it. For 1 GiB that is not counted, the blocks must then have at least 2 GiB.
 func (diff *imbalance) isCoveredBy(blocks []Block, timesListed int64) bool {
 	inBlocks := map[quantity.Resource]int64{}
 	for _, b := range blocks {

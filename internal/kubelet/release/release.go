@@ -14,7 +14,8 @@ type Minor int
 func (m Minor) String() string { return "1." + strconv.Itoa(int(m)) }
 
 // Parse returns the minor release of a Kubernetes version: 1.35, v1.35, 1.35.4 and v1.35.4-rc.1+build all give 35. It
-// returns false for any other form.
+// ignores whatever follows a second dot. It returns false unless the version starts with "1." or "v1.", and the next
+// part is an integer that is not negative.
 func Parse(version string) (m Minor, ok bool) {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(version, "v"), "1.")
 	if !ok {

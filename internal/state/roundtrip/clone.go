@@ -9,7 +9,7 @@ import (
 var stringSlice = reflect.TypeFor[[]string]() // so common that it is worth avoiding reflection for
 
 // cloneOrDecode sets dst to an independent copy of decoded, the value that was decoded from the JSON data. If that value cannot be
-// copied safely, it decodes data again, and replaces the nil maps in the result with empty ones.
+// copied safely, it decodes data again. After an error, dst must not be used.
 func cloneOrDecode(dst, decoded reflect.Value, data []byte) error {
 	p := planOf(decoded.Type())
 	if cloneDecoded(p, dst, decoded) {
@@ -17,6 +17,7 @@ func cloneOrDecode(dst, decoded reflect.Value, data []byte) error {
 	}
 	dst.SetZero()
 	err := readBack(data, dst.Addr())
+	// In decoded, a nil pointer at the top and all nil maps have already been replaced with empty values. dst must match it.
 	allocate(dst)
 	fill(p, dst, visits{})
 	return err

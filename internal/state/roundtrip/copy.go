@@ -62,7 +62,9 @@ func copyByKind(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		}
 		dst.Set(src)
 	case reflect.Interface:
-		if !src.IsNil() { // dst already shares the content, which is copied here only to look for a loss
+		// An interface always comes here through copyWithSkippedParts, which has already assigned src to dst. The content
+		// stays shared, and is copied only to look for a loss.
+		if !src.IsNil() {
 			content := src.Elem()
 			discarded := reflect.New(content.Type()).Elem()
 			return copyValue(planOf(content.Type()), discarded, content, depth, onlyStored)
@@ -119,20 +121,20 @@ func copyTime(dst, src reflect.Value) *loss {
 // copyFields copies the fields that JSON stores from the struct src to dst. It returns a loss for the first one that
 // JSON cannot represent.
 //
-// Without onlyStored, dst starts as a shallow copy of src. With onlyStored, dst starts as zero, and has to end up equal to the
-// decoded value. In that value, [Fill] replaces nil maps with empty ones even in the fields that are tagged "-".
+// Without onlyStored, dst starts as a shallow copy of src. With onlyStored, dst starts as zero, and has to end up as if it had
+// been decoded from JSON and then passed to [Fill], which replaces nil maps with empty ones.
 func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *loss {
 	for i := range p.fields {
 		f := &p.fields[i]
 		from := src.Field(i)
-		if f.role == excluded && onlyStored {
+		if f.role == excluded && onlyStored { // JSON skips a field tagged "-", but Fill still makes its maps empty
 			fillInlineMaps(f.plan, dst.Field(i))
 			continue
 		}
 		if f.role != stored {
 			continue
 		}
-		// omitempty also omits an empty map. But that map is still copied, because it has to be empty rather than nil in dst.
+		// For omitempty, only an empty slice is skipped. A map must go through copyValue, so that it is not nil in dst.
 		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
 		omittedByTag := (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice)
 		if omittedByTag { // dst keeps what it started with: src's value, or with onlyStored the zero that decoding would leave

@@ -162,7 +162,10 @@ func firstNumbers(text []byte) (sums []checksum.Checksum) {
 //
 //	{"checksum":1,"checksums":[1,2],"v1":{…},"v2":{…}}
 //
-// Damage to one place leaves either the header (the part before the first version) or a version intact, so either is enough.
+// Damage to one place must not hide the format, so any one of these three signs is enough:
+//   - an intact export, which is the set of members that a State adds for an older program
+//   - the header, which is the part before the first version; with badSyntax, the start of the header is enough
+//   - an intact version together with a list of checksums
 func isState2(text []byte, badSyntax bool, f File) bool {
 	if f.Export != nil && f.Export.Intact { // only a State writes the member "exported" with a matching checksum
 		return true
@@ -170,7 +173,7 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 	if groups := state2Start.FindSubmatch(text); groups != nil { // the text begins with a list of checksums
 		// The first group is the member "checksum". The second is the rest of the list and the start of a version's name.
 		hasSumMember, versionFollows := groups[1] != nil, groups[2] != nil
-		// If a file also has members for an older program (an export), that program may need the name "checksum" for itself.
+		// A file with an export may lack the member "checksum", because the older program may use that name itself.
 		mayLackSumMember := f.Export != nil
 		hasWholeHeader := (hasSumMember || mayLackSumMember) && versionFollows
 		// Valid JSON needs the whole header, since it may be another program's file that merely begins with "checksums".
