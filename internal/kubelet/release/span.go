@@ -11,10 +11,10 @@ func (s Span) Has(m Minor) bool { return s.From <= m && (s.To == 0 || m <= s.To)
 
 func (s Span) String() string {
 	switch {
-	case s.From == s.To:
-		return s.From.String()
 	case s.To == 0: // the span has no upper end
 		return s.From.String() + "+"
+	case s.From == s.To:
+		return s.From.String()
 	}
 	return s.From.String() + "–" + s.To.String()
 }
