@@ -261,8 +261,14 @@ func isNull(v reflect.Value) bool {
 
 // sameNumber reports whether two values, which may differ in type, are the same number. It is false if either is not a number.
 func sameNumber(original, decoded reflect.Value) bool {
-	if original.Kind() == reflect.Float32 && decoded.CanFloat() { // JSON has only as many digits as a float32 needs
-		return float32(original.Float()) == float32(decoded.Float())
+	if original.Kind() == reflect.Float32 { // JSON has only as many digits as a float32 needs, so compare at that precision
+		switch {
+		case decoded.CanFloat():
+			return float32(original.Float()) == float32(decoded.Float())
+		case decoded.Type() == number:
+			rounded, err := strconv.ParseFloat(decoded.String(), 32)
+			return err == nil && rounded == original.Float()
+		}
 	}
 	originalNumber, decodedNumber := decimalOf(original), decimalOf(decoded)
 	if originalNumber == nil || decodedNumber == nil || originalNumber.Cmp(decodedNumber) != 0 {
@@ -276,7 +282,8 @@ func sameNumber(original, decoded reflect.Value) bool {
 	return true
 }
 
-// decimalOf returns the exact value of the digits that JSON writes for v. It returns nil if v is not a number.
+// decimalOf returns the exact value of the digits that JSON writes for v. A float32 is widened to a float64 first. It returns nil
+// if v is not a number.
 func decimalOf(v reflect.Value) (n *big.Rat) {
 	switch {
 	case v.CanInt():
