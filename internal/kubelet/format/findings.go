@@ -204,7 +204,7 @@ func (j *judging[S]) reportOutcomes() {
 	isBroken := j.Damage != nil || j.State == Corrupt
 	onlyLegacyHalfIsCorrupt := j.Damage == nil && j.State == Corrupt && len(j.Checksums) > 1 && j.Checksums[decidingSum].OK
 	hasWriter := j.Version != nil && j.hasWriter(j.Version)
-	var usableContent *S // stays nil unless the file is intact, and in a format that the selected kubelets read
+	var usableContent *S // stays nil unless the file has no known damage, and the selected kubelets read its version
 	switch {
 	case onlyLegacyHalfIsCorrupt:
 		// The state is Corrupt although the newer copy's checksum matches, as when the selected kubelets try only the
@@ -215,7 +215,9 @@ func (j *judging[S]) reportOutcomes() {
 		j.report(finding.PreRelease.At("", j.Version.Title))
 	case j.State == Other && j.sumMatches: // the file is intact, but no selected kubelet reads its version
 		j.report(finding.NoReader.At("", j.kind.Name()+"/"+j.Version.Name, strings.Join(Writers(j.kind, j.Version), ", ")))
-	default:
+	case j.State == Other: // no selected kubelet reads its version, and the checksum does not match either
+		j.reportRefusals()
+	default: // the state is OK or Unsigned
 		usableContent = j.Content
 		j.reportRefusals()
 	}
