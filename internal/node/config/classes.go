@@ -63,8 +63,12 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 		switch field {
 		case "featureGates":
 			found = switchedGates(before, after)
-		case "evictionHard", "x-ignoreEvictionThreshold":
+		case "evictionHard":
 			found = risingThresholds(before, after)
+		case "x-ignoreEvictionThreshold":
+			if startsReservingDiskThreshold(before, after) {
+				found = []Unchecked{{name, RiskStorage}}
+			}
 		case "kubeReserved", "systemReserved":
 			if reservedStorage(after).Cmp(reservedStorage(before)) > 0 {
 				found = []Unchecked{{field + "." + storage, RiskStorage}}
@@ -121,13 +125,17 @@ func switchedGates(before, after Effective) []Unchecked {
 	return UncheckedGates(after.Release, gates)
 }
 
+// startsReservingDiskThreshold reports whether the hard threshold nodefs.available is subtracted from the allocatable ephemeral
+// storage only in after. --experimental-allocatable-ignore-eviction turns that off, but the kubelet still evicts by the threshold.
+func startsReservingDiskThreshold(before, after Effective) bool {
+	threshold, isSet := after.EvictionHard["nodefs.available"]
+	return before.IgnoreEvictionThreshold && !after.IgnoreEvictionThreshold && isSet && !IsThresholdOff(threshold)
+}
+
 // risingThresholds returns the hard eviction thresholds that are new in after, or may be higher than before. They may
 // make the kubelet evict pods, and ckpt cannot check that, because it does not know how much is free. The threshold for
 // memory is left out, because ckpt does check it.
 func risingThresholds(before, after Effective) (all []Unchecked) {
-	if before.IgnoreEvictionThreshold && !after.IgnoreEvictionThreshold {
-		before.EvictionHard = nil // they were ignored, so every threshold counts as new
-	}
 	for signal, threshold := range sorted.All(after.EvictionHard) {
 		if signal != memorySignal && !IsThresholdOff(threshold) && !isAtMost(threshold, before.EvictionHard[signal]) {
 			all = append(all, Unchecked{"evictionHard." + signal, RiskEviction})

@@ -102,3 +102,19 @@ func TestUncheckedChanges(t *testing.T) {
 		}
 	}
 }
+
+// The kubelet evicts pods by its hard thresholds even while it leaves them out of the allocatable resources.
+func TestThresholdsCountForAllocatableAgain(t *testing.T) {
+	const flag = "experimental-allocatable-ignore-eviction"
+	for threshold, want := range map[string][]Unchecked{
+		"10%": {{flag, RiskStorage}},
+		"0%":  nil,
+	} {
+		after := Effective{Config: Config{EvictionHard: map[string]string{"nodefs.available": threshold, "pid.available": "5%"}}}
+		before := after
+		before.IgnoreEvictionThreshold = true
+		if got := UncheckedChanges([]string{flag + "=false"}, before, after); !slices.Equal(got, want) {
+			t.Errorf("nodefs.available %s: got %v, want %v", threshold, got, want)
+		}
+	}
+}
