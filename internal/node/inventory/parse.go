@@ -67,6 +67,7 @@ type containerObject struct {
 	Name, RestartPolicy string
 	Resources           kubelet.Requirements
 	ResizePolicy        []resizeRule
+	RestartPolicyRules  []restartRule
 }
 
 type resizeRule struct{ RestartPolicy string }

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -31,7 +32,7 @@ func (o *podObject) addStatus(spec *Spec) {
 		switch ended := status.State.Terminated; {
 		case status.State.Running != nil:
 			c.State = Running
-		case ended != nil && !spec.Finished && o.restartsAfterExit(c.Role, ended.ExitCode):
+		case ended != nil && !spec.Finished && o.restartsAfterExit(c.Name, c.Role, ended.ExitCode):
 			c.State = BetweenRestarts
 		case ended != nil:
 			c.State = Completed
@@ -43,16 +44,41 @@ func (o *podObject) addStatus(spec *Spec) {
 	}
 }
 
-// restartsAfterExit reports whether the kubelet starts a container again after it has exited.
-func (o *podObject) restartsAfterExit(role Role, exitCode int) bool {
-	policy := o.Spec.RestartPolicy
-	switch {
-	case role == Sidecar:
-		return true
-	case policy == "Never":
+// restartsAfterExit reports whether the kubelet starts the container called name again after it has exited. The container's own
+// restartPolicyRules decide first, then its own restartPolicy, and then that of the pod.
+func (o *podObject) restartsAfterExit(name string, role Role, exitCode int) bool {
+	if role == Init && exitCode == 0 {
 		return false
-	case policy == "OnFailure" || role == Init:
+	}
+	policy := o.Spec.RestartPolicy
+	for _, c := range slices.Concat(o.Spec.InitContainers, o.Spec.Containers) {
+		if c.Name != name {
+			continue
+		}
+		if slices.ContainsFunc(c.RestartPolicyRules, func(r restartRule) bool { return r.matches(exitCode) }) {
+			return true
+		}
+		policy = cmp.Or(c.RestartPolicy, policy) // a sidecar has "Always"
+	}
+	switch policy {
+	case "Never":
+		return false
+	case "OnFailure":
 		return exitCode != 0
 	}
 	return true
+}
+
+// restartRule is an element of a container's restartPolicyRules. Its action is not read, because every action restarts the container.
+type restartRule struct {
+	ExitCodes struct {
+		Operator string
+		Values   []int
+	}
+}
+
+// matches reports whether the rule applies to a container that has exited with exitCode.
+func (r restartRule) matches(exitCode int) bool {
+	isListed := slices.Contains(r.ExitCodes.Values, exitCode)
+	return (r.ExitCodes.Operator == "In" && isListed) || (r.ExitCodes.Operator == "NotIn" && !isListed)
 }
