@@ -64,17 +64,18 @@ func (s *Step) describeCPUAdaptation() string {
 			oldShared, newShared = cpulist.Set(c.Old), cpulist.Set(c.New)
 		}
 	}
+	added, removed := newShared.Difference(oldShared), oldShared.Difference(newShared)
 	var parts []string
 	for _, loser := range s.losers {
 		if lost := cpulist.Set(loser.CPUs); !lost.IsEmpty() {
 			parts = append(parts, "remove the whole assignment of "+loser.Pod+" ("+words.CPUs(lost.String())+")")
-			newShared = newShared.Difference(lost) // so that they are not named again as added
+			added = added.Difference(lost) // so that they are not named twice
 		}
 	}
-	if added := newShared.Difference(oldShared); !added.IsEmpty() {
+	if !added.IsEmpty() {
 		parts = append(parts, "add "+words.CPUs(added.String())+" to the shared pool")
 	}
-	if removed := oldShared.Difference(newShared); !removed.IsEmpty() {
+	if !removed.IsEmpty() {
 		parts = append(parts, "take "+words.CPUs(removed.String())+" out of the shared pool")
 	}
 	if len(parts) == 0 { // no CPU moves, so the step only drops fields
