@@ -243,8 +243,7 @@ func (s *start) checkNodeAllocatable() {
 		text := fmt.Sprintf("Resource %q has a reservation of %v but capacity of %v. Expected capacity >= reservation.",
 			name, amountText, availableText)
 		texts = append(texts, text)
-		// The text counts as the kubelet's if at least one of the two amounts is printed as the kubelet prints it.
-		isOwnWording := !amountIsExact && !availableIsExact
+		isOwnWording := !amountIsExact || !availableIsExact // the kubelet prints at least one amount differently
 		faults = append(faults, Step{Error: notAllocatable + text, Path: name, File: amount.String(), Machine: available.String(),
 			Own: isOwnWording})
 	}

@@ -2,11 +2,13 @@ package startup_test
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // TestReservedElsewhere: from one release to the next, other CPUs may be reserved, and the
@@ -68,6 +70,22 @@ func TestReservedHugepages(t *testing.T) {
 		q.Files = nil
 		if a := startOne(t, q); a.Starts != (c.want == "") || !strings.Contains(a.Error, c.want) {
 			t.Errorf("%+v: starts %t, %q", c, a.Starts, a.Error)
+		}
+	}
+}
+
+// For an amount such as 1000.5Gi, the kubelet's error has a memory address, so ckpt cannot give the same text.
+func TestExcessiveReservationInOwnWords(t *testing.T) {
+	for amount, wantOwn := range map[string]bool{"1000Gi": false, "1000.5Gi": true} {
+		n := newNode(t)
+		n.config.KubeReserved = map[string]string{"memory": amount}
+		steps := startOne(t, n.input()).Steps
+		i := slices.IndexFunc(steps, func(s startup.Step) bool { return strings.Contains(s.Error, "has a reservation of") })
+		if i < 0 {
+			t.Fatalf("%s: no step refuses the reservation: %+v", amount, steps)
+		}
+		if steps[i].Own != wantOwn {
+			t.Errorf("%s: Own is %t for %q", amount, steps[i].Own, steps[i].Error)
 		}
 	}
 }
