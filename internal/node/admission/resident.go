@@ -212,7 +212,7 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 }
 
 // needsPodLevelRequests reports whether the admission of r cannot be simulated without knowing its pod-level requests.
-// pod is a possible spec of r.
+// allocated_pods_state does not list r, and pod is the spec that was inferred for it.
 //
 // The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
 // pod-level assignment that this release keeps after a restart.
@@ -221,6 +221,7 @@ func (k *Kubelet) needsPodLevelRequests(r *resident, pod *Pod) bool {
 	// matter in container scope too, because the memory manager also handles containers that share the pod's memory.
 	usedInContainerScope := !k.skipsSharedMemory
 	managersUseThem := k.podManagersGate && (k.podScope || usedInContainerScope)
+	// Where no pod-level requests are recorded, podLevel has the sizes of the pod-level assignments, if there are any.
 	keepsAssignment := pod.podLevel != nil && k.restoresPodLevel
 	mayBeGuaranteed := pod.guaranteed || r.InGuaranteedCgroup
 	return managersUseThem && mayBeGuaranteed && !keepsAssignment

@@ -182,8 +182,9 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	if pod.podLevel != nil {
 		return false // the pod-level requests are known
 	}
-	// Without a spec, pod.guaranteed is not the QoS class. It is inferred, and says that the pod has assignments or is due some.
-	if getsAssignments := pod.guaranteed; getsAssignments {
+	// Without a spec, pod.guaranteed is not the QoS class. It is true if the pod has assignments, or is Guaranteed and shows no
+	// sign that the managers have skipped it (see seemsSkipped).
+	if isManaged := pod.guaranteed; isManaged {
 		return false
 	}
 	if containersQualify := pod.hasOnlyGuaranteedContainers(); !containersQualify {

@@ -349,8 +349,8 @@ func (f *waitingFinder) strandedCPUs() cpuset.CPUSet {
 // Lacks checks whether the decoded content of a CPU or memory state file has all entries that the pod needs. It returns
 // why an entry is or may be missing, or "" if all are there. For any other content it returns "".
 //
-// The reason is worded for content that includes the entries from [Kubelet.AssignWaiting]. Unless that has failed for the
-// pod, it has created an entry for every container whose request is known.
+// The reason is accurate only if [Kubelet.AssignWaiting] has succeeded for the pod, and content includes the new entries. An
+// entry can then be missing only because the container's request is not known.
 func (w *WaitingPod) Lacks(content any) (why string) {
 	var fileLost bool // the node's own file of this kind is lost
 	var lacksEntry func(waitingContainer) bool

@@ -10,8 +10,8 @@ import (
 // provenRole returns the role of a container, such as init or app, if the pod's spec, the state files or the
 // container's state prove it. Otherwise it returns RoleUnknown.
 //
-// It is stricter than the inventory's guess because new entries let later containers reuse the CPUs and memory of an
-// init container. A wrong guess would give two running containers the same CPUs.
+// It is stricter than the inventory's guess, because the role decides the entries that ckpt writes for waiting containers.
+// Those may reuse the CPUs and memory of an init container, so a wrong guess would give two running containers the same CPUs.
 func (f *waitingFinder) provenRole(p *inventory.Pod, c inventory.Container) inventory.Role {
 	_, listed := p.Allocated.ContainerResources[c.Name]
 	switch {

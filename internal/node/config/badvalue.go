@@ -94,8 +94,8 @@ var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	groups := numberOrBool.FindSubmatch(value)
-	// Scalars and settings, such as systemReserved with its keys, cannot be secret. Any other value, such as free text, may have
-	// been masked before it got here, and a mask must not be suggested as a correction.
+	// A value of the classes Scalar and Settings cannot be secret. In any other field, package secret may have replaced a long
+	// number with 0, and that 0 must not be suggested as a correction.
 	content := FieldContent(field)
 	isKeyOfSettings := FieldContent(path[0]) == Settings // such as systemReserved.cpu, which is no field itself
 	cannotBeSecret := content == Scalar || content == Settings || isKeyOfSettings

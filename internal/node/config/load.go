@@ -188,7 +188,7 @@ func (l *loader) load(s Source) error {
 		return err
 	}
 	// The labels are stored only to be validated. That is skipped for OpenShift's kubelet, which allows more labels.
-	if isOpenShift := s.Vendor.AnyGate; !isOpenShift { // no other vendor accepts any gate
+	if isOpenShift := s.Vendor.AnyGate; !isOpenShift { // only OpenShift sets AnyGate
 		l.config.labels, _ = flags["node-labels"].(string)
 	}
 	if l.config.EvictionHard == nil {

@@ -225,13 +225,13 @@ func (a *accumulator) takePartOfUncore(uncore int) {
 	}
 }
 
-// freeCPUsOfLowestCores returns the free CPUs of up to coreCount cores that share one uncore (last-level) cache. Of the
-// cores that have any free CPU, it picks those with the lowest IDs.
+// freeCPUsOfLowestCores returns the free CPUs of up to coreCount cores that share one uncore (last-level) cache, in
+// ascending order. Of the cores that have any free CPU, it picks those with the lowest IDs.
 func (a *accumulator) freeCPUsOfLowestCores(uncore, coreCount int) (cpus []int) {
 	freeByCore := groupCPUs(a.freeIn(byUncore, uncore), byCore)
 	coreIDs := cpulist.List(sorted.Keys(freeByCore))
 	chosen := coreIDs[:min(coreCount, len(coreIDs))]
-	for _, place := range a.free {
+	for _, place := range a.free { // unlike freeByCore, this is ordered by CPU
 		if chosen.Has(place.group[byCore]) {
 			cpus = append(cpus, place.cpu)
 		}

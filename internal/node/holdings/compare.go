@@ -205,7 +205,8 @@ func (c *comparison) compareSharedCPUs(pod string, ctr running.Container, needsE
 }
 
 // compareExclusiveCPUs records the mismatches of a running container to which cpu_manager_state gives the CPUs in assigned.
-// The container must run on exactly these. If needsEntries is set, their number must also equal its request.
+// The container must run on exactly these. needsEntries says that the pod is Guaranteed and is known to get CPUs per container.
+// In that case, the number of assigned CPUs must also equal the container's request.
 func (c *comparison) compareExclusiveCPUs(pod string, ctr running.Container, assigned cpuset.CPUSet, needsEntries bool) {
 	// Normally, report the cpuset that the kernel grants. If the container was configured with a wrong one, report that instead.
 	observed := c.actualCPUs(ctr)

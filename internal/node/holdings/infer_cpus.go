@@ -270,12 +270,12 @@ func isUnlistedInit(container string, admitted kubelet.PodResources) bool {
 	return admitted.ContainerResources != nil && !listed
 }
 
-// inferEndedWithoutRecord returns a, the still empty assignment of an ended container of which the runtime has no record,
-// with the CPUs that can be inferred. admitted is the pod's entry in allocated_pods_state.
+// inferEndedWithoutRecord fills in the CPUs of an ended container that the runtime has forgotten, and returns the result. a is
+// the container's empty assignment, and admitted is the pod's entry in allocated_pods_state.
 //
-// A completed init container gets podCPUs, the exclusive CPUs of the pod's other containers, in place of its own. It will not
-// run again, and its entry only has to keep the kubelet from assigning new CPUs to it. Any other container gets no CPUs, and
-// an ambiguity is recorded unless it is known to have run in the shared pool.
+// The CPUs that the container had are unknown. For a completed init container that does not matter: it will not run again, and
+// needs an entry only so that the kubelet assigns it no new CPUs. It gets podCPUs, the exclusive CPUs of the pod's other containers.
+// Any other container gets no CPUs, and an ambiguity is recorded unless it is known to have run in the shared pool.
 func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
 	if a.Restarts {
 		why := fmt.Sprintf("container %q is waiting to restart, and the runtime has no record of its CPUs and memory", a.Container)

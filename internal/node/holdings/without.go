@@ -17,8 +17,8 @@ func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
 	after.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), isStopped)
 	after.Alive = len(after.Pods)+len(after.Shared) > 0
 	after.KubeletRuns = true
-	// While NoNetwork is set, the inventory takes a pod that has entries but neither a cgroup nor a directory for one that may be
-	// waiting for the network. The stopped pods look like that, so clear it. Any other such pod then counts as gone too.
+	// The stopped pods have state file entries, but no cgroup or directory. While NoNetwork is set, the inventory assumes that such
+	// a pod may be waiting for the network. Clearing it makes all such pods count as gone.
 	after.NoNetwork = false
 	after.inferred = nil // the cache is for the old set of pods
 	return &after

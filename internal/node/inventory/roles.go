@@ -34,10 +34,15 @@ func (src *Sources) markInitContainers(p *Pod) {
 
 // looksLikeInit reports whether a container of a pod without a spec shows any sign of being an init container:
 //   - A later container reuses its CPUs or devices.
-//   - The pod's entry in allocated_pods_state omits it. If it runs, another container must also be stopped.
+//   - It runs, the pod's entry in allocated_pods_state omits it, and another container is stopped.
+//   - It does not run, and that entry omits it.
 //   - Its state is unknown, and its memory was released.
-//   - It has completed, or is [NotRunning] while another container runs, or has stopped and its memory was released. None
-//     of these counts if allocated_pods_state lists it, in a release that lists no init containers there.
+//
+// A container that has stopped is no init container if that entry lists it, in a release that lists no init containers there.
+// Otherwise there are three more signs for a stopped container:
+//   - It has completed.
+//   - It is [NotRunning] while another container runs.
+//   - Its memory was released.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	if src.isReusedByLaterContainer(p, c) {
 		return true
@@ -76,6 +81,7 @@ func (src *Sources) isReusedByLaterContainer(p *Pod, c *Container) bool {
 	return p.hasContainer(func(other Container) bool {
 		// If c is still running, only a container that has not started yet can come after it.
 		mayStartLater := c.State != Running || other.State == NotStarted
+		// If other is already marked as an init container, that explains the sharing, which then says nothing about c.
 		return mayStartLater && other.Role != Init && c.SharesAssignment(&other)
 	})
 }

@@ -87,7 +87,7 @@ func isStatus(text message.Text) bool { return !strings.Contains(string(text), "
 // search ignores case, spaces and punctuation. A match is accidental if:
 //
 //   - it begins in the middle of a word;
-//   - its message has the rank Wrapper, and so few words, and the case of the letters differs;
+//   - its message has the rank Wrapper and the case differs (wrappers are short, so they easily match by chance);
 //   - its message is a status such as OutOfmemory, but the record does not use it as one.
 func (r *record) isAccidental(m match) bool {
 	from, to := r.span(m, 0) // of the message's first phrase

@@ -244,8 +244,8 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
 			isResize = true
 		}
-		// Record this denial, and give f the time and line of the pod's newest one. In a log with the newest line first, a
-		// resize would otherwise look older than the denial that was read before it, and hasVerdictSince would ignore it.
+		// Record this denial, and give f the place of the pod's newest one. A finding of a resize overrides only denials that are
+		// not newer than it, and a log with the newest line first has shown a newer one already.
 		f.Newest = s.denials.add(processAndPod, f.Newest)
 	}
 	if isResize {

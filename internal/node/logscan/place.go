@@ -70,9 +70,13 @@ func (r *record) place() Place {
 	return p
 }
 
-// loggedAt returns a Place in which only the times of the record are set. Its Time is for people, and is normally that
-// of the prefix. Its at is for comparisons. For at, the program's own klog header or JSON is preferred, because the prefix
-// of an export may be less precise.
+// loggedAt returns a Place in which only the times of the record are set.
+//
+// Place.at, which is for comparisons, comes from the first of these that the record has: a klog header, a JSON timestamp, the age
+// of an event, the prefix, or any time near the start of the text. The prefix comes late because an export may be less precise.
+//
+// Place.Time, which is shown to the user, comes from the same source. The exception is a klog header: it has no year or time
+// zone, and is shown only if the prefix has no time.
 func (r *record) loggedAt() (p Place) {
 	if inPrefix := anyTime.Find(r.prefix); inPrefix != nil {
 		p.Time = string(inPrefix)

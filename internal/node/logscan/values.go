@@ -160,8 +160,9 @@ var (
 // their names, and text is the rest of the record r after the message's last literal phrase. No phrase marks where the
 // message ends, so each value is one word, unless it is quoted, a list or free text.
 //
-// It returns the part of text that has the values, for the quotation. It stops at a value that may be truncated. That
-// value is not stored, but the returned text still ends with it.
+// It returns the start of text, up to the end of the last value read. That becomes a part of the log excerpt that the user sees.
+// Reading stops after a list, free text or an empty value (""). It also stops at a value that may be truncated, which is
+// returned in the excerpt but is not stored.
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
 	// These characters are skipped before each value. They include the message's own punctuation, except for a dash,
 	// with which a value may begin.
@@ -180,7 +181,7 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 				values[name] = errorText
 			}
 			return text[:start] + errorText
-		case emptyValue.MatchString(text[end:]): // the value is "", and the quotation ends at the first such pair of quotes
+		case emptyValue.MatchString(text[end:]): // such as an empty list of CPUs; the words after "" are not the value
 			values[name] = ""
 			beforeQuotes, _, _ := strings.Cut(text, `""`)
 			return beforeQuotes + `""`

@@ -28,18 +28,18 @@ func (f *finder) podLevelIgnored() []Problem {
 	}
 	isPinned := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil }
 	pinnedPods := f.runningPodsWith(isPinned)
-	// No file shows the unrecorded resources, so they are inferred. c is a running container of a Guaranteed pod. If the pod is not
-	// pinned to CPUs or memory, either of the two signs below shows that it has pod-level resources.
+	// No file shows the unrecorded resources, so they are inferred. runningPodsWith passes only containers of Guaranteed pods. If
+	// such a pod is not pinned to CPUs or memory, each of the two signs below shows that it has pod-level resources.
 	hasUnrecordedPodLevel := func(c startup.Assignment) bool {
 		resources, isListed := allocated.Pods[c.Pod]
 		lacksPodLevelRecord := isListed && resources.PodLevelResources == nil
 		if !lacksPodLevelRecord || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod) {
 			return false
 		}
-		// Without pod-level resources, a container that requests whole CPUs would be pinned already. The new kubelet will pin it.
+		// First sign: the container requests whole CPUs, so without pod-level resources it would be pinned already.
 		const needsLimit = false // a request counts even if the container has no CPU limit
 		requestsWholeCPUs := holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
-		// If its containers do not make the pod Guaranteed, pod-level resources must do so. The new kubelet will miss a memory request.
+		// Second sign: the pod is Guaranteed, although the resources of its containers do not qualify for that.
 		guaranteedOnlyAtPodLevel := !holdings.IsGuaranteed(resources)
 		return (settings.StaticCPU() && requestsWholeCPUs) || (settings.StaticMemory() && guaranteedOnlyAtPodLevel)
 	}

@@ -138,10 +138,10 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 	}
 	switch p.Code {
 	case finding.StateIgnored.Code:
-		// The kubelet ignores the file's pod-level CPUs (p), and other reports that it therefore misses those CPUs.
+		// p says that the kubelet ignores a part of the file. CPUsIgnored says that it misses the pod-level CPUs in that part.
 		return other.Cause == CPUsIgnored && p.File == startup.CPUManagerState
 	case finding.CPUsChanged.Code:
-		// The file has strictly reserved CPUs (p). The machine has not changed, so the conflict with the reservation is the cause.
+		// CPUsReserved means that the file's unexpected CPUs are online but strictly reserved, so the reservation is the cause.
 		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
 	case finding.ReservedMemory.Code:
 		// reservedMemory differs from the file (p), but it has to be changed in any case if its total is wrong.
@@ -151,7 +151,7 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 		cpusChanged := other.Cause == CPUsGone || other.Cause == CPUsOffline || other.Cause == CPUsNew || other.Cause == CPUsLost
 		// Without reservedSystemCPUs, the kubelet picks the reserved CPUs itself, and may pick others on the changed machine.
 		kubeletPicksCPUs := p.Field == ""
-		// If no pod has the CPUs that the pool lacks, they are missing from the whole file, which is the change that other reports.
+		// If no pod has the CPUs that the pool lacks, they are missing from the whole file, and the problem other is about that.
 		noPodHasReservedCPUs := len(p.Pods) == 0
 		return cpusChanged && (kubeletPicksCPUs || noPodHasReservedCPUs)
 	}

@@ -19,6 +19,7 @@ import (
 // and reservation. Both the file and the configuration must have the static policy. In any other case it returns nil.
 func (p *planner) adaptToNode(file string) *Step {
 	verdict := p.verdictOf(file, p.input.Files[file])
+	// A node's files are always planned for exactly one release, so the verdict should have the answer of just that kubelet.
 	if verdict.State != kubelet.StateOK || len(verdict.Kubelets) != 1 {
 		return nil
 	}

@@ -15,8 +15,8 @@ type Edit struct {
 }
 
 // Edits returns the values that a Restore step sets back, each as it is now and as it was before the damage. It returns
-// none if the damage is in the name of a key, in a whole entry or in a secret, since a list of values cannot show
-// those. [kubelet.Explanation.Text] describes such damage instead.
+// none if a list of values cannot show the damage: it is in the name of a key, in a whole entry, in a secret, or in a value that
+// prints the same before and after. [kubelet.Explanation.Text] describes such damage instead.
 func (s *Step) Edits() (edits []Edit) {
 	damage := s.Undone
 	if damage.Kind == kubelet.KindKey {
@@ -26,13 +26,15 @@ func (s *Step) Edits() (edits []Edit) {
 	if damage.Kind == kubelet.KindValue && len(changes) == 0 {
 		// Some files store their state in two formats, and s.Changes compares only one. The damage is in the other, so
 		// take the value from the diagnosis. Old and New are swapped, because the step reverses the damage.
+		// The diagnosis counts the file's wrapper "data" as a part of the path, and s.Changes does not.
 		changes = []kubelet.Change{{Path: strings.TrimPrefix(damage.Path, "data."), Old: damage.New, New: damage.Old}}
 	}
 	for _, c := range changes {
 		damaged, original := c.Old, c.New
 		isWholeEntry := strings.Contains(damaged+original, "{")
 		isSecret := strings.Contains(damaged+original, secret.Hidden)
-		if damaged == original || isWholeEntry || isSecret {
+		looksUnchanged := damaged == original // for example, binary data is shown only as its length
+		if looksUnchanged || isWholeEntry || isSecret {
 			return nil
 		}
 		edits = append(edits, Edit{

@@ -16,10 +16,10 @@ import (
 
 // freeUnused drops the CPU and memory entries of all pods without a cgroup, if fewer pods are then at risk. Static
 // pods count first, so one of them may be saved at the cost of several other pods. freeUnused adds its steps to changes,
-// which are by file name. This keeps a repair from being worse than deleting the files.
+// which are by file name.
 //
-// The kubelet itself keeps such entries until it has heard from the API server. But the API server may be one of the
-// pods that are rejected because of them.
+// The kubelet itself keeps such entries until it has heard from the API server. But the API server may be one of the pods that are
+// rejected because of them. Deleting the files would free the entries, and a repair must not reject more pods than that would.
 func (p *planner) freeUnused(changes map[string]*Change) {
 	cpuChange, memoryChange := changes[startup.CPUManagerState], changes[startup.MemoryManagerState]
 	startIfKept, err := p.simulateWith(p.input.Files)

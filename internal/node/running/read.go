@@ -45,8 +45,8 @@ func Read(src Source) Observation {
 	return r.Observation
 }
 
-// listPods lists the pods that were found in r.Pods if they are Guaranteed, and otherwise in r.Shared, with their ended
-// containers. podsWithDir are the UIDs in the kubelet's pods directory. For those that were not found, it fills in r.NoCgroup
+// listPods puts each pod of r.foundByUID into r.Pods if it is Guaranteed, and otherwise into r.Shared. It adds their ended
+// containers. podsWithDir are the UIDs in the kubelet's pods directory. For those without a cgroup, it fills in r.NoCgroup
 // and r.HasToken.
 func (r *reader) listPods(podsWithDir []string) {
 	for _, p := range sorted.All(r.foundByUID) {
@@ -169,8 +169,10 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 // isHarmlessTask reports whether it does not matter that the cgroup of the task t was not found. rec and readErr are the result
 // of reading the runtime's record of t.
 func (r *reader) isHarmlessTask(t task, rec record, readErr error) bool {
-	// Any task of containerd should have a cgroup. If the cgroups show no pod at all, ckpt probably cannot see them.
-	if sawNoPod := !r.Busy; sawNoPod && t.store != crioRunStore {
+	// Any task of containerd should have a cgroup, whereas CRI-O also lists containers that have ended. So if containerd has a
+	// task and the cgroups show no pod at all, ckpt probably cannot see the cgroups.
+	isContainerd := t.store != crioRunStore
+	if sawNoPod := !r.Busy; sawNoPod && isContainerd {
 		return false
 	}
 	// A sandbox, a container that no kubelet has created and a task without a record have no assignments.

@@ -148,7 +148,7 @@ func (c *publicFields) addMapEntry(expected config.Content) {
 func (c *publicFields) addField(path string) {
 	token, _ := c.decoder.Token()
 	key, _ := token.(string)
-	if IsName(key) { // an unknown field may be a misspelt one
+	if IsName(key) { // keep even an unknown name, so that a misspelling can be reported
 		c.public.Add(key)
 	}
 	fieldPath := key

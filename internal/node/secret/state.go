@@ -29,7 +29,7 @@ func StateFile(ctx context.Context, name string, blob []byte) []byte {
 	}
 	var result maskedState
 	if original := findOriginal(ctx, name, blob, verdict); original != nil {
-		result = mask.followOriginal(masked, blob, original, options)
+		result = mask.maskDamaged(masked, blob, original, options)
 	} else {
 		result = maskedState{text: masked, oldChecksums: verdict.Checksums, newChecksums: kubelet.Judge(masked, options).Checksums}
 	}
@@ -47,15 +47,17 @@ type maskedState struct {
 	oldChecksums, newChecksums []kubelet.Checksum // before and after masking
 }
 
-// followOriginal returns the masked form of the file damaged, with the checksums that its undamaged original has before and after
-// masking. masked is what m has made of damaged. With the new checksums, a diagnosis of the result finds the masked original.
-func (m stateMask) followOriginal(masked, damaged, original []byte, options kubelet.Options) maskedState {
+// maskDamaged masks a damaged file in such a way that a diagnosis of the result still finds the damage. original is the file
+// before the damage, and maskedDamaged is m.apply(damagedFile).
+//
+// The result has the text, and the checksums of the original before and after masking. The caller replaces the former with the latter.
+func (m stateMask) maskDamaged(maskedDamaged, damagedFile, original []byte, options kubelet.Options) maskedState {
 	// Damage may have made the file look like another kind of file, so the original is judged for itself.
 	originalVerdict := kubelet.Judge(original, options)
 	m.maskEverything = isMisnamed(original, originalVerdict)
 	maskedOriginal := m.apply(original)
 	return maskedState{
-		text:         withSmallDamage(masked, damaged, maskedOriginal, original),
+		text:         withSmallDamage(maskedDamaged, damagedFile, maskedOriginal, original),
 		oldChecksums: originalVerdict.Checksums,
 		newChecksums: kubelet.Judge(maskedOriginal, options).Checksums,
 	}
@@ -246,7 +248,7 @@ var escapeOrWord = regexp.MustCompile(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
 func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
 	for _, match := range escapeOrWord.FindAllIndex(text, -1) {
 		word := text[match[0]:match[1]]
-		if isEscapedSign(word) || len(word) == 1 || isPublic(string(word)) {
+		if isHarmlessEscape(word) || len(word) == 1 || isPublic(string(word)) {
 			continue
 		}
 		if m.maskEverything && isDigits(string(word)) {
@@ -257,13 +259,13 @@ func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {
 	}
 }
 
-// isEscapedSign reports whether word, a match of escapeOrWord, is a JSON escape that needs no mask, such as \n or \u003c (for "<").
+// isHarmlessEscape reports whether word, a match of escapeOrWord, is a JSON escape that needs no mask, such as \n or \u003c ("<").
 // It is false for an escape above \u00ff, which may stand for a letter of a secret in another alphabet.
-func isEscapedSign(word []byte) bool {
+func isHarmlessEscape(word []byte) bool {
 	if word[0] != '\\' {
 		return false
 	}
-	// Only the start counts. A match that starts with an escape above \u00ff is a whole word, which may contain any other escape.
+	// Only the first escape counts. For example, \u043f\u00e9 is matched as one word, and must be masked.
 	escape := bytes.TrimLeft(word, `\`)
 	isUnicodeEscape := escape[0] == 'u'
 	return !isUnicodeEscape || bytes.HasPrefix(escape, []byte("u00"))

@@ -41,8 +41,9 @@ type openedFile struct {
 
 // judge returns the file's verdict under the given options. It always checks the file, since its caller caches the result.
 //
-// If the file is intact, judge also saves [Input.Verdict] a check. For an intact file, that method promises only the
-// state and the content, so any options will do. For any other file, it needs the answers of all releases.
+// If the file is intact, judge stores the verdict in f.verdict, so that [Input.Verdict] need not check the file again. Any options
+// will do, because Input.Verdict promises only the state and the content of an intact file. Other verdicts are not stored,
+// because for them Input.Verdict needs the answers of all releases.
 func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
 	// Judge, with a capital letter, is the uncached check of the embedded kubelet.Opened.
 	v := f.Judge(o)

@@ -97,7 +97,9 @@ func (s *start) checkFileWithoutConfig(f StateFile) {
 		}
 		return
 	}
-	if verdict.State != kubelet.StateOK { // the file is missing, or acceptable to some kubelet
+	// Contradictions are looked for only in an intact file. Any other file that gets here is missing, or may suit some kubelet
+	// although it has no checksum or does not decode as expected.
+	if verdict.State != kubelet.StateOK {
 		return
 	}
 	// The file's own policy can be assumed, since a kubelet with another policy refuses the file anyway.

@@ -305,7 +305,8 @@ func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 // when there are too many orders to try all.
 //
 // It tries the given order, the reverse order and some random ones. If only the first pod of the kubelet's order is
-// random, the caller has chosen that pod, and only the given order is tried.
+// random, the caller has chosen that pod, and only the given order is tried. The assignments of a pod with onlyFirstIsRandom
+// are never shuffled, since the kubelet keeps their order. The sample omits the orders in which it begins with another of them.
 func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	outcomes := stateSet{}
 	try := func(order []pod) { outcomes.add(replay.stateAfter(st, assignmentsOf(order)...)) }

@@ -77,7 +77,8 @@ func (s *start) restoreFile(stage, name, policy string, ifMissing any) any {
 		}
 		return ifMissing
 	}
-	// Content that the input has is checked even if the file counts as unreadable. The start then stays undecided.
+	// A caller of package preflight can supply content for a file that it also lists as unreadable. That content is checked, but the
+	// start stays undecided.
 	answer, damage := s.answerOn(name, policy)
 	switch {
 	case answer == nil:
