@@ -145,9 +145,8 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 // simulateEmptyStatuses simulates the first start after an upgrade, if the new release reads requests from pod statuses
 // and the previous kubelet wrote none there. The new kubelet then reads the requests as zero.
 //
-// results come from an ordinary restart of the same pods, which stands for all later starts. They are updated in place:
-//   - If a pod keeps its assignments in the first start, a loss in the ordinary restart becomes uncertain.
-//   - If it loses them in the first start, that loss replaces its result. The loss is uncertain if a container's role is in doubt.
+// results has one entry for each of pods. The entries come from an ordinary restart, which stands for all later starts.
+// This function updates them with the outcome of the first start.
 func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) {
 	if !k.statusesLackRequests || !k.readsStatus {
 		return
@@ -159,11 +158,14 @@ func (k *Kubelet) simulateEmptyStatuses(pods []*resident, results []*podResult) 
 	}
 	for i, firstStart := range k.readmitAll(withEmptyStatus) {
 		if !firstStart.isRejectedOrMoved() {
-			results[i].mayKeepAssignments = true // this makes any loss uncertain
+			// The pod survives the first start, so a loss in the ordinary restart would come only at a later start, if ever.
+			results[i].mayKeepAssignments = true
 			continue
 		}
+		// The loss in the first start comes before anything that the ordinary restart found.
 		*results[i] = *firstStart
-		if firstStart.mayHaveCompletedApp() { // a supposed init container may really be an app container
+		if firstStart.mayHaveCompletedApp() {
+			// The simulation may have taken an app container for an init container, so the loss is not certain.
 			results[i].mayKeepAssignments = true
 		}
 	}

@@ -66,6 +66,7 @@ func (o *occurrence) actionsAndNote() (actions []Action, note string) {
 		isSameProblem := p.Code == o.Code && p.File == o.File && p.DistinguishingPath() == o.DistinguishingPath()
 		hasOwnAdvice := len(p.Actions) > 0 || p.note != ""
 		if isSameProblem && hasOwnAdvice {
+			// Several problems of one answer can match. The last one's actions count, and the last note that is not empty.
 			actions = p.Actions
 			if p.note != "" {
 				note = p.note

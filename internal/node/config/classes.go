@@ -106,15 +106,17 @@ func IsSimulated(setting string) bool {
 	return class == Modelled && field != "featureGates"
 }
 
-// lookUpSetting returns the class of a setting and the field that it sets. name is a flag without dashes, a field, or a
-// key such as "systemReserved.cpu". field is "" for a flag whose field does not matter, and both are empty for an
-// unknown name.
+// lookUpSetting returns the field of the configuration that a setting changes, and the setting's class. name is a flag
+// without its leading dashes, a field, or a key such as "systemReserved.cpu".
+//
+// field is "" if the table of flags names no field for a flag. Both results are empty for an unknown name.
 func lookUpSetting(name string) (field string, class Class) {
-	if row := flagTable().find(name); row.name != "" {
-		return row.field, row.class
+	flagRow := flagTable().find(name)
+	if isFlag := flagRow.name != ""; isFlag {
+		return flagRow.field, flagRow.class
 	}
-	row := fieldOf(name)
-	return row.name, row.class
+	fieldRow := fieldOf(name)
+	return fieldRow.name, fieldRow.class
 }
 
 // switchedGates returns the feature gates that are on in only one of two configurations, and whose effect is not
