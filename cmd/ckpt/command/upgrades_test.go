@@ -152,6 +152,42 @@ func TestPasswords(t *testing.T) {
 	}
 }
 
+// ckpt does not show the Pod objects of a corrupt allocated_pods_state. It must still notice that two such files differ.
+func TestDiffOfCorruptFilesWithHiddenPods(t *testing.T) {
+	release.KnowUpTo(38)
+	defer release.KnowUpTo(37)
+	blob, err := os.ReadFile("../../../testdata/kubelets/allocated/1.38/pod-web.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	encodedPods := regexp.MustCompile(`podList\\":\\"([^\\]*)`).FindSubmatch(blob)[1]
+	pods, err := base64.StdEncoding.DecodeString(string(encodedPods))
+	if err != nil {
+		t.Fatal(err)
+	}
+	fileWithImage := func(image string) string {
+		edited := base64.StdEncoding.EncodeToString(bytes.Replace(pods, []byte("app:1.2"), []byte(image), 1))
+		file := t.TempDir() + "/allocated_pods_state"
+		if err := os.WriteFile(file, bytes.Replace(blob, encodedPods, []byte(edited), 1), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	for _, tt := range []struct {
+		otherImage string
+		wantCode   int
+		want       string
+	}{
+		{"app:1.3", exitGood, "No differences"},
+		{"app:1.4", exitBad, "corrupt, and with other content"},
+	} {
+		code, out, errs := run(0, nil, "diff", fileWithImage("app:1.3"), fileWithImage(tt.otherImage))
+		if code != tt.wantCode || !strings.Contains(out, tt.want) {
+			t.Errorf("app:1.3 and %s: got exit code %d, want %d and %q:\n%s%s", tt.otherImage, code, tt.wantCode, tt.want, out, errs)
+		}
+	}
+}
+
 func TestReleaseDetails(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"--kubelet 1.34.1 --gates StatefulSetSemanticRevisionComparison=true", "the gate was added in kubelet 1.34.2"},

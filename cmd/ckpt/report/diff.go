@@ -38,18 +38,28 @@ func DiffOf(a, b string, old, now kubelet.Verdict, olderCopiesDiffer bool) Diff 
 	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: old.Kind, HalvesDiffer: olderCopiesDiffer}
 	d.old, d.now = old.Content, now.Content
 	d.Differences = notNil(kubelet.Changes(old.Content, now.Content))
-	// The verdict on a corrupt allocated_pods_state has the resources of its pods, but hides their Pod objects, so a change in
-	// those shows only in the computed checksums. It is reported as a change of the file's state, such as from "ok" to
-	// "corrupt". Two corrupt files have no such change to report, so a difference in only their Pod objects goes unnoticed.
-	statesDiffer := old.State != now.State
-	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
-	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
-	hiddenPodsDiffer := d.Kind == kubelet.Allocated && statesDiffer && sumsDiffer
-	if len(d.Differences) == 0 && hiddenPodsDiffer {
-		d.Differences = []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
+	if len(d.Differences) == 0 && d.Kind == kubelet.Allocated {
+		d.Differences = notNil(changeOfHiddenPods(old, now))
 	}
 	d.Same = len(d.Differences) == 0 && !olderCopiesDiffer
 	return d
+}
+
+// changeOfHiddenPods returns a change for two allocated_pods_state files that differ only in Pod objects that cannot be
+// compared, or nil. The verdict on a corrupt file has the resources of its pods, but hides their Pod objects. A
+// difference in those objects therefore shows only in the computed checksums.
+func changeOfHiddenPods(old, now kubelet.Verdict) []kubelet.Change {
+	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
+	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)
+	switch {
+	case !sumsDiffer:
+		return nil
+	case old.State != now.State:
+		return []kubelet.Change{{Path: "pods", Old: string(old.State), New: string(now.State)}}
+	case old.State == kubelet.StateCorrupt:
+		return []kubelet.Change{{Path: "pods", Old: "corrupt", New: "corrupt, and with other content"}}
+	}
+	return nil
 }
 
 // DiffOfMissing returns the Diff for a state file that only one of two nodes has. a and b are the paths of the file on
