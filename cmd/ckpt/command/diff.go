@@ -319,10 +319,10 @@ func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
 	case v.Content == nil || v.Kind == kubelet.Unknown:
 		return v, fmt.Errorf("%q: %s", f.name, why)
 	case v.State == kubelet.StateOther && !hasMatchingChecksum(v): // nothing confirms that the content was decoded correctly
-		return v, fmt.Errorf("%q cannot be read as a %s file: %s", f.name, v.Kind, why)
+		return v, fmt.Errorf("%q cannot be read as a file of kind %s: %s", f.name, v.Kind, why)
 	}
 	if opts.Kind != "" && v.Kind != opts.Kind {
-		return v, fmt.Errorf("%q is a %s file, not a %s file", f.name, v.Kind, opts.Kind)
+		return v, fmt.Errorf("%q is a file of kind %s, not %s", f.name, v.Kind, opts.Kind)
 	}
 	return v, nil
 }

@@ -167,6 +167,8 @@ func TestCausesInPlainWords(t *testing.T) {
 		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "is damaged: a value has the wrong type, so no kubelet"},
 		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "not checked, because the file cannot be decoded"},
 		{"memory/1.37/static-1numa-1pod.json", `1792055876`, `"1792055876"`, "in the copy for older kubelets, the "},
+		{"cpu/1.37/static-3pods.json", `"2-3","sidecar":"4"}},"checksum":16`, `"1-9","sidecar":"14"}},"checksum":27`,
+			"cause     the two copies of the state differ in 3 places"},
 	} {
 		good, err := os.ReadFile("../../../testdata/kubelets/" + test.path)
 		if err != nil {

@@ -99,7 +99,16 @@ func TestDamagedDeviceFileOfANodeWithoutRunningPods(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	n.Write("n")
-	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "You can ignore this for now, because no pod is running")
+	says(t, "verify --root n", exitGood, "forgets which pods have which devices", "You can ignore this for now, because no container is running at the moment")
+
+	// A misspelt setting matters whether or not containers are running.
+	delete(n.Files, fakenode.DeviceFile)
+	n.Config["cpuManagerPolcy"] = "static"
+	n.Write("misspelt")
+	_, out, _ := run(0, nil, "verify", "--root", "misspelt")
+	if !strings.Contains(out, "cpuManagerPolcy") || strings.Contains(out, "You can ignore") {
+		t.Errorf("the answer must name the misspelt setting, and must not call it harmless:\n%s", out)
+	}
 }
 
 func TestMisspeltPathFlags(t *testing.T) {
@@ -245,4 +254,13 @@ func TestUnorderedCPUsAreNotCalledUnassigned(t *testing.T) {
 			t.Errorf("shared pool %s:\n%s", shared, out)
 		}
 	}
+}
+
+// The advice for a damaged device file must not promise a repair that ckpt fix may be unable to make.
+func TestAdviceForDamagedDeviceFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("kubelet_internal_checkpoint", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "verify kubelet_internal_checkpoint", exitBad, "ckpt fix may advise a drain instead of a repair")
 }

@@ -156,7 +156,11 @@ func groupByChanges(all []Diff, podName func(uid string) string, showSecrets boo
 // changed, it lists the fields that differ by their paths.
 func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool) []string {
 	if d.missing != "" {
-		return []string{"only one node has this file: " + d.missing + " does not exist"}
+		owner := "first"
+		if d.missing == d.A {
+			owner = "second"
+		}
+		return []string{"only the " + owner + " node has this file: " + d.missing + " does not exist"}
 	}
 	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
 	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)

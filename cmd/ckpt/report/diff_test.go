@@ -44,7 +44,7 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 			tt.want,
 			"",
 			"Changes in dra_manager_state:",
-			"only one node has this file: b/dra_manager_state does not exist",
+			"only the first node has this file: b/dra_manager_state does not exist",
 		}
 		if diff := cmp.Diff(want, strings.Split(strings.TrimSpace(out.String()), "\n")); diff != "" {
 			t.Errorf("from %v to %v (-want +got):\n%s", tt.old, tt.now, diff)

@@ -25,26 +25,48 @@ func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
 		return Problem{headline: p.File + " contradicts itself", cause: "the assignments in the file do not match its totals for the NUMA nodes"}
 	}
 	if p.Code == finding.ReservedMemory.Code {
-		m := p.Memory[0] // of several changed reservations, only the first is named
-		before, now := formatAmount(m.Was), formatAmount(m.Is)
-		return Problem{headline: fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", m.Node, before, now)}
+		return describeChangedReservations(p.Memory)
 	}
 	return describeChangedMemoryTotals(p)
 }
+
+// describeChangedReservations says how reservedMemory has changed. A single change is the headline. Several changes get
+// a summary as the headline, and are listed below it if there are at most maxListedChanges.
+func describeChangedReservations(changes []startup.MemoryChange) Problem {
+	var clauses []string
+	for _, change := range changes {
+		before, now := formatAmount(change.Was), formatAmount(change.Is)
+		clause := fmt.Sprintf("reservedMemory of NUMA node %d changed from %s to %s", change.Node, before, now)
+		if change.Type != "memory" {
+			clause += " of " + change.Type
+		}
+		clauses = append(clauses, clause)
+	}
+	if len(clauses) == 1 {
+		return Problem{headline: clauses[0]}
+	}
+	d := Problem{headline: "reservedMemory has changed"}
+	if len(clauses) <= maxListedChanges {
+		d.details, d.sumsUpDetails = clauses, true
+	}
+	return d
+}
+
+// maxListedChanges is the largest number of changes to the memory of NUMA nodes that an answer lists one by one.
+const maxListedChanges = 2
 
 // slightChange is an upper bound for how much a NUMA node's memory varies between boots.
 const slightChange = 256 << 20
 
 // describeChangedMemoryTotals says by how much the memory or hugepages of NUMA nodes have changed. A single change is
-// the headline. Several changes get a summary as the headline, and are listed below it if there are at most two.
+// the headline. Several changes get a summary as the headline, and are listed below it if there are at most maxListedChanges.
 // Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages have shrunk.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
-	const maxListed = 2
 	clauses := memoryChangeClauses(p.Memory)
 	d := Problem{headline: words.And(clauses...)}
 	if len(clauses) > 1 {
 		d.headline = "the memory of the NUMA nodes has changed"
-		if len(clauses) > maxListed {
+		if len(clauses) > maxListedChanges {
 			return d
 		}
 		d.details, d.sumsUpDetails = clauses, true

@@ -59,7 +59,7 @@ func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
 // describe names the pinned pods that the kubelet ignores now that their manager's policy is off.
 func (ch policyTurnedOffCheck) describe(p problem.Problem) Problem {
 	headline := "ignores the " + pinningPolicies[p.File].holds + " of " + podsPhrase(ch.Node, p.Pods)
-	return Problem{headline: headline, cause: p.Field + " is " + p.Is + ", although the containers are still pinned, as under the policy " + p.Was}
+	return Problem{headline: headline, cause: p.Field + " is " + p.Is + " instead of " + p.Was}
 }
 
 // candidates returns three solutions for pods that are pinned while the policy is off, in order: turn the policy on
@@ -69,7 +69,7 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	_, isDamaged := ch.Node.Files[p.File]
 	turnOn := changing(ch.edit.set(p.Field, p.Was))
 	if isDamaged {
-		turnOn.note = "to keep the policy off, for example because another program pins containers: " + ch.fixAction(p).allowingLoss().Text
+		turnOn.note = "to keep the policy off and accept that the kubelet no longer pins these pods: " + ch.fixAction(p).allowingLoss().Text
 	} else {
 		turnOn.note = drainToKeepPolicy(p)
 	}

@@ -141,7 +141,7 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 		}
 	}
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
-		out.offer(described, "to leave the CPUs offline, do this instead: ", best.search.alternativeWithCPUsOffline(best))
+		out.offer(described, "to leave the CPUs offline, do only this: ", best.search.alternativeWithCPUsOffline(best))
 	}
 }
 

@@ -118,11 +118,13 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	}
 	for i := range all {
 		p := &all[i]
-		if in.Running.Idle() && !p.Stops { // no pod has anything to lose
+		// A problem that is a warning anyway, such as a misspelt setting, does not become harmless on an idle node.
+		threatensRunningPods := !p.Stops && !p.Warning
+		if threatensRunningPods && in.Running.Idle() { // no pod has anything to lose
 			p.Warning = true
 			// With a directory in place of the device checkpoint, the kubelet rejects new pods that ask for devices.
 			if harmsNewPods := p.Cause == FileDirectory; !harmsNewPods {
-				p.Finding.Message += ". You can ignore this for now, because no pod is running"
+				p.Finding.Message += ". You can ignore this for now, because no container is running at the moment"
 			}
 		}
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)

@@ -299,7 +299,7 @@ var evidenceSources = []struct{ by, phrase string }{
 	{"cgroup", "read from cgroups"},
 	{"runtime record", "read from the container runtime's records"},
 	{byOldEntry, "kept from the existing file"},
-	{bySamePod, "derived from other containers of the same pod"},
+	{bySamePod, "added with 0 bytes, so that completed init containers get no new memory"},
 	{byAdmission, "new, and made as the kubelet would make it"},
 	{byActuated, "read from " + startup.ActuatedPods},
 }

@@ -62,6 +62,9 @@ func (b *builder) adviseRepair(release string) {
 		b.adviseFixOnNode(toRestore, release)
 	default:
 		b.adviseFixOnNode(toRepair, release)
+		if b.Verdict.Kind == kubelet.Device { // the running containers do not show their devices
+			b.addNote("ckpt cannot rebuild lost device assignments, so ckpt fix may advise a drain instead of a repair")
+		}
 	}
 }
 

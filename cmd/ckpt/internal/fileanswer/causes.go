@@ -85,6 +85,9 @@ func (b *builder) causeIsCertain() bool {
 // of the state is broken, they name that copy. Otherwise a changed value or key gets "in the file, ", so that a reader
 // does not take it for a change of the machine or of a pod. Any other cause gets "".
 func (b *builder) placeOf(e kubelet.Explanation) string {
+	if e.Kind == kubelet.KindHalves { // this cause names the copies itself
+		return ""
+	}
 	if place := b.brokenCopyPrefix(); place != "" {
 		return place
 	}
