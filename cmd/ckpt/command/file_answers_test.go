@@ -189,6 +189,7 @@ func TestAnswerNamesWhatWasAsked(t *testing.T) {
 	for question, want := range map[string]string{
 		"--set memoryManagerPolicy=None " + dir + "memory/1.29/static-1numa-1pod.json": "you asked about the policy None\n",
 		"--set cpuManagerPolicy=none " + dir + "cpu/1.29/static-3pods.json":            "you asked about the policy none\n",
+		"--set memoryManagerPolicy=None " + dir + "memory/1.37/odd-policy.json":        "names a policy that no Linux kubelet has",
 		dir + "cpu/1.13/v1-static-default-only.json":                                   "and kubelets 1.29–",
 		"--kubelet 1.13,1.29 " + dir + "cpu/1.13/v1-static-default-only.json":          "and kubelets 1.13 and 1.29 can read it",
 	} {

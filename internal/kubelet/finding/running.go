@@ -10,7 +10,7 @@ var (
 	OtherNUMANodes = Row{"numa-mismatch", Warning, "%s can use memory of %s, but is assigned %s",
 		"recreate the pod; if that does not help, the runtime or another program overrides cpuset.mems"}
 	NoAssignment = Row{"assignment-missing", Warning, "%s is Guaranteed and requests %s, but has no entry in %s",
-		"this can be normal if the pod has pod-level resources (spec.resources); otherwise recreate the pod to get the assignment"}
+		"a missing entry can be normal if the pod has pod-level resources (spec.resources); otherwise recreate the pod to get the assignment"}
 	OtherSize    = Row{"assignment-size-mismatch", Warning, "%s requests %s, but is assigned %s", "recreate the pod"}
 	NoDeviceFile = Row{"device-file-missing", Warning, "%s is assigned %s, which does not exist",
 		"recreate the pod, so that the device plugin is asked again"}

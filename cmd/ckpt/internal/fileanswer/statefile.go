@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -233,13 +235,25 @@ func (b *builder) intactPrefix() string {
 }
 
 // describeOtherPolicy answers for a file that was written under another manager policy than the user asked about. The
-// user can keep the old policy, or change it and replace the file.
+// user can keep the old policy, if it is a real one, or change it and replace the file.
 func (b *builder) describeOtherPolicy() {
 	policy := b.Verdict.Policy
+	if !slices.Contains(policiesByKind[b.Verdict.Kind], policy) {
+		b.say(b.intactPrefix() + "it names a policy that no Linux kubelet has")
+		b.addCause("the file was written under the policy " + strconv.Quote(policy) + ", and you asked about " + b.askedPolicy())
+		b.adviseFixOnNode(toRepair, b.Release)
+		return
+	}
 	b.say(b.intactPrefix() + "a kubelet does not start with it unless its policy is " + policy)
 	b.addCause("the file was written under the policy " + policy + ", and you asked about " + b.askedPolicy())
 	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
 		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
+}
+
+// policiesByKind are the manager policies that a Linux kubelet can be configured with, for each state file that names one.
+var policiesByKind = map[kubelet.Kind][]string{
+	kubelet.CPU:    {config.CPUPolicyNone, config.CPUPolicyStatic},
+	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic},
 }
 
 // askedPolicy returns a phrase such as "the policy static" for the manager policy that the user asked about. The name
