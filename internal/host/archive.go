@@ -271,8 +271,8 @@ func (a *archive) yieldRemaining() bool {
 	if rootNode, ok := a.nodeAtRoot("/"); ok {
 		return a.takeAndYield(rootNode)
 	}
-	found, hasNode := a.findNodesBelow("/", startDepth)
-	if !hasNode {
+	found, everHadNode := a.findNodesBelow("/", startDepth) // everHadNode also counts nodes that were yielded and removed
+	if !everHadNode {
 		where := "" // the archive may be one of several in a row, and its top directory tells which
 		hint := "; to read a log or a single file in the archive, unpack it first"
 		if names, _ := a.files.Names("/"); len(names) == 1 {

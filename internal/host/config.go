@@ -27,11 +27,13 @@ const (
 // Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
 // only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
-	simulatesOneManager := r.opts.Only != "" // such as the CPU manager, and not the whole kubelet
+	// The whole kubelet is simulated with input that a real one must accept. A question about one manager, such as the CPU
+	// manager, is less strict: its gates need not exist in the release, and its file may be only a part of a configuration,
+	// without kind and apiVersion.
+	simulatesOneManager := r.opts.Only != ""
 	if !simulatesOneManager {
 		line = r.moveGatesToFlag(line)
 	}
-	// If Source.Part is set, the configuration file need not declare its kind and apiVersion.
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
 	// The full versions are needed, because some feature gates exist only from a certain patch release on. The user's versions come
 	// first in the list, and so win: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
@@ -213,7 +215,7 @@ func (r *reader) readDropIns() error {
 	}
 	r.snap.Source.Dir = &config.File{Name: dir}
 	names, err := listDropIns(r.files, dir)
-	if errors.Is(err, errNoDirectory) {
+	if errors.Is(err, errNotADirectory) {
 		r.addNote("%s is not a directory, so the kubelet reads no drop-in files (it does not follow a link there)", dir)
 		return nil
 	}
@@ -302,9 +304,9 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 	return names, nil
 }
 
-// errNoDirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow, unless
+// errNotADirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow, unless
 // its name ends in .conf. The kubelet then starts without drop-in files.
-var errNoDirectory = errors.New("not a directory")
+var errNotADirectory = errors.New("not a directory")
 
 // listDropIns returns the paths of the drop-in files below dir, in the kubelet's order. A drop-in is anything whose
 // name ends in .conf and that is not a directory. A link to a directory is not followed.
@@ -316,7 +318,7 @@ func listDropIns(files nodeFiles, dir string) (names []string, err error) {
 		if path.Ext(dir) == ".conf" { // the kubelet then takes dir itself for its only drop-in
 			return []string{dir}, nil
 		}
-		return nil, errNoDirectory
+		return nil, errNotADirectory
 	}
 	tree, err := files.root.FS(dir)
 	if err != nil {

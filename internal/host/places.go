@@ -132,11 +132,10 @@ func WithNodesBelow(opts Options, paths []string) []string {
 	return all
 }
 
-// searchEntries returns the nodes, archives and errors that it finds in the subdirectories of dir. If dir has state files, it also
-// examines the files directly in dir.
+// searchEntries returns the nodes, archives and errors that it finds in the subdirectories of dir.
 //
-// That is what a command such as "ckpt explain DIR" would otherwise miss. The command reads only files directly in dir, and if
-// there are state files among them, it reads only those and not an archive beside them.
+// The files directly in dir are searched only if dir has state files. A command such as "ckpt explain DIR" then reads just the
+// state files, and would miss an archive beside them. Without state files, the command reads the files in dir itself.
 func (s *search) searchEntries(dir string) (found []match) {
 	entries, _ := s.files.Entries(dir)
 	hasStateFiles := hasStateFile(s.files, dir)

@@ -82,8 +82,8 @@ func (r *reader) readAcceptedLosses() {
 	if !r.snap.Collected {
 		return
 	}
-	// ckpt collect does not pack the log of ckpt fix. If there is a log, ckpt fix was run later on the unpacked archive, and
-	// the losses in that log count too.
+	// ckpt collect does not pack the log of ckpt fix. If there is a log, ckpt fix was run later on the unpacked archive. For a
+	// file that it has rewritten with a loss, that loss replaces the collected one, because only a file's last change counts.
 	if later := r.lossesInFixLog(); len(later) > 0 {
 		r.snap.Accepted = map[string][]startup.Holder{}
 		maps.Copy(r.snap.Accepted, r.facts.Accepted)

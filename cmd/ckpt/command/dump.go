@@ -96,16 +96,19 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 // maskTexts masks the secrets in texts, in place. Each text is what the kubelet hashes for a checksum of the state file
 // blob: a dump of Go values, which can include the environment variables of pods.
 //
-// Secrets are masked in the file, and not in the dump. So maskTexts masks blob, dumps it again, and uses those texts.
-// If that fails, it hides each text entirely. The checksums in texts stay those of the unmasked file.
+// The masking works on a file's JSON, so maskTexts masks blob and dumps the result. If that fails, it hides each text
+// entirely. The checksums in texts stay those of the unmasked file.
 func (o *dumpOptions) maskTexts(texts []kubelet.Text, blob []byte, opts kubelet.Options) {
-	maskedFile := secret.Unsigned(opts.FileName, blob)
-	masked, _ := kubelet.Texts(maskedFile, o.as, opts) // empty if the masked file does not decode
+	maskedFile := secret.Unsigned(opts.FileName, blob)      // masks secrets, and computes no new checksums
+	maskedTexts, _ := kubelet.Texts(maskedFile, o.as, opts) // empty if the masked file does not decode
+	hasMaskedTextForEach := len(maskedTexts) == len(texts)
 	for i := range texts {
-		texts[i].Text = secret.Hidden
-		if len(masked) == len(texts) { // masked[i] then belongs to texts[i]
-			texts[i].Text = secret.HidePods(masked[i].Text)
+		if !hasMaskedTextForEach {
+			texts[i].Text = secret.Hidden
+			continue
 		}
+		// The masked file still has its podList, with only the free text overwritten. The dump hides that field altogether.
+		texts[i].Text = secret.HidePods(maskedTexts[i].Text)
 	}
 }
 

@@ -50,8 +50,8 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 // readPod returns the pod that the value of --fits describes. That value is normally the path of a manifest, to which
 // --root does not apply. If no such file can be read, it may be a list of requests, such as cpu=8,memory=16Gi.
 //
-// podArgument is the value of --fits to suggest for another machine. A manifest is not there yet, so a placeholder
-// stands for its path.
+// podArgument is the value of --fits for a command that ckpt may suggest running on the node. It is the list of requests as
+// given, or the placeholder POD.yaml for a manifest, whose local path need not exist on that node.
 func (o *explainOptions) readPod(cmd *cobra.Command) (spec *inventory.Spec, podArgument string, err error) {
 	var withoutRoot rootFlag
 	manifest, err := withoutRoot.readBytes(cmd, o.fits)

@@ -14,7 +14,7 @@ import (
 // place is a node to check, or a part of the input that could not be read.
 type place struct {
 	host.Place
-	// several is set if the input has more than one node.
+	// several is set if the input has more than one node. It has no meaning if the place is an error.
 	several bool
 }
 
@@ -29,8 +29,8 @@ func findNodes(cmd *cobra.Command, where host.Options, paths []string) *host.Pla
 	return host.FindPlaces(where, stdin, paths)
 }
 
-// markIfSeveralNodes passes on the places in all, and marks each with whether the input has several nodes. A place is a
-// node, or an error from searching for nodes. The mark is needed because a single node gets a full answer, while
+// markIfSeveralNodes passes on the places in all, and marks each node with whether the input has several nodes. A place
+// is a node, or an error from searching for nodes. The mark is needed because a single node gets a full answer, while
 // several nodes get a summary.
 //
 // The nodes are found one by one, so it is not known at the first node whether a second will follow. The first node,

@@ -45,9 +45,11 @@ func DiffOf(a, b string, old, now kubelet.Verdict, olderCopiesDiffer bool) Diff 
 	return d
 }
 
-// changeOfHiddenPods returns a change for two allocated_pods_state files that differ only in Pod objects that cannot be
-// compared, or nil. The verdict on a corrupt file has the resources of its pods, but hides their Pod objects. A
-// difference in those objects therefore shows only in the computed checksums.
+// changeOfHiddenPods returns a change if the Pod objects of two allocated_pods_state files differ although they cannot be
+// compared, or nil. The caller must have found no difference in the contents of the two verdicts.
+//
+// The verdict on a corrupt file hides its Pod objects, so a difference in them shows only in the computed checksums. In place
+// of the hidden pods, the change shows the state of each file, as in "ok" and "corrupt".
 func changeOfHiddenPods(old, now kubelet.Verdict) []kubelet.Change {
 	sameSum := func(x, y kubelet.Checksum) bool { return x.Computed == y.Computed }
 	sumsDiffer := old.Format == now.Format && !slices.EqualFunc(old.Checksums, now.Checksums, sameSum)

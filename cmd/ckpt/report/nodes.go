@@ -89,11 +89,12 @@ func NewNodes(w io.Writer, form Format, o Options) *Nodes {
 // Add takes the answer for one node, and the path of its directory or archive. JSON, JSONL and TSV are written
 // immediately. For text, the node is only recorded, and Close prints the summary.
 func (n *Nodes) Add(a NodeAnswer, path string) error {
-	switch n.form {
-	case Text:
+	if n.form == Text {
 		n.record(&a, path)
 		return nil
-	case JSON:
+	}
+	if n.form == JSON {
+		// Each element is the object that WriteNode writes for a single node. WriteNode too applies options only to text.
 		return n.json.writeElement(a.jsonObject(Options{}))
 	}
 	return WriteNode(n.w, n.form, a, n.o)

@@ -146,16 +146,16 @@ func (r *Recording) recordParents(name string) {
 	}
 }
 
-// setFound records that looking up the path name has found p, and stores the metadata of p. An error in getting the metadata
-// is ignored here, because reading the file fails in the same way.
+// setFound records that looking up the path name has found p, and stores the metadata of p. A special file, such as a socket,
+// is marked as unreadable. An error in getting the metadata is ignored here, because reading the file fails in the same way.
 func (e *recorded) setFound(name string, p place) {
 	e.exists = true
 	if p.mode()&fs.ModeSymlink != 0 {
-		// p comes from Lstat, but e may already describe the link's target, from an earlier lookup that followed the link. If that
-		// target has content to pack, e keeps describing it. Otherwise e describes the link itself from now on.
+		// A path has one record, for either the link or its target. An earlier lookup may have followed the link. If the target
+		// was read or is a directory, the archive must store it under this path, so its metadata is kept.
 		// e.missing is left alone, because it says whether the target is missing.
-		targetHasContent := e.wasRead || e.mode.IsDir()
-		if !targetHasContent {
+		mustKeepTarget := e.wasRead || e.mode.IsDir()
+		if !mustKeepTarget {
 			e.status, _ = p.stat()
 		}
 		return

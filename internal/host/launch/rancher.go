@@ -262,7 +262,8 @@ func (l *launch) mergeRancherFile(settings map[string][]word, file, text string)
 }
 
 // stringOrList decodes JSON that is a string or a list of strings, and reports whether raw is either. A single string
-// becomes a list of one item. A nil raw stands for a key that is not set, and gives an empty list.
+// becomes a list of one item, and null counts as the string "". A nil raw stands for a key that is not set, and gives an
+// empty list.
 func stringOrList(raw json.RawMessage) (list []string, ok bool) {
 	if raw == nil {
 		return nil, true

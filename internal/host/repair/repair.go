@@ -200,7 +200,9 @@ func (j *Job) stopService(ctx context.Context) (stillRuns bool, err error) {
 // was made, it first plans again, because their containers may have changed since. It writes nothing if that new plan has no
 // files. A job of ckpt fix --boot does not plan again.
 func (j *Job) writeFiles(ctx context.Context) error {
-	if j.Service == nil { // without a service, only processes and sockets show whether a kubelet runs
+	// Without a service, only processes and sockets show whether a kubelet runs. This check may wait for a restart, so it
+	// comes before the new plan, which the wait could outdate.
+	if j.Service == nil {
 		if err := j.checkNoKubeletRuns(ctx); err != nil {
 			return fmt.Errorf("%w\nnothing was written", err)
 		}
@@ -213,6 +215,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 			return nil
 		}
 	}
+	// A service is asked last, because something may have started it while the new plan was made.
 	if j.Service != nil {
 		if err := j.checkServiceIsDown(ctx); err != nil {
 			return fmt.Errorf("%w\nnothing was written", err)
@@ -221,7 +224,9 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	j.Progress("the state files to be written") // tells the user what the job is waiting for
 	// The variable replace is rewrite.Dir.Replace, except in tests.
 	if err := replace(j.openDir(), j.Plan.Files); err != nil {
-		j.Plan.Harm = errUnchecked // the plan may describe files that are no longer there
+		// A failed write may have replaced some files, so the plan no longer tells whether a start would harm pods. With Harm
+		// set, the kubelet is started only if a new check of the node finds that safe.
+		j.Plan.Harm = errUnchecked
 		return err
 	}
 	j.Applied.Written = true

@@ -55,15 +55,15 @@ func (r *reader) listDir(dir string, limit int, keep func(string) bool) ([]strin
 	return names, nil
 }
 
-// readNode reads the cores, caches, memory, hugepages and distances of the NUMA node with a name such as "node0".
+// readNode reads the cores, memory, hugepages and distances of the NUMA node with a name such as "node0".
 func (r *reader) readNode(name string) (numaNode machine.Node, err error) {
 	dir := nodeDir + "/" + name
 	numaNode.ID, err = leadingNumber(name, "node")
 	if err != nil {
 		return numaNode, fmt.Errorf("/sys/%s does not have a valid NUMA node number", dir)
 	}
-	// Only an ID that a machine's description cannot have is refused. Limit is just for the message, which names the much
-	// lower limit of Linux.
+	// The ID of a machine.Node must fit in an int32, so only larger IDs are refused. The message still quotes the much lower
+	// limit of Linux, maxNodes.
 	if numaNode.ID > math.MaxInt32 {
 		return numaNode, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, idTooLarge: true}
 	}

@@ -59,15 +59,17 @@ func (b *builder) describeOldFormat() {
 // to ask again with --kubelet before an upgrade or a rollback.
 func (b *builder) adviseOnOtherReleases() {
 	r := b.readers
-	upgradeWouldFail := slices.Contains(r.refuse, r.newest.Release)
-	answerNamesGates := len(r.acceptWithGates) > 0 // a note says that more releases read the file with certain feature gates
-	switch {
-	case upgradeWouldFail && answerNamesGates: // that note is advice enough
-	case upgradeWouldFail: // this matters more than any earlier next step
-		b.answer.Next = beforeUpgrade
-	case answerNamesGates && b.answer.Next == "":
-		// The gates are for older releases. Asking with --kubelet shows how to convert the file instead of setting them.
-		// Without such gates there is no step, because it is normal that older releases cannot read a newer format.
+	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
+	someNeedGates := len(r.acceptWithGates) > 0 // they read the file only with certain feature gates, which a note names
+	if newestRefuses {
+		if !someNeedGates { // otherwise the note is advice enough
+			b.answer.Next = beforeUpgrade // this matters more than any earlier next step
+		}
+		return
+	}
+	// The newest release reads the file, so only older ones refuse it. That is normal, and needs no step unless the note
+	// names gates. Asking with --kubelet then shows how to convert the file instead of setting them.
+	if someNeedGates && b.answer.Next == "" {
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }

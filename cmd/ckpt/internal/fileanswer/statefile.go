@@ -25,6 +25,9 @@ func (b *builder) describeStateFile() {
 	refusedOnlyForContent := len(b.readers.refuse) > 0 && len(b.readers.cannotDecode) == 0 // and not for its format or checksum
 	hasError := b.hasSeverity(kubelet.SeverityError)
 	failsOnlyByStrict := b.answer.Outcome == assess.Bad && !hasError
+	// If a file has no error, any release that the user has named accepts it. So its old format is the answer only if the
+	// user named no release, and --strict has not failed the file.
+	oldFormatIsTheAnswer := !hasError && b.listsContainerIDs() && b.readers.askedAllReleases && !failsOnlyByStrict
 	switch {
 	case b.finding(finding.WrongKind) != nil:
 		b.describeWrongKind()
@@ -47,10 +50,7 @@ func (b *builder) describeStateFile() {
 		b.describeNeedForContainers()
 	case hasError:
 		b.describeOtherKubelet()
-	case b.listsContainerIDs() && b.readers.askedAllReleases && !failsOnlyByStrict:
-		// This answer says which releases find the format too old, so it is only for a question about all releases. If the user
-		// has named releases, they all accept the file, since it has no error. describeAccepted answers for that case, and for
-		// a file that fails only because of --strict.
+	case oldFormatIsTheAnswer:
 		b.describeOldFormat()
 	default:
 		b.describeAccepted()
@@ -315,15 +315,20 @@ func (b *builder) noteOtherReaders() {
 	}
 }
 
-// adviseConversion adds the step that makes an intact file usable for the kubelets that refuse it. gates names the
-// feature gates with which they would all accept the file as it is, or is "".
+// adviseConversion adds the step that makes an intact file usable for the kubelets that refuse it, normally ckpt fix.
+//
+// gates names the feature gates with which they would all accept the file as it is, or is "". The caller has already told
+// the user of them. The step offers them only as the alternative to ckpt fix for a release that the user has named.
 func (b *builder) adviseConversion(gates string) {
+	// This list does not count refusals under other feature gates than the given or default ones, so it can be empty.
+	// release is then "" too, and ckpt fix uses the node's own.
 	refusing := b.readers.refuse
 	release := newestFixable(refusing)
+	allAreTooOldForFix := len(refusing) > 0 && release == ""
 	switch {
 	case b.readers.askedAllReleases: // the user named no release, so ckpt fix uses the node's own
 		b.adviseFixOnNode(toConvert, "" /* release */)
-	case release == "" && len(refusing) > 0: // ckpt fix does not write files for such an old kubelet
+	case allAreTooOldForFix:
 		b.adviseManual("use a kubelet that can read the file; without --kubelet, ckpt verify lists them")
 	case gates == "":
 		b.adviseFixOnNode(toConvert, release)
