@@ -62,6 +62,7 @@ type Action struct {
 	Instead bool `json:"instead,omitempty"`
 
 	// edit or effect applies the action to a simulated node. An action that has neither is assumed to work.
+	// An effect may change the snapshot's Files in place. It must clone any other map before changing it.
 	edit   *config.Edit
 	effect func(*node.Snapshot)
 	// undo lets the pods come back that this action takes off the node. It is nil if they stay away.

@@ -140,7 +140,8 @@ func (ev evictor) stopAction(text string, pods []startup.Holder) Action {
 }
 
 // daemonsThatNeverFit returns those of the pods that may belong to a DaemonSet, and that the kubelet rejects even on an
-// empty node. A pause would not help them: the kubelet would reject each pod that the DaemonSet creates afterwards.
+// empty node. Keeping the DaemonSet off the node for a while would not help, because the kubelet would also reject each
+// pod that the DaemonSet creates afterwards.
 func (ev evictor) daemonsThatNeverFit(pods []startup.Holder) []startup.Holder {
 	daemons := filter(pods, func(h startup.Holder) bool {
 		effect := ev.drainEffect(h.Pod)

@@ -63,10 +63,10 @@ type Answer struct {
 func AnswerFor(s *Scenario) Answer {
 	ch := newChecker(s)
 	a := Answer{Release: ch.Start.Release, Start: ch.Start, Gap: ch.evidence().gap(), scenario: s, found: ch.problems()}
-	// If ckpt cannot simulate the node's release, it has simulated the nearest one. The answer still names the node's
-	// own.
-	asksAboutOwnRelease := len(ch.Node.Releases) == 0
-	if own := ch.Node.Kubelet.Minor(); own != "" && asksAboutOwnRelease {
+	// ch.Node.Releases holds only what the user has named with --kubelet. Without that flag, ckpt has simulated the node's
+	// own release, or the nearest one that it knows. The answer names the node's own in both cases.
+	userNamesRelease := len(ch.Node.Releases) > 0
+	if own := ch.Node.Kubelet.Minor(); own != "" && !userNamesRelease {
 		a.Release, a.Start.Release = own, own
 	}
 	switch {

@@ -110,28 +110,31 @@ func wordBad(a *Answer) Wording {
 	return w
 }
 
-// addCauseOf adds the row that explains the problem p. Normally the row is only the cause, because the answer's first
-// line has the headline. If the first line does not name p, the row starts with the headline.
+// addCauseOf adds the row that explains the problem p. The row has one of these forms:
+//   - "CAUSE" is the normal form, since the answer's first line has the headline.
+//   - "HEADLINE: CAUSE", or "HEADLINE" if there is no cause, is for a headline that the first line replaces with a summary.
+//   - "a separate problem: once it starts, the kubelet HEADLINE, because CAUSE" is for harm to pods while the kubelet does
+//     not start. Alone, the cause would seem to be why it does not.
 //
-// If kubeletStops is set, the first line is about the problems that stop the kubelet. Otherwise it is about those that
-// harm pods. firstLineIsSummary is set if that line only sums up several problems, as in "the machine has changed".
+// kubeletStops is set if the kubelet does not start. firstLineIsSummary is set if the first line has one phrase for
+// several problems, such as "the machine has changed".
 func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
-	isInSummary := firstLineIsSummary && p.Stops == kubeletStops
-	// A headline that only sums up the details is not needed, because the caller adds a row for each detail.
-	needsHeadline := isInSummary && !p.sumsUpDetails
+	// The first line is about the problems that stop the kubelet. If it starts, the line is about those that harm pods.
+	isTopicOfFirstLine := p.Stops == kubeletStops
+	isHiddenBySummary := isTopicOfFirstLine && firstLineIsSummary
+	detailsReplaceHeadline := p.sumsUpDetails // the caller adds a row for each detail
+	needsHeadline := isHiddenBySummary && !detailsReplaceHeadline
 	harmsPodsOnceStarted := kubeletStops && !p.Stops
 	row := p.cause
 	switch {
 	case p.headline == "": // there is nothing to put before the cause
-	case needsHeadline && p.cause == "": // "CPUs 4-7 are gone"
+	case needsHeadline && p.cause == "":
 		row = headlineAsRow(p)
 		// SentenceWithReasons has this headline too. Record that, so that the row is not printed below that sentence.
 		w.reasons = append(w.reasons, row)
-	case needsHeadline: // "HEADLINE: CAUSE", since the cause would look like one more problem in a row of its own
+	case needsHeadline:
 		row = headlineAsRow(p) + ": " + p.cause
 	case harmsPodsOnceStarted && p.cause != "":
-		// "a separate problem: once it starts, the kubelet HEADLINE, because CAUSE". Alone, the cause would seem to be why
-		// the kubelet stops.
 		row = separateProblem + p.headlineOnceStarted() + ", because " + p.cause
 	}
 	w.Causes = addOnce(w.Causes, row)

@@ -31,6 +31,9 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 
 // wordFault says what is wrong with the state file of the problem p: it is a directory, it is damaged, or it is intact
 // but this kubelet refuses it or ignores a part of it. cause is "" if there is nothing to add to the headline.
+//
+// The headline is normally a whole clause, such as "cpu_manager_state is corrupt". For an ignored part it has no subject,
+// because the kubelet then starts, and the answer puts it after "the kubelet will start, but". See also [headlineAsRow].
 func (ch badFileCheck) wordFault(p problem.Problem) (headline, cause string) {
 	if p.Cause == problem.FileDirectory {
 		return p.File + " is a directory", ""
@@ -72,6 +75,7 @@ func (ch badFileCheck) moveDirectoryAction(file string) Action {
 	at := ch.command.statePath(file)
 	return Action{Kind: Manual, File: file, Text: "stop the kubelet and move the directory away", Run: "sudo mv " + at + " " + at + ".old",
 		effect: func(n *node.Snapshot) {
+			// afterActions gives an effect its own copy of n.Files, but the other maps are shared with the original snapshot.
 			n.Directories = maps.Clone(n.Directories)
 			delete(n.Directories, file)
 			delete(n.Files, file)

@@ -44,19 +44,19 @@ func (ch disabledManagerCheck) find() (found []problem.Problem) {
 	return found
 }
 
-// mayBeStale is for a state file with entries that need a feature gate which is off. It reports whether those entries
-// may be left over from pods that ended long ago, because the gate may have been off for a long time.
-//
-// The result is false if the gate is only about to be turned off: by the user's question, or by a change from the
-// installed release, in which it is on. It is also false if running pods are seen, since ckpt then knows which pods
-// still run.
+// mayBeStale reports whether the entries of a state file may be left over from pods that ended long ago. gate is the
+// feature gate that those entries need. It is off in the simulated start, and may have been off for a long time.
 func mayBeStale(n *node.Snapshot, gate string) bool {
-	_, userChangesGate := n.AskedGates[gate]
-	if userChangesGate || n.Running.HasRunningPods() {
+	if n.Running.HasRunningPods() { // ckpt sees which pods still run
 		return false
 	}
+	if _, userAsksToTurnItOff := n.AskedGates[gate]; userAsksToTurnItOff {
+		return false
+	}
+	// If the gate is on in the installed release, it is off only in the release that is being checked.
 	installedRelease := n.Kubelet.Minor()
-	return installedRelease == "" || !config.Resolve(n.Configured, installedRelease, nil).GateOn(gate)
+	isOnNow := installedRelease != "" && config.Resolve(n.Configured, installedRelease, nil).GateOn(gate)
+	return !isOnNow
 }
 
 // describe names the pods whose assignments the kubelet ignores, because a feature gate turns off the manager of the

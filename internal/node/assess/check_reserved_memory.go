@@ -67,7 +67,8 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 	for field, amount := range sorted.All(ch.edit.reservationsOf(resource)) {
 		bytes, _ := bytesOf(amount)
 		if number, isMilli := strings.CutSuffix(amount, "m"); isMilli && bytes < leastPlausibleBytes {
-			return []candidate{changing(ch.edit.setText(field, number+"Mi")).noting(amount + " means thousandths of a byte, not megabytes")}
+			correction := ch.edit.setText(field, number+"Mi")
+			return []candidate{changing(correction).noting(amount + " means thousandths of a byte, not megabytes")}
 		}
 	}
 	return nil
@@ -78,11 +79,14 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 // add up to now. The kubelet needs the two to be equal, so if total is 1Gi more than required, the field is raised by
 // 1Gi.
 //
-// The result is nil if total is 0, or if the field is invalid or would have to become negative.
+// The field is kubeReserved if that has the resource, and otherwise systemReserved. The result is nil if total is 0, if
+// --set removes the resource from kubeReserved, or if the field is invalid or would have to become negative.
 func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
 	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
-	// If the user removes the field with --set, it is still the one in use. Its empty amount is invalid, so there is no candidate.
-	if isUnused := amount == "" && !ch.asksAbout(field); isUnused {
+	if userRemovesField := amount == "" && ch.asksAbout(field); userRemovesField {
+		return nil // adjusting the field would bring it back
+	}
+	if amount == "" {
 		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")
 	}
 	current, isValid := bytesOf(amount)

@@ -38,7 +38,8 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	// p may come from a simulation in which a directory was moved out of the file's place. Such a file is not missing yet.
 	_, isDirectory := ch.original().Node.Directories[p.File]
 	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
-	if isMissingNow && ch.Node.Kubelet.Running && p.File != startup.DRAManagerState {
+	canPromiseRewrite := ch.Node.Kubelet.Running && p.File != startup.DRAManagerState
+	if isMissingNow && canPromiseRewrite {
 		d.note = "nothing is lost yet: the running kubelet writes the file again when a pod with " + assignments + " starts"
 	}
 	whatPodsHave := podsHave(ch.Node, p.Pods, assignments)

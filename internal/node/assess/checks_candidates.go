@@ -26,13 +26,14 @@ func (ch checker) candidatesFor(p problem.Problem) []candidate {
 // advised without a simulation, that untested fix replaces the eviction and the loss.
 func (ch checker) standardCandidates(p problem.Problem, edits ...candidate) []candidate {
 	fixMayHelp := p.File != "" || ch.repairOf(p) != nil
-	if !fixMayHelp { // no repair harms further pods, so only those of the problem have to be evicted
+	if !fixMayHelp {
+		// A repair could put further pods at risk. Without one, only the problem's own pods have to be evicted.
 		return slices.Concat(edits, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 	}
 	fix := candidate{actions: append(ch.gapActions(p), ch.fixAction(p))}
 	if ch.mayAdviseUntestedFix(p) {
-		// The search falls back on this copy if it cannot verify the first. It takes the copy on trust and counts no
-		// drawback, so it would not prefer an eviction or a loss.
+		// The search falls back on untestedFix if it cannot verify fix. Eviction and loss are left out, because they would
+		// never be chosen: the search counts no drawback for an untested fix.
 		untestedFix := fix
 		untestedFix.untested = true
 		return slices.Concat([]candidate{fix}, edits, []candidate{untestedFix})
@@ -132,15 +133,16 @@ func (ch checker) onlyRestores(p problem.Problem) bool {
 // because ckpt fix will run on the node itself and see more there. An archive that ckpt collect has made on a running
 // node shows as much as the node, so it does get an instruction.
 func (ch checker) gapActions(p problem.Problem) []Action {
-	// Live means that ckpt sees /proc/self. An archive that was collected on a running node has that too. But so may any
-	// other copy, such as an sos report, and the second test rules those out.
+	// Neither test is enough alone. A disk that is given with --root does not count as a copy, but it is not Live. An sos
+	// report can be Live, but it is a copy that shows less than the node.
 	seesLiveNode := ch.Node.Live && !ch.lacksLiveEvidence()
 	if !ch.needsEvidence(p) || !seesLiveNode {
 		return nil
 	}
 	g := ch.blockingGap()
 	instruction := "correct this first: " + g.Err.Error()
-	if ch.Node.Collected { // the error text comes from an archive, so it is not printed as an instruction
+	if ch.Node.Collected {
+		// The archive's sender can put any text into g.Err, so it must not become an instruction. g.Next is ckpt's own text.
 		instruction = ch.command.verifyOnNode()
 	}
 	return []Action{{Kind: Manual, File: g.Path, Text: cmp.Or(g.Next, instruction)}}
@@ -238,15 +240,15 @@ func (ch checker) fixAction(p problem.Problem) Action {
 func (ch checker) releaseFlagForFix(p problem.Problem) string {
 	installed := ch.Node.Kubelet.Minor()
 	knowsInstalled := installed != ""
+	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
+	if isPartialCopy && !knowsInstalled && !ch.Planned {
+		// The user plans no change, so any --kubelet merely states the installed release, which the copy does not show.
+		// ckpt fix runs on the node, and finds the release there.
+		return ""
+	}
 	userNamesRelease := len(ch.Node.Releases) > 0
 	asksAboutOtherRelease := userNamesRelease && ch.Start.Release != installed
-	// A partial copy of the node may not show the release, but ckpt fix will find it on the node and needs no flag. If such a
-	// copy shows no running kubelet either, --kubelet is taken to name the installed release, so it does not set Planned.
-	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
-	willBeFound := isPartialCopy && !knowsInstalled && !ch.Planned
 	switch {
-	case willBeFound:
-		return ""
 	case asksAboutOtherRelease:
 		return " --kubelet " + ch.command.versionAsked(ch.Start.Release)
 	case knowsInstalled:

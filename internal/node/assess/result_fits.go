@@ -9,7 +9,9 @@ import (
 )
 
 // Fits simulates the admission of a new pod on the node. The verdict is unknown if the simulated releases disagree.
-// podArgument is the value of --fits that describes the same pod in a command on another machine.
+//
+// podArgument is used only in advice. If ckpt suggests running ckpt explain --fits on the node itself, it is printed as
+// the value of that flag.
 func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 	var fits []Fit
 	var releases []string

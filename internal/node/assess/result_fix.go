@@ -38,8 +38,9 @@ type Fix struct {
 // asks for that with --boot or --allow-loss. But it never adapts them if the kubelet's release or other necessary evidence
 // is missing.
 //
-// Without --allow-loss, optional changes that harm pods are then removed. A change is optional unless the kubelet needs
-// it in order to start, or it frees unused entries to make room for pods.
+// Without --allow-loss, optional changes are then removed. A change is optional unless the kubelet needs it in order to
+// start, or it frees unused entries to make room for pods. A harmless one, such as rebuilding a missing file, stays if it
+// may protect running pods. But --boot keeps none, because it is limited to the changes that are needed.
 func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, error) {
 	before, err := Node(ctx, snap, Options{Flags: o.Flags, PodList: o.PodList})
 	if err != nil {
@@ -58,8 +59,8 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 		plan, err = remedy.Find(ctx, ch.startInput())
 	}
 	if err == nil && !o.AllowLoss {
-		// At boot, or if no pod is at risk, the harmless optional changes are removed too.
-		dropHarmlessToo := o.Boot || snap.Running.Idle() || before.Outcome != Bad
+		mayProtectRunningPods := before.Outcome == Bad && !snap.Running.Idle()
+		dropHarmlessToo := o.Boot || !mayProtectRunningPods
 		err = plan.DropOptionalChanges(dropHarmlessToo)
 	}
 	if err != nil {

@@ -110,9 +110,8 @@ func (r *Result) reportProblem(o *occurrence, severityOfStop kubelet.Severity) {
 	if advice.Do != "" {
 		f.Hint = advice.Do
 	}
-	// With --strict, a finding with the severity of a warning must fail the run. The outcome may not be bad, as when only
-	// some of the possible releases have the problem. Then only an entry in r.Warnings fails the run. addFinding makes no
-	// such entry for a finding of another severity.
+	// --strict fails on a bad outcome, or on any entry in r.Warnings. So if the outcome is not bad, as when only some of the
+	// possible releases have the problem, a warning must be listed there. addFinding lists f only if its severity is warning.
 	strictNeedsEntry := r.Options.Strict && r.Outcome != Bad
 	printAsWarning := o.Warning || strictNeedsEntry
 	r.addFinding(f, printAsWarning)

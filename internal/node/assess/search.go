@@ -326,7 +326,9 @@ func (t *trial) runFix() bool {
 		}
 		t.open = append(t.open, o)
 	}
-	// The operator edits the configuration before running ckpt fix, which then cannot see the previous one.
+	// From here on, t.fixed is used to predict whether the real ckpt fix has doubts about pods and asks for --allow-loss.
+	// That command runs after the operator's edits, so it cannot see with which configuration the pods were admitted.
+	// This changes only the doubts, so the obstacles above stay valid.
 	editsConfig := len(before.Settings) > 0 || slices.ContainsFunc(t.actions(), func(a Action) bool { return a.edit != nil })
 	if editsConfig {
 		t.fixed = newChecker(t.fixed.withConfigOverwritten())
@@ -365,8 +367,8 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 			continue
 		}
 		o := t.search.newObstacle(t.fixed, p)
-		// The search ranks plans by their drawbacks, such as loses and concedes. In a plan where A loses its entry without
-		// ckpt fix, the harm to B goes unnoticed. This plan must not rank lower for dealing with B, so those two are cleared.
+		// A rival plan, in which A loses its entry without ckpt fix, harms B just as much, but the search does not notice.
+		// Clear the drawbacks of the candidates for B, so that t does not rank below that rival.
 		for i := range o.candidates {
 			o.candidates[i].loses, o.candidates[i].concedes = false, false
 		}

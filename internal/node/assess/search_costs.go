@@ -8,10 +8,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// addFixCosts adds to the solution's costs what the ckpt fix of the simulated plan t takes from pods. It returns that
-// command, with --allow-loss if pods may be harmed, or nil if the plan needs no fix. If a list of pods may avoid the
-// harm, it returns a command with --pods, followed by the one with --allow-loss as an alternative.
-func (out *solution) addFixCosts(t *trial) []Action {
+// adviseFix returns the ckpt fix command that the plan t needs, or nil if it needs none. It records in out.costs what pods
+// lose by that command.
+//
+// The command has --allow-loss if pods may be harmed. If a list of pods may avoid the harm, the result is a command with
+// --pods, followed by the one with --allow-loss as an alternative.
+func (out *solution) adviseFix(t *trial) []Action {
 	if t.fix == nil {
 		return nil
 	}
@@ -22,7 +24,7 @@ func (out *solution) addFixCosts(t *trial) []Action {
 		losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
 		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
 	}
-	if t.isSimulated() && !needsConsent {
+	if !needsConsent && t.isVerifiable() { // the changes take nothing from pods, but starting the kubelet still may
 		needsConsent = t.startNeedsConsent()
 		out.addDoubtAboutStart(t, needsConsent)
 	}
@@ -61,6 +63,9 @@ func (out *solution) addDoubtAboutStart(t *trial, needsConsent bool) {
 
 // fixRisksRunningPods reports whether the plan's ckpt fix starts or restarts a kubelet that may harm running pods. It is
 // false if the files are for another release, because ckpt fix then leaves the kubelet stopped.
+//
+// A restart has to be proven safe, so any missing evidence makes it risky. Starting a stopped kubelet is risky only if
+// pods are seen running, and ckpt predicts harm or has a specific doubt about their admission or eviction.
 func (t *trial) fixRisksRunningPods() bool {
 	after := t.fixed
 	if isOtherRelease(after.Node, after.Start.Release) {

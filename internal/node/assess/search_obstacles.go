@@ -117,7 +117,7 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	costless := newSearch(installed)
 	costless.onlyFree = true
 	repair := costless.cheapestFrom(plan{})
-	if repair == nil || !repair.isSimulated() || len(repair.lossyChanges()) > 0 {
+	if repair == nil || !repair.isVerifiable() || len(repair.lossyChanges()) > 0 {
 		return nil, false
 	}
 	needs = slices.DeleteFunc(repair.actions(), Action.isFix) // ckpt fix is added again below

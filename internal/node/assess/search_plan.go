@@ -88,9 +88,9 @@ func (p plan) hasStepFor(pr problem.Problem, proofs ...proof) bool {
 	return slices.ContainsFunc(p.steps, func(st step) bool { return idOf(st.Problem) == id && slices.Contains(proofs, st.proof()) })
 }
 
-// isSimulated reports whether the simulation can verify every step of the plan. A step that lets its problem happen and
+// isVerifiable reports whether the simulation can verify every step of the plan. A step that lets its problem happen and
 // repairs the harm afterwards, such as by restarting the pods, needs no verifying.
-func (p plan) isSimulated() bool {
+func (p plan) isVerifiable() bool {
 	for _, st := range p.steps {
 		isUnverified := st.proof() == byTrust
 		if isUnverified && !st.letsLossHappen {

@@ -33,7 +33,7 @@ func (x *search) solve() solution {
 		return out
 	}
 	out := solution{simulated: best.isProven()}
-	fixActions := out.addFixCosts(best)
+	fixActions := out.adviseFix(best)
 	closingActions := out.addActions(best, fixActions)
 	out.addProblems(best, fixActions, closingActions)
 	out.addDetailsOfSteps(best)
@@ -49,7 +49,7 @@ func (x *search) solve() solution {
 func (t *trial) isProven() bool {
 	endIsKnown := t.fixed.evidence().gap() == nil && !slices.ContainsFunc(t.search.obstacles(t.fixed), t.isUnknowable)
 	allPodsCanReturn := t.costsOnReturn == nil
-	return t.isSimulated() && endIsKnown && allPodsCanReturn
+	return t.isVerifiable() && endIsKnown && allPodsCanReturn
 }
 
 // addDetailsOfSteps adds the costs and the alternatives of each step of the advised plan, best. For a step that leaves
@@ -112,7 +112,7 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 // plan t. It also adds the actions that recreate those pods. It adds nothing if the plan has a step whose result could
 // not be simulated.
 func (out *solution) addPinningAdvice(t *trial) {
-	if !t.isSimulated() {
+	if !t.isVerifiable() {
 		return
 	}
 	note, actions := t.fixed.evict.pinningAdvice()
@@ -177,7 +177,11 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	d := o.at.describe(o.Problem)
 	unchangedNode := t.search.node
 	if showsOnlyAfterRepairs := o.at != unchangedNode; showsOnlyAfterRepairs {
-		d = t.wordAsHidden(d, unchangedNode.stops())
+		if d.Stops {
+			d = t.wordHiddenStop(d, unchangedNode.stops())
+		} else {
+			d = wordHiddenHarm(d, unchangedNode.stops())
+		}
 	}
 	ownSteps := filter(t.steps, func(st step) bool { return idOf(st.Problem) == idOf(o.Problem) })
 	notes := addOnce(nil, d.note)
@@ -197,27 +201,33 @@ func (t *trial) describe(o obstacle, fix []Action) Problem {
 	return d
 }
 
-// wordAsHidden rewords a problem d that shows only after another one is solved. For example, once a corrupt
-// cpu_manager_state is restored, it may turn out to be for another policy. The answer's first line is made of
-// headlines, so d loses its headline if that would claim a failure or a harm that the node does not face yet. stopsNow
-// says whether the kubelet fails on the node as it is. The result has Stops set only if both d.Stops and stopsNow are true.
-func (t *trial) wordAsHidden(d Problem, stopsNow bool) Problem {
-	if harmsPods := !d.Stops; harmsPods {
-		// If the kubelet starts now, the first line would show this headline, and claim a harm that pods do not face yet.
-		// A rejection at admission is the exception. Pods may face it now, but the checks do not report it while
-		// assignments are missing.
-		wouldBeInFirstLine := !stopsNow
-		if wouldBeInFirstLine && !isReadmission(d.Problem) {
-			d.headline = ""
-		}
-		return d
+// wordHiddenHarm rewords a problem d that harms pods, and that shows only after another problem is solved. It removes the
+// headline if the answer's first line would otherwise claim a harm that pods do not face yet. stopsNow says whether the
+// kubelet fails on the node as it is.
+func wordHiddenHarm(d Problem, stopsNow bool) Problem {
+	wouldBeInFirstLine := !stopsNow
+	// Pods may face a rejection at admission already. It was hidden only because the checks leave rejections out while a
+	// state file lacks the CPUs or memory of running pods (see makesRedundant).
+	mayHappenNow := isReadmission(d.Problem)
+	if wouldBeInFirstLine && !mayHappenNow {
+		d.headline = ""
 	}
+	return d
+}
+
+// wordHiddenStop rewords a problem d that stops the kubelet, and that shows only after another problem is solved. For
+// example, once a corrupt cpu_manager_state is restored, it may turn out to be for another policy. The answer must not
+// claim a failure that the node does not face yet, so d.Stops becomes stopsNow: whether the kubelet fails on the node as
+// it is.
+func (t *trial) wordHiddenStop(d Problem, stopsNow bool) Problem {
 	// t.met are all problems that the plan has come across.
 	followsFromOther := slices.ContainsFunc(t.met, func(o obstacle) bool { return d.FollowsFrom(o.Problem) })
-	isOwnFaultOfFile := d.File != "" && !followsFromOther
+	withoutWording := Problem{Problem: d.Problem}
 	switch {
-	case !isOwnFaultOfFile: // drop all wording, so that only the finding remains
-		d = Problem{Problem: d.Problem}
+	case followsFromOther: // the wording of that other problem explains this one too
+		d = withoutWording
+	case d.File == "": // it is not in a state file, so the plan's own edits of the configuration may have caused it
+		d = withoutWording
 	case !stopsNow: // the first line says that the kubelet starts, so the headline becomes only a cause
 		d = Problem{Problem: d.Problem, cause: d.headline}
 	default: // the kubelet fails now, and the headline gives one more reason for that
