@@ -116,8 +116,8 @@ func (s *search) tryAddedCPUEntry(c *cpuSets) {
 	for i, p := range c.places {
 		// The added entry may be the container at p, or the whole pod around it.
 		for entry := p.node; isMapEntry(entry) && !s.stopped(); entry = entry.Up {
-			// Collect the CPUs from p to the end of the entry. For a pod, the candidate that matters is the one from its first
-			// container, which has all of its CPUs. The later containers only add candidates with fewer CPUs.
+			// Collect the CPUs from p to the end of the entry. A pod is visited once for each of its containers, and only the
+			// first visit collects all of its CPUs. The other visits are harmless, because try tests each against the checksum.
 			assigned := new(big.Int)
 			for j := i; j < len(c.places) && c.places[j].From < entry.To; j++ {
 				assigned.Or(assigned, c.sets[j])

@@ -162,9 +162,11 @@ func (x *Explanation) locate(blob []byte, v Version, offsetInValue int) {
 	})
 }
 
-// pinpoint fills in x for a damaged file that cannot be parsed, and so cannot be compared value by value. was is the
-// original file, and now is the damaged one. x describes the range from the first to the last byte in which they
-// differ, in the first of these ways that applies:
+// pinpoint fills in x for a damaged file that cannot be parsed, and so cannot be compared value by value. now is the
+// damaged file. was is its original, which was reconstructed either by guessing a few bytes, or from a second copy of
+// the state in the same file.
+//
+// x describes the range from the first to the last byte in which was and now differ, in the first of these ways that applies:
 //   - The range has NUL bytes: x says where the damage starts.
 //   - It lies within one name or value: x shows all of that name or value, unless it may contain secrets.
 //   - It is short: x shows the changed bytes.
@@ -199,7 +201,7 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 		x.Offset, x.Length = int64(around.from), int64(len(newText))
 	case wasEnd-from <= maxShown && nowEnd-from <= maxShown:
 		x.Kind, x.Old, x.New = KindByte, unescaped(was[from:wasEnd]), unescaped(now[from:nowEnd])
-	default: // only a second copy of the state in the file can have restored so many bytes
+	default: // too many bytes to have been guessed, so the original comes from the second copy
 		x.Kind = KindHalves
 		x.Text = "one of the two copies of the state in the file is damaged, and can be restored from the other"
 	}

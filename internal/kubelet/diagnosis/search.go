@@ -176,8 +176,9 @@ func (s *search) recordPlausible(changes ...change) {
 
 // tryOldValue tests whether old is the original name or value at p, and records a match if so.
 func (s *search) tryOldValue(p *place, old string) {
-	// Skip the current value, with which the checksum is known not to match. A value that is not hashed verbatim, such as a
-	// quantity, is tried all the same, because its text may be hashed differently once it is parsed again.
+	// Skip the value that the file has now, because the checksum is known not to match with it. Only a verbatim value is
+	// sure to be that value. Others are normalized: if the file has the quantity "1000m", currentValue is "1". The two
+	// have different checksums, so "1" may be the original.
 	if p.isVerbatim && old == p.currentValue() {
 		return
 	}

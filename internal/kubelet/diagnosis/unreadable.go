@@ -96,19 +96,8 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 	if s == nil {
 		return
 	}
-	nameInBlob := damaged.Name
-	if damaged.isName {
-		nameInBlob = unusedNUMANode
-	}
-	// damaged is a position in the file, but the search works on the text that the checksum covers. Look for the place in that
-	// text that Find maps to damaged. The placeholder moves only later text, so damaged.Start is valid in blob too.
 	s.eachPlace(func(p *place) {
-		// Find is slow. It goes by the index for an element of a list and by the name for a member, so one of them must agree.
-		mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == nameInBlob)
-		if !mayBeSame {
-			return
-		}
-		if inFile := s.file.Find(p.node); inFile != nil && inFile.Start == damaged.Start {
+		if s.isPlaceholderFor(p, damaged) {
 			s.tryNear(p, damaged.currentValue())
 		}
 	})
@@ -121,6 +110,22 @@ func (e *explainer) searchWithPlaceholder(blob []byte, damaged *place) {
 			return
 		}
 	}
+}
+
+// isPlaceholderFor reports whether p, a place in the text that the checksum covers, has the placeholder that replaced
+// damaged. damaged is a place in the damaged file, and s.file is that file with the placeholder.
+func (s *search) isPlaceholderFor(p, damaged *place) bool {
+	wantedName := damaged.Name
+	if damaged.isName { // the only names that can fail to decode are the IDs of NUMA nodes
+		wantedName = unusedNUMANode
+	}
+	// Find is slow, so first rule out most places. A list element must have the same index, and a member the same name.
+	mayBeSame := p.isName == damaged.isName && (p.Index == damaged.Index || p.Name == wantedName)
+	if !mayBeSame {
+		return false
+	}
+	inFile := s.file.Find(p.node)
+	return inFile != nil && inFile.Start == damaged.Start // the placeholder has moved only the text after it
 }
 
 // tryNear searches for the original of damaged, a name or value that could not be decoded and was replaced by a
@@ -140,15 +145,16 @@ func (s *search) tryNear(p *place, damaged string) {
 // copies and parses the file again, so a very large file is not searched.
 func (e *explainer) explainSyntaxError([]Version) {
 	const maxFileSize = 4 << 20
-	bytesRead, broken := oldjson.SyntaxOffset(oldjson.Unmarshal(e.blob, new(json.RawMessage)))
-	if !broken || len(e.blob) > maxFileSize {
+	fault := jsonfault.Find(e.blob)
+	if fault == nil || len(e.blob) > maxFileSize {
 		return
 	}
+	bytesRead, _ := oldjson.SyntaxOffset(fault.Err) // the error of a fault is always a syntax error
 	errorAt := int(bytesRead) - 1
 	if e.mendLastString(errorAt) {
 		return
 	}
-	if fault := jsonfault.Find(e.blob); fault == nil || fault.Reason == jsonfault.Truncated {
+	if fault.Reason == jsonfault.Truncated {
 		// The file may only seem truncated, because its closing brace was overwritten.
 		if last := len(e.blob) - 1; e.blob[last] != ',' { // after a comma, more than the brace is missing
 			e.mendWith(last, last+1, "}")

@@ -103,8 +103,9 @@ func Unreadable[S any](kind Kind[S], q *Question, readError func(path string) er
 // restore simulates kubelet k of generation g reading the file, and fills in result. That includes the data that the
 // kubelet ignores, and whether it still starts.
 //
-// canonical is j.Content, the file's whole content, in the form that a kubelet writes. Lost data is found by comparing
-// with that form, so that a different spelling does not count as a loss. canonical is nil if the file does not decode.
+// canonical is j.Content converted to the form that a kubelet writes, or nil if the file does not decode. Lost data is
+// found by comparing with that form, so that a different spelling does not count as a loss. The conversion leaves out CPUs
+// that are listed by container ID.
 func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, canonical *S, result *Restored[S]) {
 	restored, err := j.runAttempts(g, k, result)
 	result.setOutcome(j.kind, restored, err, k, &j.Node)
@@ -121,7 +122,7 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, canonical *S, 
 	result.Outcome = Lossy
 	result.Stops = whatStopsKubelet(j.kind, Faults(j.kind, restored))
 	if result.Stops == "" {
-		// Ask the kind what follows from the loss. It gets j.Content, because canonical omits CPUs that are listed by container ID.
+		// Ask the kind what follows from the loss. It needs the CPUs that are listed by container ID too, so it gets j.Content.
 		result.Stops, result.Frees = j.kind.Without(j.Content, restored)
 	}
 }

@@ -68,20 +68,19 @@ func droppedBy[S any](kind Kind[S], content *S, k release.Kubelet, node *Node) m
 	return dropped
 }
 
-// BothHalves returns the two copies of the state in the file blob, in a form in which the caller can compare them. Both
-// results are nil if v stores the state only once.
-//
-// legacy is the copy for older kubelets. The copy for newer kubelets is passed in as content, and can have fields that
-// the older copy cannot store. agreeing is content without those fields. It is what legacy would be if the copies
-// agreed.
+// BothHalves returns the state that the file blob stores for older kubelets (legacy), and what that state should be
+// (agreeing). agreeing is derived from content, the state that the same file stores for newer kubelets. Both results are
+// nil if v stores the state only once.
 func (v *Version[S]) BothHalves(blob []byte, content *S) (legacy, agreeing *S, err error) {
 	stored, ok := v.New().(Halves[S])
 	if !ok {
 		return nil, nil, nil
 	}
-	rewritten := v.New().(Halves[S]).Legacy()
-	err = errors.Join(json.Unmarshal(blob, stored), rewritten.Write(content))
-	return stored.Legacy().Content(), rewritten.Content(), err
+	decodeErr := json.Unmarshal(blob, stored)
+	// Writing content in the older format and reading it back drops the fields that only the newer format has.
+	inOlderFormat := v.New().(Halves[S]).Legacy()
+	writeErr := inOlderFormat.Write(content)
+	return stored.Legacy().Content(), inOlderFormat.Content(), errors.Join(decodeErr, writeErr)
 }
 
 // quotedKey matches a map key in a path, such as ["app"].

@@ -113,7 +113,7 @@ func (s *State) hasNoNils() bool {
 }
 
 // withoutNils returns a copy of s in which nil maps and lists are empty instead, as in the kubelet's own copy of the
-// state. Null NUMA nodes stay nil, and so does PodEntries if it has no entries.
+// state. A null NUMA node and a node's null MemoryMap stay nil, as they do there. PodEntries is nil if it has no entries.
 func (s *State) withoutNils() *State {
 	out := &State{PolicyName: s.PolicyName, MachineState: make(Nodes, len(s.MachineState)), Entries: make(Containers, len(s.Entries))}
 	for id, node := range s.MachineState {

@@ -62,8 +62,8 @@ func copyByKind(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		}
 		dst.Set(src)
 	case reflect.Interface:
-		// An interface always comes here through copyWithSkippedParts, which has already assigned src to dst. The content
-		// stays shared, and is copied only to look for a loss.
+		// dst already has src's value: an interface type is never exact, so the caller is copyWithSkippedParts, which has
+		// assigned it. What remains is to check that JSON can represent the content, by making a copy that is thrown away.
 		if !src.IsNil() {
 			content := src.Elem()
 			discarded := reflect.New(content.Type()).Elem()
@@ -134,7 +134,8 @@ func copyFields(p *plan, dst, src reflect.Value, depth int, onlyStored bool) *lo
 		if f.role != stored {
 			continue
 		}
-		// For omitempty, only an empty slice is skipped. A map must go through copyValue, so that it is not nil in dst.
+		// With onlyStored, a map must go through copyValue, so that it is not nil in dst. So omitempty skips only an empty slice.
+		// omitzero does not occur with onlyStored, because a struct with that option is never exact.
 		isEmptySlice := from.Kind() == reflect.Slice && from.Len() == 0
 		omittedByTag := (f.omitZero && from.IsZero()) || (f.omitEmpty && isEmptySlice)
 		if omittedByTag { // dst keeps what it started with: src's value, or with onlyStored the zero that decoding would leave

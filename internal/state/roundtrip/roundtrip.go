@@ -45,8 +45,8 @@ func marshal(value, decoded reflect.Value) ([]byte, error) {
 	return newNotation, nil
 }
 
-// marshalAsIs encodes value once, with nil maps written as empty ones, and sets decoded to the result of decoding that JSON. It
-// fails if that result would differ from value.
+// marshalAsIs encodes value once, and sets decoded to the result of decoding that JSON. It fails if that result would differ from
+// value. Nil maps become empty ones, both in the JSON and in decoded.
 func marshalAsIs(value, decoded reflect.Value) ([]byte, error) {
 	p := planOf(value.Type())
 	// A nil pointer is stored as the zero value that it could point to, and not as null.
@@ -69,7 +69,7 @@ func marshalAsIs(value, decoded reflect.Value) ([]byte, error) {
 	if lost := (comparer{seen: visits{}}).compare(p, encoded, decoded); lost != nil {
 		return nil, lost
 	}
-	fill(p, decoded, visits{})
+	fill(p, decoded, visits{}) // decoding leaves a map nil if the JSON omits it, as with omitempty
 	return data, nil
 }
 

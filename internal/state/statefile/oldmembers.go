@@ -127,8 +127,10 @@ func takeExport(members object) *Export {
 	return &export
 }
 
-// takeGuards removes the guards from members, and returns their names, sorted. A guard is a JSON member with the value guardValue.
-// A version of the program from before it used a checkpoint.State cannot decode that value, and so refuses the file.
+// takeGuards removes the guards from members, and returns their names, sorted.
+//
+// A guard is a JSON member with the value guardValue. It stands where the calling program kept its data before it adopted
+// checkpoint.State. After a rollback, the old release cannot decode the guard, and fails instead of reading the file as empty.
 func takeGuards(members object) (names []string) {
 	for name, value := range members {
 		isList := bytes.HasPrefix(value, []byte("[")) // checked first, so that large objects need not be compacted

@@ -53,19 +53,22 @@ func parseState2(text []byte, members object, selfChecked []string) File {
 func splitMembers(members object, selfChecked []string) File {
 	export := takeExport(members)
 	guards := takeGuards(members)
-	// A missing or malformed checksum stays 0.
-	var singleSum checksum.Checksum
 	var sums []checksum.Checksum
-	_ = json.Unmarshal(members[sumMember], &singleSum)
-	_ = json.Unmarshal(members[sumsMember], &sums)
-	// Normally a file without the member "checksum" is damaged. There are two exceptions. In a file with an export, the old
-	// program may use the name for itself. And a file without a list of checksums may have them inside its versions.
-	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
-	singleSumRequired := export == nil && !reliesOnOwnSums
-	if singleSumRequired || members[sumMember] != nil {
-		sums = append(sums, singleSum) // if it is 0, it matches no version, and verifyVersions marks the file as damaged
+	_ = json.Unmarshal(members[sumsMember], &sums) // a missing or malformed list verifies no version
+	hasSingleSum := members[sumMember] != nil
+	if hasSingleSum {
+		var singleSum checksum.Checksum
+		_ = json.Unmarshal(members[sumMember], &singleSum) // a malformed checksum stays 0, which verifyVersions reports as damage
+		sums = append(sums, singleSum)
 	}
 	f := verifyVersions(members, sums, selfChecked)
+	// The member "checksum" may be absent in two cases. If it was part of the export, takeExport has removed it. And a file
+	// without a list of checksums may have them inside its versions.
+	reliesOnOwnSums := members[sumsMember] == nil && len(selfChecked) > 0
+	mayLackSingleSum := export != nil || reliesOnOwnSums
+	if !hasSingleSum && !mayLackSingleSum {
+		f.Damaged = true
+	}
 	f.Export, f.Guards = export, guards
 	return f
 }

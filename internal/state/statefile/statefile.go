@@ -67,8 +67,8 @@ func (f File) Intact() (names []string) {
 }
 
 // Parse reads any text, and reports damage in the result. selfChecked names the versions whose JSON has its own checksum member
-// (see migrate.Version.Checksummed). In a State2 file, such a version is intact if either that checksum or one of the file's
-// matches.
+// (see migrate.Version.Checksummed). In a State2 file, such a version is intact if its own checksum matches, or if one of the
+// file's checksums does.
 func Parse(text []byte, selfChecked ...string) File {
 	members := membersOf(text)
 	var f File
