@@ -19,7 +19,11 @@ import (
 // It leaves out findings that are only informational, and the faults that [Find] judges. All other faults become
 // warnings, even those that are errors for the file alone, because the kubelet accepts the file.
 func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (all []kubelet.Finding) {
-	if blob, found := in.Files[onlyFile]; found {
+	if onlyFile != "" {
+		blob, found := in.Files[onlyFile]
+		if !found { // for example, the file is deleted before the kubelet starts
+			return nil
+		}
 		in.Files = startup.Files{onlyFile: blob}
 	}
 	f := &finder{input: &in, results: results}
