@@ -210,5 +210,10 @@ func keepsReservedMemoryAndUsedHugePages(before, after *kubelet.NUMANode) bool {
 			return false
 		}
 	}
+	for name, now := range after.MemoryMap {
+		if isNewSize := before.MemoryMap[name] == nil; isNewSize && now != nil && now.SystemReserved > 0 {
+			return false
+		}
+	}
 	return true
 }
