@@ -134,10 +134,10 @@ const (
 	Maybe When = "maybe"
 )
 
-// FlagFile returns the file in which to edit a flag such as "--reserved-cpus", or "" if no file is known. In order of
-// preference, that is:
+// FlagFile returns the file in which to edit a flag such as "--reserved-cpus", or "" if no file is known. flag may also be a
+// stray argument that the kubelet refuses. In order of preference, the result is:
 //  1. the last file that sets the flag;
-//  2. the file of an argument with exactly this text, since a word that the kubelet refuses need not be a flag;
+//  2. the file that has an argument with exactly this text;
 //  3. the last file that sets any flag.
 func (l *Layout) FlagFile(flag string) string {
 	lastFileWithFlags := ""

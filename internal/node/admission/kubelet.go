@@ -122,8 +122,9 @@ func New(in *startup.Input, start *startup.Result) *Kubelet {
 	if in.Previous != "" && in.Previous != start.Release { // an upgrade or a rollback
 		k.releaseChanged = true
 		k.containerHashChanged = hashesImageOnly.Has(in.Previous) != hashesImageOnly.Has(start.Release)
-		// The settings are those for the next start, so a gate that is off in them may have been on for the previous kubelet.
-		previousWroteRequests := in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize) || writesStatus.Has(in.Previous)
+		// The previous kubelet's configuration is not known. Assume that it wrote requests into statuses if its release does so
+		// by default, or would do so with today's configuration.
+		previousWroteRequests := writesStatus.Has(in.Previous) || in.SettingsIn(in.Previous).GateOn(startup.GateInPlaceResize)
 		k.statusesLackRequests = !previousWroteRequests
 	}
 	k.binaryReplaced = in.Since.Binary

@@ -251,8 +251,8 @@ func (k *Kubelet) needsUnrecordedHugePages(r *resident, pod *Pod) bool {
 }
 
 // containerOf converts known, a container of pod r in the inventory, to the form in which the starting kubelet's
-// managers see it. If the container's resources are not recorded, it gets the requests that the inventory has inferred,
-// and counts as Guaranteed.
+// managers see it. If the container's resources are not recorded, it gets the requests that the inventory has inferred.
+// It then counts as Guaranteed, so that the QoS class of its pod alone decides whether it gets exclusive CPUs and memory.
 func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container {
 	c := container{name: known.Name, role: cmp.Or(known.Role, inventory.App), requests: amounts(known.Inferred), guaranteed: true}
 	isInitInUnknownState := c.role == inventory.Init && known.State == inventory.StateUnknown // it has probably completed
@@ -275,11 +275,11 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	return c
 }
 
-// matchDeviceRequests adjusts a container's device requests to the devices that it was assigned. counts has the number of
-// those devices by resource, and replaces the recorded requests.
+// matchDeviceRequests adjusts a container's device requests to its devices in the device checkpoint. Both arguments describe
+// those devices, by resource. counts is empty unless the file is intact, while restored is read even if the checksum is wrong.
 //
-// restored are the container's devices in the device checkpoint. If the container is running, its request for an extended
-// resource that restored lacks is dropped, because a starting kubelet gives a running container no new devices.
+// The numbers in counts replace the recorded requests. A running container also loses its request for any extended resource
+// that restored lacks, because a starting kubelet gives a running container no new devices.
 func (c *container) matchDeviceRequests(counts inventory.Amounts, restored devicesByResource) {
 	maps.Copy(c.requests, counts)
 	if c.stopped {
@@ -334,8 +334,8 @@ func isInit(c container) bool { return c.role == inventory.Init }
 // mostCPUFirst compares containers so that sorting puts the largest CPU request first.
 func mostCPUFirst(a, b container) int { return cmp.Compare(b.requests[cpu], a.requests[cpu]) }
 
-// orderByCreation sorts the containers of pod, a candidate spec for r, in the order in which they were created. If the
-// times are equal, the largest CPU request comes first.
+// orderByCreation sorts the containers of pod, a candidate spec for r, in the order in which they were created. All creation
+// times must be known. Equal times do not show the order, so it makes the same guess as guessOrders: the largest CPU request first.
 //
 // It also marks the sidecars. A container that is not an init container, but was created before one, must be a sidecar.
 func (r *resident) orderByCreation(pod *Pod) {

@@ -103,9 +103,9 @@ func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
 // toLoss describes the loss of a pod that was rejected, or got other assignments, in at least one simulated restart.
 // The loss is certain only if all restarts ended alike.
 //
-// The loss is also uncertain if the pod is a static pod that may keep its UID, because the simulation gave it a new one.
-// moreMayBeFree is set if any such static pod took new CPUs, memory or devices in the simulation. In reality those may stay
-// free, which makes the loss of every pod uncertain.
+// The simulation gives a static pod a new UID whenever the real pod may get one. If the real pod may also keep its UID, its loss
+// is uncertain. moreMayBeFree says that some pod of that kind, on this node, took new CPUs, memory or devices in the simulation.
+// In reality those may stay free, which makes the loss of every pod uncertain.
 func (p *podResult) toLoss(moreMayBeFree bool) Loss {
 	rejected := p.rejection != nil
 	outcomesDiffer := p.mayKeepAssignments || (rejected && p.moved)

@@ -182,8 +182,8 @@ func (k *Kubelet) showsHiddenPodLevel(r *resident) bool {
 	if pod.podLevel != nil {
 		return false // the pod-level requests are known
 	}
-	// Without a spec, pod.guaranteed is not the QoS class. It is true if the pod has assignments, or is Guaranteed and shows no
-	// sign that the managers have skipped it (see seemsSkipped).
+	// Both signs need a pod that the managers have skipped. In an inferred spec, guaranteed means that they manage the pod, and is
+	// always set if the pod has assignments (see specWithoutContainers). So the pods that get past this test have none.
 	if isManaged := pod.guaranteed; isManaged {
 		return false
 	}

@@ -158,8 +158,8 @@ func (f *waitingFinder) getsContainerEntries(p *inventory.Pod) bool {
 		return false
 	}
 	// If the containers' recorded resources do not make the pod Guaranteed, pod-level resources must have done so, even if no
-	// file records them.
-	containersDoNotQualify := !holdings.IsGuaranteed(p.Allocated) // false if nothing is recorded
+	// file records them. IsGuaranteed is true for an empty record, so a pod without a record does not show this sign.
+	containersDoNotQualify := !holdings.IsGuaranteed(p.Allocated)
 	hasPodLevel := p.PodLevel != nil || containersDoNotQualify
 	assignedAsWhole := hasPodLevel && f.podManagersGate && f.podScope
 	skipped := hasPodLevel && !f.podManagersGate && f.skipsPodLevel
@@ -211,9 +211,10 @@ func (f *waitingFinder) guessUnlistedContainers(p *inventory.Pod) (anyRole, only
 	return anyRole, false
 }
 
-// isDebugContainer reports whether a container seems to be an ephemeral container, such as kubectl debug adds. There are
-// two signs:
-//   - Its resources are recorded, and it requests nothing.
+// isDebugContainer reports whether a container of the Guaranteed pod p seems to be an ephemeral container, such as kubectl debug
+// adds. There are two signs:
+//   - Its resources are recorded, and it requests nothing. A regular container of a Guaranteed pod has requests, unless the pod
+//     has pod-level resources. Mistaking that one for a debug container is harmless, since it gets no exclusive CPUs or memory.
 //   - It has not started, and allocated_pods_state omits it although that file lists all regular containers of the pod.
 func (f *waitingFinder) isDebugContainer(p *inventory.Pod, c inventory.Container) bool {
 	if c.Resources != nil {

@@ -119,6 +119,7 @@ func isNumberType(goType string) bool { return strings.Contains(goType, "int") |
 // Literal returns value as it must be written in YAML for the named field. It adds quotes if the field takes a string,
 // and YAML would read the bare value as a number, a boolean or null.
 func (*Source) Literal(name, value string) string {
+	// This matches string, and also lists and maps of strings, such as the map[string]string of "systemReserved.cpu".
 	takesString := strings.HasSuffix(fieldOf(name).kind, "string")
 	doc, err := toJSON([]byte(value))
 	if !takesString || err != nil {

@@ -55,7 +55,8 @@ func (l *loader) overlayWithDropIns(fields map[string]any, dir *File, dropIns []
 		return walkError(dir, err)
 	}
 	err := l.decodeLayers(fields, merged)
-	// The kubelet prints the kind and apiVersion when it refuses its configuration, and decodeLayers does not update them.
+	// Such a kubelet ends its validation errors with the kind and apiVersion of the drop-ins, never with those of the main file.
+	// decodeLayers leaves these two fields alone, so set them here. They are empty if no drop-in has them.
 	l.config.Kind, _ = merged["kind"].(string)
 	l.config.APIVersion, _ = merged["apiVersion"].(string)
 	if err != nil {

@@ -81,8 +81,10 @@ func (v *flagValue) parse(text string) (any, error) {
 		return strings.TrimPrefix(earlier+","+text, ","), nil
 	case "taints": // the flag replaces the taints of the files, and valid taints need no further check
 		return []any{}, checkTaints(text)
-	case "vmodule": // validation only asks whether the value is empty
-		return strings.Fields(text), checkVModule(text)
+	case "vmodule":
+		// Later checks only ask whether the list of patterns is empty, so any list will do that is empty if text is.
+		standIn := strings.Fields(text)
+		return standIn, checkVModule(text)
 	}
 	return text, nil
 }

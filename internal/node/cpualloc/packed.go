@@ -30,6 +30,8 @@ type takeOptions struct {
 	// exact makes a group count as whole if all its CPUs are free. Older releases compare with the size of an average
 	// group instead, and have further counting mistakes that exact also turns off.
 	exact bool
+	// firstThreadsFirst makes acrossCores take one thread of each core before any second thread, as releases from 1.38 on do.
+	firstThreadsFirst bool
 }
 
 // newAccumulator returns an accumulator that is to collect need CPUs out of free. It has taken none yet.
@@ -249,7 +251,7 @@ func (a *accumulator) takeSingleCPUs() {
 	groups := groupCPUs(a.free, level)
 	var order []int
 	for _, id := range a.visitOrder(level) {
-		if a.acrossCores && a.exact { // from 1.38 on, the kubelet takes one thread of each core before any second thread
+		if a.acrossCores && a.firstThreadsFirst {
 			order = append(order, a.freeCPUsAcrossCores(id)...)
 		} else {
 			order = append(order, groups[id]...)

@@ -28,10 +28,11 @@ func (t *Topology) Selector(release string, options map[string]bool) Selector {
 		acrossNUMA: options[OptionAcrossNUMA],
 		chunk:      1,
 		options: takeOptions{
-			acrossCores: options[OptionAcrossCores],
-			uncore:      options[OptionUncore],
-			roundsUp:    options[OptionUncore] && uncoreRoundsUp.Has(release),
-			exact:       exact,
+			acrossCores:       options[OptionAcrossCores],
+			uncore:            options[OptionUncore],
+			roundsUp:          options[OptionUncore] && uncoreRoundsUp.Has(release),
+			exact:             exact,
+			firstThreadsFirst: exact,
 		},
 		how: distribution{
 			preferOneSocket:    socketAware && options[OptionBySocket],

@@ -32,17 +32,13 @@ func (src *Sources) markInitContainers(p *Pod) {
 	}
 }
 
-// looksLikeInit reports whether a container of a pod without a spec shows any sign of being an init container:
-//   - A later container reuses its CPUs or devices.
-//   - It runs, the pod's entry in allocated_pods_state omits it, and another container is stopped.
-//   - It does not run, and that entry omits it.
-//   - Its state is unknown, and its memory was released.
-//
-// A container that has stopped is no init container if that entry lists it, in a release that lists no init containers there.
-// Otherwise there are three more signs for a stopped container:
-//   - It has completed.
-//   - It is [NotRunning] while another container runs.
-//   - Its memory was released.
+// looksLikeInit reports whether a container of a pod without a spec shows a sign of being an init container. In any state, it is
+// a sign that a later container reuses its CPUs or devices. The other signs depend on its state:
+//   - Running: the pod's entry in allocated_pods_state omits it, and another container is stopped.
+//   - Not started: that entry omits it.
+//   - Unknown: that entry omits it, or its memory was released.
+//   - Any other state: that entry omits it, its memory was released, it has completed, or it is [NotRunning] while another
+//     container runs. None of these counts if the entry lists it, in a release that lists no init containers there.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	if src.isReusedByLaterContainer(p, c) {
 		return true

@@ -205,7 +205,8 @@ func (p Place) zoneDifference(other Place) time.Duration {
 	if p.source == other.source || elapsed == 0 {
 		return 0
 	}
-	// The prefixes of two lines share a time zone, so the time between them has really passed.
+	// A line can have two times: the program's own, which elapsed is based on, and that of the journal's prefix (prefixAt).
+	// The journal uses one time zone for all lines, so its times give the true interval. The rest of elapsed is the zone offset.
 	reallyElapsed, _ := timeBetween(other.prefixAt, p.prefixAt) // 0 if either line has no time in a prefix
 	const zoneStep = 15 * time.Minute                           // time zones differ by multiples of this
 	return (elapsed - reallyElapsed).Round(zoneStep)

@@ -106,22 +106,22 @@ var fileSigns = []struct{ letters, file string }{
 	{"dramanagerstate", "dra_manager_state"},
 }
 
-// leadingPart returns the end of text that belongs to a message. text is all that a record has before the message's
-// first literal phrase, and g is the message's first gap. For example:
+// leadingPart returns what a record has of a message before the message's first literal phrase: a value, or punctuation. That is a
+// suffix of beforePhrase, the record's whole text up to that phrase. g is the message's first gap. For example:
 //
 //   - for the message "{flag} is unknown", the text "error: --x " gives "--x ";
 //   - for the message "[memorymanager] failed", the text "error: [" gives "[".
-func (g gap) leadingPart(text string) string {
+func (g gap) leadingPart(beforePhrase string) string {
 	punctuation := g.after // what the catalogue's text has directly before the first phrase
-	withoutPunctuation := strings.TrimRight(text, blanks+punctuation)
-	if beginsWithValue := g.names != nil; beginsWithValue { // the value is the last word of text
+	withoutPunctuation := strings.TrimRight(beforePhrase, blanks+punctuation)
+	if beginsWithValue := g.names != nil; beginsWithValue { // the value is the last word before the phrase
 		wordStart := strings.LastIndexAny(withoutPunctuation, " \t"+quotes+"[") + 1
-		return text[wordStart:]
+		return beforePhrase[wordStart:]
 	}
-	// Keep the punctuation at the end of text, but no more of it than the message begins with.
-	trailingLength := len(text) - len(withoutPunctuation)
+	// Keep the punctuation before the phrase, but no more of it than the message begins with.
+	trailingLength := len(beforePhrase) - len(withoutPunctuation)
 	keptLength := min(trailingLength, len(punctuation))
-	return text[len(text)-keptLength:]
+	return beforePhrase[len(beforePhrase)-keptLength:]
 }
 
 // readWords stores the values of a gap, the part of a message between two literal phrases, in values. text is what the
@@ -160,7 +160,7 @@ var (
 // their names, and text is the rest of the record r after the message's last literal phrase. No phrase marks where the
 // message ends, so each value is one word, unless it is quoted, a list or free text.
 //
-// It returns the start of text, up to the end of the last value read. That becomes a part of the log excerpt that the user sees.
+// It returns the prefix of text that it has read. That becomes a part of the log excerpt that the user sees.
 // Reading stops after a list, free text or an empty value (""). It also stops at a value that may be truncated, which is
 // returned in the excerpt but is not stored.
 func (g gap) readTrailing(r *record, text string, values message.Values) string {
@@ -183,7 +183,7 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 			return text[:start] + errorText
 		case emptyValue.MatchString(text[end:]): // such as an empty list of CPUs; the words after "" are not the value
 			values[name] = ""
-			beforeQuotes, _, _ := strings.Cut(text, `""`)
+			beforeQuotes, _, _ := strings.Cut(text, `""`) // the first "" is this value, unless an earlier one has doubled quotes
 			return beforeQuotes + `""`
 		}
 		value := firstValue(text[end:start], text[start:])

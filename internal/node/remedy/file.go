@@ -37,8 +37,9 @@ func (p *planner) restore(file string) *Step {
 		return nil
 	}
 	only := &candidates[0]
-	// Without a machine to check the result against, only the file's own findings can show that it is incomplete.
-	if machineUnknown := p.fileOnly || p.restoreOnly; machineUnknown && !isFreeOfFindings(file, only.Was) {
+	// isFaulty can miss an incomplete candidate if the node's machine or configuration is unknown. That is so for a single file,
+	// and may be so with restoreOnly, which is the mode for such nodes. Then the file's own findings have to show that it is complete.
+	if nodeMayBeUnknown := p.fileOnly || p.restoreOnly; nodeMayBeUnknown && !isFreeOfFindings(file, only.Was) {
 		return nil
 	}
 	step := &Step{Does: Restore, Basis: "a checksum in the file matches the restored content, and that content is consistent", Undone: only, newBytes: only.Was}

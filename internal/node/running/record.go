@@ -192,9 +192,8 @@ func decodeSpec(blob []byte) (decoded spec, kubeletLabels labels, err error) {
 	return decoded, kubeletLabels, err
 }
 
-// Redact reduces a runtime's config.json or state.json to what this package reads. That
-// drops commands, mounts and all other variables, which can hold secrets. It returns nil if blob
-// does not decode.
+// Redact reduces a runtime's config.json or state.json to what this package reads. That drops what can hold secrets: commands,
+// mounts, and every environment variable that this package does not read. It returns nil if blob does not decode.
 func Redact(blob []byte) []byte {
 	decoded, kubeletLabels, err := decodeSpec(blob)
 	if err != nil {

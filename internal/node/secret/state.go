@@ -50,7 +50,8 @@ type maskedState struct {
 // maskDamaged masks a damaged file in such a way that a diagnosis of the result still finds the damage. original is the file
 // before the damage, and maskedDamaged is m.apply(damagedFile).
 //
-// The result has the text, and the checksums of the original before and after masking. The caller replaces the former with the latter.
+// The result's text still has the stored checksums. The caller replaces oldChecksums, which are those of the original, with
+// newChecksums, which are those of the masked original.
 func (m stateMask) maskDamaged(maskedDamaged, damagedFile, original []byte, options kubelet.Options) maskedState {
 	// Damage may have made the file look like another kind of file, so the original is judged for itself.
 	originalVerdict := kubelet.Judge(original, options)

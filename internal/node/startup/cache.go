@@ -39,13 +39,11 @@ type openedFile struct {
 	conversions  memo[writer, []byte]                   // for [Input.Convert]
 }
 
-// judge returns the file's verdict under the given options. It always checks the file, since its caller caches the result.
+// judgeAndRemember checks the file under the given options, and returns the verdict. It never reads a cache.
 //
-// If the file is intact, judge stores the verdict in f.verdict, so that [Input.Verdict] need not check the file again. Any options
-// will do, because Input.Verdict promises only the state and the content of an intact file. Other verdicts are not stored,
-// because for them Input.Verdict needs the answers of all releases.
-func (f *openedFile) judge(o kubelet.Options) kubelet.Verdict {
-	// Judge, with a capital letter, is the uncached check of the embedded kubelet.Opened.
+// As a side effect, the verdict on an intact file fills the cache of [Input.Verdict]. The options do not matter for that, because
+// Input.Verdict promises only the state and the content of an intact file. For any other file it needs the answers of all releases.
+func (f *openedFile) judgeAndRemember(o kubelet.Options) kubelet.Verdict {
 	v := f.Judge(o)
 	if v.State == kubelet.StateOK {
 		f.verdict = &v

@@ -27,7 +27,7 @@ type assignment []block
 type pod struct {
 	position          int // its index among the pods that have memory
 	assignments       []assignment
-	onlyFirstIsRandom bool // the kubelet visits the assignments in order, but may begin with any of them
+	assignmentsRotate bool // the kubelet visits the assignments in order, but may begin with any of them
 }
 
 // replayKey identifies a cached memoryReplay.
@@ -41,17 +41,17 @@ type replayKey struct {
 // The kubelet visits pods and containers in the random order of Go maps, so a replay can have several outcomes. It has
 // one round for each pod that can come first, and a budget that bounds its work. memory_walk.go explains both.
 type memoryReplay struct {
-	faults               []Step                          // blocks that cannot be replayed; the kubelet may report any of them
-	incomplete           bool                            // only some orders were tried, so there may be more outcomes
-	machine              kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
-	memoryTypes          []kubelet.ResourceName          // the types of memory that the machine has, sorted
-	nodeLists            [][]int                         // each distinct list of NUMA node IDs; see internNodes
-	blocksByNode         map[int]int                     // the number of blocks on each NUMA node
-	needed               map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
-	partitions           []*partition
-	indexInPartition     map[int]int // index of a node in its partition
-	onlyFirstPodIsRandom bool        // the kubelet visits the pods in order, but may begin with any of them
-	rounds               int         // with onlyFirstPodIsRandom, one for each pod that may come first; else 1
+	faults           []Step                          // blocks that cannot be replayed; the kubelet may report any of them
+	incomplete       bool                            // only some orders were tried, so there may be more outcomes
+	machine          kubelet.NUMANodes               // before any assignment; RebuildMemoryState fills it in
+	memoryTypes      []kubelet.ResourceName          // the types of memory that the machine has, sorted
+	nodeLists        [][]int                         // each distinct list of NUMA node IDs; see internNodes
+	blocksByNode     map[int]int                     // the number of blocks on each NUMA node
+	needed           map[kubelet.ResourceName]uint64 // the total size of all blocks; RebuildMemoryState subtracts what it assigns
+	partitions       []*partition
+	indexInPartition map[int]int // index of a node in its partition
+	podsRotate       bool        // the kubelet visits the pods in order, but may begin with any of them
+	rounds           int         // with podsRotate, one for each pod that may come first; else 1
 
 	// Working state:
 	parent        map[int]int    // union-find forest of the nodes
@@ -77,7 +77,7 @@ func (s *start) replayMemory(st *kubelet.MemoryState) *memoryReplay {
 		replay := newMemoryReplay(s.emptyMachineState(s.reservedByNode))
 		hasSortedKeys := kubelet.AsWritten(s.input.Files[MemoryManagerState], kubelet.Memory)
 		pods := replay.readPods(st, podLevel, hasSortedKeys)
-		if replay.onlyFirstPodIsRandom { // the order of the pods is fixed except for the first, so try each as the first
+		if replay.podsRotate { // the order of the pods is fixed except for the first, so try each as the first
 			replay.rounds = max(1, len(pods)) // without pods, one round is still needed to yield the empty machine
 		}
 		if len(replay.faults) == 0 {
@@ -126,9 +126,9 @@ const smallMap = 8
 // hasSortedKeys says that the file's keys are sorted, as a kubelet writes them.
 func (replay *memoryReplay) readPods(st *kubelet.MemoryState, podLevel, hasSortedKeys bool) (pods []pod) {
 	const wholePod = "" // in place of a container's name
-	replay.onlyFirstPodIsRandom = hasSortedKeys && len(st.Entries) <= smallMap
+	replay.podsRotate = hasSortedKeys && len(st.Entries) <= smallMap
 	for uid, containers := range sorted.All(st.Entries) {
-		p := pod{position: len(pods), onlyFirstIsRandom: hasSortedKeys && len(containers) <= smallMap}
+		p := pod{position: len(pods), assignmentsRotate: hasSortedKeys && len(containers) <= smallMap}
 		if podBlocks := st.PodEntries[uid].MemoryBlocks; podLevel && len(podBlocks) > 0 {
 			p.assignments = []assignment{replay.readAssignment(uid, wholePod, podBlocks)}
 		} else {

@@ -176,7 +176,7 @@ func (p *partition) onlyOutcome() (nodesState, bool) {
 //
 // If replay.budget is negative afterwards, the search was abandoned and the result is invalid.
 func (replay *memoryReplay) walkPods(st nodesState, pods []pod) stateSet {
-	if replay.onlyFirstPodIsRandom {
+	if replay.podsRotate {
 		return replay.walkPodsInOrder(st, pods)
 	}
 	// Pods with identical assignments are interchangeable, so only their number matters.
@@ -282,7 +282,7 @@ func (replay *memoryReplay) walkAllOrders(st nodesState, counts []int, restore f
 // negative to abandon the search, and returns nil.
 func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 	count := len(pd.assignments)
-	if pd.onlyFirstIsRandom { // the kubelet goes on in order from the first container, and wraps around
+	if pd.assignmentsRotate { // the kubelet goes on in order from the first container, and wraps around
 		outcomes := stateSet{}
 		for first := range count {
 			order := slices.Concat(pd.assignments[first:], pd.assignments[:first])
@@ -304,14 +304,14 @@ func (replay *memoryReplay) walkContainers(st nodesState, pd pod) stateSet {
 // sampleOrders returns the states that result from st when the memory of pods is restored in a few orders. It is used
 // when there are too many orders to try all.
 //
-// It tries the given order, the reverse order and some random ones. If only the first pod of the kubelet's order is
-// random, the caller has chosen that pod, and only the given order is tried. The assignments of a pod with onlyFirstIsRandom
-// are never shuffled, since the kubelet keeps their order. The sample omits the orders in which it begins with another of them.
+// It tries the given order, the reverse order and some random ones. If the kubelet only rotates the pods (ABC, BCA or CAB), the
+// caller has chosen the rotation, and only the given order is tried. Likewise, assignments that only rotate are never shuffled.
+// The kubelet may start at any of them, but only the start at the first is sampled.
 func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	outcomes := stateSet{}
 	try := func(order []pod) { outcomes.add(replay.stateAfter(st, assignmentsOf(order)...)) }
 	try(pods)
-	if replay.onlyFirstPodIsRandom {
+	if replay.podsRotate {
 		return outcomes
 	}
 	// Reorder copies, so that the caller's pods stay as they are.
@@ -325,7 +325,7 @@ func (replay *memoryReplay) sampleOrders(st nodesState, pods []pod) stateSet {
 	for range sampledOrders {
 		shuffle(random, pods)
 		for _, pd := range pods {
-			if !pd.onlyFirstIsRandom {
+			if !pd.assignmentsRotate {
 				shuffle(random, pd.assignments)
 			}
 		}

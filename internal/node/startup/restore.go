@@ -42,7 +42,7 @@ func (s *start) judgeForReleases(name, policy string) kubelet.Verdict {
 		if _, found := s.input.Files[name]; !found {
 			return kubelet.JudgeDirectory(options)
 		}
-		return s.input.openFile(name).judge(options)
+		return s.input.openFile(name).judgeAndRemember(options)
 	})
 }
 
