@@ -119,10 +119,10 @@ func TestAdopt(t *testing.T) {
 		"a pod that only the memory file names": {"18", CPUManagerState, func(q *Question) {
 			file(q, MemoryManagerState, &kubelet.MemoryState{PolicyName: "Static", Entries: kubelet.ContainerMemory{"p": {"c": {{NUMAAffinity: []int{0}, Type: "memory", Size: 1}}}}})
 		}, ""},
-		"less memory":           {"16", MemoryManagerState, func(q *Question) { memory(q); q.Machine.Nodes[0].Memory -= 4096 }, AdoptMemory},
-		"other reservation":     {"16", MemoryManagerState, func(q *Question) { memory(q); reserve(q, "2Gi") }, ""},
-		"new size of hugepages": {"16", MemoryManagerState, func(q *Question) { memory(q); addHugePages(q) }, AdoptMemory},
-		"new size of hugepages with a reservation": {"16", MemoryManagerState, func(q *Question) {
+		"less memory":       {"16", MemoryManagerState, func(q *Question) { memory(q); q.Machine.Nodes[0].Memory -= 4096 }, AdoptMemory},
+		"other reservation": {"16", MemoryManagerState, func(q *Question) { memory(q); reserve(q, "2Gi") }, ""},
+		"new hugepages":     {"16", MemoryManagerState, func(q *Question) { memory(q); addHugePages(q) }, AdoptMemory},
+		"new hugepages with a reservation": {"16", MemoryManagerState, func(q *Question) {
 			q.Releases = []string{"1.38"} // the first release that can reserve hugepages
 			memory(q)
 			addHugePages(q)
