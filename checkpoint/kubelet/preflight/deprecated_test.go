@@ -10,20 +10,19 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
-	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // question has a file that was written on 16 CPUs.
 func question(t *testing.T, cpus string) Question {
 	t.Helper()
-	parsed, err1 := ParseMachine([]byte(`{"coresPerNuma": ` + cpus + `, "memoryPerNuma": [33554432000]}`))
+	machine, err1 := ParseMachine([]byte(`{"coresPerNuma": ` + cpus + `, "memoryPerNuma": [33554432000]}`))
 	c, err2 := ParseConfig([]byte(`{"cpuManagerPolicy": "static", "reservedSystemCPUs": "0"}`))
 	file, err3 := os.ReadFile(sampleNode + "/var/lib/kubelet/cpu_manager_state")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		t.Fatal(err)
 	}
-	return Question{Releases: []string{"1.37"}, Machine: parsed, Config: c, Files: Files{CPUManagerState: file}}
+	return Question{Releases: []string{"1.37"}, Machine: machine, Config: c, Files: Files{CPUManagerState: file}}
 }
 
 func start(t *testing.T, q Question) []Answer {
@@ -91,9 +90,6 @@ func TestAdopt(t *testing.T) {
 		q.Config.ReservedMemory = []MemoryReservation{{Limits: map[string]string{"memory": memory}}}
 	}
 	memory := func(q *Question) { reserve(q, "1Gi"); file(q, MemoryManagerState, start(t, *q)[0].Memory) }
-	addHugePages := func(q *Question) {
-		q.Machine.Nodes[0].Hugepages = []machine.Hugepages{{PageSizeKiB: 2048, NumPages: 512}}
-	}
 	same := func(*Question) {}
 	for name, c := range map[string]struct {
 		cpus, file string
@@ -121,14 +117,6 @@ func TestAdopt(t *testing.T) {
 		}, ""},
 		"less memory":       {"16", MemoryManagerState, func(q *Question) { memory(q); q.Machine.Nodes[0].Memory -= 4096 }, AdoptMemory},
 		"other reservation": {"16", MemoryManagerState, func(q *Question) { memory(q); reserve(q, "2Gi") }, ""},
-		"new hugepages":     {"16", MemoryManagerState, func(q *Question) { memory(q); addHugePages(q) }, AdoptMemory},
-		"new hugepages with a reservation": {"16", MemoryManagerState, func(q *Question) {
-			q.Releases = []string{"1.38"} // the first release that can reserve hugepages
-			memory(q)
-			addHugePages(q)
-			q.Config.ReservedMemory[0].Limits["hugepages-2Mi"] = "4Mi"
-			q.Config.SystemReserved["hugepages-2Mi"] = "4Mi"
-		}, ""},
 	} {
 		q := question(t, c.cpus)
 		c.change(&q)

@@ -195,7 +195,7 @@ func checkOnlyTotalsDrifted(before, after *kubelet.MemoryState) error {
 
 // keepsReservedMemoryAndUsedHugePages reports whether a NUMA node still reserves the same memory for the system, and still has the
 // same total of each size of hugepages that pods use. Adopt refuses a change of either. It accepts any other change, such as a new
-// total of ordinary memory or of unused hugepages.
+// total of ordinary memory or of unused hugepages. A new size of hugepages may also come with a reservation, since no pod has any.
 func keepsReservedMemoryAndUsedHugePages(before, after *kubelet.NUMANode) bool {
 	if before == nil || after == nil {
 		return false
@@ -207,11 +207,6 @@ func keepsReservedMemoryAndUsedHugePages(before, after *kubelet.NUMANode) bool {
 		}
 		assignedHugePages := name != "memory" && old.Reserved > 0 // Reserved is what pods have
 		if assignedHugePages && old.TotalMemSize != now.TotalMemSize {
-			return false
-		}
-	}
-	for name, now := range after.MemoryMap {
-		if isNewSize := before.MemoryMap[name] == nil; isNewSize && now != nil && now.SystemReserved > 0 {
 			return false
 		}
 	}
