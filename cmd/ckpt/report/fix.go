@@ -283,7 +283,7 @@ func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo system
 // the start command. That advice is not given if the files were prepared for another release than the installed one.
 //
 // If files were written, but the service cannot start and a start would not be safe yet either, the advice is to wait
-// until ckpt verify finds no more problems.
+// until ckpt verify finds no more problems. If the obstacle is the only problem, writeBlocked gives the advice instead.
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
 	if node == nil {
@@ -296,7 +296,7 @@ func (f *Fix) startHint() string {
 	switch {
 	case stoppedByOthers && isSafeToStart && !isBlocked && isForInstalledKubelet:
 		return f.startCommand()
-	case f.Written && isBlocked && !isSafeToStart: // the node's answer names the obstacle
+	case f.Written && isBlocked && !isSafeToStart:
 		return "when ckpt verify finds no more problems, run: " + f.startCommand()
 	}
 	return ""

@@ -85,8 +85,7 @@ func (a *attempt) admit() *Rejection {
 		}
 	}
 	// After the managers have run, the kubelet refuses a pod with pod-level resources if feature gate PodLevelResources is off.
-	checksGate := a.skipsPodLevel // both rules came with 1.34
-	if a.pod.podLevel != nil && checksGate && !a.podLevelGate {
+	if a.pod.podLevel != nil && a.checksPodLevelGate && !a.podLevelGate {
 		return &Rejection{Cause: PodLevelOff, Reason: "PodLevelResourcesNotSupported", Detail: "feature gate PodLevelResources is off"}
 	}
 	return nil

@@ -12,6 +12,8 @@ type rules struct {
 	// skipsPodLevel: without PodLevelResourceManagers, a pod with pod-level resources gets
 	// no exclusive CPUs or memory.
 	skipsPodLevel bool
+	// checksPodLevelGate: a pod with pod-level resources is rejected if the feature gate PodLevelResources is off.
+	checksPodLevelGate bool
 	// readsStatus: with InPlacePodVerticalScaling, the CPU and memory managers read an app container's requests from
 	// the pod's status. The status has no requests until the container is created. readsSidecarStatus: the same applies
 	// to sidecars.
@@ -58,6 +60,7 @@ func rulesOf(minor, version string) rules {
 	return rules{
 		checksGroups:        from("1.32"),
 		skipsPodLevel:       from("1.34"),
+		checksPodLevelGate:  from("1.34"),
 		readsStatus:         !from("1.35"),
 		readsSidecarStatus:  from("1.33"),
 		findsRunningAttempt: from("1.36") || (backported && patch >= firstPatch),

@@ -244,8 +244,8 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
 			isResize = true
 		}
-		// Record this denial, and give f the place of the pod's newest one. A finding of a resize overrides only denials that are
-		// not newer than it, and a log with the newest line first has shown a newer one already.
+		// Record this denial, and date f like the pod's newest one. keepUndecidedPods lets a resize cancel only denials that
+		// are not newer than it. With this date it cancels them all, even in a log that has the newest line first.
 		f.Newest = s.denials.add(processAndPod, f.Newest)
 	}
 	if isResize {

@@ -251,8 +251,8 @@ func newestRecords(records []Record) map[containerKey]Container {
 	return newest
 }
 
-// applyRecords fills in the CPUs and memory of the ended containers of Guaranteed pods, given the runtime's newest
-// record of each container.
+// applyRecords replaces each container that does not run with the runtime's newest record of it, if newest has one. The
+// record adds the container's CPUs and memory.
 func (r *reader) applyRecords(newest map[containerKey]Container) {
 	for _, p := range r.Pods {
 		for i, c := range p.Containers {
