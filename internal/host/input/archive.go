@@ -91,9 +91,11 @@ func (a *Archive) Add(h *tar.Header, content Held) error {
 	entry := a.newFileEntry(h, content)
 	dirPath, name := path.Split(cleanRelative(h.Name))
 	dir, err := a.ensureDirectory(dirPath)
-	// An empty name means that the member's path is the root itself. Such a member is skipped without an error.
-	if err != nil || name == "" {
+	if err != nil {
 		return err
+	}
+	if name == "" { // the member's path is the root itself, which a file cannot replace
+		return nil
 	}
 	if old := dir.files[name]; old != nil {
 		if old.taken {

@@ -87,9 +87,7 @@ func wrongTypeError(path string, mode fs.FileMode) *Error {
 
 // systemError turns an error of the system into an *Error with a reason and a message.
 func systemError(path string, err error) *Error {
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		err = pathErr.Err
-	}
+	err = withoutOpAndPath(err)
 	e := &Error{Path: path, Err: err}
 	gap, isGap := errors.AsType[Gap](err)
 	dangling, isDangling := errors.AsType[*danglingError](err)
@@ -121,6 +119,15 @@ func systemError(path string, err error) *Error {
 	return e
 }
 
+// withoutOpAndPath returns the cause of the *fs.PathError in err, or err itself if there is none. The messages of this
+// package name the path themselves.
+func withoutOpAndPath(err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return pathErr.Err
+	}
+	return err
+}
+
 // readError turns an error in reading a file that is already open into an *Error with a reason and a message. The reason is
 // never BadPath: the path was good enough to open the file, so an EINVAL must have another cause.
 func readError(path string, err error) *Error {
@@ -136,9 +143,8 @@ func readError(path string, err error) *Error {
 func inRootError(path string, err error) *Error {
 	e := systemError(path, err)
 	if rootErr, ok := errors.AsType[*rootError](err); ok {
-		cause := systemError("", rootErr.err).Err // without the operation and the path of an fs.PathError
 		e.Reason = BadRoot
-		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", rootErr.root, cause)
+		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", rootErr.root, withoutOpAndPath(rootErr.err))
 	}
 	return e
 }

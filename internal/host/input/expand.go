@@ -59,10 +59,7 @@ func (i Item) Load(buf []byte) (Contents, error) {
 func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 	return func(yield func(Item) bool) {
 		for i, path := range paths {
-			items, err := r.expandPath(path)
-			if path == Stdin && slices.Contains(paths[:i], Stdin) {
-				err = &Error{Path: path, Reason: StdinTwice, Message: "is standard input, which is read only once"}
-			}
+			items, err := r.expandPath(path, paths[:i])
 			if err != nil {
 				items = singleItem(Item{Name: path, err: err})
 			}
@@ -77,17 +74,28 @@ func (r *Reader) Expand(paths []string) iter.Seq[Item] {
 
 // expandPath returns the files that one path stands for. Standard input and a path that is no directory stand for
 // themselves. A directory stands for the well-known files (r.Known) in it. If it has none, it stands for its regular files,
-// without hidden ones and normally without backups.
-func (r *Reader) expandPath(path string) (iter.Seq[Item], error) {
+// without hidden ones and normally without backups. Standard input is an error if it is also among earlierPaths.
+func (r *Reader) expandPath(path string, earlierPaths []string) (iter.Seq[Item], error) {
 	itself := singleItem(Item{Name: path, reader: r})
 	if path == Stdin {
+		if slices.Contains(earlierPaths, Stdin) {
+			return nil, &Error{Path: path, Reason: StdinTwice, Message: "is standard input, which is read only once"}
+		}
 		return itself, nil
 	}
-	if info, err := r.Stat(path); err != nil || !info.IsDir() {
-		return itself, err
+	info, err := r.Stat(path)
+	if err != nil {
+		return nil, err
 	}
-	if known, err := r.knownFilesIn(path); err != nil || len(known) > 0 {
-		return slices.Values(known), err
+	if !info.IsDir() {
+		return itself, nil
+	}
+	known, err := r.knownFilesIn(path)
+	if err != nil {
+		return nil, err
+	}
+	if len(known) > 0 {
+		return slices.Values(known), nil
 	}
 	dir, err := r.open(path, requireDirectory)
 	if err != nil {
@@ -136,12 +144,11 @@ func (r *Reader) withoutBackups(entries []Entry) []Entry {
 		return entries
 	}
 	isBackup := func(e Entry) bool { return strings.Contains(e.Name, r.BackupMark) || e.Name == r.BackupLog }
-	for _, e := range entries {
-		if !isBackup(e) {
-			return slices.DeleteFunc(entries, isBackup)
-		}
+	hasOtherFiles := slices.ContainsFunc(entries, func(e Entry) bool { return !isBackup(e) })
+	if !hasOtherFiles {
+		return entries
 	}
-	return entries
+	return slices.DeleteFunc(entries, isBackup)
 }
 
 // knownFilesIn returns an item for each well-known file name (r.Known) that exists in dir. It does so whatever the file's

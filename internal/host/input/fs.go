@@ -34,14 +34,14 @@ func refuseSpecial(path string, mode fs.FileMode) error {
 func (d *FS) Open(name string) (fs.File, error) {
 	path := joinUncleaned(d.dir, name)
 	f, err := d.r.open(path, refuseSpecial)
-	if archived, ok := f.(*archivedFile); ok && archived.member.Gap != "" { // Gap says why only an excerpt was kept
-		err = archived.member.Gap
-	}
 	if err != nil {
 		if cause := errors.Unwrap(err); cause != nil {
 			err = cause // the PathError already names the file
 		}
 		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
+	}
+	if archived, ok := f.(*archivedFile); ok && archived.member.Gap != "" { // Gap says why only an excerpt was kept
+		return nil, &fs.PathError{Op: "open", Path: name, Err: archived.member.Gap}
 	}
 	return &fsFile{file: f, r: d.r, path: path}, nil
 }

@@ -147,7 +147,7 @@ func (r *Reader) readListed(dir *sharedDir, name, path string, buf []byte) (c Co
 	}
 	defer dir.releaseRef()
 	f, err := dir.openChild(name)
-	if err != nil {
+	if err != nil { // ReadFile tries again by the full path, and reports the error if that fails too
 		return c, false, nil
 	}
 	defer f.Close()

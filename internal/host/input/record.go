@@ -185,14 +185,17 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 	case record.mode.IsRegular():
 		record.content, err = io.ReadAll(io.LimitReader(f, r.limit+1))
 		if int64(len(record.content)) > r.limit {
-			err = Gap(tooLargeMessage(r.limit))
+			return nil, Gap(tooLargeMessage(r.limit))
+		}
+		if err != nil {
+			return nil, err
 		}
 		inMemory.Bytes, inMemory.size = record.content, int64(len(record.content))
 	case record.mode.IsDir():
 		inMemory.files, err = r.recordListing(name, f)
-	}
-	if err != nil {
-		return nil, err
+		if err != nil {
+			return nil, err
+		}
 	}
 	return inMemory.open()
 }
@@ -201,6 +204,9 @@ func (r *Recording) openAndRecord(name string, p place) (file, error) {
 // entries, from which the caller builds a copy of the directory.
 func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry, error) {
 	entries, err := listAll(dir, f, maxEntries)
+	if err != nil {
+		return nil, err
+	}
 	files := map[string]*archiveEntry{}
 	for _, listed := range entries {
 		if listed.Special { // pipes, sockets and devices appear in the copy, but are not recorded
@@ -217,7 +223,7 @@ func (r *Recording) recordListing(dir string, f file) (map[string]*archiveEntry,
 		// The copy shows all remaining entries as links. That makes the Reader look each one up, which records its real type.
 		files[listed.Name] = &archiveEntry{kind: fs.ModeSymlink}
 	}
-	return files, err
+	return files, nil
 }
 
 // Rewrite replaces the recorded content of each file that is not empty by the result of change, which gets the file's

@@ -58,13 +58,13 @@ func resolveBelow(realRoot, path string) (string, error) {
 	if err != nil {
 		return "", &rootError{realRoot, err}
 	}
-	// Every step that the walk derives from start is a stepWithPath too. If a name does not exist, that step sets missingPath.
-	var missingPath string
-	start := stepWithPath{step: top, path: filepath.Clean(realRoot), missing: &missingPath}
+	// Every step that the walk derives from start is a stepWithPath too. If a name does not exist, that step sets nameMissing.
+	nameMissing := false
+	start := stepWithPath{step: top, path: filepath.Clean(realRoot), nameMissing: &nameMissing}
 	w := &walk{steps: []step{start}}
 	defer w.close()
 	if err := w.followPath(filepath.ToSlash(path)); err != nil {
-		if missingPath != "" {
+		if nameMissing {
 			// A directory on the path is missing. The walk treats a missing name as a file, so err would say "not a directory".
 			return "", syscall.ENOENT
 		}
@@ -77,20 +77,22 @@ func resolveBelow(realRoot, path string) (string, error) {
 // a path can be resolved before its file exists.
 type stepWithPath struct {
 	step
-	path    string
-	missing *string // receives the path of a missing name
+	path        string
+	nameMissing *bool // shared by all steps of a walk; set once any of them has looked up a name that does not exist
 }
 
 // lookUpChild looks name up in this directory, and returns it together with its full path. If name does not exist, it
-// stores that path in *l.missing and returns an empty file instead of an error. That lets a path be resolved before its
-// file is created.
-func (l stepWithPath) lookUpChild(name string) (step, error) {
-	path := filepath.Join(l.path, name)
-	next, err := l.step.lookUpChild(name)
+// sets *s.nameMissing and returns an empty file instead of an error.
+func (s stepWithPath) lookUpChild(name string) (step, error) {
+	path := filepath.Join(s.path, name)
+	child, err := s.step.lookUpChild(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		*l.missing = path
+		*s.nameMissing = true
 		emptyFile := &archiveEntry{} // a step that exists only in memory
-		next, err = emptyFile, nil
+		return stepWithPath{step: emptyFile, path: path, nameMissing: s.nameMissing}, nil
 	}
-	return stepWithPath{step: next, path: path, missing: l.missing}, err
+	if err != nil {
+		return nil, err
+	}
+	return stepWithPath{step: child, path: path, nameMissing: s.nameMissing}, nil
 }

@@ -23,7 +23,9 @@ func (r *Reader) Stat(path string) (fs.FileInfo, error) {
 // target.
 func (r *Reader) Lstat(path string) (fs.FileInfo, error) {
 	found, err := r.lookUpNoFollow(path)
-	if r.Tap != nil { // ckpt collect records the lookup, or corrects its error when it is replayed
+	if r.Tap != nil {
+		// A Recording records the lookup, and an Index may replace its error with a Gap. The place that the Tap returns
+		// differs from found only in how it is opened, so Lstat does not need it.
 		_, err = r.Tap.lookedUp(path, found, err)
 	}
 	if err != nil {

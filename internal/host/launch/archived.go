@@ -44,7 +44,8 @@ func (r *Result) Sanitise() {
 		}
 	}
 	for i, unused := range r.Unused {
-		if !misspellsKubeletArg(unused.Key) { // a genuine key is kubelet-arg, or a misspelling of it
+		// A misspelling of kubelet-arg is safe to quote. Any other key should be kubelet-arg itself, and is set to that.
+		if !misspellsKubeletArg(unused.Key) {
 			r.Unused[i].Key = rancherFlagList
 		}
 	}
@@ -91,21 +92,28 @@ func sanitiseGap(g gap.Gap) gap.Gap {
 // setting. r comes from an archive, whose texts cannot be trusted, so they are derived again from the name of the
 // distribution. For k3s and RKE2 the text contains a path, which is taken from the archive and masked.
 func (r *Result) restoreDistributionTexts() {
-	stored := r.GeneratedFrom
-	r.GeneratedFrom, r.FlagList = "", ""
 	row := slices.IndexFunc(distributions, func(d distribution) bool { return d.name == r.Distribution })
 	switch {
 	case row >= 0:
-		r.GeneratedFrom = distributions[row].generatedFrom
+		r.GeneratedFrom, r.FlagList = distributions[row].generatedFrom, ""
 	case r.Distribution == "k0s":
-		r.GeneratedFrom = k0sProfiles
+		r.GeneratedFrom, r.FlagList = k0sProfiles, ""
 	case r.Distribution == "k3s" || r.Distribution == "RKE2":
-		r.FlagList = rancherFlagList
-		// The stored text is "kubelet-arg in FILE" if k3s or RKE2 uses no drop-ins. Otherwise it names the directory of drop-ins.
-		if file, namesFile := strings.CutPrefix(stored, flagListAdvicePrefix); namesFile {
-			r.GeneratedFrom = flagListAdvice(secret.Path(file))
-		} else if r.GatedDropIns != nil {
-			r.GeneratedFrom = dropInAdvice(secret.Path(r.GatedDropIns.Dir))
-		}
+		r.GeneratedFrom, r.FlagList = rebuiltRancherAdvice(r), rancherFlagList
+	default:
+		r.GeneratedFrom, r.FlagList = "", ""
 	}
+}
+
+// rebuiltRancherAdvice returns ckpt's own wording of the text that an archive has stored in r.GeneratedFrom for k3s or RKE2.
+// The stored text is "kubelet-arg in FILE" if k3s or RKE2 uses no drop-ins. Otherwise it names the directory of drop-ins.
+// The result is "" if r has neither such a file nor such a directory.
+func rebuiltRancherAdvice(r *Result) string {
+	if file, namesFile := strings.CutPrefix(r.GeneratedFrom, flagListAdvicePrefix); namesFile {
+		return flagListAdvice(secret.Path(file))
+	}
+	if r.GatedDropIns != nil {
+		return dropInAdvice(secret.Path(r.GatedDropIns.Dir))
+	}
+	return ""
 }
