@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -114,12 +113,11 @@ func (o *verifyOptions) addDeprecatedFlags(cmd *cobra.Command) {
 }
 
 // enableDeepSearch changes the options of a diagnosis for --deep: it tries more kinds of damage, and prints its
-// progress on standard error. The result is the context for that search, which has no time limit.
-func enableDeepSearch(cmd *cobra.Command, o *kubelet.DiagnoseOptions) context.Context {
+// progress on standard error.
+func enableDeepSearch(cmd *cobra.Command, o *kubelet.DiagnoseOptions) {
 	name := cmp.Or(o.FileName, "-")
 	//lint:ignore SA1019 The deprecated flag forwards to it.
 	o.Deep, o.Progress = true, func(stage string) { printNote(cmd, name+": looking for "+stage) }
-	return cmd.Context()
 }
 
 // addDeprecatedFlags adds the hidden --deep and --matrix to explain, and wraps cmd.RunE to handle them.

@@ -88,18 +88,21 @@ func (o *adoptOptions) run(cmd *cobra.Command, _ []string) error {
 	}
 	code := assess.Good
 	var writeErr error
-	if slices.ContainsFunc(result.Files, func(f *adoptedFile) bool { return f.Refused }) {
+	anyIsRefused := slices.ContainsFunc(result.Files, func(f *adoptedFile) bool { return f.Refused })
+	switch {
+	case anyIsRefused: // no file changes, not even one that can be adapted
 		code = exitBad
-		changes = nil // the other file stays as it is too
-	} else if o.inPlace {
+	case o.dryRun:
+		in.Files = result.recordWrites(in.Files, changes, nil /* writeErr */)
+	default:
 		writeErr = repair.Write(cmd.Context(), o.root, changes)
 		if writeErr != nil {
 			code = exitUndecided
 		}
+		in.Files = result.recordWrites(in.Files, changes, writeErr)
 	}
 
 	// The summary also says whether the kubelet starts with the resulting files.
-	in.Files = result.recordWrites(in.Files, changes, writeErr)
 	after, err := startup.Start(in)
 	if err != nil {
 		return asUndecided(errors.Join(writeErr, err))

@@ -65,12 +65,17 @@ func (o *migrateOptions) parseFlags(r *input.Reader, path string) error {
 	if err := o.parseTarget(); err != nil {
 		return err
 	}
-	o.inPlace = o.inPlace || o.isDir // after the checks above, only a dry run of a directory can lack --in-place
+	if o.isDir {
+		o.inPlace = true // after the checks above, only a dry run can lack --in-place
+	}
 	o.opts, err = o.fileFlags.kubeletOptions(r)
-	// The gates and the release describe the target, not the file that is read.
+	if err != nil {
+		return err
+	}
+	// --gates and --kubelet describe the target, so they must not affect how the source is read.
 	o.to.Gates = o.opts.Gates
 	o.opts.Gates, o.opts.Releases = nil, nil
-	return err
+	return nil
 }
 
 // parseTarget checks that exactly one of --kubelet and --format is given, with a known value. It shortens a release
@@ -112,19 +117,10 @@ func (o *migrateOptions) run(cmd *cobra.Command, args []string) error {
 	for _, f := range files {
 		f.prepareForOutput(o.showSecrets)
 	}
-	code, cause := o.checkCanWrite(files)
-	switch {
-	case cmd.Context().Err() != nil:
-		return cmd.Context().Err()
-	case o.dryRun: // nothing to write
-	case code != exitGood:
-		cause = errors.Join(cause, errors.New("nothing was written"))
-	default:
-		cause = o.writeMigrated(cmd, files)
-		if cause != nil {
-			code = exitUndecided
-		}
+	if err := cmd.Context().Err(); err != nil {
+		return err
 	}
+	code, cause := o.writeIfAllowed(cmd, files)
 	// A new error in a converted file does not prevent the write, but still fails the command.
 	if code == exitGood && slices.ContainsFunc(files, (*migratedFile).hasNewError) {
 		code = exitBad
@@ -156,6 +152,22 @@ func (f *migratedFile) prepareForOutput(showSecrets bool) {
 	f.Gates, f.Losses, f.Gaps = orEmpty(f.Gates), orEmpty(f.Losses), orEmpty(f.Gaps)
 	f.Findings, f.Then = orEmpty(f.Findings), orEmpty(f.Then)
 	f.Differences = output.MaskChanges(f.Differences, showSecrets)
+}
+
+// writeIfAllowed writes the converted files, unless this is a dry run or checkCanWrite forbids it. It returns the exit
+// code so far, and the error to print, if any.
+func (o *migrateOptions) writeIfAllowed(cmd *cobra.Command, files []*migratedFile) (code exitCode, cause error) {
+	code, cause = o.checkCanWrite(files)
+	if o.dryRun {
+		return code, cause
+	}
+	if code != exitGood {
+		return code, errors.Join(cause, errors.New("nothing was written"))
+	}
+	if err := o.writeMigrated(cmd, files); err != nil {
+		return exitUndecided, err
+	}
+	return exitGood, nil
 }
 
 // checkCanWrite decides whether the converted files may be written. They may if every conversion has succeeded, and
@@ -246,7 +258,6 @@ func (o *migrateOptions) convertFile(path string, blob []byte, readErr error) *m
 // One case is not a failure: the target release does not have this kind of state file at all. In a migration in place,
 // such a file is left as it is, and its content counts as lost.
 func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
-	f.Error, f.code = err.Error(), exitUndecided
 	//lint:ignore SA1019 This is an error of Migrate.
 	_, targetHasNoFormat := errors.AsType[*kubelet.TargetError](err)
 	//lint:ignore SA1019 This is an error of Migrate.
@@ -261,11 +272,13 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	switch {
 	case releaseHasNoSuchFile && o.inPlace:
 		f.Kind = f.source.Kind
-		f.skipAsLost(f.Error)
+		f.skipAsLost(err.Error())
 	case targetHasNoFormat, sourceIsBroken, isRefused:
-		f.code = exitBad
+		f.Error, f.code = err.Error(), exitBad
 	case needsContainers && o.containers == "":
-		f.Error += `: give --containers, as "crictl ps -a -o json" prints them`
+		f.Error, f.code = err.Error()+`: give --containers, as "crictl ps -a -o json" prints them`, exitUndecided
+	default:
+		f.Error, f.code = err.Error(), exitUndecided
 	}
 }
 

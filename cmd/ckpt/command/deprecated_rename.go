@@ -140,21 +140,34 @@ func (f *migratedFile) skipWithoutLoss(why string) {
 func (f *migratedFile) skipAsLost(why string) {
 	f.skipWithoutLoss(why)
 	const reason = "the kubelet does not read this file"
-	// Each kind of file has its own Go type, so the fields are found by way of JSON.
-	var fields map[string]json.RawMessage
-	blob, err := json.Marshal(f.source.Content)
-	if err == nil {
-		err = json.Unmarshal(blob, &fields)
-	}
+	fields, err := nonEmptyFields(f.source.Content)
 	if err != nil { // one loss without a path stands for the whole file
 		f.Losses = []loss{{Reason: reason}}
+		return
+	}
+	for _, name := range fields {
+		f.Losses = append(f.Losses, loss{Path: name, Reason: reason})
+	}
+}
+
+// nonEmptyFields returns the sorted JSON names of the top-level fields of a decoded state file that are not null or
+// empty. Each kind of file has its own Go type, so the fields are found by way of JSON.
+func nonEmptyFields(content any) (names []string, err error) {
+	blob, err := json.Marshal(content)
+	if err != nil {
+		return nil, err
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(blob, &fields); err != nil {
+		return nil, err
 	}
 	emptyValues := []string{"null", "{}", "[]", `""`}
 	for name, value := range sorted.All(fields) {
 		if !slices.Contains(emptyValues, string(value)) {
-			f.Losses = append(f.Losses, loss{Path: name, Reason: reason})
+			names = append(names, name)
 		}
 	}
+	return names, nil
 }
 
 // keepOnlyResizeLosses corrects the losses of f, an actuated_pods_state that the target release does not read. At first
@@ -167,10 +180,15 @@ func (f *migratedFile) keepOnlyResizeLosses(earlier []*migratedFile) {
 	for _, other := range earlier {
 		isAllocatedFile := other.Kind == f.Kind && filepath.Base(other.File) == startup.AllocatedPods
 		if len(f.Losses) > 0 && isAllocatedFile && other.code == exitGood {
-			f.Losses = nil
-			for _, c := range kubelet.Changes(f.source.Content, other.source.Content) {
-				f.Losses = append(f.Losses, loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})
-			}
+			f.Losses = resizeLosses(f, other)
 		}
 	}
+}
+
+// resizeLosses returns a loss for each value in which actuated_pods_state differs from allocated_pods_state.
+func resizeLosses(actuated, allocated *migratedFile) (losses []loss) {
+	for _, c := range kubelet.Changes(actuated.source.Content, allocated.source.Content) {
+		losses = append(losses, loss{Path: c.Path, Reason: startup.AllocatedPods + " differs, and this file is not read"})
+	}
+	return losses
 }

@@ -200,19 +200,10 @@ func (o *repairOptions) repairInMemory(path string, blob []byte, opts kubelet.Op
 // not repaired, it lists the possible causes with the numbers that --apply takes.
 func (s *repairSummary) writeText(p *page.Page) {
 	var rows output.Rows
-	sentence := " was repaired"
-	switch {
-	case !s.Repaired:
-		sentence = " was not changed: " + s.Error
+	if !s.Repaired {
 		for i, e := range s.Explanations {
 			rows.Add("cause", fmt.Sprintf("%d. %s (%s)", i+1, e.Text, e.Confidence))
 		}
-	case s.DryRun:
-		sentence = " can be repaired"
-	}
-	faultsRemain := s.Half || len(s.Faults) > 0
-	if s.Repaired && faultsRemain {
-		sentence += " only in part"
 	}
 	if s.Undone != nil {
 		rows.Add("undone", fmt.Sprintf("%s (%s)", s.Undone.Text, s.Undone.Confidence))
@@ -225,5 +216,20 @@ func (s *repairSummary) writeText(p *page.Page) {
 	addFindings(&rows, "error", s.Faults)
 	rows.Add("written", s.Out)
 	rows.Add("backup", s.Backup)
-	p.Answer(page.Strong, s.File+sentence+".", rows...)
+	p.Answer(page.Strong, s.headline(), rows...)
+}
+
+// headline says in one sentence whether the file was repaired, or would be without --dry-run.
+func (s *repairSummary) headline() string {
+	if !s.Repaired {
+		return s.File + " was not changed: " + s.Error + "."
+	}
+	verb := " was repaired"
+	if s.DryRun {
+		verb = " can be repaired"
+	}
+	if s.Half || len(s.Faults) > 0 {
+		return s.File + verb + " only in part."
+	}
+	return s.File + verb + "."
 }

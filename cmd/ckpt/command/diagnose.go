@@ -44,12 +44,13 @@ func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, limit time.Duration, r
 	}
 	hints := kubelet.HintsOf(otherFiles...)
 	return func(name string, blob []byte) []kubelet.Explanation {
+		search := kubelet.DiagnoseOptions{Options: withFileName(opts, name), Hints: hints}
+		if o.deep {
+			enableDeepSearch(cmd, &search)
+			return kubelet.Diagnose(cmd.Context(), blob, search)
+		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), limit)
 		defer cancel()
-		d := kubelet.DiagnoseOptions{Options: withFileName(opts, name), Hints: hints}
-		if o.deep {
-			ctx = enableDeepSearch(cmd, &d)
-		}
-		return kubelet.Diagnose(ctx, blob, d)
+		return kubelet.Diagnose(ctx, blob, search)
 	}, nil
 }

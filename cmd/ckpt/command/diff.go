@@ -15,7 +15,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 )
 
@@ -82,10 +81,7 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 	if undecodable != nil && (len(diffs) == 0 || o.output == "json") {
 		return asUndecided(errNotCompared(undecodable))
 	}
-	code := assess.Good
-	if slices.ContainsFunc(diffs, func(d report.Diff) bool { return !d.Same }) {
-		code = exitBad
-	}
+	code := diffExitCode(diffs, undecodable)
 
 	show := o.reportOptions()
 	if comparesNodes {
@@ -103,7 +99,6 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		return exitAfterWrite(code, report.WriteDiffsJSON(cmd.OutOrStdout(), diffs, comparesNodes, show))
 	}
 	for _, file := range undecodable { // these come first, so that the first line is never an all-clear
-		code = exitUndecided
 		if err := o.printProse(cmd, file.name+" could not be compared: "+file.err.Error()+"."); err != nil {
 			return asUndecided(err)
 		}
@@ -112,6 +107,17 @@ func (o *diffOptions) run(cmd *cobra.Command, args []string) error {
 		return asUndecided(err)
 	}
 	return exitAfterWrite(code, o.printProse(cmd, whatDiffLeavesOut(comparesNodes, secretsAreMasked)))
+}
+
+// diffExitCode returns the exit code of ckpt diff. Unlike in ckpt verify, 3 wins over 1.
+func diffExitCode(diffs []report.Diff, undecodable []undecodableFile) exitCode {
+	switch {
+	case len(undecodable) > 0:
+		return exitUndecided
+	case slices.ContainsFunc(diffs, func(d report.Diff) bool { return !d.Same }):
+		return exitBad
+	}
+	return exitGood
 }
 
 const maskedSecretsNote = "diff cannot compare secrets that ckpt collect has masked."
@@ -175,28 +181,32 @@ func (o *diffOptions) readPairs(cmd *cobra.Command, a, b string) (pairs [][2]nam
 	if err := errors.Join(errA, errB); err != nil {
 		return nil, nil, err
 	}
-	if aIsNode != bIsNode {
-		dir, file := a, b
-		if bIsNode {
-			dir, file = b, a
-		}
-		if _, err := o.readBytes(cmd, file); err != nil { // a mistyped path should be reported as missing
+	switch {
+	case aIsNode && bIsNode:
+		return readNodePairs(cmd, [2]string{a, b}, [2]host.Options{atA, atB})
+	case aIsNode:
+		return nil, nil, o.errNodeAndFile(cmd, a, b)
+	case bIsNode:
+		return nil, nil, o.errNodeAndFile(cmd, b, a)
+	}
+	var pair [2]namedBlob
+	for i, file := range []string{a, b} {
+		blob, err := o.readBytes(cmd, file)
+		if err != nil {
 			return nil, nil, err
 		}
-		return nil, nil, fmt.Errorf("%q is the directory of a node, and %q is a file", dir, file)
+		pair[i] = namedBlob{name: file, blob: orEmpty(blob)} // nil would mean that the file is missing
 	}
-	if !aIsNode {
-		var pair [2]namedBlob
-		for i, path := range []string{a, b} {
-			blob, err := o.readBytes(cmd, path)
-			if err != nil {
-				return nil, nil, err
-			}
-			pair[i] = namedBlob{name: path, blob: orEmpty(blob)} // nil would mean that the file is missing
-		}
-		return [][2]namedBlob{pair}, nil, nil
+	return [][2]namedBlob{pair}, nil, nil
+}
+
+// errNodeAndFile returns the error for an attempt to compare a node with a file. If the file cannot be read, that error
+// is returned instead, so that the mistyped path of a second node is reported as missing.
+func (o *diffOptions) errNodeAndFile(cmd *cobra.Command, nodeDir, file string) error {
+	if _, err := o.readBytes(cmd, file); err != nil {
+		return err
 	}
-	return readNodePairs(cmd, [2]string{a, b}, [2]host.Options{atA, atB})
+	return fmt.Errorf("%q is the directory of a node, and %q is a file", nodeDir, file)
 }
 
 // readNodePairs reads the two nodes at places, and pairs their state files by name. args are the paths by which the

@@ -55,11 +55,13 @@ func (o *explainOptions) explainFit(cmd *cobra.Command, paths []string) error {
 func (o *explainOptions) readPod(cmd *cobra.Command) (spec *inventory.Spec, podArgument string, err error) {
 	var withoutRoot rootFlag
 	manifest, err := withoutRoot.readBytes(cmd, o.fits)
-	if err != nil {
-		if mayBeList := o.fits == "" || strings.Contains(o.fits, "="); mayBeList {
-			spec, err = inventory.ParseRequests(o.fits)
-		}
+	mayBeList := o.fits == "" || strings.Contains(o.fits, "=")
+	if err != nil && mayBeList {
+		spec, err = inventory.ParseRequests(o.fits)
 		return spec, o.fits, err
+	}
+	if err != nil {
+		return nil, o.fits, err
 	}
 	spec, err = inventory.ParseManifest(manifest)
 	if !o.showSecrets {

@@ -105,13 +105,21 @@ func (r untilInterrupt) Read(p []byte) (int, error) {
 // call it missing. So openLog returns this one error itself.
 func (o *explainOptions) openLog(cmd *cobra.Command, path string) (input.File, error) {
 	file, err := o.newReader(cmd).Open(path)
-	if o.root != "" && input.ReasonOf(err) == input.Missing {
-		file, err = host.NewFileReader("" /* root */, nil /* stdin */).Open(path)
-		if input.ReasonOf(err) == input.Permission {
-			return nil, err
-		}
+	if err == nil {
+		return file, nil
 	}
-	return file, nil
+	isMissingBelowRoot := o.root != "" && input.ReasonOf(err) == input.Missing
+	if !isMissingBelowRoot {
+		return nil, nil
+	}
+	file, err = host.NewFileReader("" /* root */, nil /* stdin */).Open(path)
+	switch {
+	case err == nil:
+		return file, nil
+	case input.ReasonOf(err) == input.Permission:
+		return nil, err
+	}
+	return nil, nil
 }
 
 // isLogWithoutStateFile reports whether the file at path is to be explained as a log. Any text counts if it has a known
@@ -177,7 +185,8 @@ func (o *explainOptions) explainIfLog(cmd *cobra.Command, paths []string) (handl
 	case place != nil:
 		return true, o.explainLogs(cmd, logs, *place)
 	case hasLogFromStdin: // the caller could not read that log again
-		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", notLogs[len(notLogs)-1])
+		notANode := notLogs[len(notLogs)-1] // notLogs is not empty: without paths, oneNodeIn returns this machine's node
+		return true, fmt.Errorf("with a log on standard input, %q must be the directory or archive of one node", notANode)
 	}
 	return false, nil
 }
@@ -190,17 +199,30 @@ func (o *explainOptions) explainLogs(cmd *cobra.Command, logs []report.File, pla
 	if o.who.Asked() {
 		return errors.New("--cpu, --numa and --pod need a node or a state file, not a log")
 	}
-	explained, nodeOutcome, err := o.readNodeToExplain(cmd, place)
+	explained, nodeOutcome, nodeErr := o.readNodeToExplain(cmd, place)
+	if nodeErr == nil {
+		return o.printLogs(cmd, logs, &explained, nodeOutcome)
+	}
+	if isUsageError(nodeErr) || cmd.Context().Err() != nil {
+		return nodeErr
+	}
+	err := o.printLogs(cmd, logs, nil /* explained */, assess.Unknown)
 	isThisMachine := place.Root == "" && place.Archive == nil
-	noKubeletHere := isThisMachine && errors.Is(err, host.ErrNoKubelet)
-	hasNode := err == nil
-	switch {
-	case hasNode: // the node's answer is printed once, after the last log
-		logs[len(logs)-1].LogNode = &explained
-	case isUsageError(err), cmd.Context().Err() != nil:
-		return err
-	case !noKubeletHere: // the note is deferred, so that it follows the explanations
-		defer printNote(cmd, "the node was not checked: "+err.Error())
+	noKubeletHere := isThisMachine && errors.Is(nodeErr, host.ErrNoKubelet)
+	if !noKubeletHere {
+		printNote(cmd, "the node was not checked: "+nodeErr.Error())
+	}
+	return err
+}
+
+// printLogs prints what the messages of one or more logs mean. Its error carries the exit code. explained and
+// nodeOutcome describe the node of the logs. If no node was checked, explained is nil and nodeOutcome is ignored.
+func (o *explainOptions) printLogs(
+	cmd *cobra.Command, logs []report.File, explained *report.Explained, nodeOutcome assess.Outcome,
+) error {
+	hasNode := explained != nil
+	if hasNode { // the node's answer is printed once, after the last log
+		logs[len(logs)-1].LogNode = explained
 	}
 	show := o.fileOptions(cmd, nil /* releases */)
 	show.Content = true
