@@ -106,7 +106,12 @@ func (how judgeOptions) judgeContent(f *report.File, blob []byte) {
 		f.Verdict = judgeBytes(f.Name, blob, how.opts)
 	}
 	recogniseMistake(&f.Verdict, f.Name, blob)
-	how.recogniseOtherOwner(f, blob)
+	if f.Verdict.Kind == kubelet.Unknown {
+		how.recogniseDriver(f, blob)
+		f.CheckState(blob) // also for a driver's file, since a driver may write its checkpoint with a checkpoint.State
+	} else if how.mayBeProgramState(*f) {
+		relabelProgramState(f, blob)
+	}
 	isLibraryFile := f.StateFile != nil // another program has written the file with ckpt's checkpoint library
 	if f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && !isLibraryFile {
 		how.addLog(f, blob)
@@ -128,29 +133,26 @@ func isWorthDiagnosing(v kubelet.Verdict, blob []byte) bool {
 	return !isFlawless && !isBracketedText
 }
 
-// recogniseOtherOwner checks whether blob, the content of f, was written by a program other than the kubelet. It sets
-// f.Driver for the checkpoint of a DRA driver, and f.StateFile for a file of the library type checkpoint.State. In both
-// cases it drops the findings that came from reading blob as a kubelet's file.
-func (how judgeOptions) recogniseOtherOwner(f *report.File, blob []byte) {
-	if f.Verdict.Kind != kubelet.Unknown {
-		// The file looks like the kubelet's, but a checkpoint.State can write the same JSON fields.
-		if !how.mayBeProgramState(*f) {
-			return
-		}
-		f.CheckState(blob)
-		if f.StateFile != nil { // CheckState has replaced the findings; keep its findings, and reset the rest of the verdict
-			f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
-		}
+// recogniseDriver sets f.Driver if blob, the content of f, is the checkpoint of a DRA driver. It then drops the findings
+// that came from reading blob as a kubelet's file.
+func (how judgeOptions) recogniseDriver(f *report.File, blob []byte) {
+	f.Driver = dradriver.Read(blob)
+	if f.Driver == nil {
 		return
 	}
-	f.Driver = dradriver.Read(blob)
-	if f.Driver != nil {
-		f.Verdict.Findings = nil
-		if !how.showSecrets {
-			*f.Driver = f.Driver.Masked()
-		}
+	f.Verdict.Findings = nil
+	if !how.showSecrets {
+		*f.Driver = f.Driver.Masked()
 	}
-	f.CheckState(blob) // also for a driver's file, since a driver may write its checkpoint with a checkpoint.State
+}
+
+// relabelProgramState corrects the verdict of f, which was taken for a kubelet's file, if another program has written
+// blob with the library type checkpoint.State. It then sets f.StateFile too.
+func relabelProgramState(f *report.File, blob []byte) {
+	f.CheckState(blob)
+	if f.StateFile != nil { // CheckState has replaced the findings; keep its findings, and reset the rest of the verdict
+		f.Verdict = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther, Findings: f.Verdict.Findings}
+	}
 }
 
 // mayBeProgramState reports whether f, which looks like a kubelet's file, may really belong to another program.

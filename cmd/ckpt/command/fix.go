@@ -124,23 +124,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 		Replan:   o.newPlanner(where),
 		Progress: func(string) {}, // showWaiting replaces it on a terminal
 	}
-	switch {
-	case o.undo:
-		onlyFile := "" // undo the last fix for all its files
-		if len(files) > 0 {
-			onlyFile = files[0]
-		}
-		job.Plan, err = repair.Undo(where, onlyFile)
-		err = asUndecided(err)
-	case len(files) > 0:
-		job.Plan, err = o.planFiles(cmd, files)
-	default:
-		// Replan reads the node and plans its repair, so it also makes the first plan.
-		job.Plan, err = job.Replan(cmd.Context())
-		if err == nil {
-			printNotesOnNode(cmd, job.Plan.Assessment.Before.Snapshot)
-		}
-	}
+	job.Plan, err = o.makePlan(cmd, where, files)
 	if err != nil {
 		return err
 	}
@@ -159,6 +143,29 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 		}
 	}
 	return o.confirmAndApply(cmd, job)
+}
+
+// makePlan plans the undo or the repair of files, or of the whole node that where locates if files is empty. An undo
+// takes at most one file, which run has checked.
+func (o *fixOptions) makePlan(cmd *cobra.Command, where host.Options, files []string) (repair.Plan, error) {
+	if o.undo {
+		onlyFile := "" // undo the last fix for all its files
+		if len(files) > 0 {
+			onlyFile = files[0]
+		}
+		plan, err := repair.Undo(where, onlyFile)
+		return plan, asUndecided(err)
+	}
+	if len(files) > 0 {
+		return o.planFiles(cmd, files)
+	}
+	planNode := o.newPlanner(where)
+	plan, err := planNode(cmd.Context())
+	if err != nil {
+		return plan, err
+	}
+	printNotesOnNode(cmd, plan.Assessment.Before.Snapshot)
+	return plan, nil
 }
 
 // printNotesOnNode prints the notes from reading the node in snap, and any note about the list of --pods.

@@ -28,44 +28,60 @@ import (
 // With JSON output or without a terminal, it cannot ask, and so applies the job only with --yes. A dry run neither asks
 // nor applies.
 func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	asText := o.output == "text"
+	ctx := cmd.Context()
 	show := o.reportOptions()
 	show.Asked.Release = strings.Join(o.releases, ",")
-	jobErr := job.Prepare(ctx)
-	if asText { // the plan is shown even if it cannot be applied; jobErr is printed at the end
-		if err := report.WritePlan(out, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
+	prepareErr := job.Prepare(ctx)
+	if o.output == "text" { // the plan is shown even if it cannot be applied; prepareErr is printed at the end
+		if err := report.WritePlan(cmd.OutOrStdout(), o.reportOfJob(job, nil /* jobErr */), show); err != nil {
 			return asUndecided(err)
 		}
 	}
 	keyboard, closeKeyboard := o.openKeyboard(cmd)
 	defer closeKeyboard()
-	wouldChangeNode := jobErr == nil && job.Needed() && !o.dryRun
-	switch {
-	case !wouldChangeNode || o.yes: // nothing to ask
-	case !asText: // a question would break the JSON
-		job.Plan.Refusal = repair.NotConfirmed
-	case keyboard == nil: // there is nobody to ask, as in a script
-		job.Plan.Refusal = repair.NotConfirmed
-		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", termtext.Sanitize(o.commandWithYes(cmd, job.Plan)))
-	default:
-		confirmed := askToContinue(cmd, keyboard)
-		if ctx.Err() != nil {
-			return &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
+	if prepareErr != nil || !job.Needed() || o.dryRun {
+		return o.reportResult(cmd, job, prepareErr, show)
+	}
+	if !o.yes {
+		confirmed, err := o.confirm(cmd, job.Plan, keyboard)
+		if err != nil {
+			return err
 		}
 		if !confirmed {
 			job.Plan.Refusal = repair.NotConfirmed
-			fmt.Fprintln(out, nothingChanged)
+			return o.reportResult(cmd, job, nil /* jobErr */, show)
 		}
-		// The node may have changed while ckpt waited for the answer. Recheck does nothing if the user has refused the plan.
-		jobErr = job.Recheck(ctx)
+		// The node may have changed while ckpt waited for the answer.
+		if err := job.Recheck(ctx); err != nil {
+			return o.reportResult(cmd, job, err, show)
+		}
 	}
-	if jobErr == nil && job.Needed() && !o.dryRun { // Needed is false if the user has not confirmed the plan
-		releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
-		defer releaseSignals()
-		jobErr = o.applyJob(ctx, job)
+	releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
+	defer releaseSignals()
+	applyErr := o.applyJob(ctx, job)
+	return o.reportResult(cmd, job, applyErr, show)
+}
+
+// confirm asks the user whether to carry out plan. If it cannot ask, the plan is not confirmed. With text output, it
+// tells the user that an unconfirmed plan has changed nothing. It fails only if ckpt is interrupted.
+func (o *fixOptions) confirm(cmd *cobra.Command, plan repair.Plan, keyboard io.Reader) (confirmed bool, err error) {
+	if o.output != "text" { // a question would break the JSON
+		return false, nil
 	}
-	return o.reportResult(cmd, job, jobErr, show)
+	out := cmd.OutOrStdout()
+	if keyboard == nil { // there is nobody to ask, as in a script
+		command := termtext.Sanitize(o.commandWithYes(cmd, plan))
+		fmt.Fprintln(out, "Nothing has been changed yet. To make these changes, run:", command)
+		return false, nil
+	}
+	confirmed = askToContinue(cmd, keyboard)
+	if cmd.Context().Err() != nil {
+		return false, &exitError{exitInterrupted, errors.New("interrupted; nothing was changed")}
+	}
+	if !confirmed {
+		fmt.Fprintln(out, nothingChanged)
+	}
+	return confirmed, nil
 }
 
 // applyJob carries out a job, and shows on a terminal what the job is waiting for. If the job has touched the node on
@@ -100,7 +116,8 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	}
 	undidWholeNode := o.undo && job.Applied.Written && len(o.paths) == 0
 	if undidWholeNode && o.output == "text" {
-		// Planning reads and assesses the node. Only that assessment is used.
+		// Planning reads and assesses the node. Only that assessment is used. If planning fails, the answer is left out
+		// and the error is ignored, because the undo itself has succeeded.
 		if plan, err := job.Replan(ctx); err == nil {
 			fmt.Fprintln(cmd.OutOrStdout(), "\nAfter the undo, ckpt checked the node again:")
 			answer := report.AnswerOf(plan.Assessment.Before)
@@ -143,10 +160,15 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	if job.Plan.Refusal == repair.NotConfirmed { // the dialog has already said that nothing was changed
 		return ""
 	}
-	if job.Needed() && o.dryRun {
-		return "Nothing was changed, because this is a dry run. To make these changes, run the command again without --dry-run."
+	if job.Needed() {
+		if o.dryRun {
+			return "Nothing was changed, because this is a dry run. " +
+				"To make these changes, run the command again without --dry-run."
+		}
+		return ""
 	}
-	if isOrdinaryFix := !o.undo && !o.boot; !isOrdinaryFix || job.Needed() {
+	// The plan is refused, or has nothing to do. Only an ordinary fix has a closing line for that.
+	if o.undo || o.boot {
 		return ""
 	}
 	if job.Plan.Refusal == repair.Loss {

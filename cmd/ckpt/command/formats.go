@@ -39,26 +39,32 @@ func writeFormats(w io.Writer, form string, columns int, names []string) error {
 			return unknownValueError("format", name, formatNames())
 		}
 	}
-	all := kubelet.Formats()
-	if len(names) > 0 {
-		all = slices.DeleteFunc(all, func(f kubelet.FormatInfo) bool {
-			return !slices.Contains(names, f.ID) && !slices.Contains(names, string(f.Kind))
-		})
-	}
+	formats := selectFormats(names)
 	if form == "json" {
 		e := json.NewEncoder(w)
 		e.SetEscapeHTML(false)
 		e.SetIndent("", "  ")
-		return asUndecided(e.Encode(all))
+		return asUndecided(e.Encode(formats))
 	}
 	p := page.New(columns, false /* color */)
 	if len(names) == 0 {
-		listFormats(p, all)
+		listFormats(p, formats)
 	} else {
-		describeFormats(p, all)
+		describeFormats(p, formats)
 	}
 	_, err := p.WriteTo(w)
 	return asUndecided(err)
+}
+
+// selectFormats returns the formats whose ID or kind is among names, or all formats if names is empty.
+func selectFormats(names []string) []kubelet.FormatInfo {
+	if len(names) == 0 {
+		return kubelet.Formats()
+	}
+	return slices.DeleteFunc(kubelet.Formats(), func(f kubelet.FormatInfo) bool {
+		isNamed := slices.Contains(names, f.ID) || slices.Contains(names, string(f.Kind))
+		return !isNamed
+	})
 }
 
 // formatNames returns the arguments that ckpt debug formats accepts: the kinds of files, such as cpu, then their

@@ -20,6 +20,7 @@ func pastedIn(v kubelet.Verdict, blob []byte) [][]byte {
 	if !wasPasted {
 		return nil
 	}
+	// The finding is made only if paste.Find finds a state file in blob, so found is not nil and has at least one file.
 	found := paste.Find(bytes.Clone(blob)) // the caller reuses its buffer
 	if found.Ambiguous() {
 		return found.Files

@@ -36,13 +36,15 @@ func inOrder[T, R any](ctx context.Context, items iter.Seq[T], workers int, judg
 		}
 		for {
 			next, more, err := receiveOrCancel(ctx, queues.toYield)
-			if !more {
+			if !more { // all items are done; an interrupt is reported through err instead
 				return
 			}
-			var result R
-			if err == nil {
-				result, _, err = receiveOrCancel(ctx, next.result)
+			if err != nil {
+				var noResult R
+				yield(noResult, err)
+				return
 			}
+			result, _, err := receiveOrCancel(ctx, next.result)
 			if !yield(result, err) || err != nil {
 				return
 			}

@@ -109,15 +109,16 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 // lower case, and is ignored if that kind of file has no such policy. If blob is something else altogether, such as an
 // archive, the verdict says what it is.
 func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
-	opts = withFileName(opts, name)
-	policy := opts.Policy
-	opts.Policy = ""
-	v := kubelet.Judge(blob, opts)
-	// The CPU manager writes "static", and the memory manager "Static". So the first verdict only finds the file's kind,
-	// and the file is then judged again with the right spelling.
-	if p := policyAsSpelledBy(policy, v.Kind); p != "" {
-		opts.Policy = p
-		v = kubelet.Judge(blob, opts)
+	judgeWithPolicy := func(policy string) kubelet.Verdict {
+		fileOpts := withFileName(opts, name)
+		fileOpts.Policy = policy
+		return kubelet.Judge(blob, fileOpts)
+	}
+	// The CPU manager writes "static", and the memory manager "Static". So a verdict without a policy has to find the
+	// file's kind first. If that kind has the policy, the file is judged again with the right spelling.
+	v := judgeWithPolicy("")
+	if policy := policyAsSpelledBy(opts.Policy, v.Kind); policy != "" {
+		v = judgeWithPolicy(policy)
 	}
 	relabelForeignFile(&v, blob)
 	return v

@@ -93,24 +93,30 @@ func runUntil(ctx context.Context, env Env, args []string) int {
 	noteMasks := watchForMasks(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	defer noteMasks(cmd) // after the error, which may have masked text too
-	var exit *exitError
-	switch {
-	case err == nil:
+	if err == nil {
 		return exitGood
-	case errors.Is(err, context.Canceled):
-		// This case tests err and not ctx, because ckpt fix finishes a write that it has begun, even after Ctrl-C, and
-		// may then succeed.
-		text := errors.New("interrupted; the output is incomplete")
-		if err != ctx.Err() { // the error says more than "context canceled"
-			text = fmt.Errorf("%w\n%w", err, text)
-		}
-		exit = &exitError{exitInterrupted, text}
-	case !errors.As(err, &exit):
-		// Only usage errors come without an exit code.
-		exit = &exitError{exitUsage, fmt.Errorf("%w\nsee %s --help", err, cmd.CommandPath())}
 	}
+	exit := toExitError(ctx, cmd, err)
 	if exit.err != nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "ckpt: %s\n", termtext.SanitizeLines(exit.err.Error()))
 	}
 	return int(exit.code)
+}
+
+// toExitError chooses the exit code and the message for err, the error with which cmd has failed.
+func toExitError(ctx context.Context, cmd *cobra.Command, err error) *exitError {
+	// An interrupt is recognised by err and not by ctx, because ckpt fix finishes a write that it has begun, even after
+	// Ctrl-C. Its result then decides the exit code.
+	if errors.Is(err, context.Canceled) {
+		interrupted := errors.New("interrupted; the output is incomplete")
+		if err == ctx.Err() { // err says no more than "context canceled"
+			return &exitError{exitInterrupted, interrupted}
+		}
+		return &exitError{exitInterrupted, fmt.Errorf("%w\n%w", err, interrupted)}
+	}
+	if exit, ok := errors.AsType[*exitError](err); ok {
+		return exit
+	}
+	// Only usage errors come without an exit code.
+	return &exitError{exitUsage, fmt.Errorf("%w\nsee %s --help", err, cmd.CommandPath())}
 }
