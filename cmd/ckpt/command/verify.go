@@ -69,11 +69,11 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 	setFlag(cmd, &o.set, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
 	f.BoolVar(&o.steps, "steps", false, "show each check that the kubelet makes when it starts, with its error messages")
 	f.BoolVar(&o.strict, "strict", false, "also exit with code 1 if there is a warning")
-	var forms []string
-	for _, f := range report.Formats() {
-		forms = append(forms, string(f))
+	var formats []string
+	for _, format := range report.Formats() {
+		formats = append(formats, string(format))
 	}
-	outputFlag(cmd, &o.output, forms...)
+	outputFlag(cmd, &o.output, formats...)
 	o.addDeprecatedFlags(cmd)
 	return cmd
 }
@@ -176,19 +176,25 @@ func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) repor
 	show.Root = o.root
 	// For a file that the user may not read, the answer suggests the same command with sudo.
 	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil /* node */, false /* runsOnNode */)
-	// A suggested ckpt fix needs the flags that describe the node. Package report adds --root itself.
-	withoutRoot := o.nodeFlags
-	withoutRoot.root = ""
-	show.Asked.Flags = withoutRoot.sameNodeArgs()
-	if o.pods != input.Stdin { // --pods FILE is repeated too, but --pods - would need a pipe before the command
-		show.Asked.Flags = assess.RepeatPodList(show.Asked.Flags, o.pods, nil /* node */, false /* runsOnNode */)
-	}
+	show.Asked.Flags = o.flagsForSuggestedFix()
 	// ckpt fix accepts --kubelet only with one release, whose start ckpt can simulate. The error only means that some
 	// release cannot be simulated. known is then empty, and the suggested command gets no --kubelet.
 	if known, _ := parseSimulatedReleases(releases); len(known) == 1 {
 		show.Asked.Release = known[0]
 	}
 	return show
+}
+
+// flagsForSuggestedFix returns the user's flags that a suggested ckpt fix must repeat to see the same node and pods. It
+// leaves out --root, which package report adds itself.
+func (o *verifyOptions) flagsForSuggestedFix() string {
+	withoutRoot := o.nodeFlags
+	withoutRoot.root = ""
+	flags := withoutRoot.sameNodeArgs()
+	if o.pods == input.Stdin { // --pods - is not repeated, because it would need a pipe before the command
+		return flags
+	}
+	return assess.RepeatPodList(flags, o.pods, nil /* node */, false /* runsOnNode */)
 }
 
 // areFewFiles reports whether paths stand for at most ten files, so that there is time to diagnose each.

@@ -53,20 +53,29 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 		n.skippedNode = true // the user gets a note about this at the end
 		return nil, false, nil
 	}
+	if err := n.loadNode(at.Root); err != nil {
+		return nil, false, err
+	}
+	return n.snap, assess.Covers(n.snap, file), nil
+}
+
+// loadNode makes n.where and n.snap describe the node below root. It does not read the same node twice in a row.
+func (n *fileNodes) loadNode(root string) (err error) {
+	if n.snap != nil && n.where.Root == root {
+		return nil
+	}
 	if n.snap == nil { // parse the flags for the first node; later nodes differ only in their root
 		n.where, err = n.o.nodeOptions(n.cmd)
 		if err != nil {
-			return nil, false, err
+			return err
 		}
 	}
-	if isAlreadyRead := n.snap != nil && n.where.Root == at.Root; !isAlreadyRead {
-		n.where.Root = at.Root
-		n.snap, err = host.Read(n.cmd.Context(), n.where)
-		if err != nil {
-			return nil, false, readError(err)
-		}
+	n.where.Root = root
+	n.snap, err = host.Read(n.cmd.Context(), n.where)
+	if err != nil {
+		return readError(err)
 	}
-	return n.snap, assess.Covers(n.snap, file), nil
+	return nil
 }
 
 // assessFile assesses a state file as part of the node that it lies in. It returns nil for a file that has to be
@@ -75,8 +84,11 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	snap, judgeOnNode, err := n.readNodeOf(name)
-	if !judgeOnNode {
+	if err != nil {
 		return nil, err
+	}
+	if !judgeOnNode {
+		return nil, nil
 	}
 	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
 	how.File = filepath.Base(name)

@@ -212,14 +212,14 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 		}
 	}
 	how := o.assessOptions(options, snap, oneOfSeveral)
-	// The answer may suggest running this command again with a list of pods piped in. That needs the flag --pods,
-	// which deprecated commands lack, and a standard input that nothing else reads.
+	// how.Question is the command that the answer may suggest running again with a list of pods piped in. That needs the
+	// flag --pods, which deprecated commands lack, and a standard input that nothing else reads.
 	canPipeInPods := cmd.Flag("pods") != nil && !usesStdinBesidesPods(cmd, cmd.Flags().Args())
 	if canPipeInPods {
-		// Question is the command that the answer suggests running again.
-		how.Question = o.commandLine
 		if isLiveNode := !how.Copied && !oneOfSeveral; isLiveNode { // only root can read the files of a live node
 			how.Question = "sudo " + o.commandLine
+		} else {
+			how.Question = o.commandLine
 		}
 	}
 	return o.assessInTime(cmd, snap, how)

@@ -61,15 +61,12 @@ func (b *builder) adviseOnOtherReleases() {
 	r := b.readers
 	newestRefuses := slices.Contains(r.refuse, r.newest.Release)
 	someNeedGates := len(r.acceptWithGates) > 0 // they read the file only with certain feature gates, which a note names
-	if newestRefuses {
-		if !someNeedGates { // otherwise the note is advice enough
-			b.answer.Next = beforeUpgrade // this matters more than any earlier next step
-		}
-		return
-	}
-	// The newest release reads the file, so only older ones refuse it. That is normal, and needs no step unless the note
-	// names gates. Asking with --kubelet then shows how to convert the file instead of setting them.
-	if someNeedGates && b.answer.Next == "" {
+	switch {
+	case newestRefuses && !someNeedGates: // with gates, the note is advice enough
+		b.answer.Next = beforeUpgrade // this matters more than any earlier next step
+	case !newestRefuses && someNeedGates && b.answer.Next == "":
+		// It is normal that older releases refuse a file, so that alone needs no step. But if the note names gates, asking
+		// with --kubelet shows how to convert the file instead of setting them.
 		b.answer.Next = "to see what to do before a rollback, add --kubelet with the older release"
 	}
 }
@@ -83,7 +80,7 @@ func (b *builder) scopeSuffix() string {
 }
 
 // addImportantWarnings adds the warnings that are likely to affect running pods. If a CPU or device is assigned
-// twice, it also replaces the next step with a check on the node.
+// twice, it also replaces the next step with a check on the node. It does nothing for a strict or detailed question.
 func (b *builder) addImportantWarnings() {
 	if listsAllWarnings := b.Strict || b.Detailed; listsAllWarnings {
 		return

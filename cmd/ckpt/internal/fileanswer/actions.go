@@ -71,12 +71,12 @@ func (b *builder) adviseRepair(release string) {
 // fixOnNode returns the action that runs ckpt fix for the file's whole node. Its text starts with the purpose, and ends
 // with the command so that the command is easy to copy.
 func (b *builder) fixOnNode(purpose, release string) assess.Action {
-	run, flags := ", run on the node: ", ""
+	whereToRun, flags := ", run on the node: ", ""
 	if b.isInKubeletDir() {
-		run, flags = ", run: ", b.NodeFlags
+		whereToRun, flags = ", run: ", b.NodeFlags
 	}
 	command := "ckpt fix" + flags + kubeletFlag(release)
-	text := purpose + forKubelet(release) + AsksFirst + run + "sudo " + command
+	text := purpose + forKubelet(release) + AsksFirst + whereToRun + "sudo " + command
 	return assess.Action{Kind: assess.RunFix, Text: text, Run: "sudo " + command, Command: command}
 }
 

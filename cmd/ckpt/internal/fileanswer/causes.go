@@ -18,30 +18,37 @@ const maxCauses = 3
 // addDiagnosis adds the best explanation of the file's damage as a cause. For a detailed question, it adds the next
 // best too, and the evidence for each. It reports whether it has added any; if not, the caller adds a general cause.
 func (b *builder) addDiagnosis() (found bool) {
-	for i, e := range b.Explanations {
-		if i > 0 && !b.Detailed {
-			break
-		}
+	explanations := b.Explanations
+	if !b.Detailed && len(explanations) > 1 {
+		explanations = explanations[:1]
+	}
+	for i, e := range explanations {
 		// A truncation without the earlier content tells nothing new: the answer already says that the file is truncated.
 		onlySaysTruncated := e.Kind == kubelet.KindTruncated && e.Was == nil
 		if e.Kind == kubelet.KindUnknown || onlySaysTruncated {
 			break
 		}
 		if i == maxCauses {
-			b.addCause(fmt.Sprintf("or one of %d others, which -o json lists", len(b.Explanations)-i))
+			b.addCause(fmt.Sprintf("or one of %d others, which -o json lists", len(explanations)-maxCauses))
 			break
 		}
-		text := b.placeOf(e) + Cause(e, b.Verdict.Kind, b.PodName)
-		if b.Detailed {
-			text = strings.Join(append([]string{text}, e.Evidence...), "; ")
-		}
-		if e.Confidence != kubelet.Certain {
-			text = string(e.Confidence) + ": " + text
-		}
-		b.addCause(text)
+		b.addCause(explanationInWords(b, e))
 		found = true
 	}
 	return found
+}
+
+// explanationInWords returns e as the text of a cause. The text starts with the confidence, unless e is certain. For a
+// detailed question, it ends with the evidence.
+func explanationInWords(b *builder, e kubelet.Explanation) string {
+	text := b.placeOf(e) + Cause(e, b.Verdict.Kind, b.PodName)
+	if b.Detailed {
+		text = strings.Join(append([]string{text}, e.Evidence...), "; ")
+	}
+	if e.Confidence != kubelet.Certain {
+		return string(e.Confidence) + ": " + text
+	}
+	return text
 }
 
 // addCauseOfMismatch says why a checksum does not match, as far as that is known.

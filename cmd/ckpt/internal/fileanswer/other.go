@@ -35,9 +35,13 @@ func (b *builder) describeUnreadable() {
 	default:
 		b.say(b.ReadError)
 	}
-	directory := b.finding(finding.Directory)
+	adviseOnUnreadable(b)
+}
+
+// adviseOnUnreadable adds the fix or the next step for a file that is missing or cannot be read.
+func adviseOnUnreadable(b *builder) {
 	switch {
-	case directory != nil:
+	case b.finding(finding.Directory) != nil: // there is a directory at the file's path
 		b.addCause("a container runtime creates such a directory when a pod mounts the file before it exists")
 		b.adviseManual("on the node, stop the kubelet and move the directory away")
 		b.adviseFixOnNode("to replace the missing file", b.Release)

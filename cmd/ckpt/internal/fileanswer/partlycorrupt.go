@@ -42,8 +42,7 @@ func (b *builder) describeMissingOlderChecksum() {
 		b.say("lacks one of its two checksums, so " + Kubelets(r.cannotDecode) + " will not start with it")
 		b.addNotesOnOtherReleases()
 	} else {
-		// The kubelets that do not start get past the checksum, and fail for another reason. So the sentence above would be
-		// wrong, and the general one for a file with one bad copy is used.
+		// The kubelets that do not start fail for another reason, so the sentence must not blame the missing checksum.
 		b.sayPartlyCorrupt()
 	}
 	b.addCause("the file has a copy of the state for older kubelets, and that copy has no checksum")

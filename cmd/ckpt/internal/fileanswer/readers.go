@@ -51,11 +51,11 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 			r.addDefaultAnswer(a)
 			continue
 		}
-		// Other gates are worth naming only if the defaults do not work, and only the smallest sets of them.
-		if !r.canUse(a) || slices.Contains(r.accept, a.Release) {
+		worksByDefault := slices.Contains(r.accept, a.Release)
+		if worksByDefault || !r.canUse(a) {
 			continue
 		}
-		// The first usable answer of a release has the fewest gates. Later answers count only if they have equally few.
+		// Only the smallest sets of gates are worth naming. The first usable answer of a release has such a set.
 		if fewest, found := fewestGates[a.Release]; !found || fewest == len(a.Gates) {
 			fewestGates[a.Release] = len(a.Gates)
 			gates := gateNames(a.Gates)
@@ -78,8 +78,7 @@ func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 		return
 	}
 	isVeryOld := !slices.Contains(startup.Releases(), a.Release) // ckpt does not simulate its start
-	userNamedReleases := !r.askedAllReleases
-	if isVeryOld && !userNamedReleases {
+	if isVeryOld && r.askedAllReleases {
 		return
 	}
 	r.refuse = append(r.refuse, a.Release)

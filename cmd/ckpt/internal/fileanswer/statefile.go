@@ -68,8 +68,7 @@ func (b *builder) describeWrongKind() {
 }
 
 // describeDamaged answers for a state file that cannot be decoded. The sentence names the kind of damage. The cause comes
-// from the diagnosis if that has found one, and otherwise from the decoder. For an empty file or NUL bytes, the usual
-// reason for such damage replaces the decoder's error. A compressed file only gets the advice to unpack it.
+// from the diagnosis if that has found one. A compressed file only gets the advice to unpack it.
 func (b *builder) describeDamaged() {
 	if compressed := b.finding(finding.Compressed); compressed != nil {
 		b.say("is compressed" + b.consequence())
@@ -78,35 +77,48 @@ func (b *builder) describeDamaged() {
 		b.adviseManual("check the unpacked file with ckpt verify, and use it in place of the compressed one")
 		return
 	}
-	condition, cause := "is damaged: it is not valid JSON", "the file cannot be decoded"
-	if fault := b.firstFinding(kubelet.SeverityError); fault != nil {
-		cause = fault.Message
-	}
-	if d := b.Verdict.Damage; d != nil {
-		switch d.Reason {
-		case kubelet.DamageEmpty:
-			condition, cause = "is empty", "possibly a power cut or a full disk while the file was written"
-		case kubelet.DamageTruncated:
-			condition = "is truncated"
-		case kubelet.DamageNUL:
-			condition = "is damaged: it contains zero (NUL) bytes"
-			cause = fmt.Sprintf("the zeros start at byte %d; a power cut can leave blocks of a file unwritten", d.Offset)
-		case kubelet.DamageTrailing:
-			condition = "is damaged: other data follows the JSON"
-		case kubelet.DamageType:
-			condition = "is damaged: a value has the wrong type"
-			if field := parseTypeError(d.Error); field != nil {
-				condition, cause = "is damaged: "+field.summary(), field.cause()
-			}
-		case kubelet.DamageCPUs:
-			condition = "is damaged: it lists more CPUs than any machine has"
-		}
-	}
+	condition, cause := damageInWords(b.Verdict.Damage, whyUndecodable(b.File))
 	b.say(condition + b.consequence())
 	if !b.addDiagnosis() {
 		b.addCause(cause)
 	}
 	b.adviseRepair(b.Release)
+}
+
+// whyUndecodable says why the damaged file f cannot be decoded, in the words of its first error if it has one.
+func whyUndecodable(f *File) string {
+	if fault := f.firstFinding(kubelet.SeverityError); fault != nil {
+		return fault.Message
+	}
+	return "the file cannot be decoded"
+}
+
+// damageInWords returns the condition of a file with the damage d, such as "is truncated", and its cause. d may be nil.
+// The cause is decoderError, unless the kind of damage allows a more helpful one.
+func damageInWords(d *kubelet.Damage, decoderError string) (condition, cause string) {
+	const invalidJSON = "is damaged: it is not valid JSON"
+	if d == nil {
+		return invalidJSON, decoderError
+	}
+	switch d.Reason {
+	case kubelet.DamageEmpty:
+		return "is empty", "possibly a power cut or a full disk while the file was written"
+	case kubelet.DamageTruncated:
+		return "is truncated", decoderError
+	case kubelet.DamageNUL:
+		return "is damaged: it contains zero (NUL) bytes",
+			fmt.Sprintf("the zeros start at byte %d; a power cut can leave blocks of a file unwritten", d.Offset)
+	case kubelet.DamageTrailing:
+		return "is damaged: other data follows the JSON", decoderError
+	case kubelet.DamageType:
+		if field := parseTypeError(d.Error); field != nil {
+			return "is damaged: " + field.summary(), field.cause()
+		}
+		return "is damaged: a value has the wrong type", decoderError
+	case kubelet.DamageCPUs:
+		return "is damaged: it lists more CPUs than any machine has", decoderError
+	}
+	return invalidJSON, decoderError
 }
 
 // mainFaultIsDecoding reports whether the file's main fault is that it is valid JSON, but cannot be decoded. That is not
@@ -187,19 +199,19 @@ func (b *builder) contentFault() *kubelet.Finding {
 	return nil
 }
 
-// describeInconsistent answers for a file whose content contradicts itself.
+// describeInconsistent answers for a file whose content contradicts itself. contentFault must not be nil.
 func (b *builder) describeInconsistent() {
 	condition := "is inconsistent: the checksum matches, but the content does not add up"
 	if b.Verdict.State == kubelet.StateUnsigned {
 		condition = "is inconsistent: it has no checksum, and the content does not add up"
 	}
-	fault := b.contentFault()
 	if b.readers.anyAccepts() {
+		b.say(condition)
 		b.addNote(b.readers.whoCanRead())
 	} else {
-		condition += b.consequence()
+		b.say(condition + b.consequence())
 	}
-	b.say(condition)
+	fault := b.contentFault()
 	b.addCause(fault.Message)
 	// ckpt fix cannot tell which of two entries is right, or what a device plugin has answered. So the user must recreate pods.
 	switch {
