@@ -63,7 +63,8 @@ func (h *Holdings) addReportedDevices() {
 		reported := h.reportedNodes[plugin.Resource]
 		plugin.Registered, plugin.Free = len(reported), 0
 		for id := range reported {
-			if device := h.findOrAddDevice(plugin.Resource, id); device.pods == nil {
+			device := h.findOrAddDevice(plugin.Resource, id)
+			if device.pods == nil { // the device is assigned to no pod
 				plugin.Free++
 			}
 		}

@@ -323,27 +323,27 @@ func (n *Nodes) stepsForCountedNodes() []page.Row {
 // summary returns the text above the table of nodes. It has one sentence with the number of nodes for each kind of
 // answer, followed by notes about the input. unread says why part of the input could not be read, or is nil.
 func (n *Nodes) summary(unread error) string {
-	unknownRows, unknownGroups, unknown := n.unknownNodes()
+	unknownRows, unknownClauses, unknownTotal := n.unknownNodes()
 	var sentences []string
-	if text := n.mainSentence(unknown, unread == nil /* wholeInputRead */); text != "" {
+	if text := n.mainSentence(unknownTotal, unread == nil /* wholeInputRead */); text != "" {
 		sentences = append(sentences, text)
 	}
-	count := func(nodes int, one, many string) {
+	addCount := func(nodes int, one, many string) {
 		if nodes > 0 {
 			sentences = append(sentences, page.Count(nodes, one, many))
 		}
 	}
-	count(n.withoutStateFiles, "node has no state files", "nodes have no state files")
-	count(len(n.podsAtRisk), "node has pods at risk", "nodes have pods at risk")
-	count(len(n.warned), "node has warnings", "nodes have warnings")
-	count(n.withoutSys, "node could not be checked fully, because its copy has no /sys",
+	addCount(n.withoutStateFiles, "node has no state files", "nodes have no state files")
+	addCount(len(n.podsAtRisk), "node has pods at risk", "nodes have pods at risk")
+	addCount(len(n.warned), "node has warnings", "nodes have warnings")
+	addCount(n.withoutSys, "node could not be checked fully, because its copy has no /sys",
 		"nodes could not be checked fully, because their copies have no /sys")
-	count(len(unknownRows), "node could not be checked fully", "nodes could not be checked fully")
-	sentences = append(sentences, unknownGroups...)
+	addCount(len(unknownRows), "node could not be checked fully", "nodes could not be checked fully")
+	sentences = append(sentences, unknownClauses...)
 	if len(n.notStarting) > 0 { // otherwise the first sentence has counted the good nodes
-		count(n.goodNodes(unknown), "node passed the check", "nodes passed the check")
+		addCount(n.goodNodes(unknownTotal), "node passed the check", "nodes passed the check")
 	}
-	count(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
+	addCount(n.podListMismatches, "node does not fully match the list of pods", "nodes do not fully match the list of pods")
 	if n.hasSOSReport {
 		sentences = append(sentences, assess.PartialSOSReportNote)
 	}

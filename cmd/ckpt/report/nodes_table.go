@@ -29,13 +29,7 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	width := cmp.Or(n.o.Width, widthWithoutTerminal)
 	var lines []nodeCells
 	for _, node := range nodes {
-		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem}
-		switch {
-		case len(node.steps) > 1, len(node.impact) > 0: // a fix is never shown without its impact
-			line.fix = seeBelow
-		case len(node.steps) == 1:
-			line.fix = node.steps[0].Text
-		}
+		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem, fix: node.fixCell()}
 		lines = append(lines, line)
 	}
 	if !page.New(width, false /* color */).HasRoomFor(nodeTable(lines)) {
@@ -43,7 +37,7 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	}
 	for i, node := range nodes {
 		line := &lines[i]
-		problemIsLeftOut := line.problem != node.problem
+		problemIsLeftOut := line.problem != node.problem // moveLongTextBelow has replaced it
 		lineIsIncomplete := len(node.problems) > 1 || problemIsLeftOut || line.fix == seeBelow
 		if lineIsIncomplete {
 			line.details = append(line.details, node.problemsAndSteps()...)
@@ -51,6 +45,17 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	}
 	p.Table(nodeTable(lines))
 	writeNodeDetails(p, lines)
+}
+
+// fixCell returns the node's text for the column FIX, whatever its width. It is empty if there is no step and no impact.
+func (r nodeRow) fixCell() string {
+	switch {
+	case len(r.steps) > 1, len(r.impact) > 0: // a fix is never shown without its impact
+		return seeBelow
+	case len(r.steps) == 1:
+		return r.steps[0].Text
+	}
+	return ""
 }
 
 func nodeTable(lines []nodeCells) *page.Table {

@@ -48,16 +48,21 @@ func (n *npdPrinter) summaryLine() string {
 	case n.bad == 0:
 		return page.Count(n.files, "kubelet checkpoint file is good", "kubelet checkpoint files are good")
 	}
-	n.worst.Name = baseName(n.worst.Name) // the line should be short
-	_, sentence := n.worst.Sentence()
-	if n.worst.OnNode != nil { // the file was checked on its node, so the node's answer replaces that of the file alone
-		nodeAnswer := AnswerOf(n.worst.OnNode)
-		sentence = nodeAnswer.Line()
-	}
-	sentence = strings.TrimSuffix(sentence, ".")
+	sentence := strings.TrimSuffix(npdSentence(n.worst), ".")
 	if n.bad > 1 {
 		sentence += fmt.Sprintf(" (+%d more)", n.bad-1)
 	}
+	return sentence
+}
+
+// npdSentence returns the answer for f in one line. If the file was checked on its node, that is the node's answer.
+func npdSentence(f File) string {
+	if f.OnNode != nil {
+		nodeAnswer := AnswerOf(f.OnNode)
+		return nodeAnswer.Line()
+	}
+	f.Name = baseName(f.Name) // the line should be short
+	_, sentence := f.Sentence()
 	return sentence
 }
 

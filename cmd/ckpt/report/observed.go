@@ -30,15 +30,7 @@ func (h Holdings) Observed(r *assess.Result) Holdings {
 // containerLabel returns the name of the container, or "(whole pod)" for a pod-level holder. The status is added in
 // parentheses, unless it is running or unknown.
 func (c *Holder) containerLabel() string {
-	status := c.Status
-	switch {
-	case c.NotStarted:
-		status = "not started"
-	case c.Status == statusRunning:
-		status = ""
-	case c.Status == statusGone:
-		status = "pod is gone"
-	}
+	status := c.statusLabel()
 	switch {
 	case c.Container == "" && status == "":
 		return "(whole pod)"
@@ -48,6 +40,20 @@ func (c *Holder) containerLabel() string {
 		return c.Container
 	}
 	return c.Container + " (" + status + ")"
+}
+
+// statusLabel returns the holder's status in the words of the text output. It returns "" if the status is unknown, and
+// for a running container, which is the normal case.
+func (c *Holder) statusLabel() string {
+	switch {
+	case c.NotStarted:
+		return "not started"
+	case c.Status == statusRunning:
+		return ""
+	case c.Status == statusGone:
+		return "pod is gone"
+	}
+	return c.Status
 }
 
 // writeObserved adds what the running containers show to the answer for the CPU, NUMA node or pod that q asks about. It
@@ -82,22 +88,26 @@ func (q Who) asksAboutCPUOrNodeOf(m assess.Mismatch) bool {
 }
 
 // explainUnusedCPU returns a sentence that says when the kubelet frees an exclusive CPU whose containers have all ended
-// or left the node. For any other CPU it returns "".
-func (h Holdings) explainUnusedCPU(cpu int) (text string) {
+// or left the node. If some have ended and others have left, the last of them in h.Holders decides the sentence. For any
+// other CPU it returns "".
+func (h Holdings) explainUnusedCPU(cpu int) string {
+	var lastHolder *Holder
 	for _, c := range h.Holders {
 		if !cpulist.Contains(c.CPUs, cpu) {
 			continue
 		}
-		switch c.Status {
-		case statusGone:
-			text = "The kubelet frees this CPU at the latest when it admits the next pod."
-		case statusEnded:
-			text = "The container has ended, but the CPU stays assigned for as long as the pod exists."
-		default: // this container may still use the CPU
+		if mayUseCPU := c.Status != statusGone && c.Status != statusEnded; mayUseCPU {
 			return ""
 		}
+		lastHolder = c
 	}
-	return text
+	switch {
+	case lastHolder == nil: // the CPU is not exclusive
+		return ""
+	case lastHolder.Status == statusGone:
+		return "The kubelet frees this CPU at the latest when it admits the next pod."
+	}
+	return "The container has ended, but the CPU stays assigned for as long as the pod exists."
 }
 
 // countRepeats returns each ID once, in order. A repeated one gets "(listed N times)".

@@ -226,14 +226,20 @@ func (d Devices) labels() []string {
 // request, both are shown, as in "cpu 2 to 4". A resource without a request is shown with its limit.
 func (c *Holder) describeRequests() string {
 	var parts []string
-	all := map[string]string{}
-	maps.Copy(all, c.Limits)
-	maps.Copy(all, c.Requests)
-	for name, amount := range sorted.All(all) {
-		if limit, ok := c.Limits[name]; ok && limit != amount {
-			amount += " to " + limit
+	resources := map[string]string{} // only the keys are used
+	maps.Copy(resources, c.Limits)
+	maps.Copy(resources, c.Requests)
+	for name := range sorted.All(resources) {
+		request, hasRequest := c.Requests[name]
+		limit, hasLimit := c.Limits[name]
+		switch {
+		case !hasRequest:
+			parts = append(parts, name+" "+limit)
+		case hasLimit && limit != request:
+			parts = append(parts, name+" "+request+" to "+limit)
+		default:
+			parts = append(parts, name+" "+request)
 		}
-		parts = append(parts, name+" "+amount)
 	}
 	return strings.Join(parts, ", ")
 }

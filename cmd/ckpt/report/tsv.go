@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -26,9 +25,9 @@ type tsvRow struct {
 // truncated, but replaced by "sudo ckpt verify", which prints the fix in full.
 func (r tsvRow) String() string {
 	const maxName, maxRelease, maxProblem = 253, 32, 500 // bytes; a node's name has at most 253
-	// maxTSV is the limit in bytes for all lines of one node. A fix may take half of it.
-	fix := tsvField(r.fix, maxTSV)
-	if len(fix) > maxTSV/2 { // part of a command could do harm
+	const maxFix = maxTSV / 2                            // half of the bytes for all lines of one node
+	fix := tsvField(r.fix, maxTSV)                       // a fix that is cut here exceeds maxFix, so it is never printed
+	if len(fix) > maxFix {                               // part of a command could do harm
 		fix = "sudo ckpt verify"
 	}
 	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\n",
@@ -49,12 +48,7 @@ func tsvField(text string, limit int) string {
 // unknown, there is only the first line, with "?" as its release.
 func (a *NodeAnswer) tsvLines() string {
 	main := a.mainAnswer()
-	first := tsvRowOf(a.Name, main) // it also stands for the whole node
-	first.outcome = a.overallOutcome()
-	first.problem = cmp.Or(first.problem, a.Undecided)
-	if a.isBadOnlyByWarnings() {
-		first.effect, first.problem = "warns", strings.Join(a.warningMessages(), "; ")
-	}
+	first := tsvRowOfNode(a, main)
 	if a.OwnUnknown {
 		first.release = "?"
 		return first.String()
@@ -67,6 +61,19 @@ func (a *NodeAnswer) tsvLines() string {
 		}
 	}
 	return lines
+}
+
+// tsvRowOfNode returns the row that stands for the whole node. It is the row of main, the answer that decides the node's
+// outcome, but it also covers what belongs to no single release: warnings, and input that could not be read.
+func tsvRowOfNode(a *NodeAnswer, main Told) tsvRow {
+	row := tsvRowOf(a.Name, main)
+	row.outcome = a.overallOutcome()
+	if a.isBadOnlyByWarnings() {
+		row.effect, row.problem = "warns", strings.Join(a.warningMessages(), "; ")
+	} else if row.problem == "" {
+		row.problem = a.Undecided
+	}
+	return row
 }
 
 // tsvRowOf returns the row for the answer of one release on the named node. A bad answer has the effect "stops" if the

@@ -122,24 +122,31 @@ type releaseGroup struct {
 // groupReleases groups the kubelet releases that have the same answer, so that each answer is printed only once. The
 // group with the newest release normally comes first. If the node's own release is unknown, all releases were checked,
 // and the group that decides the node's outcome comes first.
-func (a *NodeAnswer) groupReleases() (all []releaseGroup) {
-	for _, t := range slices.Backward(a.Told) {
-		i := slices.IndexFunc(all, func(group releaseGroup) bool { return group.isLike(t) })
-		if i < 0 {
-			i = len(all)
-			all = append(all, releaseGroup{Told: t})
-		}
-		group := &all[i]
-		group.releases = slices.Insert(group.releases, 0, t.Release) // oldest first, although the loop runs backwards
-		group.subject = fileanswer.Kubelets(group.releases)
-	}
+func (a *NodeAnswer) groupReleases() []releaseGroup {
+	groups := groupsNewestFirst(a.Told)
 	if !a.OwnUnknown {
-		return all
+		return groups
 	}
-	first := a.decidingGroup(all)
+	first := a.decidingGroup(groups)
 	// The newest release of a group, which is in its field Release, identifies the group.
-	others := slices.DeleteFunc(all, func(group releaseGroup) bool { return group.Release == first.Release })
+	others := slices.DeleteFunc(groups, func(group releaseGroup) bool { return group.Release == first.Release })
 	return append([]releaseGroup{first}, others...)
+}
+
+// groupsNewestFirst joins the answers that are alike into groups. answers must have the oldest release first.
+func groupsNewestFirst(answers []Told) (groups []releaseGroup) {
+	for _, t := range slices.Backward(answers) {
+		i := slices.IndexFunc(groups, func(group releaseGroup) bool { return group.isLike(t) })
+		if i < 0 {
+			groups = append(groups, releaseGroup{Told: t, releases: []string{t.Release}})
+		} else {
+			groups[i].releases = slices.Insert(groups[i].releases, 0, t.Release) // oldest first, although the loop runs backwards
+		}
+	}
+	for i, group := range groups {
+		groups[i].subject = fileanswer.Kubelets(group.releases)
+	}
+	return groups
 }
 
 // decidingGroup returns the group that has the main answer, which is the one that decides the node's outcome. A group

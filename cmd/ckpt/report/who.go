@@ -169,40 +169,46 @@ func (n NUMANode) localParts(holders []*Holder) (parts []*Holder) {
 
 // writePod answers --pod: it writes the assignments of the pods that q asks about. There can be several, because a name
 // without a namespace is not unique.
-//
-// If the whole node was read, and not only its state files, sentences come first that say why a container has only
-// shared CPUs or memory, or that there is no such pod. If there are neither such sentences nor assignments, it says that the
-// pod has nothing exclusive.
 func (h Holdings) writePod(p *page.Page, q Who) {
 	var selected Holdings
-	uids := map[string]bool{}
 	for _, c := range h.Holders {
 		if q.namesPod(c.UID, c.Pod) {
 			selected.Holders = append(selected.Holders, c)
-			uids[c.UID] = true
 		}
 	}
-	var lines []string
-	if h.observed != nil { // the node also knows the pods that have no entry in the state files
-		for uid, pod := range h.observed.Snapshot.Pods {
-			if q.namesPod(uid, pod.String()) {
-				uids[uid] = true
-			}
-		}
-		for _, uid := range sorted.Keys(uids) {
-			lines = append(lines, h.observed.WhyShared(uid)...)
-		}
+	notes := h.notesOnPod(q, selected.Holders)
+	for _, note := range notes {
+		p.Prose(note)
 	}
-	switch {
-	case h.observed != nil && len(uids) == 0:
-		lines = []string{"No pod " + q.Pod + " was found in the state files or the pod logs."}
-	case selected.Holders == nil && lines == nil:
-		lines = []string{q.Pod + " has no exclusive CPUs, memory or devices."}
-	}
-	for _, line := range lines {
-		p.Prose(line)
+	if len(notes) == 0 && len(selected.Holders) == 0 {
+		p.Prose(q.Pod + " has no exclusive CPUs, memory or devices.")
 	}
 	selected.writeHoldings(p)
+}
+
+// notesOnPod returns sentences about the pods that q asks about: why a container has only shared CPUs or memory, that a
+// pod's CPUs are not certain, or that there is no such pod. holders are the entries of those pods in the state files.
+// The result is nil if only the state files were read, and not the whole node.
+func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
+	if h.observed == nil {
+		return nil
+	}
+	uids := map[string]bool{}
+	for _, c := range holders {
+		uids[c.UID] = true
+	}
+	for uid, pod := range h.observed.Snapshot.Pods { // the node also knows the pods that have no entry in the state files
+		if q.namesPod(uid, pod.String()) {
+			uids[uid] = true
+		}
+	}
+	if len(uids) == 0 {
+		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs."}
+	}
+	for _, uid := range sorted.Keys(uids) {
+		notes = append(notes, h.observed.WhyShared(uid)...)
+	}
+	return notes
 }
 
 // localCPUs returns which CPUs of a list are on the node.
