@@ -204,9 +204,11 @@ func (a *NodeAnswer) mainAnswer() Told {
 
 // overallOutcome returns the node's outcome, which is at best unknown if part of the input was not read.
 func (a *NodeAnswer) overallOutcome() assess.Outcome {
-	outcome := assess.Outcome(a.mainAnswer().Outcome)
+	var outcome assess.Outcome
 	if a.result != nil { // the assessment also covers what is not part of one release's answer, such as warnings with --strict
 		outcome = a.result.Outcome
+	} else {
+		outcome = assess.Outcome(a.mainAnswer().Outcome)
 	}
 	if a.Undecided != "" {
 		return assess.Worse(outcome, assess.Unknown)

@@ -67,13 +67,15 @@ func changeOfHiddenPods(old, now kubelet.Verdict) []kubelet.Change {
 // DiffOfMissing returns the Diff for a state file that only one of two nodes has. a and b are the paths of the file on
 // the two nodes. aIsMissing is true if the file at a is missing, and false if the file at b is.
 func DiffOfMissing(a, b string, aIsMissing bool) Diff {
-	c := kubelet.Change{Path: baseName(a), Old: "there", New: "missing"}
-	missing := b
+	d := Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a)}
 	if aIsMissing {
-		c.Old, c.New = c.New, c.Old
-		missing = a
+		d.missing = a
+		d.Differences = []kubelet.Change{{Path: baseName(a), Old: "missing", New: "there"}}
+	} else {
+		d.missing = b
+		d.Differences = []kubelet.Change{{Path: baseName(a), Old: "there", New: "missing"}}
 	}
-	return Diff{SchemaVersion: schemaVersion, A: a, B: b, Kind: kubelet.KindOfName(a), Differences: []kubelet.Change{c}, missing: missing}
+	return d
 }
 
 // WriteDiffs writes the differences for people. The first line says whether the files differ, and a line for each change
@@ -170,16 +172,22 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 		diffFacts(old.containerFacts(), now.containerFacts()),
 		describeChangedUIDs(old, now),
 		diffFacts(old.nodeFacts(), now.nodeFacts()))
-	var fields []kubelet.Change // the differences to list by their paths; the lines above do not cover the policy
+	var policyChanges []kubelet.Change // the lines above do not cover the policy
 	for _, c := range d.Differences {
 		if c.Path == "policyName" {
-			fields = append(fields, c)
+			policyChanges = append(policyChanges, c)
 		}
 	}
-	if len(lines) == 0 && len(fields) == 0 {
-		fields = d.Differences
+	if len(lines) == 0 && len(policyChanges) == 0 {
+		return describeFieldChanges(d.Differences, showSecrets)
 	}
-	for _, c := range output.MaskChanges(fields, showSecrets) {
+	return append(lines, describeFieldChanges(policyChanges, showSecrets)...)
+}
+
+// describeFieldChanges returns a line for each changed field, with its old and new value. Values that may be secret are
+// masked unless showSecrets is set.
+func describeFieldChanges(changes []kubelet.Change, showSecrets bool) (lines []string) {
+	for _, c := range output.MaskChanges(changes, showSecrets) {
 		if isOfNUMANode := strings.HasPrefix(c.Path, "machineState["); isOfNUMANode {
 			lines = append(lines, fileanswer.FieldChange(c.Path, c.Old, c.New))
 		} else {

@@ -44,15 +44,20 @@ func (e Explained) write(p *page.Page) {
 	onlyReleaseFails := len(e.Answers) == 1 && e.Answers[0].Error != ""
 	if onlyReleaseFails && releaseIsSimulated {
 		e.Told = slices.Clone(e.Told) // the caller's answer must not change
-		start, told := &e.Answers[0], &e.Told[0]
-		beforeNotes := len(told.Rows) - told.noteRows // the notes are the last rows, and stay last
-		told.Rows = slices.Insert(slices.Clone(told.Rows), beforeNotes, page.Row{Label: "log", Text: start.Prefix + start.Error})
+		start := &e.Answers[0]
+		e.Told[0].Rows = insertBeforeNotes(e.Told[0], page.Row{Label: "log", Text: start.Prefix + start.Error})
 	}
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
 		e.Holdings.writeHoldings(p)
 		writeClaims(p, e.claims())
 	}
+}
+
+// insertBeforeNotes returns a copy of the answer's rows with row added, so that the notes are still the last rows.
+func insertBeforeNotes(answer Told, row page.Row) []page.Row {
+	firstNote := len(answer.Rows) - answer.noteRows
+	return slices.Insert(slices.Clone(answer.Rows), firstNote, row)
 }
 
 // ExplainNodeJSON writes a node as JSON: the object that ckpt verify prints, with the assignments, the DRA drivers and the

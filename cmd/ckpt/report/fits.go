@@ -24,14 +24,33 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 			assess.Fit
 		}{schemaVersion, f})
 	}
-	var rows output.Rows
-	var numaNodes []int // those on which any container would get CPUs, memory or devices
+	rows := fitRows(f)
+	p := o.newPage()
+	kubelet := words.Plural(len(f.Releases), "kubelet ", "kubelets ") + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
+	if len(f.Settings) > 0 {
+		kubelet += " with " + words.And(f.Settings...)
+	}
+	pod := strings.TrimSpace("the pod " + name) // name may be empty
+	switch f.Verdict {
+	case admission.Admitted:
+		p.Answer(page.Good, kubelet+" would admit "+pod+onNUMA(numaNodesUsedBy(f.Containers))+".", rows...)
+	case admission.Rejected:
+		p.Answer(page.Bad, kubelet+" would reject "+pod+" with "+f.Rejection.Reason+".", rows...)
+	default:
+		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+pod+" is unknown: "+f.Why+".", rows...)
+	}
+	return writePage(w, p)
+}
+
+// fitRows returns the rows below the first line of explain --fits: why the pod would be rejected or what its containers
+// would get, the next steps, and the limits of the answer.
+func fitRows(f assess.Fit) (rows output.Rows) {
 	if f.Verdict == admission.Rejected {
 		rows = rejectionRows(f)
 	}
+	withName := len(f.Containers) > 1
 	for _, c := range f.Containers {
-		rows.Add("gets", describePlacement(c, len(f.Containers) > 1))
-		numaNodes = slices.Concat(numaNodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
+		rows.Add("gets", describePlacement(c, withName))
 	}
 	rows.Add("next", f.Steps.Next)
 	rows.Add("then", f.Steps.Then)
@@ -42,21 +61,16 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	for _, text := range f.Unchecked {
 		rows.Add("note", "not checked: "+text)
 	}
-	p := o.newPage()
-	kubelet := words.Plural(len(f.Releases), "kubelet ", "kubelets ") + strings.Join(startup.ReleaseRanges(f.Releases), ", ")
-	if len(f.Settings) > 0 {
-		kubelet += " with " + words.And(f.Settings...)
+	return rows
+}
+
+// numaNodesUsedBy returns the NUMA nodes on which the containers would get CPUs, memory or devices. The list is not
+// sorted, and may have duplicates.
+func numaNodesUsedBy(containers []admission.Placement) (nodes []int) {
+	for _, c := range containers {
+		nodes = slices.Concat(nodes, c.CPUNodes, c.MemoryNodes, c.DeviceNodes)
 	}
-	name = strings.TrimSpace("the pod " + name)
-	switch f.Verdict {
-	case admission.Admitted:
-		p.Answer(page.Good, kubelet+" would admit "+name+onNUMA(numaNodes)+".", rows...)
-	case admission.Rejected:
-		p.Answer(page.Bad, kubelet+" would reject "+name+" with "+f.Rejection.Reason+".", rows...)
-	default:
-		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+name+" is unknown: "+f.Why+".", rows...)
-	}
-	return writePage(w, p)
+	return nodes
 }
 
 // describeRejection says why a pod would be rejected. withName puts the name of the container that does not fit in front.
@@ -78,7 +92,7 @@ func rejectionRows(f assess.Fit) (rows output.Rows) {
 		rows.Add("note", "the pod would fit if the node had no other pods; "+whereToSeeUsage(f.Rejection))
 	case admission.Rejected:
 		cause := "the pod would not fit even if the node had no other pods"
-		if !repeats(empty.Rejection, f.Rejection) {
+		if !isSameReason(empty.Rejection, f.Rejection) {
 			cause += ". On an empty node, the reason would be: " + describeRejection(empty.Rejection, withName)
 		}
 		rows.Add("cause", cause)
@@ -91,9 +105,10 @@ func rejectionRows(f assess.Fit) (rows output.Rows) {
 	return rows
 }
 
-// repeats reports whether the rejection on an empty node tells the reader nothing that the actual one does not. Two
-// rejections by the topology policy count as alike, because the actual one already gives the size of a NUMA node.
-func repeats(onEmptyNode, actual *admission.Rejection) bool {
+// isSameReason reports whether the rejection on an empty node tells the reader nothing that the actual one does not. Two
+// rejections of the same container by the topology policy count as alike, because the actual one already gives the size
+// of a NUMA node.
+func isSameReason(onEmptyNode, actual *admission.Rejection) bool {
 	bothMisaligned := onEmptyNode.Cause == admission.Misaligned && actual.Cause == admission.Misaligned
 	return *onEmptyNode == *actual || (bothMisaligned && onEmptyNode.Container == actual.Container)
 }

@@ -42,23 +42,7 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	}
 	p := o.newPage()
 	node := f.nodeAssessment()
-	var kubeletRows output.Rows
-	switch {
-	case f.Running:
-		kubeletRows.Add("now", "the kubelet is running")
-	case f.Active:
-		kubeletRows.Add("now", "the kubelet's service is active, but its sockets were not found")
-	default:
-		kubeletRows.Add("next", f.startHint())
-	}
-	var backups output.Rows
-	for _, c := range f.Files {
-		if f.Undo && c.Backup != "" { // the path alone could be taken for the backup that was put back
-			backups.Add("backup", "the repaired version was saved as "+c.Backup)
-		} else {
-			backups.Add("backup", c.Backup)
-		}
-	}
+	kubeletRows, backups := f.kubeletStatusRows(), f.backupRows()
 	done := "Done: " + f.whatWasDone() + "."
 	nodeHasNoFault := node == nil || node.After.Outcome == assess.Good
 	switch {
@@ -78,6 +62,35 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 		writeGroup(p, after, append(after.Rows, kubeletRows...))
 	}
 	return writePage(w, p)
+}
+
+// kubeletStatusRows says how the kubelet is doing if the fix has started it. Otherwise it gives the advice to start the
+// kubelet by hand, if there is any.
+func (f *Fix) kubeletStatusRows() (rows output.Rows) {
+	switch {
+	case f.Running:
+		rows.Add("now", "the kubelet is running")
+	case f.Active:
+		rows.Add("now", "the kubelet's service is active, but its sockets were not found")
+	default:
+		rows.Add("next", f.startHint())
+	}
+	return rows
+}
+
+// backupRows returns a row for each backup that the fix or undo has made.
+func (f *Fix) backupRows() (rows output.Rows) {
+	for _, c := range f.Files {
+		switch {
+		case c.Backup == "":
+			continue
+		case f.Undo: // the path alone could be taken for the backup that was put back
+			rows.Add("backup", "the repaired version was saved as "+c.Backup)
+		default:
+			rows.Add("backup", c.Backup)
+		}
+	}
+	return rows
 }
 
 // whatWasDone lists the files that the fix has changed, and what it did with the kubelet's service.
@@ -132,9 +145,10 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		Before        *startup.Result   `json:"before,omitempty"`
 		After         *startup.Result   `json:"after,omitempty"`
 	}{SchemaVersion: schemaVersion, DryRun: f.DryRun, Written: f.Written, Running: f.Running, Unlogged: f.Unlogged, Files: []file{}}
-	out.Error = f.Obstacle // what keeps the kubelet's service from starting, unless the fix itself has failed
 	if f.Err != nil {
 		out.Error = f.Err.Error()
+	} else {
+		out.Error = f.Obstacle // what keeps the kubelet's service from starting, if anything does
 	}
 	// The simulated starts before and after the fix are given only if the node's release is known.
 	if node := f.nodeAssessment(); node != nil && !node.Before.AnyRelease {

@@ -50,14 +50,15 @@ type jsonAllocResp struct {
 // value stays readable if it has only small numbers and harmless words, such as the file's own device IDs.
 func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 	out := jsonDevices{make([]jsonDeviceEntry, 0, len(s.PodDeviceEntries)), collections.EmptyIfNil(s.RegisteredDevices)}
-	mask := secret.DeviceWords(s).Mask
-	if o.ShowSecrets {
-		mask = func(value string) string { return value }
-	}
+	harmless := secret.DeviceWords(s)
 	masked := func(m map[string]string) map[string]string {
 		result := make(map[string]string, len(m)) // not nil, which JSON would show as null
 		for key, value := range m {
-			result[key] = mask(value)
+			if o.ShowSecrets {
+				result[key] = value
+			} else {
+				result[key] = harmless.Mask(value)
+			}
 		}
 		return result
 	}
@@ -66,11 +67,9 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 		if o.ShowSecrets {
 			entry.AllocResp = e.AllocResp
 		}
-		r, err := allocresp.Decode(e.AllocResp, allocresp.Google)
-		if err != nil {
-			entry.Error = err.Error()
-			// Kubelets from 1.34 on reject this response. The protobuf decoder of older kubelets may still read it.
-			r, _ = allocresp.Decode(e.AllocResp, allocresp.Gogo)
+		r, errOfNewKubelets := decodeAsAnyKubelet(e.AllocResp)
+		if errOfNewKubelets != nil {
+			entry.Error = errOfNewKubelets.Error()
 		}
 		if r != nil {
 			entry.Response = &jsonAllocResp{Envs: masked(r.Envs), Mounts: notNil(r.Mounts), Devices: notNil(r.Devices),
@@ -79,6 +78,17 @@ func deviceContent(s *kubelet.DeviceState, o Options) jsonDevices {
 		out.PodDeviceEntries = append(out.PodDeviceEntries, entry)
 	}
 	return out
+}
+
+// decodeAsAnyKubelet decodes a device plugin's response. Kubelets from 1.34 on use another protobuf decoder than older
+// ones. If they reject the response but the older decoder reads it, both results are set. r is nil if both decoders fail.
+func decodeAsAnyKubelet(response []byte) (r *allocresp.Response, errOfNewKubelets error) {
+	r, errOfNewKubelets = allocresp.Decode(response, allocresp.Google)
+	if errOfNewKubelets == nil {
+		return r, nil
+	}
+	asOldKubelets, _ := allocresp.Decode(response, allocresp.Gogo) // nil if it fails
+	return asOldKubelets, errOfNewKubelets
 }
 
 // draContent returns a copy of the DRA manager's state for JSON output. A claim without resource handles gets []

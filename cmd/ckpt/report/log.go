@@ -213,39 +213,43 @@ func listPods(f *logscan.Finding) string {
 // nextCommand returns the command to run next for a log message. If the command is about a pod, it names the last pod
 // of the message, or has the placeholder POD. The names of pods need no shell quotes.
 func nextCommand(f *logscan.Finding) string {
-	pod := "POD"
+	podArguments := "POD"
 	if len(f.Pods) > 0 {
-		pod = f.Pods[len(f.Pods)-1]
-	}
-	if namespace, name, found := strings.Cut(pod, "/"); found {
-		pod = name + " -n " + namespace
+		name, namespaceFlag := lastPodForKubectl(f)
+		podArguments = name + namespaceFlag
 	}
 	if f.Effect == message.MayReject {
-		return "kubectl get pod " + pod + "    # shows Running if only a resize was deferred"
+		return "kubectl get pod " + podArguments + "    # shows Running if only a resize was deferred"
 	}
-	return f.Entry.Next.Fill(message.Values{"pod": pod})
+	return f.Entry.Next.Fill(message.Values{"pod": podArguments})
 }
 
-// removeCommand returns the kubectl command that deletes the pods that a log message reports as rejected, or "" for any
+// lastPodForKubectl returns the name of the last pod of a log message, and " -n NAMESPACE" if the log gives that pod's
+// namespace. Both are "" if the message names no pod.
+func lastPodForKubectl(f *logscan.Finding) (name, namespaceFlag string) {
+	if len(f.Pods) == 0 {
+		return "", ""
+	}
+	pod := f.Pods[len(f.Pods)-1]
+	namespace, name, hasNamespace := strings.Cut(pod, "/")
+	if !hasNamespace {
+		return pod, ""
+	}
+	return name, " -n " + namespace
+}
+
+// commandToDeleteRejectedPods returns a kubectl command for a log message that reports rejected pods, or "" for any
 // other message. The command selects only failed pods, because a healthy pod may since have taken the name of a
 // rejected one. Unless the message names exactly one pod, the command deletes all failed pods of a namespace. With
 // several pods, that is the namespace of the last.
-func removeCommand(f *logscan.Finding) string {
+func commandToDeleteRejectedPods(f *logscan.Finding) string {
 	if f.Effect != message.Rejects {
 		return ""
 	}
-	pod := ""
-	if len(f.Pods) > 0 {
-		pod = f.Pods[len(f.Pods)-1]
-	}
-	command := "kubectl delete pods"
-	if namespace, name, hasNamespace := strings.Cut(pod, "/"); hasNamespace {
-		command += " -n " + namespace
-		pod = name
-	}
-	command += " --field-selector status.phase=Failed"
+	name, namespaceFlag := lastPodForKubectl(f)
+	command := "kubectl delete pods" + namespaceFlag + " --field-selector status.phase=Failed"
 	if len(f.Pods) == 1 {
-		return command + ",metadata.name=" + pod + "    # removes the rejected pod"
+		return command + ",metadata.name=" + name + "    # removes the rejected pod"
 	}
 	return command + "    # removes the namespace's failed pods, rejected or not"
 }
@@ -266,23 +270,7 @@ func (f File) writeLog(p *page.Page, o Options) {
 		if i > 0 || log.UnknownError != nil {
 			p.Line()
 		}
-		// m is the printable form of f.Log.Findings[i].
-		found, style := f.Log.Findings[i], page.Caution
-		if isFault(found) {
-			style = page.Bad
-		}
-		next := f.commandForLogNode(m.Next, o)
-		if found.Resolved && f.LogNode == nil { // a log cannot show that all is well now
-			next = "to confirm that the problem is gone, run on the node: sudo ckpt verify"
-		}
-		headline, errorText := splitAnswer(found, m)
-		p.Answer(style, headline,
-			page.Row{Label: "error", Text: errorText},
-			page.Row{Label: "cause", Text: m.Cause},
-			page.Row{Label: "next", Text: next},
-			page.Row{Label: "then", Text: removeCommand(found)},
-			page.Row{Label: "log", Text: m.Text},
-			f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text))
+		f.writeKnownMessage(p, f.Log.Findings[i], m, o) // logObjectOf makes one message of each finding, in order
 	}
 	if more := len(log.Messages) - maxMessages; more > 0 {
 		p.Line()
@@ -291,6 +279,28 @@ func (f File) writeLog(p *page.Page, o Options) {
 	if f.LogNode != nil {
 		f.writeNodeOfLog(p)
 	}
+}
+
+// writeKnownMessage explains one message of the log f. m is the printable form of found, with secrets masked.
+func (f File) writeKnownMessage(p *page.Page, found *logscan.Finding, m messageObject, o Options) {
+	style := page.Caution
+	if isFault(found) {
+		style = page.Bad
+	}
+	var next string
+	if found.Resolved && f.LogNode == nil { // a log cannot show that all is well now
+		next = "to confirm that the problem is gone, run on the node: sudo ckpt verify"
+	} else {
+		next = f.commandForLogNode(m.Next, o)
+	}
+	headline, errorText := splitAnswer(found, m)
+	p.Answer(style, headline,
+		page.Row{Label: "error", Text: errorText},
+		page.Row{Label: "cause", Text: m.Cause},
+		page.Row{Label: "next", Text: next},
+		page.Row{Label: "then", Text: commandToDeleteRejectedPods(found)},
+		page.Row{Label: "log", Text: m.Text},
+		f.seenRow(found), noteIf(m.Cut, truncatedNote), maskNote(m.Text))
 }
 
 // ckptCommand matches "sudo ckpt" and the name of the subcommand, at the start of a suggested command.
@@ -313,6 +323,12 @@ func (f File) commandForLogNode(command string, o Options) string {
 		return ""
 	}
 	return command + o.rootFlag() + o.Asked.Flags
+}
+
+// verifyCommandForLogNode returns the command that checks the node that the log f is from. It returns "" if that node
+// was already checked.
+func (f File) verifyCommandForLogNode() string {
+	return f.commandForLogNode("sudo ckpt verify", Options{}) // a command without arguments never gets flags from Options
 }
 
 // failureSentence returns the first line of the answer for a fatal error in a log that ckpt has no explanation for.
@@ -355,7 +371,7 @@ func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 	next := ""
 	// Unattributed says that the log does not show whether the kubelet or another program wrote the error.
 	if !found.Unattributed {
-		next = f.commandForLogNode("sudo ckpt verify", Options{})
+		next = f.verifyCommandForLogNode()
 	}
 	lacksReason := found.Entry.Rank == message.Reasonless // the log only says that the kubelet exited
 	p.Answer(page.Caution, e.Answer,
@@ -370,16 +386,18 @@ func (f File) writeUnknownError(p *page.Page, e *errorObject) {
 // writeNoMessage writes that the log has no known error. For a short paste it also explains the harmless messages in
 // it.
 func (f File) writeNoMessage(p *page.Page) {
-	lines := words.Count(f.Log.Lines, "line", "lines")
-	sentence := "no known error about state files, CPUs, memory, devices or claims in " + lines + "."
+	var sentence string
 	switch {
 	case f.Log.Lines == 0:
 		sentence = "empty; the command before the pipe printed nothing."
 	case f.Log.NoEntries:
 		sentence = "the journal has no entries for that unit or time."
+	default:
+		lines := words.Count(f.Log.Lines, "line", "lines")
+		sentence = "no known error about state files, CPUs, memory, devices or claims in " + lines + "."
 	}
 	p.Answer(page.Caution, DisplayName(f.Name)+": "+sentence,
-		page.Row{Label: "next", Text: f.commandForLogNode("sudo ckpt verify", Options{})},
+		page.Row{Label: "next", Text: f.verifyCommandForLogNode()},
 		noteIf(f.Log.NoEntries, whereKubeletLogsNote), noteIf(f.Log.Cut, truncatedNote))
 	const maxPastedLines = 50 // in a longer log, harmless messages are just noise
 	if f.Log.Lines <= maxPastedLines {
