@@ -99,7 +99,8 @@ func (p *Places) addDir(dir string) (added bool) {
 		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
 			return false
 		}
-		found = []match{{err: notCheckedError(dir)}}
+		p.matches = append(p.matches, match{err: notCheckedError(dir)}) // this stands for any errors in found
+		return true
 	}
 	for _, m := range found {
 		if m.isArchive() {
@@ -233,19 +234,27 @@ func (p *Places) All(yield func(Place) bool) {
 			continue
 		}
 		for opts, err := range p.nodesInArchive(m.archive) {
-			switch name := displayName(m.archive); {
-			case errors.Is(err, io.ErrUnexpectedEOF):
-				err = fmt.Errorf("%s is truncated, so some nodes may be missing", name)
-			case errors.Is(err, unpack.ErrChecksum):
-				err = fmt.Errorf("%s is damaged, so the answers for its nodes may be wrong: %w", name, err)
-			case err != nil:
-				err = fmt.Errorf("%s: %w", name, err)
+			if err != nil {
+				err = archiveError(m.archive, err)
 			}
 			if !yield(Place{Options: opts, Path: path.Join(m.archive, opts.nodeDir()), Err: err}) {
 				return
 			}
 		}
 	}
+}
+
+// archiveError words an error from reading an archive for the user. For a truncated or damaged archive, the message also says
+// what that means for its nodes.
+func archiveError(archive string, err error) error {
+	name := displayName(archive)
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("%s is truncated, so some nodes may be missing", name)
+	case errors.Is(err, unpack.ErrChecksum):
+		return fmt.Errorf("%s is damaged, so the answers for its nodes may be wrong: %w", name, err)
+	}
+	return fmt.Errorf("%s: %w", name, err)
 }
 
 // ErrSeveral is the error of [Places.Only] for more than one node.
@@ -291,10 +300,11 @@ func (p *Places) nodesInArchive(file string) iter.Seq2[Options, error] {
 	}
 	return func(yield func(Options, error) bool) {
 		info, err := p.files.Stat(file)
-		var f input.File
-		if err == nil {
-			f, err = p.files.Open(file)
+		if err != nil {
+			yield(Options{}, err)
+			return
 		}
+		f, err := p.files.Open(file)
 		if err != nil {
 			yield(Options{}, err)
 			return

@@ -90,14 +90,14 @@ func (s *yamlPodSplitter) addLine(line []byte, number int) error {
 	if err := s.endItem(); err != nil {
 		return err
 	}
-	switch {
-	case startsItem:
+	if startsItem {
 		s.indent = indent
 		return s.item.add(line, number)
-	case itemsKey.Match(line):
-		s.inItems, s.indent = true, indentUnknown
-	default:
-		s.inItems = false
+	}
+	// The line belongs to no item. If it is the key "items:", a list begins after it. Any other line ends an open list.
+	s.inItems = itemsKey.Match(line)
+	if s.inItems {
+		s.indent = indentUnknown
 	}
 	return s.rest.add(line, number)
 }

@@ -235,21 +235,30 @@ func (r runningReader) askContainerd(ctx context.Context, pods []string) ([]runn
 	}
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
-	for _, socket := range r.containerdSockets() {
-		if _, err := r.files.stat(socket); IsMissing(err) || r.opts.Archive != nil { // nothing listens in an archive
-			continue
-		}
-		var records []running.Record
-		resolved, err := r.files.resolve(socket)
-		if err == nil {
-			records, err = containerd.List(ctx, resolved, pods)
-		}
-		if err != nil {
-			err = fmt.Errorf("ckpt could not query containerd at %s: %w", socket, err)
-		}
-		return records, err
+	socket, found := r.findContainerdSocket()
+	if !found {
+		return nil, errors.New("ckpt could not query containerd, because its socket was not found")
 	}
-	return nil, errors.New("ckpt could not query containerd, because its socket was not found")
+	var records []running.Record
+	resolved, err := r.files.resolve(socket)
+	if err == nil {
+		records, err = containerd.List(ctx, resolved, pods)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("ckpt could not query containerd at %s: %w", socket, err)
+	}
+	return records, nil
+}
+
+// findContainerdSocket returns the first of containerd's possible sockets that is not known to be missing. It finds none in an
+// archive, because nothing listens there.
+func (r runningReader) findContainerdSocket() (socket string, found bool) {
+	for _, candidate := range r.containerdSockets() {
+		if _, err := r.files.stat(candidate); !IsMissing(err) && r.opts.Archive == nil {
+			return candidate, true
+		}
+	}
+	return "", false
 }
 
 // containerdSockets returns the paths at which containerd may listen. If the kubelet's runtime socket is evidently containerd's,

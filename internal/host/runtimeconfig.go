@@ -46,15 +46,16 @@ func cniDirsIn(toml []byte) (dirs []string) {
 // lacksNetwork reports whether the container runtime has a directory for CNI configuration, but no network is defined in
 // it. The runtime then tells the kubelet that the network is not ready. The result is false if there is no such directory,
 // because a copy of a node may have left it out.
-func lacksNetwork(files nodeFiles) (lacks bool) {
+func lacksNetwork(files nodeFiles) bool {
 	isNetwork := func(name string) bool {
 		return slices.Contains([]string{".conf", ".conflist", ".json"}, path.Ext(name))
 	}
+	anyDirExists := false
 	for _, dir := range configuredDirs(files, cniDirsIn, "/etc/cni/net.d") {
 		if slices.ContainsFunc(files.listDir(dir), isNetwork) {
 			return false
 		}
-		lacks = lacks || files.isDir(dir)
+		anyDirExists = anyDirExists || files.isDir(dir)
 	}
-	return lacks
+	return anyDirExists
 }

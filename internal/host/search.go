@@ -52,12 +52,13 @@ func (m match) isArchive() bool { return m.archive != "" }
 // rootedAt returns the options for reading a node whose root is dir. ok is false if dir cannot be resolved within the
 // root of the search.
 func (s *search) rootedAt(dir string) (opts Options, ok bool) {
-	var err error
 	opts = s.opts
-	if opts.Root != "" {
-		dir, err = s.files.Resolve(dir)
+	if s.opts.Root == "" { // the search has no root to resolve dir in
+		opts.Root = dir
+		return opts, true
 	}
-	opts.Root = dir
+	resolved, err := s.files.Resolve(dir)
+	opts.Root = resolved
 	return opts, err == nil
 }
 
@@ -289,15 +290,14 @@ func (s *search) hasArchiveContent(file string) (bool, error) {
 // parentIsSystemRoot says that dir is a top-level directory of a system, such as /usr. It is then only tested for being the
 // root of a node, and is not searched.
 func (s *search) searchDir(dir string, depth int, parentIsSystemRoot bool) (found []match, hasNode bool) {
-	dirNode, isNode := s.nodeAtRoot(dir)
-	if !isNode && !parentIsSystemRoot {
-		dirNode, isNode = s.nodeOfStateFiles(dir)
-	}
-	if isNode {
+	if dirNode, ok := s.nodeAtRoot(dir); ok {
 		return []match{{node: dirNode, dir: dir}}, true
 	}
 	if parentIsSystemRoot {
 		return nil, false
+	}
+	if dirNode, ok := s.nodeOfStateFiles(dir); ok {
+		return []match{{node: dirNode, dir: dir}}, true
 	}
 	info, err := s.files.Lstat(dir)
 	if isLink := err == nil && !info.IsDir(); isLink {

@@ -139,19 +139,19 @@ func (r *reader) checkKubeletDir() {
 	in := &r.snap.Input
 	_, err := r.files.readFile(r.snap.Dir) // this fails for a directory, and the error tells what is at the path
 	foundStateFile := len(in.Files)+len(in.Directories) > 0 || r.snap.Gaps.Has(gap.StateFile)
-	problem := ""
+	addGap := func(problem string) {
+		// The gap needs the path of a file, and cpu_manager_state stands for all. A gap in any state file makes the answer unknown.
+		file := path.Join(r.snap.Dir, startup.CPUManagerState)
+		r.snap.Gaps.Add(gap.StateFile, file, errors.New(problem+", so the kubelet is unlikely to start"))
+	}
+	isFileOrBelowFile := err == nil || input.ReasonOf(err) == input.NotDirectory
 	switch {
 	case !strings.HasPrefix(r.snap.Dir, "/"):
-		problem = "--root-dir is not an absolute path"
-	case err == nil, input.ReasonOf(err) == input.NotDirectory: // it is a file, or below one
-		problem = fmt.Sprintf("%q is not a directory", r.snap.Dir)
+		addGap("--root-dir is not an absolute path")
+	case isFileOrBelowFile:
+		addGap(fmt.Sprintf("%q is not a directory", r.snap.Dir))
 	case IsMissing(err) && !foundStateFile:
 		r.snap.NoDir = true
-	}
-	if problem != "" {
-		err := errors.New(problem + ", so the kubelet is unlikely to start")
-		// The gap needs the path of a file, and cpu_manager_state stands for all. A gap in any state file makes the answer unknown.
-		r.snap.Gaps.Add(gap.StateFile, path.Join(r.snap.Dir, startup.CPUManagerState), err)
 	}
 }
 

@@ -43,15 +43,13 @@ type staticPodReader struct {
 func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inventory.StaticPods) {
 	manifests, dirState := r.readStaticManifests()
 	uids, allIdentified := r.staticPodUIDs(evidence)
-	static.Dir = inventory.DirUnknown
-	if allIdentified && r.missingManifestStopsPod() {
-		static.Dir = dirState
-	}
+	mayTrustDir := allIdentified && r.missingManifestStopsPod()
+	anyLeftOut := false
 	for name, copies := range manifests {
 		manifest := copies[0]
 		differs := func(other staticManifest) bool { return !reflect.DeepEqual(other.spec, manifest.spec) }
 		if slices.ContainsFunc(copies, differs) { // such as a backup of the manifest with other resources
-			static.Dir = inventory.DirUnknown
+			anyLeftOut = true
 			continue
 		}
 		spec := *manifest.spec
@@ -64,10 +62,15 @@ func (r staticPodReader) readStaticPods(evidence inventory.Evidence) (static inv
 		}
 		spec.UID, spec.Manifest = r.matchManifest(manifest, uids[name], evidence)
 		if spec.UID == "" {
-			static.Dir = inventory.DirUnknown
+			anyLeftOut = true
 			continue
 		}
 		static.Specs = append(static.Specs, spec)
+	}
+	if mayTrustDir && !anyLeftOut {
+		static.Dir = dirState
+	} else {
+		static.Dir = inventory.DirUnknown
 	}
 	slices.SortFunc(static.Specs, func(a, b inventory.Spec) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace))
@@ -92,12 +95,14 @@ func (r staticPodReader) missingManifestStopsPod() bool {
 // If the cgroups are known, two kinds of old pods are left out: those of which only logs remain, and those that have no
 // cgroup while another pod with the same name is running.
 func (r staticPodReader) staticPodUIDs(evidence inventory.Evidence) (uids map[node.Pod][]string, allIdentified bool) {
-	candidates := sorted.Keys(r.loggedPods)
 	cgroupsAreKnown := evidence.Cgroups != nil
-	allIdentified = cgroupsAreKnown && r.snap.Name != ""
+	var candidates []string
 	if cgroupsAreKnown {
 		candidates = slices.Concat(sorted.Keys(evidence.Cgroups), r.snap.Running.Waiting, r.snap.Running.Finished)
+	} else {
+		candidates = sorted.Keys(r.loggedPods)
 	}
+	allIdentified = cgroupsAreKnown && r.snap.Name != ""
 	isRunning := func(uid string) bool { return evidence.Cgroups[uid] != nil }
 	uids = map[node.Pod][]string{}
 	for _, uid := range candidates {
@@ -177,15 +182,19 @@ func (r staticPodReader) readStaticManifests() (map[node.Pod][]staticManifest, i
 	if IsMissing(err) {
 		return nil, inventory.DirMissing
 	}
-	paths := []string{staticPodPath} // the setting may name a single file
-	if err == nil && info.IsDir() {
-		paths, err = r.files.names(staticPodPath) // without hidden files, which the kubelet skips too
-		for i, name := range paths {
-			paths[i] = path.Join(staticPodPath, name)
-		}
-	}
-	if err != nil || len(paths) > maxStaticPods {
+	if err != nil {
 		return nil, inventory.DirUnknown
+	}
+	if !info.IsDir() { // the setting may name a single file
+		return r.parseManifests([]string{staticPodPath})
+	}
+	names, err := r.files.names(staticPodPath) // without hidden files, which the kubelet skips too
+	if err != nil || len(names) > maxStaticPods {
+		return nil, inventory.DirUnknown
+	}
+	paths := make([]string, len(names))
+	for i, name := range names {
+		paths[i] = path.Join(staticPodPath, name)
 	}
 	return r.parseManifests(paths)
 }
