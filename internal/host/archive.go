@@ -133,36 +133,46 @@ func (a *archive) addMember(header *tar.Header, src io.Reader) error {
 	if err != nil {
 		return err
 	}
-	// yieldRemaining mentions the archives within this archive if it finds no node.
+	// If no node is found, noNodeError mentions the archives within this archive.
 	a.nested = a.nested || content.Gap == errNested
-	switch err := a.Add(header, content); {
-	case err == nil:
-		a.queueIfNode(header.Name)
-	case a.firstIgnored != nil: // only the first skipped member is reported
-	case errors.Is(err, input.ErrTaken): // the member's node has already been yielded
-		a.firstIgnored = fmt.Errorf("%q comes long after the other files of its node and was ignored; "+
-			"pack the files of each node together", header.Name)
-	default:
-		a.firstIgnored = fmt.Errorf("%q %w", header.Name, err)
+	if err := a.Add(header, content); err != nil {
+		if a.firstIgnored == nil {
+			a.firstIgnored = notAddedError(header.Name, err)
+		}
+		return nil
+	}
+	if dir, ok := probableNodeDir(header.Name); ok {
+		a.enqueue(dir)
 	}
 	return nil
 }
 
-// queueIfNode takes the path of an archive member, and adds the directory of its node to the queue a.waiting. It does so
-// only if the member suggests a node: it lies below var/lib/kubelet, is a state file, or is the manifest of ckpt collect.
+// notAddedError tells the user why the member name was skipped. err is the error of [input.Archive.Add].
+func notAddedError(name string, err error) error {
+	if errors.Is(err, input.ErrTaken) { // the member's node has already been yielded
+		return fmt.Errorf("%q comes long after the other files of its node and was ignored; "+
+			"pack the files of each node together", name)
+	}
+	return fmt.Errorf("%q %w", name, err)
+}
+
+// probableNodeDir returns a directory that is probably a node, or in a node, judging only by the path of an archive member.
+// ok is false unless the member lies in var/lib/kubelet, is a state file, or is the manifest of ckpt collect.
+func probableNodeDir(member string) (dir string, ok bool) {
+	if root, _, inKubeletDir := strings.Cut(member+"/", node.StateDir+"/"); inKubeletDir {
+		return path.Clean("/" + root), true // such as /node-1 for /node-1/var/lib/kubelet/config.yaml
+	}
+	if isStateName(path.Base(member)) || strings.HasSuffix(member, manifestFile) {
+		return path.Dir(member), true
+	}
+	return "", false
+}
+
+// enqueue adds dir to the queue a.waiting, unless it is already there or the queue is full.
 //
 // The queue only serves to yield nodes early and in order. So nothing is lost when it is full: yieldRemaining finds the
 // other nodes at the end.
-func (a *archive) queueIfNode(name string) {
-	dir, _, inKubeletDir := strings.Cut(name+"/", node.StateDir+"/")
-	switch {
-	case inKubeletDir:
-		dir = path.Clean("/" + dir) // the node's root, such as /node-1 for /node-1/var/lib/kubelet/config.yaml
-	case isStateName(path.Base(name)) || strings.HasSuffix(name, manifestFile):
-		dir = path.Dir(name)
-	default:
-		return
-	}
+func (a *archive) enqueue(dir string) {
 	queued := len(a.waiting)
 	if queued > 0 && a.waiting[queued-1] == dir { // the usual case, which needs no search
 		return
@@ -188,8 +198,10 @@ func isWithin(name, dir string) bool {
 // is dropped.
 func (a *archive) yieldWaiting(maxBytes int) bool {
 	holdsTooMuch := func() bool { return maxBytes == keepNoNode || a.Held() > maxBytes || len(a.waiting) > maxBehind }
-	kept := 0                                                                // how many entries at the front of the queue stay there, because more of their files may follow
-	dequeue := func() { a.waiting = slices.Delete(a.waiting, kept, kept+1) } // removes the first entry behind those
+	// The entries a.waiting[:kept] stay in the queue, because more of their files may follow. Each pass examines the entry
+	// behind them, and either keeps it too or removes it.
+	kept := 0
+	dequeue := func() { a.waiting = slices.Delete(a.waiting, kept, kept+1) }
 	for kept < len(a.waiting) && holdsTooMuch() {
 		dir := a.waiting[kept]
 		if isWithin(a.current, dir) { // the usual case for the current node, which needs no search for its root
@@ -273,15 +285,7 @@ func (a *archive) yieldRemaining() bool {
 	}
 	found, everHadNode := a.findNodesBelow("/", startDepth) // everHadNode also counts nodes that were yielded and removed
 	if !everHadNode {
-		where := "" // the archive may be one of several in a row, and its top directory tells which
-		hint := "; to read a log or a single file in the archive, unpack it first"
-		if names, _ := a.files.Names("/"); len(names) == 1 {
-			where = fmt.Sprintf(" in %q", names[0])
-		}
-		if a.nested {
-			hint = "; if the nodes are in the archives inside, unpack the outer one"
-		}
-		return a.yield(Options{}, fmt.Errorf("no node was found%s: no directory has var/lib/kubelet%s", where, hint))
+		return a.yield(Options{}, a.noNodeError())
 	}
 	for _, m := range found {
 		// An archive within an archive is not read, and is reported as an error.
@@ -294,6 +298,20 @@ func (a *archive) yieldRemaining() bool {
 		}
 	}
 	return true
+}
+
+// noNodeError says that the archive has no node, and suggests what the user can do.
+func (a *archive) noNodeError() error {
+	where := ""
+	if names, _ := a.files.Names("/"); len(names) == 1 {
+		// The archive may be one of several in a row, and its top directory tells which.
+		where = fmt.Sprintf(" in %q", names[0])
+	}
+	hint := "to read a log or a single file in the archive, unpack it first"
+	if a.nested {
+		hint = "if the nodes are in the archives inside, unpack the outer one"
+	}
+	return fmt.Errorf("no node was found%s: no directory has var/lib/kubelet; %s", where, hint)
 }
 
 // tarName also matches what browsers and file managers make of a second copy: node.tar (1).gz.

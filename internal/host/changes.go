@@ -40,7 +40,7 @@ func (r *reader) changesSinceStart() startup.Changes {
 	if !r.knowsLastStart() || r.snap.Running.Idle() {
 		return startup.Changes{}
 	}
-	return r.changesAfter(lastStart(r.files))
+	return r.changedFiles()
 }
 
 // startedAsConfigured reports whether the running kubelet has started with the binary, flags and configuration that the
@@ -50,7 +50,7 @@ func (r *reader) startedAsConfigured() bool {
 	if !r.snap.Kubelet.Running || !r.knowsLastStart() || runsWithOtherFlags {
 		return false
 	}
-	since := r.changesAfter(lastStart(r.files))
+	since := r.changedFiles()
 	return since.Config == nil && !since.Binary
 }
 
@@ -60,9 +60,10 @@ func (r *reader) knowsLastStart() bool {
 	return r.snap.Live && r.opts.Archive == nil && !lastStart(r.files).IsZero()
 }
 
-// changesAfter returns which of the kubelet's binary and configuration files were modified after the time started. The binary
-// also counts if it has an older modification time, but was installed after the kubelet's last start.
-func (r *reader) changesAfter(started time.Time) (since startup.Changes) {
+// changedFiles returns which of the kubelet's binary and configuration files were modified after its last start. The binary also
+// counts if it has an older modification time, but was installed after that start. Call it only if knowsLastStart is true.
+func (r *reader) changedFiles() (since startup.Changes) {
+	started := lastStart(r.files)
 	for _, path := range r.configPaths() {
 		if r.files.modTime(path).After(started) {
 			since.Config = append(since.Config, path)

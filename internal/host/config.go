@@ -127,26 +127,31 @@ func (r *reader) readConfigFile() {
 		return
 	}
 	name := cmp.Or(r.opts.Config, r.snap.Source.Line.Config, node.ConfigFile)
-	read := r.files.readFile
+	blob, err := r.loadConfigFile(name)
+	if err == nil {
+		r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob)}
+		return
+	}
+	if kubeletError := r.recordConfigError(name, err); kubeletError != "" {
+		// A file with an Err makes the simulated start fail with that message.
+		r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: kubeletError}
+	}
+}
+
+// loadConfigFile returns the unmasked content of the kubelet's configuration file name. A file that is too large is an error.
+func (r *reader) loadConfigFile(name string) (blob []byte, err error) {
 	// Only a file that the caller has named may be outside the node's root. The usual path is always read from the node,
 	// because outside the root it would be the configuration of this machine's own kubelet.
 	mayBeOutsideRoot := name != node.ConfigFile && (r.opts.Config != "" || r.opts.Flags != nil)
 	if mayBeOutsideRoot {
-		read = r.readUserFile
+		blob, err = r.readUserFile(name)
+	} else {
+		blob, err = r.files.readFile(name)
 	}
-	blob, err := read(name)
-	if err == nil {
-		err = config.CheckSize(config.File{Name: name, Bytes: blob})
-	}
-	kubeletError := ""
 	if err != nil {
-		kubeletError = r.recordConfigError(name, err)
-		if kubeletError == "" { // the kubelet may not fail on this file, and recordConfigError has added any gap or note
-			return
-		}
+		return blob, err
 	}
-	// A file with an Err makes the simulated start fail with that message.
-	r.snap.Source.Main = &config.File{Name: name, Bytes: r.opts.maskConfig(blob), Err: kubeletError}
+	return blob, config.CheckSize(config.File{Name: name, Bytes: blob})
 }
 
 // recordConfigError handles err, the failure to read the kubelet's configuration file name. What the failure means depends on
@@ -220,19 +225,21 @@ func (r *reader) readDropIns() error {
 		return nil
 	}
 	if err != nil {
-		if r.opts.ConfigDir == "" { // the kubelet itself reads this directory, so it may fail in the same way
-			r.snap.Source.Dir.Err = r.kubeletOpenError("lstat", dir, err)
+		if namedByCaller := r.opts.ConfigDir != ""; namedByCaller {
+			return err
 		}
-		if kubeletFailsToo := r.snap.Source.Dir.Err != ""; kubeletFailsToo {
-			return nil
+		kubeletError := r.kubeletOpenError("lstat", dir, err)
+		if kubeletError == "" { // the kubelet might be able to read the directory
+			return err
 		}
-		return err
+		r.snap.Source.Dir.Err = kubeletError
+		return nil
 	}
 	names, err = r.replaceCopiesBySources(dir, names)
-	if err == nil {
-		err = r.checkCompanions(names)
-	}
 	if err != nil {
+		return err
+	}
+	if err := r.checkCompanions(names); err != nil {
 		return err
 	}
 	copyMayLackFiles := len(names) == 0 && !r.snap.Live
@@ -294,14 +301,17 @@ func (r *reader) replaceCopiesBySources(dir string, names []string) ([]string, e
 			}
 		}
 	}
-	// Comparing the paths element by element gives the order of a walk through the directory.
-	names = slices.SortedFunc(maps.Keys(sources), func(a, b string) int {
-		return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
-	})
-	for i, name := range names {
-		names[i] = sources[name]
+	// The kubelet orders the files by the paths that it sees, and not by those of their originals.
+	paths := slices.SortedFunc(maps.Keys(sources), compareInWalkOrder)
+	for i, seenByKubelet := range paths {
+		paths[i] = sources[seenByKubelet]
 	}
-	return names, nil
+	return paths, nil
+}
+
+// compareInWalkOrder compares two paths element by element, which gives the order of a walk through their directory.
+func compareInWalkOrder(a, b string) int {
+	return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
 }
 
 // errNotADirectory is the error of listDropIns for a path that is a file, or a link that the kubelet does not follow, unless

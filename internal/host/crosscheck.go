@@ -101,13 +101,7 @@ func (ch crossChecker) missingSetting() string {
 	reservesNoCPU := cfg.ReservedSystemCPUs == "" && cfg.KubeReserved["cpu"] == "" && cfg.SystemReserved["cpu"] == ""
 	switch {
 	case cfg.Unreadable:
-		// The kubelet refuses its configuration. The cause may be an unset variable, which leaves a flag such as
-		// --v=${LEVEL} without its value.
-		hasEmptyFlag := slices.ContainsFunc(ch.snap.Source.Line.Flags(), func(f config.Flag) bool { return f.Value == "" })
-		// Refusals are the errors that stop the kubelet, in order. A fault in a file or a named setting has a File or a Path.
-		firstFault := cfg.Refusals[0].Faults[0]
-		faultIsInFlags := firstFault.File == "" && firstFault.Path == ""
-		if hasEmptyFlag && faultIsInFlags {
+		if mayLackFlagValue(ch.snap.Source.Line, cfg) {
 			return "the value of a flag"
 		}
 	case hadStaticCPU && cfg.CPUManagerPolicy == config.CPUPolicyNone && !ch.snap.Source.Sets("cpuManagerPolicy"):
@@ -120,6 +114,16 @@ func (ch crossChecker) missingSetting() string {
 		return "reservedMemory"
 	}
 	return ""
+}
+
+// mayLackFlagValue reports whether a flag without a value may be why the kubelet cannot load the configuration cfg, which
+// must be Unreadable. A flag such as --v=${LEVEL} has no value if its variable is not set.
+func mayLackFlagValue(line config.Line, cfg config.Config) bool {
+	hasEmptyFlag := slices.ContainsFunc(line.Flags(), func(f config.Flag) bool { return f.Value == "" })
+	firstFault := cfg.Refusals[0].Faults[0] // an Unreadable configuration always has a refusal
+	// A fault in a file has a File, and a fault in a named setting has a Path.
+	faultIsInFlags := firstFault.File == "" && firstFault.Path == ""
+	return hasEmptyFlag && faultIsInFlags
 }
 
 // checkGatedDropIns handles k3s and RKE2, which pass their drop-in directory to the kubelet only from a certain release on. A

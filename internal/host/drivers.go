@@ -47,18 +47,25 @@ func (r *reader) readDrivers(ctx context.Context) {
 	r.snap.Drivers = map[string]dradriver.Checkpoint{}
 	for file, checkpoint := range checkpoints {
 		r.snap.Drivers[path.Join(r.snap.HostDir, file)] = checkpoint
-		// If only the driver has claims, its socket shows whether it is still installed, or has left its file behind.
-		// claimEvidence looks for the socket of each driver that is a key of the map.
-		_, kubeletHasClaims := cdiIDsByDriver[checkpoint.Driver]
-		if !kubeletHasClaims && len(checkpoint.Claims) > 0 {
-			cdiIDsByDriver[checkpoint.Driver] = nil
-		}
 	}
+	addDriversWithClaims(cdiIDsByDriver, checkpoints)
 	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
 		evidence := drivers.claimEvidence(ctx, cdiIDsByDriver)
 		evidence.Unread = append(evidence.Unread, unread...)
 		return evidence
 	})
+}
+
+// addDriversWithClaims makes each driver whose checkpoint has claims a key of cdiIDsByDriver, so that claimEvidence looks
+// for its socket. If the kubelet has none of those claims, the socket shows whether the driver is still installed, or has
+// only left its file behind.
+func addDriversWithClaims(cdiIDsByDriver map[string][]string, checkpoints map[string]dradriver.Checkpoint) {
+	for _, checkpoint := range checkpoints {
+		_, isListed := cdiIDsByDriver[checkpoint.Driver]
+		if !isListed && len(checkpoint.Claims) > 0 {
+			cdiIDsByDriver[checkpoint.Driver] = nil
+		}
+	}
 }
 
 // driverReader reads the checkpoints, sockets and CDI files of DRA drivers. It does not change the snapshot.

@@ -45,17 +45,7 @@ func (r *reader) readLaunch() config.Line {
 		r.snap.Gaps.Add(gap.Release, found.Binary, errors.New("nothing shows that the node runs "+found.Binary))
 		found.Binary, found.Version = "", ""
 	}
-	line := config.NewLine(r.snap.Args.Strings())
-	if r.opts.Flags != nil {
-		line = *r.opts.Flags
-		// The node's own flags no longer matter, and so neither do the doubts about them.
-		r.snap.Omitted = nil // the files with flags that a copy may lack
-		if r.snap.Origin == node.FromProcess {
-			// The answer must not say that it used the flags of the running kubelet. No service was found either, or Origin would
-			// be FromService. That leaves Presumed, for which the answer names no source of the flags.
-			r.snap.Origin = node.Presumed
-		}
-	}
+	line := r.chooseFlags()
 	r.snap.Dir = node.StateDir
 	if line.RootDir != "" && !r.opts.Bare { // a copy of only the kubelet's directory always appears at the default path
 		// Snapshot.Dir is always the directory in use, whereas Snapshot.RootDir stays empty unless --root-dir is given.
@@ -71,6 +61,21 @@ func (r *reader) readLaunch() config.Line {
 		r.snap.Kubelet.Release = release
 	}
 	return line
+}
+
+// chooseFlags returns the command line that the caller has given in Options.Flags, or else the node's own. The caller's
+// flags make the node's own irrelevant, so in that case it also drops the snapshot's doubts about them.
+func (r *reader) chooseFlags() config.Line {
+	if r.opts.Flags == nil {
+		return config.NewLine(r.snap.Args.Strings())
+	}
+	r.snap.Omitted = nil // the files with flags that a copy may lack
+	if r.snap.Origin == node.FromProcess {
+		// The answer must not say that it used the flags of the running kubelet. No service was found either, or Origin would
+		// be FromService. That leaves Presumed, for which the answer names no source of the flags.
+		r.snap.Origin = node.Presumed
+	}
+	return *r.opts.Flags
 }
 
 // fillsLaunchGap reports whether the user's options make up for g, a piece of missing evidence about how the kubelet is started.
@@ -115,14 +120,14 @@ func (opts Options) kubeletListens(dir string) bool {
 // the endpoint is a Windows pipe, it adds a gap instead.
 //
 // It also sets Snapshot.RuntimeDir if it finds containerd's state directory. That is either the directory that contains the
-// socket, or the socket's path without ".sock".
+// socket, or the socket's path without ".sock". If both have containerd's state, the second is used.
 func (r *reader) findRuntime() {
 	endpoint := r.snap.Source.RuntimeEndpoint()
 	if strings.HasPrefix(endpoint, "npipe:") {
 		r.snap.Gaps.Add(gap.Model, "", errWindows)
+		return
 	}
 	socket := strings.TrimPrefix(endpoint, "unix://")
-	// A Windows pipe and an empty endpoint are not absolute paths, so the function ends here for them too.
 	if !path.IsAbs(socket) {
 		return
 	}

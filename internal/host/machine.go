@@ -58,19 +58,21 @@ func (r *reader) readMachine() error {
 // addMachineGaps records in Snapshot.Gaps that the memory of the NUMA nodes or the layout of the cores is unknown, if m lacks
 // them. An sos report often lacks the NUMA nodes, so for such a report the gap says how to collect them.
 func (r *reader) addMachineGaps(m Machine) {
-	coresErr := m.Unknown.Cores
-	if err := m.Unknown.Memory; err != nil {
-		memoryGap := gap.Gap{Part: gap.Memory, Path: "/sys", Err: err}
-		if r.snap.SOS {
-			memoryGap.Err = errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
-			memoryGap.Next = "on the node: sudo sos report -e numa"
-			if m.NoNUMA { // the cores are unknown for the same reason
-				coresErr = memoryGap.Err
-			}
-		}
-		r.snap.Gaps = append(r.snap.Gaps, memoryGap)
+	sosLacksNUMA := r.snap.SOS && m.Unknown.Memory != nil
+	if !sosLacksNUMA {
+		// Add does nothing for a nil error.
+		r.snap.Gaps.Add(gap.Memory, "/sys", m.Unknown.Memory)
+		r.snap.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
+		return
 	}
-	r.snap.Gaps.Add(gap.Cores, "/sys", coresErr) // Add does nothing for a nil error
+	err := errors.New("this sos report lacks the NUMA nodes, which sos collects only if numactl is installed")
+	next := "on the node: sudo sos report -e numa"
+	r.snap.Gaps = append(r.snap.Gaps, gap.Gap{Part: gap.Memory, Path: "/sys", Err: err, Next: next})
+	if m.NoNUMA { // the cores are unknown for the same reason
+		r.snap.Gaps.Add(gap.Cores, "/sys", err)
+	} else {
+		r.snap.Gaps.Add(gap.Cores, "/sys", m.Unknown.Cores)
+	}
 }
 
 // checkPageSizes adds a gap if the memory manager's state file has more sizes of hugepages than a copy of /sys shows. The
@@ -156,15 +158,23 @@ func ReadMachine(opts Options) (m Machine, err error) {
 	defer proc.Close()
 	// Only in the kernel's own /sys does a missing file mean that the kubelet misses it too.
 	isThisMachine := opts.Root == "" && opts.Sysfs == ""
-	isKernelSys := sys.Kernel() || isThisMachine
-	if isKernelSys {
-		m.Reading, err = sysfs.Read(sys, proc)
-		m.kernel = !sys.Denied() && !proc.Denied() // ckpt has seen all that the kubelet would see
-	}
-	if !m.kernel { // /sys is a copy, or has files that only root may read
+	if isCopy := !sys.Kernel() && !isThisMachine; isCopy {
 		m.Reading, err = sysfs.ReadPartial(sys, proc)
 		return m, err
 	}
+	return readKernelDirs(sys, proc)
+}
+
+// readKernelDirs reads the machine from the kernel's own /sys and /proc, as the kubelet does. If ckpt is denied access to a
+// file, it has seen less than the kubelet would. It then discards that result, and reads the directories again as an
+// incomplete copy.
+func readKernelDirs(sys, proc *sysfs.Dir) (Machine, error) {
+	reading, err := sysfs.Read(sys, proc)
+	if sys.Denied() || proc.Denied() {
+		partial, err := sysfs.ReadPartial(sys, proc)
+		return Machine{Reading: partial}, err
+	}
+	m := Machine{Reading: reading, kernel: true}
 	if err != nil {
 		return m, fmt.Errorf("the machine's CPUs and memory cannot be read, so no kubelet can start: %w", err)
 	}
