@@ -22,34 +22,37 @@ func (l *launch) findDeletions(commands []command) {
 	dir, stateFiles := StateDir(l.Args.Strings()), kubelet.Files()
 	anyMentionsState := mentionsState(commands, dir)
 	for _, c := range commands {
-		writtenIn := c.argv[0].File // the unit or script that contains the deletion
-		var maybeDeleted []string
-		for _, f := range stateFiles {
-			name := path.Base(f.Name)
-			switch l.whenDeletes(c, path.Clean(f.Path(dir))) {
-			case node.Always:
-				deletion := node.Deletion{Name: name, When: node.Always, By: c.setting, File: writtenIn}
-				l.Deleted = collections.AppendUnique(l.Deleted, deletion)
-			case node.Maybe:
-				maybeDeleted = append(maybeDeleted, name)
+		for _, d := range deletionsBy(l, c, dir, stateFiles) {
+			isFalseAlarm := d.Name == node.AnyStateFile && !anyMentionsState && l.isUnrelatedDeletion(c, d.File)
+			if !isFalseAlarm {
+				l.Deleted = collections.AppendUnique(l.Deleted, d)
 			}
-		}
-		script, deletesIndirectly := l.hiddenDeletion(c)
-		if deletesIndirectly {
-			writtenIn = script
-		}
-		mayDeleteAnyFile := deletesIndirectly || len(maybeDeleted) == len(stateFiles)
-		if mayDeleteAnyFile {
-			if !anyMentionsState && l.isUnrelatedDeletion(c, writtenIn) {
-				continue
-			}
-			maybeDeleted = []string{node.AnyStateFile}
-		}
-		for _, name := range maybeDeleted {
-			deletion := node.Deletion{Name: name, When: node.Maybe, By: c.setting, File: writtenIn}
-			l.Deleted = collections.AppendUnique(l.Deleted, deletion)
 		}
 	}
+}
+
+// deletionsBy returns the deletions of state files that the command c certainly makes, followed by those that it may make. dir
+// is the kubelet's directory. If ckpt cannot rule out any of the files, the single entry node.AnyStateFile stands for the
+// possible deletions.
+func deletionsBy(l *launch, c command, dir string, stateFiles []kubelet.File) []node.Deletion {
+	var certain, possible []node.Deletion
+	for _, f := range stateFiles {
+		when := l.whenDeletes(c, path.Clean(f.Path(dir)))
+		deletion := node.Deletion{Name: path.Base(f.Name), When: when, By: c.setting, File: c.argv[0].File}
+		switch when {
+		case node.Always:
+			certain = append(certain, deletion)
+		case node.Maybe:
+			possible = append(possible, deletion)
+		}
+	}
+	if writtenIn, found := l.hiddenDeletion(c); found {
+		return append(certain, node.Deletion{Name: node.AnyStateFile, When: node.Maybe, By: c.setting, File: writtenIn})
+	}
+	if len(possible) == len(stateFiles) {
+		return []node.Deletion{{Name: node.AnyStateFile, When: node.Maybe, By: c.setting, File: c.argv[0].File}}
+	}
+	return append(certain, possible...)
 }
 
 // deleters are the programs whose arguments whenDeletes understands.

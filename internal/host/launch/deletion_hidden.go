@@ -35,8 +35,10 @@ func (l *launch) hiddenDeletion(c command) (file string, found bool) {
 	if hasDeletingWord(c.argv) {
 		return c.argv[0].File, true
 	}
-	script := l.unfollowedScript(c)
-	return script.File, hasDeletingWord([]word{script})
+	if script := l.unfollowedScript(c); hasDeletingWord([]word{script}) {
+		return script.File, true
+	}
+	return "", false
 }
 
 // unfollowedScript returns the text and the path of the script file that c runs. It is for scripts that ckpt has not evaluated,

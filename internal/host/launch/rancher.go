@@ -60,10 +60,11 @@ func (l *launch) readRancher(c command) {
 	program := c.baseName()
 	dataDir := cmp.Or(options.last("data-dir", "d"), l.rancherVariable(c, "DATA_DIR"), "/var/lib/rancher/"+program)
 	dataDir = l.configuredPath(dataDir)
-	unpackedKubelet := dataDir + "/data/current/bin/k3s"
-	l.Distribution = "k3s"
+	var unpackedKubelet string
 	if program == "rke2" {
 		l.Distribution, unpackedKubelet = "RKE2", dataDir+"/bin/kubelet"
+	} else {
+		l.Distribution, unpackedKubelet = "k3s", dataDir+"/data/current/bin/k3s"
 	}
 	l.FlagList = rancherFlagList
 	l.checkMisspeltFlags(c)
@@ -94,14 +95,15 @@ func (o rancherOptions) last(name string, shortFlags ...string) string {
 // readRancherOptions finds and reads the configuration files of the k3s or RKE2 command c. The main file must exist if a variable
 // or a flag names it. The default one is optional.
 func (l *launch) readRancherOptions(c command) rancherOptions {
-	file := cmp.Or(l.rancherVariable(c, "CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text)
-	read := l.readRequired
-	if file == "" {
-		file = "/etc/rancher/" + c.baseName() + "/config.yaml"
-		read = l.readOptional
+	var file, text string
+	if named := cmp.Or(l.rancherVariable(c, "CONFIG_FILE"), lastWord(c.flagValues("config", "c")).Text); named != "" {
+		file = l.configuredPath(named)
+		text = l.readRequired(file)
+	} else {
+		file = l.configuredPath("/etc/rancher/" + c.baseName() + "/config.yaml")
+		text = l.readOptional(file)
 	}
-	file = l.configuredPath(file)
-	return rancherOptions{command: c, configFile: file, fromFiles: l.rancherSettings(file, read(file))}
+	return rancherOptions{command: c, configFile: file, fromFiles: l.rancherSettings(file, text)}
 }
 
 // rancherVariable returns the value of the environment variable K3S_<name> or RKE2_<name>, such as K3S_NODE_NAME. The prefix
@@ -131,10 +133,8 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 	// Record from which release on the kubelet gets the drop-ins. This is set even if the installed release is older.
 	l.GatedDropIns = &node.GatedDropIns{Dir: dropInDir, From: rancherDropIns.From}
 	defaultsFile := dropInDir + "/" + rancherDefaults(program)
-	usesDropIns := rancherDropIns.Has(l.Version)
-	if !usesDropIns && l.Version == "" { // without a version, the file itself shows that the release is a newer one
-		usesDropIns = l.host.Exists(defaultsFile)
-	}
+	// If the version is unknown, the file of defaults shows that the release is a newer one.
+	usesDropIns := rancherDropIns.Has(l.Version) || (l.Version == "" && l.host.Exists(defaultsFile))
 	if usesDropIns {
 		// The program rewrites the file at each start, so advice has to point to a drop-in of the operator's own.
 		l.Generated, l.GeneratedFrom = []string{defaultsFile}, dropInAdvice(dropInDir)
@@ -144,12 +144,15 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 	} else {
 		l.Generated, l.GeneratedFrom = nil, flagListAdvice(options.configFile)
 		builtIn = append(builtIn, word{Text: "--eviction-hard=imagefs.available<5%,nodefs.available<5%"})
-		dropInDir = "" // this tells rancherArgs that the release has no drop-ins
 	}
 	if program == "rke2" { // RKE2 keeps the logging flags for itself
 		userItems = slices.DeleteFunc(userItems, isKlogFlag)
 	}
-	l.setArgs(l.rancherArgs(builtIn, userItems, dropInDir))
+	l.Copied = map[string]string{}
+	if usesDropIns {
+		userItems = divertConfigItems(l, userItems, dropInDir)
+	}
+	l.setArgs(mergeRancherArgs(builtIn, userItems))
 }
 
 // checkBareArgs adds a gap if an item in the kubelet-arg list of k3s or RKE2 has no "=", unless it is the last item. Some
@@ -175,27 +178,41 @@ func isKlogFlag(w word) bool {
 	return slices.Contains(klogFlags, strings.ReplaceAll(name, "_", "-"))
 }
 
-// rancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with the user's items of kubelet-arg.
-// An item NAME=VALUE replaces the built-in flag of that name. NAME+=VALUE and NAME-=VALUE keep the built-in flag; the first
-// is placed after the built-in flags, and the second before them.
-//
-// dropInDir is the kubelet's directory of drop-ins, or "" for an older release that has none. A release with drop-ins does not
-// pass the items config=FILE and config-dir=DIR to the kubelet. It copies FILE or DIR into dropInDir instead, and rancherArgs
-// records those copies in l.Copied.
-func (l *launch) rancherArgs(builtIn, userItems []word, dropInDir string) []word {
-	var before, after []word
-	l.Copied = map[string]string{}
-	for _, item := range userItems {
-		key, value, hasValue := strings.Cut(strings.TrimPrefix(item.Text, "--"), "=")
-		if !hasValue {
-			value = "true"
-		}
-		if copyName := rancherCopies[key]; copyName != "" && dropInDir != "" {
-			if !strings.HasPrefix(value, dropInDir) { // what is already there needs no copy
-				l.Copied[dropInDir+"/"+copyName] = l.configuredPath(value)
-			}
+// splitRancherItem splits an item of kubelet-arg, such as max-pods=250, at its first "=". The key has no leading "--". An item
+// without "=" has the value "true".
+func splitRancherItem(item word) (key, value string) {
+	key, value, hasValue := strings.Cut(strings.TrimPrefix(item.Text, "--"), "=")
+	if !hasValue {
+		return key, "true"
+	}
+	return key, value
+}
+
+// divertConfigItems returns the items of kubelet-arg without config=FILE and config-dir=DIR. A release of k3s or RKE2 with
+// drop-ins does not pass these two to the kubelet. It copies FILE or DIR into dropInDir instead, and divertConfigItems records
+// those copies in l.Copied.
+func divertConfigItems(l *launch, items []word, dropInDir string) (passedOn []word) {
+	for _, item := range items {
+		key, value := splitRancherItem(item)
+		copyName, isConfigItem := rancherCopies[key]
+		if !isConfigItem {
+			passedOn = append(passedOn, item)
 			continue
 		}
+		if !strings.HasPrefix(value, dropInDir) { // what is already there needs no copy
+			l.Copied[dropInDir+"/"+copyName] = l.configuredPath(value)
+		}
+	}
+	return passedOn
+}
+
+// mergeRancherArgs returns the kubelet's arguments: the builtIn flags of k3s or RKE2, merged with the items of kubelet-arg.
+// An item NAME=VALUE replaces the built-in flag of that name. NAME+=VALUE and NAME-=VALUE keep the built-in flag; the first
+// is placed after the built-in flags, and the second before them.
+func mergeRancherArgs(builtIn, userItems []word) []word {
+	var before, after []word
+	for _, item := range userItems {
+		key, value := splitRancherItem(item)
 		flagPrefix := "--" + strings.TrimRight(key, "+-") + "="
 		flag := word{Text: flagPrefix + value, File: item.File}
 		switch {

@@ -103,14 +103,16 @@ func (l launch) systemdServices(units *systemd.Units, running []process, wanted 
 		c := candidate{launch: l.fromUnit(units.Load(name)), name: name, rank: installed}
 		isKubeletService := c.startsKubelet || mustLaunch.MatchString(name)
 		hasKubeletProcess := slices.ContainsFunc(running, func(p process) bool { return p.service == name })
+		if !isKubeletService {
+			if !hasKubeletProcess {
+				continue
+			}
+			// The kubelet merely runs inside a service such as sshd, which ckpt must not stop.
+			c.Service, c.ManualStop = "", manualStop
+		}
 		switch {
 		case hasKubeletProcess:
 			c.rank = active
-			if !isKubeletService { // the kubelet merely runs inside a service such as sshd, which ckpt must not stop
-				c.Service, c.ManualStop = "", manualStop
-			}
-		case !isKubeletService:
-			continue
 		case c.Mask != "":
 			c.rank = masked
 		case units.Enabled(name):

@@ -66,14 +66,15 @@ const maxVersionSize = 64
 // stores a version in that form.
 func versionsIn(chunk []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for start := 1; start < len(chunk); start++ {
-			distance := bytes.Index(chunk[start:], []byte("v1."))
+		for searchFrom := 1; searchFrom < len(chunk); { // a version at index 0 would have no byte before it
+			distance := bytes.Index(chunk[searchFrom:], []byte("v1."))
 			if distance < 0 {
 				return
 			}
-			start += distance
-			candidate := chunk[start-1:] // with the byte before it
-			if candidate[0] != 0 {       // this test is much cheaper than the regular expression
+			foundAt := searchFrom + distance
+			searchFrom = foundAt + 1
+			candidate := chunk[foundAt-1:] // with the byte before it
+			if candidate[0] != 0 {         // this test is much cheaper than the regular expression
 				continue
 			}
 			m := linkedVersion.FindSubmatch(candidate[:min(len(candidate), maxVersionSize)])
@@ -109,10 +110,13 @@ func (l *launch) readVersion(file string) {
 // an upgrade the unpacked kubelet is still the old one.
 func (l *launch) readBundledVersion(program, unpacked string) {
 	l.readVersion(program)
-	if !bundledVersion.MatchString(l.Version) { // without a suffix such as +k3s1, this may be the version of another component
-		l.Binary, l.Version = "", ""
-		l.readVersion(unpacked)
+	if bundledVersion.MatchString(l.Version) {
+		return
 	}
+	// A version without a suffix such as +k3s1 may be that of another component. It has to be discarded first, because
+	// readVersion keeps a version that is already set.
+	l.Binary, l.Version = "", ""
+	l.readVersion(unpacked)
 }
 
 // usualBinaries are the paths at which ckpt looks for the kubelet if neither a service nor a process shows its binary.
@@ -143,14 +147,17 @@ func (l *launch) findVersion(p *process) {
 	if l.Version == "" {
 		l.Version = packagedVersion(l.host)
 	}
-	if l.Version != "" {
-		return
+	if l.Version == "" {
+		l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, noBinaryError(l.Origin)))
 	}
-	notFound := errors.New("no kubelet was found on this node")
-	if foundServiceOrProcess := l.Origin != node.Presumed; foundServiceOrProcess {
-		notFound = errors.New("the kubelet's binary was not found")
+}
+
+// noBinaryError returns the error for a node on which no binary of the kubelet was found.
+func noBinaryError(origin node.Origin) error {
+	if origin == node.Presumed { // no service or process was found either
+		return errors.New("no kubelet was found on this node")
 	}
-	l.Gaps.Add(gap.Release, "", cmp.Or(l.versionErr, notFound))
+	return errors.New("the kubelet's binary was not found")
 }
 
 // packagedVersion returns the version of the kubelet's package in the package lists of an sos report, or "" if there is none.
