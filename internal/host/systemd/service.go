@@ -129,7 +129,14 @@ func (u *Units) Load(name string) *Service {
 	l.readDropIns(u)
 	l.loadEnvironment()
 	l.loadCommands()
-	// Collect the slices that systemd starts with the service: its own, and those that it wants or requires.
+	l.loadSlices()
+	l.loadWorkingDirectory()
+	l.reportChangedRoot()
+	return &l.Service
+}
+
+// loadSlices collects the slices that systemd starts with the service: its own, and those that it wants or requires.
+func (l *loader) loadSlices() {
 	for _, s := range slices.Concat(l.settings["Slice"], l.settings["Wants"], l.settings["Requires"]) {
 		for unit := range strings.FieldsSeq(s.value) {
 			if strings.HasSuffix(unit, ".slice") {
@@ -137,11 +144,14 @@ func (u *Units) Load(name string) *Service {
 			}
 		}
 	}
-	l.loadWorkingDirectory()
+}
+
+// reportChangedRoot records an error for each setting that gives the service a root directory of its own. The paths in
+// the service's commands then do not refer to the files that ckpt reads.
+func (l *loader) reportChangedRoot() {
 	for _, s := range slices.Concat(l.settings["RootDirectory"], l.settings["RootImage"]) {
 		l.addError(s.wrapError(fmt.Errorf("because of %s, the service does not see the host's files", s.key)))
 	}
-	return &l.Service
 }
 
 // readUnitFile applies the service's unit file of the highest precedence, or else that of its template.
@@ -187,15 +197,24 @@ func (l *loader) loadWorkingDirectory() {
 		return
 	}
 	last := settings[len(settings)-1]
-	dir, err := l.specifiers.expand(strings.TrimPrefix(last.value, "-")) // "-" only makes the directory optional
-	if dir == "~" {
-		dir, err = l.homeDirectory()
-	}
+	dir, err := l.resolveWorkingDirectory(last.value)
 	if err != nil {
 		l.addError(last.wrapError(err))
 		return
 	}
 	l.WorkingDirectory = dir
+}
+
+// resolveWorkingDirectory returns the directory that a value of WorkingDirectory= stands for.
+func (l *loader) resolveWorkingDirectory(value string) (string, error) {
+	dir, err := l.specifiers.expand(strings.TrimPrefix(value, "-")) // "-" only makes the directory optional
+	if err != nil {
+		return "", err
+	}
+	if dir == "~" {
+		return l.homeDirectory()
+	}
+	return dir, nil
 }
 
 // homeDirectory returns the home directory of the user that the service runs as, which is root by default. It fails for any other
@@ -242,6 +261,7 @@ func (l *loader) readDropIns(u *Units) {
 // names the service most exactly comes first. The directories service.d, which apply to all services, come last.
 func (u *Units) dropInDirs(service string) (dirs []string) {
 	// The drop-ins of a-b.service are in a-b.service.d and a-.service.d. An instance also gets those of its template.
+	// For a service without a template, the second name is ".d". That matches nothing, because u has no hidden files.
 	dirNames := []string{service + ".d", templateOf(service) + ".d"}
 	for i := len(service) - 1; i > 0; i-- {
 		if service[i] == '-' {
@@ -289,14 +309,15 @@ func (l *loader) addError(err *Error) {
 // first file beyond them is recorded as an error.
 func (l *loader) countFile(file string, size int) bool {
 	if l.overLimits() {
-		return false
+		return false // an earlier call has recorded the error
 	}
 	l.fileCount++
 	l.fileBytes += size
 	if l.overLimits() {
 		l.addError(&Error{File: file, Err: fmt.Errorf("the service has more than %d files or %d MiB", maxFiles, maxBytes>>20)})
+		return false
 	}
-	return !l.overLimits()
+	return true
 }
 
 // overLimits reports whether the service has used more than maxFiles files or maxBytes bytes.
@@ -309,9 +330,10 @@ func (l *loader) readFile(file string) (text string, exists bool) {
 		return "", true
 	}
 	blob, err := l.files.Read(file)
+	if withinLimits := l.countFile(file, len(blob)); !withinLimits {
+		return "", true // countFile has recorded the error
+	}
 	switch {
-	case !l.countFile(file, len(blob)): // the file exceeds the limits, and countFile has recorded that error
-		return "", true
 	case err == nil:
 		return string(blob), true
 	case strings.HasSuffix(l.files.Link(file), "/dev/null"):

@@ -68,9 +68,9 @@ func newZipReader(src io.ReaderAt, size int64) (Reader, error) {
 	index := &indexReader{ReaderAt: src}
 	z, err := zip.NewReader(index, size)
 	if errors.Is(err, zip.ErrFormat) {
-		err = io.ErrUnexpectedEOF // it starts like a zip archive, but has no index
+		return nil, io.ErrUnexpectedEOF // it starts like a zip archive, but has no index
 	}
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // any name is safe, because nothing is written to disk
 		return nil, err
 	}
 	index.done = true         // from now on, reads are for content and do not count towards the limit

@@ -102,7 +102,7 @@ func (Kind) Refusal(err error, k release.Kubelet, path string) string {
 func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State, error) {
 	// From 1.38 on, the file has a list of whole Pod objects in protobuf. Older kubelets ignore that list, and read only
 	// the resources that are stored beside it.
-	readsWholePods, fileHasWholePods := k.Release >= 38, s.whole
+	readsWholePods := k.Release >= 38
 	if readsWholePods && s.broken != nil {
 		return nil, s.broken // the list of whole pods does not decode
 	}
@@ -114,13 +114,20 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	case k.Release == 32: // in 1.32 they are in Containers, and from 1.33 on in Pods
 		restored.Containers = withoutNils(s.Containers)
 	}
-	if fileHasWholePods && readsWholePods {
-		// This kubelet reads only the whole pods, so it does not see a pod that is stored only for older kubelets.
-		restored.Pods = maps.Clone(s.Pods)
-		maps.DeleteFunc(restored.Pods, func(_ string, p Pod) bool { return p.object == nil })
-	}
-	restored.Pods = mapPods(restored.Pods, func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
+	restored.Pods = mapPods(podsSeenBy(k, s), func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
 	return &restored, nil
+}
+
+// podsSeenBy returns the entries of s.Pods that kubelet k reads. If the file has whole pods, a kubelet from 1.38 on reads
+// only those, so it does not see a pod that is stored only for older kubelets.
+func podsSeenBy(k release.Kubelet, s *State) map[string]Pod {
+	readsOnlyWholePods := k.Release >= 38 && s.whole
+	if !readsOnlyWholePods {
+		return s.Pods
+	}
+	pods := maps.Clone(s.Pods)
+	maps.DeleteFunc(pods, func(_ string, p Pod) bool { return p.object == nil })
+	return pods
 }
 
 // asKnownTo returns p without the fields that kubelet k does not know, and with an empty map of containers in place of a

@@ -57,7 +57,7 @@ func (d *v1) possibleSpellings() (r respellings, ok bool) {
 					return r, false
 				}
 				if r.spellings[text] == nil {
-					r.spellings[text] = otherSpellings(q, text)
+					r.spellings[text] = spellingsByUnit(q, text)
 				}
 			}
 		}
@@ -92,9 +92,9 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 //   - the map of resize statuses, if it has no entries;
 //   - the containers' resource lists that are null in the file. hasNullList says that there is such a list.
 func (d *v1) variantsWith(chosen map[string]quantity.Hashed, hasNullList bool) (variants []v1) {
-	addVariants := func(fillNullLists bool) {
+	addVariants := func(entries map[string]map[string]hashedList) {
 		variant := *d
-		variant.AllocationEntries = respell(d.AllocationEntries, chosen, fillNullLists)
+		variant.AllocationEntries = entries
 		variants = append(variants, variant)
 		if len(d.ResizeStatusEntries) == 0 { // the file omits this map, and decoding leaves it empty, so try nil too
 			variant.ResizeStatusEntries = nil
@@ -102,9 +102,9 @@ func (d *v1) variantsWith(chosen map[string]quantity.Hashed, hasNullList bool) (
 		}
 	}
 	const keepNullLists, fillNullLists = false, true
-	addVariants(keepNullLists)
+	addVariants(respell(d.AllocationEntries, chosen, keepNullLists))
 	if hasNullList {
-		addVariants(fillNullLists)
+		addVariants(respell(d.AllocationEntries, chosen, fillNullLists))
 	}
 	return variants
 }
@@ -167,9 +167,9 @@ func respell(
 	return out
 }
 
-// otherSpellings returns q, whose canonical form is text, followed by the same amount in ever larger units, such as "500m",
+// spellingsByUnit returns q, whose canonical form is text, followed by the same amount in ever larger units, such as "500m",
 // "0.5" and "0.0005k". Element i is in the unit that is i steps larger.
-func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
+func spellingsByUnit(q quantity.Hashed, text string) []quantity.Hashed {
 	spellings := []quantity.Hashed{q}
 	for steps := 1; ; steps++ {
 		respelled := spelledAs(text, steps)
@@ -177,10 +177,11 @@ func otherSpellings(q quantity.Hashed, text string) []quantity.Hashed {
 			return spellings
 		}
 		other, err := quantity.ParseHashed(respelled)
-		if err != nil || !other.Quantity().Equal(q.Quantity()) {
-			other = q // this spelling is unusable, but must keep its place in the list
+		if err == nil && other.Quantity().Equal(q.Quantity()) {
+			spellings = append(spellings, other)
+		} else {
+			spellings = append(spellings, q) // stands in for the unusable spelling, so that each index still equals its steps
 		}
-		spellings = append(spellings, other)
 	}
 }
 

@@ -28,9 +28,11 @@ func (d *decoder) decodeGoogle(b []byte, m *message) (rec record, err error) {
 	for len(r.rest) > 0 && r.err == nil {
 		tag := r.varint()
 		number, wire := gogo.SplitTag(tag)
-		switch f := m.field(int32(number)); {
-		case number < 1 || number > googleMaxNumber:
+		if number < 1 || number > googleMaxNumber { // includes a malformed tag, which is read as 0
 			return rec, errWireFormat
+		}
+		// If a value is malformed, r.err is set and ends the loop.
+		switch f := m.field(int32(number)); {
 		case f == nil || wire != f.wireType(): // a field of the wrong wire type counts as unknown
 			const groupDepth = 0
 			r.skip(tag, groupDepth)
