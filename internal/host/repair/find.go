@@ -75,8 +75,11 @@ func unitExists(ctx context.Context, unit string) (bool, error) {
 		properties, err = unitProperties(ctx, unit, "LoadState,ActiveState")
 		return err
 	})
-	if err != nil || properties["LoadState"] == "" {
+	if err != nil {
 		return false, err
+	}
+	if properties["LoadState"] == "" { // systemctl has succeeded, but has said nothing about the unit
+		return false, nil
 	}
 	noSuchUnit := properties["LoadState"] == "not-found" && properties["ActiveState"] == "inactive"
 	return !noSuchUnit, nil

@@ -214,8 +214,9 @@ func unchangedItem(path string, blob []byte, releases []string) Item {
 // Undo returns a plan that takes back the last fix on the node that opts describes. If onlyPath is "", the plan covers all
 // state files; otherwise it covers just the file at that path. If the log of fixes has nothing to undo, the plan's Unlogged
 // lists the backups that the log does not know.
-func Undo(opts host.Options, onlyPath string) (plan Plan, err error) {
-	plan = Plan{Scope: LastFix, Harm: errUnchecked} // an undo does not assess the node, so the effect of a start is not known
+func Undo(opts host.Options, onlyPath string) (Plan, error) {
+	plan := Plan{Scope: LastFix, Harm: errUnchecked} // an undo does not assess the node, so the effect of a start is not known
+	var err error
 	if onlyPath == "" {
 		plan.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
 	} else {
@@ -231,13 +232,17 @@ func Undo(opts host.Options, onlyPath string) (plan Plan, err error) {
 	dir := rewrite.Open(plan.Dir)
 	dir.Root = opts.Root
 	plan.Files, err = dir.PlanUndo(onlyPath)
-	if err == nil && len(plan.Files) == 0 {
+	if err != nil {
+		return plan, err
+	}
+	if len(plan.Files) == 0 {
 		plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
+		return plan, err
 	}
 	for _, f := range plan.Files {
 		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
 	}
-	return plan, err
+	return plan, nil
 }
 
 // addChange plans to write a change to a path on the node at root. A lossy change gets a Cost that lists the affected

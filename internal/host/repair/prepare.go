@@ -16,7 +16,7 @@ func (j *Job) Prepare(ctx context.Context) error {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
-	if j.Needed() { // the steps were just reset, so this asks whether there are files to write
+	if len(j.Plan.Files) > 0 && !j.Plan.Refused() {
 		if err := j.openDir().CheckAttributes(j.Plan.Files); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}

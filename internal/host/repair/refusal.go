@@ -65,13 +65,7 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	if j.Plan.Scope == LastFix {
 		return nil // an undo is not checked, because it is meant to bring the fault back
 	}
-	outlook := j.Plan.Outlook
-	var after *assess.Result
-	if j.Plan.Scope == NamedFiles {
-		after, outlook = j.assessNamedFiles(ctx)
-	} else if j.Plan.Assessment != nil {
-		after = j.Plan.Assessment.After
-	}
+	after, outlook := j.assessRestart(ctx)
 	if outlook == WillFail {
 		return errors.New("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n" +
 			"run ckpt verify, and follow its advice first")
@@ -81,6 +75,18 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	}
 	j.Plan.Refusal = RiskyRestart
 	return riskyRestartError(after)
+}
+
+// assessRestart returns the assessment of the node with the planned files, and what the kubelet would do with those files. The
+// assessment is nil if none is available.
+func (j *Job) assessRestart(ctx context.Context) (*assess.Result, Outlook) {
+	if j.Plan.Scope == NamedFiles { // such a plan was made without looking at the node
+		return j.assessNamedFiles(ctx)
+	}
+	if j.Plan.Assessment == nil {
+		return nil, j.Plan.Outlook
+	}
+	return j.Plan.Assessment.After, j.Plan.Outlook
 }
 
 // assessNamedFiles simulates the start of the installed kubelet on the whole node, with the planned content in place of the
@@ -111,23 +117,27 @@ func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 // riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on. after is
 // the assessment of the node with the planned files, and gives the reason; it may be nil.
 func riskyRestartError(after *assess.Result) error {
-	why, next := "", "to find out more, run ckpt verify"
+	refusal := "nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods"
 	if after != nil {
-		answer := after.Main
-		why = "\ncause: " + strings.Join(answer.Clauses, ", and ")
-		// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
-		podListWouldHelp := answer.WithSpecs != ""
-		if podListWouldHelp {
-			command := "sudo ckpt fix" + after.Options.Flags
-			if asked := after.Snapshot.Releases; len(asked) > 0 {
-				command += " --kubelet " + asked[0]
-			}
-			// The last argument lets kubectl use the kubelet's credentials. Their paths are wrong under --root.
-			next = "to check the pods, run " + assess.WithPodList(command, after.Snapshot, !after.Snapshot.IsBelowRoot())
-		}
+		refusal += "\ncause: " + strings.Join(after.Main.Clauses, ", and ")
 	}
-	return fmt.Errorf("nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods%s\n%s\n"+
-		"to restart the kubelet anyway, add --allow-loss", why, next)
+	return fmt.Errorf("%s\n%s\nto restart the kubelet anyway, add --allow-loss", refusal, riskyRestartAdvice(after))
+}
+
+// riskyRestartAdvice tells the operator how to find out whether a restart is safe. after is the assessment of the node with the
+// planned files; it may be nil.
+func riskyRestartAdvice(after *assess.Result) string {
+	// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
+	podListWouldHelp := after != nil && after.Main.WithSpecs != ""
+	if !podListWouldHelp {
+		return "to find out more, run ckpt verify"
+	}
+	command := "sudo ckpt fix" + after.Options.Flags
+	if asked := after.Snapshot.Releases; len(asked) > 0 {
+		command += " --kubelet " + asked[0]
+	}
+	runsOnNode := !after.Snapshot.IsBelowRoot()
+	return "to check the pods, run " + assess.WithPodList(command, after.Snapshot, runsOnNode)
 }
 
 // Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any. Bad

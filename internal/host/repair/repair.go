@@ -147,7 +147,7 @@ func (j *Job) Apply(ctx context.Context) error {
 //
 // A job must not leave the kubelet down halfway. So a job that stops or starts the service ignores the cancellation of ctx, and
 // tries the start even if the stop or the write has failed. The start is skipped if the kubelet still runs after a failed stop.
-func (j *Job) runSteps(ctx context.Context) (err error) {
+func (j *Job) runSteps(ctx context.Context) error {
 	// The pending file tells the next run of ckpt fix to start the kubelet, in case this process is killed.
 	if j.Steps.Start {
 		if err := j.writePending(); err != nil {
@@ -163,22 +163,25 @@ func (j *Job) runSteps(ctx context.Context) (err error) {
 		ctx = context.WithoutCancel(ctx)
 	}
 	if j.Steps.Stop {
-		var stillRuns bool
-		stillRuns, err = j.stopService(ctx)
+		stillRuns, err := j.stopService(ctx)
 		if stillRuns { // the stop has failed, so there is nothing to start again
 			j.clearPending()
 			return err
 		}
+		if err != nil {
+			return errors.Join(err, j.startService(ctx))
+		}
 	}
-	if err == nil && len(j.Plan.Files) > 0 {
-		err = j.writeFiles(ctx)
+	var writeErr error
+	if len(j.Plan.Files) > 0 {
+		writeErr = j.writeFiles(ctx)
 	}
 	// A conversion for another release plans no start. If it has failed, the installed kubelet must run again all the same.
-	failedAfterStop := j.Steps.Stop && err != nil
+	failedAfterStop := j.Steps.Stop && writeErr != nil
 	if j.Steps.Start || failedAfterStop {
-		err = errors.Join(err, j.startService(ctx))
+		return errors.Join(writeErr, j.startService(ctx))
 	}
-	return err
+	return writeErr
 }
 
 // stopService stops the service. A failed attempt counts as success if the service is down all the same. After an error,
@@ -340,13 +343,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 // checkStartIsHarmless reads the node again, and returns an error if pods might lose something when the kubelet starts with
 // the files that are now on disk. If the node cannot be read, it relies on what the job's plan says.
 func (j *Job) checkStartIsHarmless(ctx context.Context) error {
-	// A plan's Harm says what pods may lose if the kubelet starts without that plan's fix. It is nil if the start is acceptable.
-	harm := j.Plan.Harm
-	if newPlan, err := j.replanGuarded(ctx); err == nil {
-		harm = newPlan.Harm
-	} else if harm != nil {
-		harm = fmt.Errorf("%w (%v)", harm, err)
-	}
+	harm := j.currentHarm(ctx)
 	if harm == nil {
 		return nil
 	}
@@ -356,6 +353,19 @@ func (j *Job) checkStartIsHarmless(ctx context.Context) error {
 	}
 	return fmt.Errorf("the kubelet was left stopped: %w\nrun ckpt verify and follow its advice, then start the kubelet with: %s",
 		harm, j.StartCommand())
+}
+
+// currentHarm plans again, and returns the new plan's Harm: what pods may lose if the kubelet starts with the files that are
+// now on disk. If planning fails, it falls back on the Harm of the job's own plan. nil means that the start is acceptable.
+func (j *Job) currentHarm(ctx context.Context) error {
+	newPlan, err := j.replanGuarded(ctx)
+	if err == nil {
+		return newPlan.Harm
+	}
+	if j.Plan.Harm == nil {
+		return nil // the failure to plan is not enough to keep the kubelet down
+	}
+	return fmt.Errorf("%w (%v)", j.Plan.Harm, err)
 }
 
 // Backup returns the path of the backup that the job has made of the file at path, or "" if it has made none.

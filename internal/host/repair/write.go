@@ -28,10 +28,12 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 			return err
 		}
 	}
-	plan := Plan{Scope: NamedFiles, Dir: filepath.Dir(files[0].Path), Files: files}
+	plan := Plan{Files: files}
 	if isStateFile {
 		// With this scope, FindService recognizes the kubelet by its directory, even if the files do not exist yet.
 		plan.Scope, plan.Dir = WholeNode, kubeletDir
+	} else {
+		plan.Scope, plan.Dir = NamedFiles, filepath.Dir(files[0].Path)
 	}
 	job := &Job{Root: root, Plan: plan, Progress: func(string) {}, writeOnly: true}
 	if err := job.FindService(ctx); err != nil {

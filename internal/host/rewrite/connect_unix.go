@@ -20,16 +20,20 @@ func connect(path string) error {
 	if err := syscall.SetNonblock(fd, true); err != nil { // so that a listener that hangs cannot block ckpt
 		return err
 	}
-	address := &syscall.SockaddrUnix{Name: path}
-	err = syscall.Connect(fd, address)
-	if pathTooLong := err == syscall.EINVAL; !pathTooLong {
-		return err
+	err = syscall.Connect(fd, &syscall.SockaddrUnix{Name: path})
+	if err == syscall.EINVAL { // the path is too long
+		return connectThroughProc(fd, path)
 	}
+	return err
+}
+
+// connectThroughProc connects fd to the socket at path, by an address whose length does not depend on the socket's directory.
+func connectThroughProc(fd int, path string) error {
 	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	address.Name = fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(path))
-	return syscall.Connect(fd, address)
+	shortPath := fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(path))
+	return syscall.Connect(fd, &syscall.SockaddrUnix{Name: shortPath})
 }

@@ -34,7 +34,10 @@ func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	allBackups, err := store.Backups() // after an error the list is empty, and the error is returned at the end
+	allBackups, err := store.Backups()
+	if err != nil {
+		return map[string]string{}, err
+	}
 	found := map[string]string{}
 	for _, path := range paths {
 		backups := backupsOf(filepath.Base(path), allBackups)
@@ -48,7 +51,7 @@ func (d *Dir) UnloggedBackups(onlyPath string) (map[string]string, error) {
 			found[path] = store.Path(newest)
 		}
 	}
-	return found, err
+	return found, nil
 }
 
 // backupsOf returns those of the file names in allBackups that are backups of the file with this base name, in the same order.
@@ -113,27 +116,37 @@ func (d *Dir) PlanUndo(onlyPath string) ([]File, error) {
 		return nil, err
 	}
 	for _, entry := range slices.Backward(entries) {
-		var files []File
-		for _, change := range entry.Files {
-			if change.Why == reasonUndo { // an undo is not undone; go on with the entry before it
-				break
-			}
-			if onlyPath != "" && filepath.Join(d.Path, change.File) != onlyPath {
-				continue
-			}
-			undo, err := d.planUndoOf(change)
-			if err != nil {
-				return nil, err
-			}
-			if undo != nil {
-				files = append(files, *undo)
-			}
+		files, err := d.planUndoOfEntry(entry, onlyPath)
+		if err != nil {
+			return nil, err
 		}
 		if len(files) > 0 {
 			return files, nil
 		}
 	}
 	return nil, nil
+}
+
+// planUndoOfEntry returns the writes that would take back the changes of one run, or only its change of onlyPath if that is
+// not "". There are none if the run was itself an undo, or if the files already have their old content.
+func (d *Dir) planUndoOfEntry(entry Entry, onlyPath string) ([]File, error) {
+	var files []File
+	for _, change := range entry.Files {
+		if change.Why == reasonUndo { // the whole run was an undo, which is never taken back
+			break
+		}
+		if onlyPath != "" && filepath.Join(d.Path, change.File) != onlyPath {
+			continue
+		}
+		undo, err := d.planUndoOf(change)
+		if err != nil {
+			return nil, err
+		}
+		if undo != nil {
+			files = append(files, *undo)
+		}
+	}
+	return files, nil
 }
 
 // planUndoOf returns the write that would take back the logged change of one file. It returns nil if the file already has its
