@@ -285,10 +285,12 @@ func (s *Shell) tryAssign(w Word, mayNotApply bool) bool {
 // sourceFile evaluates the "." builtin with these arguments. chained is set if it follows &&, || or |, which makes all
 // of the file conditional. Anything but one absolute path of a readable file marks the script as unsupported.
 func (s *Shell) sourceFile(args []Word, chained bool) {
-	text, ok := "", false
-	if len(args) == 1 && strings.HasPrefix(args[0].Text, "/") {
-		text, ok = s.source(args[0].Text)
+	if len(args) != 1 || !strings.HasPrefix(args[0].Text, "/") {
+		s.unsupported = true
+		return
 	}
+	path := args[0].Text
+	text, ok := s.source(path)
 	if !ok {
 		s.unsupported = true
 		return
@@ -297,5 +299,5 @@ func (s *Shell) sourceFile(args []Word, chained bool) {
 		s.depth++ // nested commands count as conditional
 		defer func() { s.depth-- }()
 	}
-	s.Run(text, args[0].Text)
+	s.Run(text, path)
 }

@@ -79,8 +79,11 @@ func (r *reader) readCoreID(dir string) (id coreID, err error) {
 		return id, err
 	}
 	id.pkg, err = topology.readInt("physical_package_id", wholeInt)
-	if err != nil || !r.Machine.SystemZ {
+	if err != nil {
 		return id, err
+	}
+	if !r.Machine.SystemZ {
+		return id, nil
 	}
 	id.book, err = topology.readText("book_id")
 	if err != nil {
@@ -140,13 +143,16 @@ func (r *reader) isOnline(cpu int) bool {
 // offlineCPUs returns the CPUs that have a directory in /sys but are not online, sorted.
 func (r *reader) offlineCPUs() (cpus []int, err error) {
 	names, err := r.listDir(cpuDir, maxCPUs, matchNumbered("cpu"))
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
 		if cpu, err := leadingNumber(name, "cpu"); err == nil && !r.isOnline(cpu) {
 			cpus = append(cpus, cpu)
 		}
 	}
 	slices.Sort(cpus)
-	return cpus, err
+	return cpus, nil
 }
 
 // countSockets returns the number of CPU sockets. It counts the different physical IDs in /proc/cpuinfo. If that file has

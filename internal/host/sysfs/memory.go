@@ -68,11 +68,8 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 	}
 	var all []machine.Hugepages
 	for _, name := range names {
-		_, kib, ok := strings.Cut(name, "-") // the name is like hugepages-2048kB
-		kib, _, _ = strings.Cut(kib, "kB")
-		pool := machine.Hugepages{}
-		pool.PageSizeKiB, err = strconv.ParseUint(kib, 10, 53) // with 53 bits, the size in bytes fits an int64
-		if !ok || err != nil {
+		sizeKiB, ok := parsePageSize(name)
+		if !ok {
 			return nil, fmt.Errorf("/sys/%s: %q is not hugepages-NkB", dir, termtext.Clip(name))
 		}
 		poolDir := r.openAttributes(dir + "/" + name)
@@ -81,7 +78,7 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 		if err != nil {
 			return nil, err
 		}
-		pool.NumPages = uint64(pages)
+		pool := machine.Hugepages{PageSizeKiB: sizeKiB, NumPages: uint64(pages)}
 		const maxKiB = math.MaxInt64 / 1024 // the total in bytes must fit an int64
 		if pool.PageSizeKiB == 0 || pool.NumPages > maxKiB/pool.PageSizeKiB {
 			return nil, fmt.Errorf("/sys/%s/%s: %d pages are more than a kubelet can count", dir, termtext.Clip(name), pool.NumPages)
@@ -89,6 +86,17 @@ func (r *reader) readHugepages(dir string) ([]machine.Hugepages, error) {
 		all = append(all, pool)
 	}
 	return all, nil
+}
+
+// parsePageSize returns the page size in a directory name such as hugepages-2048kB.
+func parsePageSize(name string) (kib uint64, ok bool) {
+	_, size, found := strings.Cut(name, "-")
+	if !found {
+		return 0, false
+	}
+	digits, _, _ := strings.Cut(size, "kB")
+	kib, err := strconv.ParseUint(digits, 10, 53) // with 53 bits, the size in bytes fits an int64
+	return kib, err == nil
 }
 
 // readDistances returns the distances from the NUMA node in dir to all nodes. As in cadvisor, a missing or unreadable file

@@ -60,11 +60,11 @@ func ReadPartial(sys, proc fs.FS) (Reading, error) {
 	partial.checkNodes()
 	partial.checkHugepages()
 	partial.checkCaches()
-	if err := r.addMachineFacts(); err != nil {
+	if err := partial.addMachineFacts(); err != nil {
 		return Reading{}, err
 	}
 	// A copy may lack the directories of offline CPUs, so they are also taken from the list of present CPUs.
-	presentButOffline := slices.DeleteFunc(partial.readIDList(cpuDir+"/present"), r.isOnline)
+	presentButOffline := slices.DeleteFunc(partial.readIDList(cpuDir+"/present"), partial.isOnline)
 	partial.Machine.Offline = sorted.Unique(append(partial.Machine.Offline, presentButOffline...))
 	return partial.Reading, nil
 }
@@ -125,6 +125,15 @@ func (s *partialReader) numberedEntries(dir, prefix string) (ids []int) {
 
 var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 
+// processorIDs returns the N of each line "processor : N" in the content of /proc/cpuinfo. It stops after maxCPUs+1 lines,
+// which is enough for parseIDList to refuse the list.
+func processorIDs(cpuinfo []byte) (ids []string) {
+	for _, m := range processorLine.FindAllSubmatch(cpuinfo, maxCPUs+1) {
+		ids = append(ids, string(m[1]))
+	}
+	return ids
+}
+
 // onlineCPUs returns the online CPUs, and also stores them in s.online. It takes them from the list in /sys. If that list is
 // missing or unusable, it takes them from /proc/cpuinfo.
 //
@@ -132,20 +141,16 @@ var processorLine = regexp.MustCompile(`(?m)^processor\s*:? (\d+)`)
 // s.hasInvalidFile, which tells the caller to read /sys as the kubelet does.
 func (s *partialReader) onlineCPUs() ([]int, error) {
 	blob, err := readFile(s.sys, cpuDir+"/online", attributeLimit)
-	list := strings.TrimSpace(string(blob))
-	if parseIDList(list) == nil { // build the list from the lines "processor : N" of cpuinfo instead
-		var ids []string
-		for _, m := range processorLine.FindAllSubmatch(s.cpuinfo, maxCPUs+1) {
-			ids = append(ids, string(m[1]))
-		}
-		list = strings.Join(ids, ",")
+	cpus := parseIDList(strings.TrimSpace(string(blob)))
+	if cpus == nil {
+		ids := processorIDs(s.cpuinfo)
+		cpus = parseIDList(strings.Join(ids, ","))
 		// Some programs copy the files of /sys as empty. So an empty list is believed only if cpuinfo has no CPU either.
 		isEmptyFile := err == nil && len(blob) == 0
 		isReallyEmpty := isEmptyFile && len(ids) == 0
 		s.hasInvalidFile = hasRealContent(blob) || isReallyEmpty
 	}
-	cpus := parseIDList(list)
-	if cpus == nil {
+	if cpus == nil { // cpuinfo has no usable list either
 		return nil, fmt.Errorf("/sys/%s/online is missing or unreadable", cpuDir)
 	}
 	for _, cpu := range cpus {
@@ -181,12 +186,14 @@ func (s *partialReader) cpusByNode(cpus []int) map[int][]int {
 	if len(unplaced) == 0 {
 		return cpusOfNode
 	}
-	err := fmt.Errorf("/sys does not show the NUMA node of CPU %d", unplaced[0])
 	s.NoNUMA = len(cpusOfNode) == 0
+	var reason error
 	if s.NoNUMA {
-		err = errors.New("/sys shows no NUMA nodes")
+		reason = errors.New("/sys shows no NUMA nodes")
+	} else {
+		reason = fmt.Errorf("/sys does not show the NUMA node of CPU %d", unplaced[0])
 	}
-	s.Unknown.Cores, s.Unknown.Memory = err, err
+	s.Unknown.Cores, s.Unknown.Memory = reason, reason
 	for _, cpu := range unplaced { // use the CPU's package as its node, as on a kernel without NUMA
 		core, _ := s.readCoreID(cpuPath(cpu)) // a CPU whose package cannot be read goes to node 0
 		cpusOfNode[core.pkg] = append(cpusOfNode[core.pkg], cpu)
@@ -244,19 +251,24 @@ func (s *partialReader) readPartialCores(cpus []int) []machine.Core {
 
 // readPartialMemory returns the bytes of memory of the NUMA node with this ID. If the copy of /sys does not show them, it returns
 // 0, and s.Unknown.Memory records the reason. It also sets s.hasInvalidFile if the node's meminfo was copied properly but is invalid.
-func (s *partialReader) readPartialMemory(id int) (total uint64) {
-	dir := nodePath(id)
-	meminfo, err := readFile(s.sys, dir+"/meminfo", attributeLimit)
-	if err == nil {
-		total, err = memTotal(meminfo)
-		if err != nil && hasRealContent(meminfo) {
-			s.hasInvalidFile = true
-		}
-	}
+func (s *partialReader) readPartialMemory(id int) uint64 {
+	path := nodePath(id) + "/meminfo"
+	meminfo, err := readFile(s.sys, path, attributeLimit)
 	if errors.Is(err, fs.ErrNotExist) {
 		keepFirstError(&s.Unknown.Memory, fmt.Errorf("this copy of /sys lacks the memory of NUMA node %d", id))
-	} else if err != nil {
-		keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys/%s/meminfo: %w", dir, withoutPath(err)))
+		return 0
+	}
+	if err != nil {
+		keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys/%s: %w", path, withoutPath(err)))
+		return 0
+	}
+	total, err := memTotal(meminfo)
+	if err != nil {
+		keepFirstError(&s.Unknown.Memory, fmt.Errorf("/sys/%s: %w", path, err))
+		if hasRealContent(meminfo) {
+			s.hasInvalidFile = true
+		}
+		return 0
 	}
 	return total
 }

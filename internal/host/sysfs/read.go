@@ -53,14 +53,15 @@ func newReader(sys, proc fs.FS) (r *reader, err error) {
 		return nil, fmt.Errorf("/proc/cpuinfo: %w", withoutPath(err))
 	}
 	r.meminfo, err = readFile(proc, "meminfo", attributeLimit)
-	if err == nil && len(r.meminfo) == 0 {
-		return nil, errEmptyProc
-	}
-	if err == nil {
-		r.Machine.MemoryCapacity, err = memTotal(r.meminfo)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("/proc/meminfo: %w", withoutPath(err))
+	}
+	if len(r.meminfo) == 0 {
+		return nil, errEmptyProc
+	}
+	r.Machine.MemoryCapacity, err = memTotal(r.meminfo)
+	if err != nil {
+		return nil, fmt.Errorf("/proc/meminfo: %w", err)
 	}
 	r.UnusedMemory = memUnused(r.meminfo)
 	r.Machine.SystemZ = bytes.Contains(r.cpuinfo, []byte("IBM/S390"))

@@ -67,14 +67,15 @@ func (r *reader) readNode(name string) (numaNode machine.Node, err error) {
 	if numaNode.ID > math.MaxInt32 {
 		return numaNode, &TooManyError{Dir: "/sys/" + dir, Limit: maxNodes, idTooLarge: true}
 	}
-	paths, err := r.listDir(dir, maxCPUs, matchNumbered("cpu"))
+	cpuNames, err := r.listDir(dir, maxCPUs, matchNumbered("cpu"))
 	if err != nil {
 		return numaNode, err
 	}
-	for i, cpu := range paths {
-		paths[i] = dir + "/" + cpu
+	cpuDirs := make([]string, len(cpuNames))
+	for i, cpuName := range cpuNames {
+		cpuDirs[i] = dir + "/" + cpuName
 	}
-	numaNode.Cores, err = r.readCores(paths)
+	numaNode.Cores, err = r.readCores(cpuDirs)
 	if err != nil {
 		return numaNode, err
 	}

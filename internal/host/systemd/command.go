@@ -89,15 +89,16 @@ func (l *loader) newCommand(s setting, words []string) (Command, *Error) {
 // with specifiers such as %n expanded, and the text after the ";" that ends the command. It fails for invalid quoting or
 // specifiers, and if the service's expanded text grows beyond maxCommand.
 func (l *loader) cutCommand(text string) (words []string, rest string, err error) {
-	for ; text != ""; text = rest {
+	for rest = text; rest != ""; {
+		fromWord := rest
 		var word string
-		word, rest, err = cutWord(text, inCommand)
+		word, rest, err = cutWord(fromWord, inCommand)
 		if err != nil {
 			return nil, "", err
 		}
 		// A bare semicolon ends the command, but a quoted or escaped one is an argument. cutWord has removed quotes, so look at
 		// the piece of text that it has consumed.
-		asWritten := strings.TrimRight(strings.TrimSuffix(text, rest), space)
+		asWritten := strings.TrimRight(strings.TrimSuffix(fromWord, rest), space)
 		switch asWritten {
 		case ";":
 			return words, rest, nil

@@ -104,8 +104,10 @@ func cutDoubleQuoted(text string) (value, rest string) {
 			if strings.IndexByte(escapable, text[i]) < 0 { // before any other character, the backslash stays
 				out = append(out, '\\')
 			}
+			out = append(out, text[i])
+		default:
+			out = append(out, text[i])
 		}
-		out = append(out, text[i])
 	}
 	return string(out), ""
 }

@@ -25,16 +25,22 @@ func (l *loader) loadEnvironment() {
 		l.readEnvFiles(s)
 	}
 	for _, s := range l.settings["UnsetEnvironment"] {
-		for rest := s.value; rest != ""; {
-			var word string
-			word, rest, _ = cutWord(rest, inEnvironment) // an error leaves both results empty, so the rest of the line is ignored
-			name, value, hasValue := strings.Cut(word, "=")
-			if !hasValue {
-				delete(l.Env, name)
-				delete(l.Uncertain, name)
-			} else if l.Env[name].Text == value { // NAME=VALUE unsets the variable only if it has that value
-				delete(l.Env, name)
-			}
+		l.applyUnsetEnvironment(s)
+	}
+}
+
+// applyUnsetEnvironment removes the variables of one UnsetEnvironment= line, such as A B=2. It ignores the rest of the line
+// after an invalid quote or escape.
+func (l *loader) applyUnsetEnvironment(s setting) {
+	for rest := s.value; rest != ""; {
+		var word string
+		word, rest, _ = cutWord(rest, inEnvironment) // an error leaves both results empty, which ends the loop
+		name, value, hasValue := strings.Cut(word, "=")
+		if !hasValue {
+			delete(l.Env, name)
+			delete(l.Uncertain, name)
+		} else if l.Env[name].Text == value { // NAME=VALUE unsets the variable only if it has that value
+			delete(l.Env, name)
 		}
 	}
 }
