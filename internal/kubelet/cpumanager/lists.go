@@ -76,11 +76,13 @@ func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 		if !isValid {
 			continue
 		}
-		if isEmbeddedJSON := strings.ContainsAny(text, `"{`); !isEmbeddedJSON {
-			total += countCPUs(text)
-		} else if searchEmbedded {
+		isEmbeddedJSON := strings.ContainsAny(text, `"{`)
+		switch {
+		case isEmbeddedJSON && searchEmbedded:
 			const searchDeeper = false // no file embeds JSON twice
 			total += countCPUsInJSON([]byte(text), searchDeeper)
+		case !isEmbeddedJSON:
+			total += countCPUs(text)
 		}
 	}
 	return total

@@ -52,16 +52,13 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 //
 // s.PodEntries needs no parsing here, because those cpusets were already parsed when the file was decoded.
 func (s *State) asParsedBy(k release.Kubelet) (*State, error) {
-	parse, cpuWord := cpuset.Parse, "cpu" // the kubelet's spelling in its error
-	switch {
-	case k.Release < 18:
+	parse := cpuset.Parse
+	if k.Release < 18 {
 		parse = parseBefore118
-	case k.Release >= 37:
-		cpuWord = "CPU"
 	}
 	set, err := parse(s.DefaultCPUSet)
 	if err != nil {
-		return nil, fmt.Errorf("could not parse default %s set %q: %v", cpuWord, s.DefaultCPUSet, err)
+		return nil, errorForDefault(s.DefaultCPUSet, k, err)
 	}
 	out := *s
 	out.DefaultCPUSet = set.String()
@@ -83,6 +80,14 @@ func (s *State) asParsedBy(k release.Kubelet) (*State, error) {
 		}
 	}
 	return &out, nil
+}
+
+// errorForDefault builds the error of kubelet k for a default cpuset that does not parse.
+func errorForDefault(list string, k release.Kubelet, err error) error {
+	if k.Release < 37 {
+		return fmt.Errorf("could not parse default cpu set %q: %v", list, err)
+	}
+	return fmt.Errorf("could not parse default CPU set %q: %v", list, err)
 }
 
 // sets has cpusets such as "0-3,8", by pod UID and container name.
@@ -152,20 +157,25 @@ func (Kind) Canonical(s *State) *State {
 	if isCanonical(s.DefaultCPUSet) && s.Containers == nil && areCanonical(s.Entries) && baselinesAreCanonical {
 		return s
 	}
-	// A cpuset that does not parse stays as it is, and Restore reports it. The errors are dropped here, so it does not
-	// matter that errorByID words them for another version of the file.
+	// A cpuset that does not parse stays as it is, and Restore reports it.
 	out := *s
 	out.Containers = nil
-	if sets, err := canonicalSets(s.Entries, cpuset.Parse, errorByID); err == nil {
-		out.Entries = sets
-	}
-	if sets, err := canonicalSets(s.Baselines, cpuset.Parse, errorByID); err == nil {
-		out.Baselines = sets
-	}
+	out.Entries = canonicalIfValid(s.Entries)
+	out.Baselines = canonicalIfValid(s.Baselines)
 	if set, err := cpuset.Parse(s.DefaultCPUSet); err == nil {
 		out.DefaultCPUSet = set.String()
 	}
 	return &out
+}
+
+// canonicalIfValid returns pods with its cpusets spelled as the kubelet writes them. If any cpuset does not parse, it
+// returns all of pods unchanged.
+func canonicalIfValid(pods sets) sets {
+	canonical, err := canonicalSets(pods, cpuset.Parse, errorByID) // the error is never shown, so any wording will do
+	if err != nil {
+		return pods
+	}
+	return canonical
 }
 
 // migration is the type of [format.Attempt.Migrate].
@@ -215,10 +225,10 @@ func keepPods(read, leftover *State, _ *format.Node) (*State, error) {
 // chainMigrations returns a migration that applies first and, unless that fails, second to its result.
 func chainMigrations(first, second migration) migration {
 	return func(read, leftover *State, node *format.Node) (*State, error) {
-		read, err := first(read, leftover, node)
+		migrated, err := first(read, leftover, node)
 		if err != nil {
 			return nil, err
 		}
-		return second(read, leftover, node)
+		return second(migrated, leftover, node)
 	}
 }

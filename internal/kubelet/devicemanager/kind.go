@@ -114,17 +114,21 @@ func (Kind) ToWrite(content, _ *State) *State { return content }
 // dropped entry by its index. Each path starts with "Data.", because the file has the state in its member Data.
 func (Kind) Lost(full, held *State) (paths []string) {
 	for _, path := range format.Lost(full, held) {
-		if path != "PodDeviceEntries" {
+		if path == "PodDeviceEntries" { // format.Lost names only the whole list
+			paths = appendDroppedPaths(paths, full.PodDeviceEntries, held.PodDeviceEntries)
+		} else {
 			paths = append(paths, "Data."+path)
-			continue
 		}
-		// format.Lost names only the whole list. Both lists have the same order, so walk them to find the dropped entries.
-		kept := held.PodDeviceEntries
-		for i, e := range full.PodDeviceEntries {
-			if len(kept) > 0 && e.isSameEntry(kept[0]) {
-				kept = kept[1:]
-				continue
-			}
+	}
+	return paths
+}
+
+// appendDroppedPaths appends the path of each entry of all that is not in kept. Both lists must have the same order.
+func appendDroppedPaths(paths []string, all, kept []Entry) []string {
+	for i, e := range all {
+		if len(kept) > 0 && e.isSameEntry(kept[0]) {
+			kept = kept[1:]
+		} else {
 			paths = append(paths, fmt.Sprintf("Data.PodDeviceEntries[%d]", i))
 		}
 	}

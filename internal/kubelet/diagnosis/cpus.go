@@ -154,9 +154,12 @@ func (s *search) tryMovedCPUs() {
 	}
 	// CPUs that are now in another set may have been in the default cpuset.
 	for i, set := range c.sets {
+		if i == c.defaultIndex {
+			continue
+		}
 		for _, moved := range c.likelySubsets(set) {
 			tryWithOldDefault := s.tryWith(c.changeFrom(c.defaultIndex, union(defaultSet, moved)))
-			if i != c.defaultIndex && !s.stopped() {
+			if !s.stopped() {
 				tryWithOldDefault(c.changeFrom(i, subtract(set, moved)))
 			}
 		}
@@ -176,24 +179,13 @@ func (c *cpuSets) likelySubsets(set *big.Int) []*big.Int {
 	if isEmpty(set) {
 		return nil
 	}
-	size := 0
-	for first, last := range runsOf(set) {
-		size += last - first + 1
-	}
-	isSmall := size <= maxSmallSet
+	isSmall := countCPUs(set) <= maxSmallSet
 	subsets := []*big.Int{set}
 	for first, last := range runsOf(set) {
-		if isSmall { // take every range within the run
-			for from := first; from <= last; from++ {
-				for to := from; to <= last && to-from < maxPiece; to++ {
-					subsets = append(subsets, c.rangeAndSiblings(set, from, to)...)
-				}
-			}
-		} else { // take only the ranges at the two ends of the run
-			for n := range min(maxPiece, last-first+1) {
-				subsets = append(subsets, c.rangeAndSiblings(set, first, first+n)...)
-				subsets = append(subsets, c.rangeAndSiblings(set, last-n, last)...)
-			}
+		if isSmall {
+			subsets = c.appendAllRanges(subsets, set, first, last)
+		} else {
+			subsets = c.appendEndRanges(subsets, set, first, last)
 		}
 		if len(subsets) > maxSubsets {
 			return subsets
@@ -201,6 +193,26 @@ func (c *cpuSets) likelySubsets(set *big.Int) []*big.Int {
 	}
 	if isSmall {
 		subsets = append(subsets, everySecondCPU(set)...)
+	}
+	return subsets
+}
+
+// appendAllRanges appends every range of at most maxPiece CPUs between first and last, with and without its sibling
+// threads in set.
+func (c *cpuSets) appendAllRanges(subsets []*big.Int, set *big.Int, first, last int) []*big.Int {
+	for from := first; from <= last; from++ {
+		for to := from; to <= last && to-from < maxPiece; to++ {
+			subsets = append(subsets, c.rangeAndSiblings(set, from, to)...)
+		}
+	}
+	return subsets
+}
+
+// appendEndRanges is like appendAllRanges, but appends only the ranges that start at first or end at last.
+func (c *cpuSets) appendEndRanges(subsets []*big.Int, set *big.Int, first, last int) []*big.Int {
+	for n := range min(maxPiece, last-first+1) {
+		subsets = append(subsets, c.rangeAndSiblings(set, first, first+n)...)
+		subsets = append(subsets, c.rangeAndSiblings(set, last-n, last)...)
 	}
 	return subsets
 }
@@ -227,8 +239,12 @@ func (c *cpuSets) rangeAndSiblings(set *big.Int, first, last int) []*big.Int {
 func everySecondCPU(set *big.Int) (subsets []*big.Int) {
 	for first := range set.BitLen() {
 		piece := new(big.Int)
-		for cpu, size := first, 1; size <= maxPiece && set.Bit(cpu) == 1; cpu, size = cpu+2, size+1 {
-			piece = new(big.Int).SetBit(piece, cpu, 1)
+		for size := 1; size <= maxPiece; size++ {
+			cpu := first + 2*(size-1)
+			if set.Bit(cpu) == 0 {
+				break
+			}
+			piece = new(big.Int).SetBit(piece, cpu, 1) // a copy, because subsets may already have the shorter piece
 			if size >= 2 {
 				subsets = append(subsets, piece)
 			}

@@ -52,6 +52,13 @@ func formatCPUs(set *big.Int) string {
 	return string(out)
 }
 
+func countCPUs(set *big.Int) (count int) {
+	for first, last := range runsOf(set) {
+		count += last - first + 1
+	}
+	return count
+}
+
 // runsOf yields the first and the last CPU of each run of consecutive CPUs.
 func runsOf(set *big.Int) iter.Seq2[int, int] {
 	return func(yield func(from, to int) bool) {

@@ -155,9 +155,10 @@ func (x *Explanation) locate(blob []byte, v Version, offsetInValue int) {
 		if alreadyFound || item.isName != wantsName || item.Path() != x.Path {
 			return
 		}
-		x.Offset, x.Length = int64(item.from), int64(item.to-item.from)
 		if x.Kind == KindByte {
 			x.Offset, x.Length = int64(item.from+offsetInValue), int64(len(x.New))
+		} else {
+			x.Offset, x.Length = int64(item.from), int64(item.to-item.from)
 		}
 	})
 }
@@ -175,19 +176,21 @@ func (x *Explanation) pinpoint(was, now []byte, v Version) {
 	const maxShown = 40
 	from, wasEnd, nowEnd := differingRange(was, now)
 	x.Offset, x.Length = int64(from), int64(nowEnd-from)
-	var around *located // the name or value of the original that contains the range, or nil
-	around, x.Path = innermostAround(was, v, from, wasEnd)
+	if hasNULs := bytes.IndexByte(now[from:nowEnd], 0) >= 0; hasNULs {
+		x.Kind = KindTruncated
+		x.Path = v.Data // this kind names no single value, only the member with the embedded JSON, if the version has one
+		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
+		return
+	}
+	around, path := innermostAround(was, v, from, wasEnd)
+	x.Path = path
 	unescaped := func(text []byte) string {
-		if v.Data != "" && strings.HasPrefix(x.Path, v.Data+".") { // embedded JSON is escaped twice
+		if v.Data != "" && strings.HasPrefix(path, v.Data+".") { // embedded JSON is escaped twice
 			text = []byte(jsontree.Unquote(text))
 		}
 		return jsontree.Unquote(text)
 	}
 	switch {
-	case bytes.IndexByte(now[from:nowEnd], 0) >= 0:
-		x.Kind = KindTruncated
-		x.Path = v.Data // this kind names no single value, only the member with the embedded JSON, if the version has one
-		x.Text = fmt.Sprintf("NUL bytes replace a part of the content, starting at byte %d", from)
 	case around != nil && !around.isName && isSecret(around.node): // show none of the value
 		x.Kind = KindByte
 	case around != nil:

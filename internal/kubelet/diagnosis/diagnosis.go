@@ -267,8 +267,9 @@ func (e *explainer) propose(original []byte, description, evidence string) bool 
 		return false
 	}
 	x := e.explainDifferences(original, description)
-	x.Was = original
-	if !allSumsMatch { // the file's second copy of the state, for older kubelets, may have the same damage
+	if allSumsMatch {
+		x.Was = original
+	} else { // the file's second copy of the state, for older kubelets, may have the same damage
 		x.Was, x.BothHalves = e.repairLegacyHalf(original)
 	}
 	x.Tried = e.tried
@@ -322,11 +323,7 @@ func (e *explainer) search(v Version, sumIndex int) {
 // them in the file itself, and proposeOriginal records the result if its checksum matches too. Only one explanation can be
 // true, so the confidence is lowered if there are several. It is also lowered if the search was stopped early.
 func (e *explainer) confirmMatches(s *search, v Version) bool {
-	matches, tried := s.plausible, s.tried
-	if len(matches) == 0 { // fall back on originals that no kubelet is known to write
-		matches, tried = s.implausible, s.tried+s.triedImplausible
-	}
-	s.plausible, s.implausible = nil, nil
+	matches, tried := takeMatches(s)
 	seen := map[string]bool{}
 	e.tried = tried
 	for _, changes := range matches {
@@ -340,7 +337,7 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 	stopped := e.stopped()
 	for i := range e.found {
 		x := &e.found[i]
-		x.Tried = tried
+		x.Tried = tried // without the calls of proposeOriginal, which only test the same candidates again
 		if len(e.found) > 1 {
 			x.Confidence = Possible
 		}
@@ -352,4 +349,15 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 		}
 	}
 	return len(e.found) > 0
+}
+
+// takeMatches removes all matches from s. It returns the plausible ones, or the implausible ones if there are no others.
+// tried is the number of candidates among which they were found.
+func takeMatches(s *search) (matches [][]change, tried uint64) {
+	plausible, implausible := s.plausible, s.implausible
+	s.plausible, s.implausible = nil, nil
+	if len(plausible) > 0 {
+		return plausible, s.tried
+	}
+	return implausible, s.tried + s.triedImplausible
 }

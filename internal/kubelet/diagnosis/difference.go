@@ -65,22 +65,22 @@ func hasOneEntry(n *node) bool { return len(n.Parts) == 1 && n.Parts[0].Key }
 // compareMembers compares two objects. It pairs their members by the name as it is written, and records those without a
 // partner as missing or added.
 func (c *comparison) compareMembers(was, now *node) {
-	names := map[string]*node{}
+	unpaired := map[string]*node{} // the members of now that have no partner yet, by name
 	for _, n := range now.Parts {
-		names[n.Written] = n // if a name occurs twice, the last one counts
+		unpaired[n.Written] = n // if a name occurs twice, the last one counts
 	}
-	var both []difference
+	var pairs []difference
 	for _, n := range was.Parts {
-		if other := names[n.Written]; other != nil {
-			both = append(both, difference{n, other})
-			delete(names, n.Written)
+		if other := unpaired[n.Written]; other != nil {
+			pairs = append(pairs, difference{n, other})
+			delete(unpaired, n.Written)
 		} else {
 			c.addDifference(n, nil)
 		}
 	}
-	c.comparePairs(both)
+	c.comparePairs(pairs)
 	for _, n := range now.Parts {
-		if names[n.Written] == n {
+		if isAdded := unpaired[n.Written] == n; isAdded {
 			c.addDifference(nil, n)
 		}
 	}
