@@ -62,22 +62,25 @@ func (d *document) add(n *node, part *checksum.Part) {
 	if isNilPointer := v.Kind() == reflect.Pointer; isNilPointer {
 		n.Type = n.Type.Elem()
 	}
-	// n.Kind is the first byte of the value's JSON. Assume a number until the value turns out to be something else.
-	n.Raw, n.Kind = d.text[n.From:n.To], '0'
-	n.Value = n.Raw
-	if !v.CanInterface() {
-		return // an unexported field is not in the file
-	}
-	if v.Kind() == reflect.String {
-		n.Kind = '"'
-	} else if i := slices.Index(emptyInDump, n.Value); i >= 0 {
-		n.Value = emptyInJSON[i]
-		n.Kind = n.Value[0]
+	n.Raw = d.text[n.From:n.To]
+	if !v.CanInterface() { // an unexported field is not in the file
+		n.Value, n.Kind = n.Raw, '0'
+		return
 	}
 	if text, ok := customJSONString(v); ok {
 		n.Value, n.Kind = text, '"'
 		d.printedDifferently[n.Type] = true // the search must convert its candidates for this type; see spell
-	} else if data, ok := v.Interface().([]byte); ok {
+		return
+	}
+	// n.Kind is the first byte of the value's JSON. In a dump, '0' stands for any value that is not a string or empty.
+	if v.Kind() == reflect.String {
+		n.Value, n.Kind = n.Raw, '"'
+	} else if i := slices.Index(emptyInDump, n.Raw); i >= 0 {
+		n.Value, n.Kind = emptyInJSON[i], emptyInJSON[i][0]
+	} else {
+		n.Value, n.Kind = n.Raw, '0'
+	}
+	if data, ok := v.Interface().([]byte); ok {
 		d.addGroups(n, data)
 	} else {
 		d.addChildren(n, v, part.Parts)
@@ -355,19 +358,19 @@ func (d *document) isInOrder(entry *node) bool {
 // move appends to list the edits that move a map entry and give it another key. The entry is removed, and is inserted
 // again before the entry that now has the index position. If position is the number of entries, it becomes the last
 // one. The edits are appended in the order of the text.
-func (d *document) move(list []sumsearch.Edit, entry *node, key string, position int) []sumsearch.Edit {
+func (d *document) move(list []sumsearch.Edit, entry *node, spelledKey string, position int) []sumsearch.Edit {
 	from, to := removalRange(entry, entry)
 	removal := sumsearch.Edit{From: from, To: to}
 	colonAndValue := [2]int{entry.NameEnd, entry.To}
 	if movesTowardsStart := position < entry.Index; movesTowardsStart {
 		at := entry.Up.Parts[position].Start
-		insertion := sumsearch.Edit{From: at, To: at, New: key, Copy: colonAndValue}
+		insertion := sumsearch.Edit{From: at, To: at, New: spelledKey, Copy: colonAndValue}
 		separator := sumsearch.Edit{From: at, To: at, New: d.separator()}
 		return append(list, insertion, separator, removal)
 	}
 	predecessor := entry.Up.Parts[position-1] // the entry that the moved one will follow
 	at := predecessor.To
-	insertion := sumsearch.Edit{From: at, To: at, New: d.separator() + key, Copy: colonAndValue}
+	insertion := sumsearch.Edit{From: at, To: at, New: d.separator() + spelledKey, Copy: colonAndValue}
 	return append(list, removal, insertion)
 }
 

@@ -53,35 +53,49 @@ func isSecret(n *node) bool { return n.Name == "AllocResp" || n.Name == "podList
 // kindsOf returns what the name and the value of n stand for, such as a pod UID or a cpuset. This decides which
 // originals the search tries. A result is nil if the search should try none there.
 func kindsOf(n *node) (name, value *Kind) {
-	// Go up to the struct field that contains n, and count the maps on the way. For example, entries[pod][container] is at
-	// depth 2 below the field entries. The table fields gives the kind of the keys at each depth.
-	owner, mapDepth := n, 0
-	for owner.Up != nil && !isField(owner) {
+	owner, mapDepth := enclosingField(n)
+	described := fields[owner.Name]
+	return kindOfName(n, described, mapDepth), kindOfValue(n, described)
+}
+
+// enclosingField returns the nearest struct field at or above n, or the root if there is none. mapDepth is the number of
+// map keys that lead from there to n. For example, entries[pod][container] is at depth 2 below the field entries.
+func enclosingField(n *node) (owner *node, mapDepth int) {
+	for owner = n; owner.Up != nil && !isField(owner); owner = owner.Up {
 		if owner.Key {
 			mapDepth++
 		}
-		owner = owner.Up
 	}
-	described := fields[owner.Name]
-	if n.Key {
-		name = freeTextKind
-		if mapDepth <= len(described.names) {
-			name = described.names[mapDepth-1]
-		}
-	}
-	isScalar := len(n.Parts) == 0 && !isNullOrEmpty(n)
-	if !isScalar || n.Up == nil || n.Unknown {
-		return name, nil
-	}
+	return owner, mapDepth
+}
+
+// kindOfName returns the kind of n's map key, or nil if n is not a map entry. mapDepth counts n's own key, so it is at
+// least 1 for a map entry.
+func kindOfName(n *node, described field, mapDepth int) *Kind {
 	switch {
-	case described.value != nil:
-		value = described.value
-	case n.Type == nil || n.Type.Kind() == reflect.String:
-		value = freeTextKind
-	case n.Type.Kind() == reflect.Int || n.Type.Kind() == reflect.Int64 || n.Type.Kind() == reflect.Uint64:
-		value = countKind
+	case !n.Key:
+		return nil
+	case mapDepth <= len(described.names):
+		return described.names[mapDepth-1]
 	}
-	return name, value
+	return freeTextKind
+}
+
+// kindOfValue returns the kind of n's value, or nil if the search should try no originals for it. If the field's row
+// gives no kind, the Go type decides.
+func kindOfValue(n *node, described field) *Kind {
+	isScalar := len(n.Parts) == 0 && !isNullOrEmpty(n)
+	switch {
+	case !isScalar || n.Up == nil || n.Unknown:
+		return nil
+	case described.value != nil:
+		return described.value
+	case n.Type == nil || n.Type.Kind() == reflect.String:
+		return freeTextKind
+	case n.Type.Kind() == reflect.Int || n.Type.Kind() == reflect.Int64 || n.Type.Kind() == reflect.Uint64:
+		return countKind
+	}
+	return nil
 }
 
 // isField reports whether n is neither an entry of a map nor an element of a list. Such a node is a field of a struct,

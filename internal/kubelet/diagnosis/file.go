@@ -160,18 +160,13 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 		if stored == nil || stored.Value == "0" { // 0 stands for a missing checksum, not for a damaged one
 			continue
 		}
-		// A checksum that is not a number keeps the file from being decoded. Replace it, so that the right one can be computed.
-		if _, isUndecodable := placeholderFor(stored); isUndecodable {
-			v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0] // Read lists the likeliest version first
-		}
-		if len(v.Sums) == 0 { // no checksum was computed, because v does not fit the file
+		computed, ok := e.computedSum(v, stored)
+		if !ok {
 			continue
 		}
-		computed := strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10)
 		e.tried += 300 // at most this many numbers differ from a checksum in one digit
-		from, computedEnd, storedEnd := differingRange(computed, stored.Value)
-		if computedEnd-from > 1 || storedEnd-from > 1 {
-			continue // more than one digit differs
+		if !differsInAtMostOneByte(computed, stored.Value) {
+			continue
 		}
 		evidence := "the stored and the computed checksum differ in only one digit"
 		if computed == stored.Value { // for example, the number was put in quotes
@@ -181,6 +176,25 @@ func (e *explainer) explainChecksumDigit(versions []Version) {
 			return
 		}
 	}
+}
+
+// computedSum returns, in decimal, the deciding checksum that the file's content should have. stored is the checksum in
+// the file. computedSum returns false if the content cannot be decoded.
+func (e *explainer) computedSum(v Version, stored *node) (string, bool) {
+	// A checksum that is not a number keeps the file from being decoded, so read the file again with a number in its place.
+	if _, isUndecodable := placeholderFor(stored); isUndecodable {
+		v = e.core.Read(replaced(e.blob, stored.From, stored.To, "0"))[0] // Read lists the likeliest version first
+	}
+	if len(v.Sums) == 0 {
+		return "", false
+	}
+	return strconv.FormatUint(v.Sums[decidingSumIndex].Computed, 10), true
+}
+
+// differsInAtMostOneByte reports whether a and b are equal, or differ by one changed, inserted or removed byte.
+func differsInAtMostOneByte(a, b string) bool {
+	from, endInA, endInB := differingRange(a, b)
+	return endInA-from <= 1 && endInB-from <= 1
 }
 
 // explainRespelling tests whether the embedded JSON was only reformatted, by encoding it again as a kubelet does.

@@ -41,10 +41,7 @@ func (s *search) tryMissingPods() {
 		if !isMapOfPods {
 			continue
 		}
-		pods := s.podsForLostCPUs()
-		if tables, blocks := memoryIn(s.doc.Tree); len(tables) > 0 { // the file is a memory manager's state
-			pods = s.podsForLostMemory(unassignedMemory(tables, blocks))
-		}
+		pods := s.guessRemovedPods()
 		for _, uid := range s.hints.PodUIDs {
 			for _, pod := range pods {
 				if s.stopped() {
@@ -54,6 +51,15 @@ func (s *search) tryMissingPods() {
 			}
 		}
 	}
+}
+
+// guessRemovedPods returns the JSON of the entries that a removed pod may have had.
+func (s *search) guessRemovedPods() []string {
+	tables, blocks := memoryIn(s.doc.Tree)
+	if isMemoryState := len(tables) > 0; isMemoryState {
+		return s.podsForLostMemory(unassignedMemory(tables, blocks))
+	}
+	return s.podsForLostCPUs()
 }
 
 // podJSON returns the JSON of a pod's entry, in which the container names[i] has the JSON value values[i].

@@ -16,23 +16,30 @@ func (e *explainer) explainPasted([]Version) {
 	if pasted == nil {
 		return
 	}
-	explainWithoutOriginal := func(evidence string) {
+	isRecorded := e.recordPasted(pasted)
+	if isRecorded && pasted.Appended() { // the first state file is untouched, so report the rest as trailing data
+		x := &e.found[len(e.found)-1]
+		intactLength := jsonfault.FirstObject(e.blob)
+		x.Kind, x.Offset, x.Length = KindTrailing, intactLength, int64(len(e.blob))-intactLength
+	}
+}
+
+// recordPasted adds at most one explanation to e.found, and reports whether it has added one.
+func (e *explainer) recordPasted(pasted *paste.Text) bool {
+	recordWithoutOriginal := func(evidence string) {
 		x := Explanation{Kind: KindEncoding, Confidence: Certain, Offset: -1, Text: pasted.Cause(), Evidence: []string{evidence}}
 		e.found = append(e.found, x)
 	}
-	switch {
-	case pasted.Ambiguous():
-		explainWithoutOriginal("ckpt cannot determine which of them is the node's current state")
-	case e.propose(pasted.Files[0], pasted.Cause(), "the checksum matches once that is undone"):
-		// propose has recorded the explanation, with the original.
-	case pasted.Evident() && !e.stopped():
-		explainWithoutOriginal("the file is still not valid once that is undone")
-	default:
-		return // without a matching checksum, weak signs of pasting prove nothing
+	if pasted.Ambiguous() {
+		recordWithoutOriginal("ckpt cannot determine which of them is the node's current state")
+		return true
 	}
-	if pasted.Appended() { // the first state file is untouched, so report the rest as trailing data
-		recorded := &e.found[len(e.found)-1]
-		intactLength := jsonfault.FirstObject(e.blob)
-		recorded.Kind, recorded.Offset, recorded.Length = KindTrailing, intactLength, int64(len(e.blob))-intactLength
+	if e.propose(pasted.Files[0], pasted.Cause(), "the checksum matches once that is undone") {
+		return true
 	}
+	if pasted.Evident() && !e.stopped() {
+		recordWithoutOriginal("the file is still not valid once that is undone")
+		return true
+	}
+	return false // without a matching checksum, weak signs of pasting prove nothing
 }

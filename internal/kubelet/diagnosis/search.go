@@ -70,30 +70,35 @@ var rules = []func(*search){
 // prepare fills s.places with the names and values that the search may change. It also collects some distinct values
 // of each kind in s.values, as candidates for other places of that kind.
 func (s *search) prepare() {
-	quotes := 1 // the width of a quotation mark, which a dump does not have
-	if s.doc.isDump {
-		quotes = 0
-	}
 	for _, n := range s.doc.Nodes {
 		ofName, ofValue := kindsOf(n)
 		if ofName != nil {
-			p := place{node: n, kind: ofName, isName: true, isVerbatim: true, contentFrom: n.Start + quotes, contentTo: n.NameEnd - quotes}
-			s.places = append(s.places, p)
+			s.places = append(s.places, namePlace(s.doc, n, ofName))
 		}
-		// A value that is cut off (not Whole) is skipped. For a verbatim value, which the checksummed text spells as the file
-		// does, contentFrom and contentTo give its position without the quotes.
-		if ofValue != nil && n.Whole {
-			p := place{node: n, kind: ofValue, isVerbatim: s.doc.isVerbatim(n)}
-			if p.isVerbatim {
-				p.contentFrom, p.contentTo = n.From, n.To
-				if n.Kind == '"' {
-					p.contentFrom, p.contentTo = n.From+quotes, n.To-quotes
-				}
-			}
-			s.places = append(s.places, p)
+		if ofValue != nil && n.Whole { // a value that is cut off is skipped
+			s.places = append(s.places, valuePlace(s.doc, n, ofValue))
 		}
 	}
 	s.values = distinctValues(s.places)
+}
+
+// namePlace returns the place for the name of n. A name has quotes in JSON, but not in a dump.
+func namePlace(d *document, n *node, kind *Kind) place {
+	if d.isDump {
+		return place{node: n, kind: kind, isName: true, isVerbatim: true, contentFrom: n.Start, contentTo: n.NameEnd}
+	}
+	return place{node: n, kind: kind, isName: true, isVerbatim: true, contentFrom: n.Start + 1, contentTo: n.NameEnd - 1}
+}
+
+// valuePlace returns the place for the value of n. Only a verbatim value gets a content range.
+func valuePlace(d *document, n *node, kind *Kind) place {
+	if !d.isVerbatim(n) {
+		return place{node: n, kind: kind}
+	}
+	if hasQuotes := !d.isDump && n.Kind == '"'; hasQuotes {
+		return place{node: n, kind: kind, isVerbatim: true, contentFrom: n.From + 1, contentTo: n.To - 1}
+	}
+	return place{node: n, kind: kind, isVerbatim: true, contentFrom: n.From, contentTo: n.To}
 }
 
 // distinctValues returns, for each kind, a limited number of the distinct names and values at the places. It skips

@@ -90,25 +90,30 @@ func (d *document) locate(c change) (change, bool) {
 	case inFile == nil: // a dump shows every field, but the file may omit one
 		return d.restoreField(c)
 	case isGroup: // the original is the file's base64 string, with the group's four characters put back
-		const groupLength = 4
-		from := groupLength * c.at.Index
-		to := min(from+groupLength, len(inFile.Value))
-		original := inFile.Value[:from] + c.old + inFile.Value[to:]
-		c.what, c.old = changedJSON, jsontree.Quote(original)
+		c.what, c.old = changedJSON, jsontree.Quote(withBase64Group(inFile.Value, c.at.Index, c.old))
 	case c.what == changedValue: // a string needs its quotes in the file
 		c.what, c.old = changedJSON, c.oldJSON()
 	}
 	c.at = inFile
-	if c.swappedWith != nil {
-		c.swappedWith = d.Find(c.swappedWith)
-		if c.swappedWith == nil {
-			return c, false
-		}
-		if c.swappedWith.From < inFile.From { // c.at must be the earlier of the two
-			c.at, c.swappedWith = c.swappedWith, inFile
-		}
+	if c.swappedWith == nil {
+		return c, true
+	}
+	c.swappedWith = d.Find(c.swappedWith)
+	if c.swappedWith == nil { // the file lacks the other node of the swap
+		return c, false
+	}
+	if c.swappedWith.From < c.at.From { // c.at must be the earlier of the two
+		c.at, c.swappedWith = c.swappedWith, c.at
 	}
 	return c, true
+}
+
+// withBase64Group returns encoded with group in place of the four characters that have the given group index.
+func withBase64Group(encoded string, index int, group string) string {
+	const groupLength = 4
+	from := groupLength * index
+	to := min(from+groupLength, len(encoded))
+	return encoded[:from] + group + encoded[to:]
 }
 
 // oldJSON returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.

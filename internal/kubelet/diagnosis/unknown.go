@@ -22,32 +22,42 @@ import (
 
 // explainUnknown describes the damage of a file for which no rule has found a cause. e.found must be empty.
 func (e *explainer) explainUnknown(versions []Version) {
-	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: -1, Text: "no single change explains the checksum"}
-	// versions[0] is the likeliest version of the file. It has checksums (Sums) only if the file can be read as that version.
-	switch fault := jsonfault.Find(e.blob); {
-	case fault != nil:
+	const notReconstructed = "could not reconstruct a valid file"
+	if fault := jsonfault.Find(e.blob); fault != nil {
 		e.explainTruncation(versions, fault)
-		if isExplained := len(e.found) > 0; isExplained {
-			return
+		if len(e.found) == 0 {
+			e.recordUnknown(notReconstructed, fault.Offset)
 		}
-		x.Offset, x.Text = fault.Offset, "could not reconstruct a valid file"
-	case len(versions[0].Sums) > 0: // the file decodes
-		if versions[0].Sums[decidingSumIndex].Stored == 0 {
-			e.explainNoChecksum(versions[0])
-			return
-		}
-		e.explainMissingEntry(versions[0]) // this only adds guesses, so the general explanation x is still needed
-	default: // valid JSON that does not decode
-		x.Text = "could not reconstruct a valid file"
-		var wrong *json.UnmarshalTypeError
-		if errors.As(oldjson.Unmarshal(e.blob, reflect.New(versions[0].Type).Interface()), &wrong) {
-			x.Offset = wrong.Offset
-		}
+		return
 	}
+	likeliest := versions[0]
+	switch {
+	case len(likeliest.Sums) == 0: // the file is valid JSON, but does not decode
+		e.recordUnknown(notReconstructed, typeErrorOffset(e.blob, likeliest.Type))
+	case likeliest.Sums[decidingSumIndex].Stored == 0:
+		e.explainNoChecksum(likeliest)
+	default:
+		e.explainMissingEntry(likeliest) // this only adds guesses, so the cause is still unknown
+		e.recordUnknown("no single change explains the checksum", -1)
+	}
+}
+
+// recordUnknown adds an explanation of KindUnknown to e.found. offset is -1 if the damage has no known position.
+func (e *explainer) recordUnknown(text string, offset int64) {
 	if e.stopped() {
-		x.Text += "; the search was stopped early"
+		text += "; the search was stopped early"
 	}
-	e.found = append(e.found, x)
+	e.found = append(e.found, Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: offset, Text: text})
+}
+
+// typeErrorOffset decodes blob as the Go type t, and returns the offset at which the decoder reports a value of the wrong
+// type. It returns -1 if decoding succeeds or fails for another reason.
+func typeErrorOffset(blob []byte, t reflect.Type) int64 {
+	var wrong *json.UnmarshalTypeError
+	if errors.As(oldjson.Unmarshal(blob, reflect.New(t).Interface()), &wrong) {
+		return wrong.Offset
+	}
+	return -1
 }
 
 // explainNoChecksum explains a file without a checksum. The only original that it can offer is the current content with a
@@ -128,33 +138,41 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 }
 
 // describeBreak sets the kind, confidence, position and text of x for a file whose JSON can be parsed only up to the
-// offset parsed. x.Whole must already list the entries that are complete.
-func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsed int) {
-	entries := fmt.Sprintf("%d entries are", len(x.Whole))
-	switch len(x.Whole) {
-	case 0:
-		entries = "no entry is"
-	case 1:
-		entries = "1 entry is"
-	}
-	damageStart := parsed
+// offset parsedTo. x.Whole must already list the entries that are complete.
+func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsedTo int) {
+	entries := entriesAre(len(x.Whole))
+	var damageStart int
 	switch {
 	case fault.Reason == jsonfault.NUL:
 		damageStart = bytes.IndexByte(blob, 0)
 		x.Kind, x.Confidence = KindTruncated, Certain
 		x.Text = fmt.Sprintf("the file contains NUL bytes, starting at byte %d; %s still complete before that", damageStart, entries)
-	case fault.Reason != jsonfault.Truncated && parsed < len(blob):
+	case fault.Reason != jsonfault.Truncated && parsedTo < len(blob):
+		damageStart = parsedTo
 		x.Kind, x.Confidence = KindByte, Possible
-		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", parsed, entries)
+		x.Text = fmt.Sprintf("the file cannot be read from byte %d on; %s complete before that", parsedTo, entries)
 	case fileEnd.Match(blob): // the file ends with its checksum, so nothing was cut off
 		damageStart = len(blob)
 		x.Kind, x.Confidence = KindByte, Possible
-		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete", parsed, entries)
+		x.Text = fmt.Sprintf("a bracket or quotation mark is still open where the file ends, at byte %d; %s complete",
+			parsedTo, entries)
 	default:
+		damageStart = parsedTo
 		x.Kind, x.Confidence = KindTruncated, Certain
-		x.Text = fmt.Sprintf("the file is truncated at byte %d; %s still complete", parsed, entries)
+		x.Text = fmt.Sprintf("the file is truncated at byte %d; %s still complete", parsedTo, entries)
 	}
 	x.Offset, x.Length = int64(damageStart), int64(len(blob)-damageStart)
+}
+
+// entriesAre returns the subject and verb of a sentence about count entries.
+func entriesAre(count int) string {
+	switch count {
+	case 0:
+		return "no entry is"
+	case 1:
+		return "1 entry is"
+	}
+	return fmt.Sprintf("%d entries are", count)
 }
 
 // validPrefix cuts the broken file after one of its top-level members, and closes the object. It returns the longest
