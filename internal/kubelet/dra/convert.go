@@ -11,15 +11,19 @@ import (
 // Convert returns s unchanged if both versions record the same facts about a claim. The versions up to 1.30 record
 // other facts than the later ones, so between those two groups it converts only an empty state, and otherwise fails.
 func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (*State, error) {
-	converted, _ := k.Approximate(s, from, to)
-	switch {
-	case converted == nil: // both versions record the same facts
+	if isClassic(from) == isClassic(to) {
 		return s, nil
-	case len(s.Claims)+len(s.ClaimInfoStateList) > 0:
+	}
+	if len(s.Claims)+len(s.ClaimInfoStateList) > 0 {
 		return nil, fmt.Errorf("dra/%s and dra/%s record different facts about a claim", to.Name, from.Name)
 	}
-	return converted, nil
+	empty, _ := k.Approximate(s, from, to) // a state without claims has no gaps
+	return empty, nil
 }
+
+// isClassic reports whether v is v1 or v2, the versions of kubelets up to 1.30. It compares names, because v3 has several
+// variants.
+func isClassic(v *format.Version[State]) bool { return v.Name != versionV3.Name }
 
 // Approximate converts between the "classic" claims of v1 and v2 (kubelets up to 1.30) and the claims of v3 (1.31 and
 // later). It carries over what both record: the name of a claim, its pods, its drivers and their CDI IDs. Classic claims
@@ -27,11 +31,10 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 //
 // Approximate returns nil if both versions are classic or both are v3, because their claims have the same form.
 func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, gaps []format.Loss) {
-	fromV3, toV3 := from.Name == versionV3.Name, to.Name == versionV3.Name
-	if fromV3 == toV3 {
+	if isClassic(from) == isClassic(to) {
 		return nil, nil
 	}
-	if fromV3 {
+	if isClassic(to) {
 		return &State{Claims: collections.MapSlice(s.ClaimInfoStateList, Claim.toClassic)}, nil
 	}
 	if len(s.Claims) > 0 {
@@ -43,16 +46,21 @@ func (Kind) Approximate(s *State, from, to *format.Version[State]) (_ *State, ga
 // toClaim returns c as a claim of v3. It lists every driver that c names anywhere. The CDI IDs of a driver become one
 // device without a pool or a name, because a classic claim records neither.
 func (c ClassicClaim) toClaim() Claim {
-	drivers := map[string]DriverState{c.DriverName: {}}
-	for _, h := range c.ResourceHandles {
-		drivers[h.DriverName] = DriverState{}
+	drivers := map[string]DriverState{}
+	if c.DriverName != "" {
+		drivers[c.DriverName] = DriverState{}
 	}
-	delete(drivers, "") // the claim or a handle may name no driver
-	for driver, ids := range c.CDIDevices {
-		drivers[driver] = DriverState{}
-		if len(ids) > 0 {
-			drivers[driver] = DriverState{Devices: []Device{{CDIDeviceIDs: ids}}}
+	for _, h := range c.ResourceHandles {
+		if h.DriverName != "" {
+			drivers[h.DriverName] = DriverState{}
 		}
+	}
+	for driver, ids := range c.CDIDevices {
+		var devices []Device
+		if len(ids) > 0 {
+			devices = []Device{{CDIDeviceIDs: ids}}
+		}
+		drivers[driver] = DriverState{Devices: devices}
 	}
 	if len(drivers) == 0 {
 		drivers = nil

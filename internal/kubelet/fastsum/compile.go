@@ -87,9 +87,10 @@ func (c *compiler) fragment(text string) fragment {
 func (c *compiler) setBrackets(n *node, pre, open, closing string) {
 	n.prefix = c.fragment(pre + open)
 	n.empty = c.fragment(pre + open + closing)
-	n.null = c.fragment(pre + "<nil>")
 	if c.hashesJSON {
 		n.null = c.fragment(pre + "null")
+	} else {
+		n.null = c.fragment(pre + "<nil>")
 	}
 	n.closing = closing[0]
 }
@@ -204,7 +205,10 @@ func (c *compiler) mapping(t reflect.Type, pre string) *node {
 	n := &node{kind: mapping, numericKeys: numericKeys, elem: c.value(t.Elem(), ":")}
 	if c.hashesJSON { // the hashed text is {"key":value,"key":value}
 		c.setBrackets(n, pre, "{", "}")
-		n.prefix, n.sep, n.closingQuote = c.fragment(pre+`{"`), c.fragment(`,"`), '"'
+		// The opening quote of each key is hashed in one step with the brace or the comma before it.
+		n.prefix = c.fragment(pre + `{"`)
+		n.sep = c.fragment(`,"`)
+		n.closingQuote = '"'
 	} else { // the hashed text is map[key:value key:value]
 		c.setBrackets(n, pre, "map[", "]")
 		n.sep, n.sortedByValue = c.fragment(" "), numericKeys
@@ -215,21 +219,19 @@ func (c *compiler) mapping(t reflect.Type, pre string) *node {
 // object returns the node for a value of the struct type t. pre is the constant text that is hashed before the value.
 // For an unsupported struct, it returns an empty node, which refuses every input.
 func (c *compiler) object(t reflect.Type, pre string) *node {
-	fields, ok := membersOf(t)
-	if !c.hashesJSON {
-		fields, ok = dumpFields(t)
-	}
+	fields, ok := c.hashedFields(t)
 	if !ok {
 		return &node{}
 	}
 	n := &node{kind: object, closing: '}'}
-	// The punctuation is normally a part of each field's constant text: {"a": for the first field, and ,"b": for a later one.
-	beforeFirst, beforeLater := pre+"{", c.separator()
-	// That needs a field that always comes first. A printed Go value shows every field, but JSON may omit the first.
+	// A printed Go value shows every field, but JSON may omit the first.
 	n.firstFieldVaries = len(fields) == 0 || (c.hashesJSON && fields[0].OmitEmpty)
-	if n.firstFieldVaries { // the scanner hashes the brace and the commas separately
-		n.prefix = c.fragment(beforeFirst)
-		beforeFirst, beforeLater = "", ""
+	var beforeFirst, beforeLater string // the punctuation in each field's constant text, as in {"a": and ,"b":
+	if n.firstFieldVaries {
+		// It is not known which field comes first, so the scanner hashes the brace and the commas separately.
+		n.prefix = c.fragment(pre + "{")
+	} else {
+		beforeFirst, beforeLater = pre+"{", c.separator()
 	}
 	for i, f := range fields {
 		lead := beforeLater
@@ -243,6 +245,14 @@ func (c *compiler) object(t reflect.Type, pre string) *node {
 		n.fields = append(n.fields, compiled)
 	}
 	return n
+}
+
+// hashedFields returns the fields of the struct t that the checksum covers. It returns false if t is not supported.
+func (c *compiler) hashedFields(t reflect.Type) ([]jsonfields.Field, bool) {
+	if c.hashesJSON {
+		return membersOf(t)
+	}
+	return dumpFields(t)
 }
 
 // field compiles f, a field of the struct type owner. lead is the constant text that is hashed before the field's name.

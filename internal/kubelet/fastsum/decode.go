@@ -187,14 +187,20 @@ func (d *decoder) list(f *form, v reflect.Value) {
 		d.pos++
 		return
 	}
-	// Each round moves past an element and the byte after it, so the list ends when that byte was the closing bracket.
-	for d.src[d.pos-1] != ']' {
+	for more := true; more; more = d.skipCommaOr(']') {
 		n := v.Len()
 		v.Grow(1)
 		v.SetLen(n + 1)
 		d.value(f.elem, v.Index(n))
-		d.pos++ // the comma, or the bracket
 	}
+}
+
+// skipCommaOr moves past the byte that follows an element of a list or a member of an object. That byte is either a comma
+// or the given closing bracket. skipCommaOr reports whether another element or member follows.
+func (d *decoder) skipCommaOr(closing byte) (more bool) {
+	more = d.src[d.pos] != closing
+	d.pos++
+	return more
 }
 
 // mapping decodes the JSON object at d.pos into the map v, and moves past it.
@@ -254,11 +260,10 @@ func (d *decoder) eachMember(readValue func(key string)) {
 		d.pos++
 		return
 	}
-	for d.src[d.pos-1] != '}' {
+	for more := true; more; more = d.skipCommaOr('}') {
 		key := d.str()
 		d.pos++ // the colon
 		readValue(key)
-		d.pos++ // the comma, or the closing brace
 	}
 }
 

@@ -86,7 +86,7 @@ func (c *compiler) compileCoveredField(m *member, f jsonfields.Field, emptyDoc r
 // beginSum records that the hashed text of sum, the i-th checksum, begins at the member m. That text starts with a Go
 // type name in parentheses. Kubelets use one or two names, so m.seed gets the hash of each.
 func (c *compiler) beginSum(m *member, i int, sum Sum) {
-	firstName, lastName := sum.Heads[0], sum.Heads[len(sum.Heads)-1]
+	firstName, lastName := sum.Heads[0], sum.Heads[len(sum.Heads)-1] // the same name, if there is only one
 	m.beginsSum = i
 	m.seed = sums{fnvText(basis, "("+firstName+")"), fnvText(basis, "("+lastName+")")}
 }

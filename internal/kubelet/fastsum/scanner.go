@@ -145,43 +145,40 @@ func (s *Scanner) member(m *member, i int, h sums) (int, sums) {
 	case m.optional && s.isOmittable(i): // encoding/json would have left the member out
 		return -1, h
 	case m.storesSum != noSum:
-		const signed = false
-		// The digits are never hashed, so only their end is needed. If the checksum covers its own field, the kubelet has
-		// computed it while that field was 0. m.dumpedAsZero is then the printed form of the field, and otherwise empty.
-		end, _ := s.integer(i, signed, h)
-		if end < 0 {
-			return -1, h
-		}
-		stored, err := strconv.ParseUint(string(s.src[i:end]), 10, m.bits)
-		if err != nil {
-			return -1, h
-		}
-		found := &s.Sums[m.storesSum]
-		found.Stored, found.At, found.End = stored, i, end
-		return end, m.dumpedAsZero.add(h)
+		// If the checksum covers its own field, the kubelet has computed it while that field was 0. m.dumpedAsZero is then
+		// the printed form of the field, and otherwise empty.
+		return s.storedSum(m, i), m.dumpedAsZero.add(h)
 	case m.coveredBySum != noSum: // a string with embedded JSON, which has a checksum of its own
 		return s.innerDocument(m, i), h
 	}
 	return s.value(m.node, i, h)
 }
 
-// innerDocument computes the checksum of the string at offset i, which contains JSON, and stores it in s.Sums. It tries
-// each type that this JSON may have. It returns where the string ends, or -1 if no type fits.
+// storedSum reads the checksum that the member m stores at offset i, and records it in s.Sums. It returns where the number
+// ends, or -1 if there is no plainly spelled number that fits m's Go type.
+func (s *Scanner) storedSum(m *member, i int) (end int) {
+	const signed = false
+	end, _ = s.integer(i, signed, sums{}) // no checksum covers these digits, so only their end is needed
+	if end < 0 {
+		return -1
+	}
+	stored, err := strconv.ParseUint(string(s.src[i:end]), 10, m.bits)
+	if err != nil {
+		return -1
+	}
+	found := &s.Sums[m.storesSum]
+	found.Stored, found.At, found.End = stored, i, end
+	return end
+}
+
+// innerDocument computes the checksum of the string at offset i, which contains JSON, and stores it in s.Sums. It returns
+// where the string ends, or -1 if the JSON fits none of m.innerTypes.
 func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	if s.at(i) != '"' {
 		return -1
 	}
 	i++
-	s.escaped = true
-	end = -1
-	var h sums
-	for _, n := range m.innerTypes {
-		end, h = s.value(n, i, m.seed)
-		if end >= 0 {
-			break
-		}
-	}
-	s.escaped = false
+	end, h := s.embeddedValue(m, i)
 	if end < 0 || s.at(end) != '"' {
 		return -1
 	}
@@ -193,6 +190,19 @@ func (s *Scanner) innerDocument(m *member, i int) (end int) {
 	// for each name. A string has the same checksum in every release, so both slots get it.
 	s.Sums[m.coveredBySum].Computed = [MaxHeads]uint32{sum, sum}
 	return end + 1
+}
+
+// embeddedValue scans the JSON at offset i, which is inside the string of the member m, as the first of m.innerTypes that
+// fits. It returns where the JSON ends and its checksums. The offset is negative if no type fits.
+func (s *Scanner) embeddedValue(m *member, i int) (int, sums) {
+	s.escaped = true
+	defer func() { s.escaped = false }()
+	for _, n := range m.innerTypes {
+		if end, h := s.value(n, i, m.seed); end >= 0 {
+			return end, h
+		}
+	}
+	return -1, sums{}
 }
 
 // crc returns the CRC-32 of escaped after its backslashes are removed. Only quotes may be escaped in it. The bytes are

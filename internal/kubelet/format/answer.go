@@ -183,22 +183,8 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 	for i := range g.Attempts {
 		attempt := &g.Attempts[i]
 		r := j.asVersion(attempt.Version)
-		// Some kubelets take a stored checksum of 0 to mean that there is nothing to check.
-		skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
-		// The hashed text starts with a Go type name. attempt.Sums lists the names that this kubelet accepts.
-		_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
-		var failure error
-		switch {
-		case r.err != nil:
-			result.quotesJSONError = true
-			failure = errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
-		case !sumMatches && !skipsCheck:
-			failure = checksum.ErrCorruptCheckpoint
-		default:
-			failure = r.versionTagError() // nil unless the file says that it is of another version
-		}
+		failure := checkAttempt(attempt, k, r, result)
 		if failure == nil {
-			result.unsigned = skipsCheck || r.lacksChecksum
 			return j.restoreAttempt(g, attempt, k, r, result)
 		}
 		// Once the kubelet has seen that the file contains the state twice, it does not fall back to an older version.
@@ -210,6 +196,28 @@ func (j *judging[S]) runAttempts(g *Generation[S], k release.Kubelet, result *Re
 		}
 	}
 	return nil, reported
+}
+
+// checkAttempt returns the error with which one attempt of kubelet k fails, or nil if the file decodes and passes the tests
+// of its checksum and its version tag. r is the file, read as the version of that attempt. checkAttempt notes in result
+// whether the error comes from encoding/json, and whether the file has passed without a checksum.
+func checkAttempt[S any](attempt *Attempt[S], k release.Kubelet, r *reading[S], result *Restored[S]) error {
+	// Some kubelets take a stored checksum of 0 to mean that there is nothing to check.
+	skipsCheck := r.err == nil && r.storedSum == 0 && attempt.ZeroPasses
+	// The hashed text starts with a Go type name. attempt.Sums lists the names that this kubelet accepts.
+	_, sumMatches := r.matchingTypeName(orTextName(attempt.Sums))
+	if r.err != nil {
+		result.quotesJSONError = true
+		return errors.New(kubeletErrorText(r.decodeErrorOf(k), attempt.names()))
+	}
+	if !sumMatches && !skipsCheck {
+		return checksum.ErrCorruptCheckpoint
+	}
+	if err := r.versionTagError(); err != nil { // the file says that it is of another version
+		return err
+	}
+	result.unsigned = skipsCheck || r.lacksChecksum
+	return nil
 }
 
 // restoreAttempt returns the state that kubelet k has after an attempt in which the file has passed the checksum test.
