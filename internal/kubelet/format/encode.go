@@ -23,12 +23,12 @@ func (v *Version[S]) Encode(content *S) ([]byte, error) {
 	}
 	// Compute the checksums from the decoded file, which can differ from doc. For example, an omitted empty list
 	// is read back as nil.
-	doc = v.New()
-	if err := json.Unmarshal(blob, doc); err != nil {
+	readBack := v.New()
+	if err := json.Unmarshal(blob, readBack); err != nil {
 		return nil, err
 	}
-	if err := v.seal(doc); err != nil {
+	if err := v.seal(readBack); err != nil {
 		return nil, err
 	}
-	return json.Marshal(doc)
+	return json.Marshal(readBack)
 }

@@ -273,19 +273,24 @@ func (j *judging[S]) reportIgnored() {
 // is harmed in this way, it is the first kubelet that ignores data.
 //
 // If the node's feature gates are unknown, only kubelets with the default gates are considered.
-func (j *judging[S]) worstLossyKubelet() (worst *Answer[S]) {
+func (j *judging[S]) worstLossyKubelet() *Answer[S] {
+	var firstHarmless *Answer[S]
 	for i := range j.Kubelets {
-		next := &j.Kubelets[i]
-		if next.Outcome != Lossy {
+		kubelet := &j.Kubelets[i]
+		if kubelet.Outcome != Lossy {
 			continue
 		}
-		gatesAreKnown, hasDefaultGates := j.Gates != nil, len(next.Changed()) == 0
-		isWorse := worst == nil || (worst.harmless() && !next.harmless())
-		if (gatesAreKnown || hasDefaultGates) && isWorse {
-			worst = next
+		if gatesAreUnknown := j.Gates == nil; gatesAreUnknown && len(kubelet.Changed()) > 0 {
+			continue
+		}
+		if !kubelet.harmless() {
+			return kubelet
+		}
+		if firstHarmless == nil {
+			firstHarmless = kubelet
 		}
 	}
-	return worst
+	return firstHarmless
 }
 
 // harmless reports whether the kubelet starts, and running pods keep their assignments.
@@ -319,27 +324,13 @@ const ancientRelease = 13
 
 // reportRefusals adds one finding if kubelets refuse the file. If the user has named releases, a single refusal is
 // enough. Otherwise all kubelets must refuse the file, because it is normal that some releases cannot read a format.
-//
-// The finding quotes the error of the oldest kubelet that refuses the file. Release 1.13 is too old to be of interest, so
-// it is quoted only if no later release refuses the file. If any kubelet crashes, the finding is about the oldest that does.
 func (j *judging[S]) reportRefusals() {
-	refusals := 0
-	var quoted *Answer[S]
-	for i := range j.Kubelets {
-		kubelet := &j.Kubelets[i]
-		if kubelet.Outcome != Refused {
-			continue
-		}
-		refusals++
-		switch {
-		case quoted == nil, quoted.Release == ancientRelease: // any later release is more useful to quote
-			quoted = kubelet
-		case kubelet.Crashes && !quoted.Crashes:
-			quoted = kubelet
-		}
+	quoted := refusalToQuote(j.Kubelets)
+	if quoted == nil {
+		return
 	}
-	allRefuse, releasesWereNamed := refusals == len(j.Kubelets), len(j.Releases) > 0
-	if refusals == 0 || (!allRefuse && !releasesWereNamed) {
+	anyAccepts := slices.ContainsFunc(j.Kubelets, func(a Answer[S]) bool { return a.Outcome != Refused })
+	if releasesWereNamed := len(j.Releases) > 0; anyAccepts && !releasesWereNamed {
 		return
 	}
 	row := finding.Refused
@@ -350,4 +341,19 @@ func (j *judging[S]) reportRefusals() {
 		row = row.Hinting("the file's checksum does not match either; run ckpt explain for details")
 	}
 	j.report(row.At("", quoted.Release, quoted.Error))
+}
+
+// refusalToQuote returns the oldest kubelet that crashes on the file, or else the oldest that refuses it. It returns nil
+// if none refuses it. Release 1.13 is too old to be of interest, so it is chosen only if no later release refuses the file.
+func refusalToQuote[S any](kubelets []Answer[S]) (quoted *Answer[S]) {
+	for i := range kubelets {
+		kubelet := &kubelets[i]
+		if kubelet.Outcome != Refused {
+			continue
+		}
+		if quoted == nil || quoted.Release == ancientRelease || (kubelet.Crashes && !quoted.Crashes) {
+			quoted = kubelet
+		}
+	}
+	return quoted
 }

@@ -188,12 +188,15 @@ const (
 	ExampleContainer = "a172cedcae47474b615c54d510a5d84a8dea3032e958587430b413538be3f333"
 )
 
-// expectedPath returns where kubelet k keeps a file of this kind. If k has several such files, it chooses the one whose name
-// occurs in node.File, or else the first.
+// expectedPath returns where kubelet k keeps a file of this kind. If k has several such files, it chooses the last one whose
+// name occurs in node.File, or else the first.
 func expectedPath[S any](kind Kind[S], k release.Kubelet, node *Node) string {
 	var found FileName
 	for _, f := range kind.Files() {
-		if f.Span.Has(k.Release) && (found.Name == "" || strings.Contains(node.File, f.Name)) {
+		if !f.Span.Has(k.Release) {
+			continue
+		}
+		if isFirst := found.Name == ""; isFirst || strings.Contains(node.File, f.Name) {
 			found = f
 		}
 	}

@@ -78,30 +78,37 @@ func (w *walker) members(t reflect.Type, path string) {
 		var key string
 		json.Unmarshal(w.read(path), &key) // a name is a string
 		at := Join(path, key)
-		slot := key // the field or map key that receives the value
-		var elem reflect.Type
-		switch t.Kind() {
-		case reflect.Map:
-			elem = t.Elem()
-		case reflect.Struct:
-			if m := jsonfields.Find(t, key); m == nil {
-				unknown = append(unknown, key)
-				w.report(finding.UnknownField.At(at, key))
-			} else {
-				if m.Name != key {
-					w.report(finding.KeyCase.At(at, m.Name, key))
-				}
-				slot, elem = m.Name, m.Type
-			}
+		slot, valueType, isUnknown := destinationOf(t, key)
+		switch {
+		case isUnknown:
+			unknown = append(unknown, key)
+			w.report(finding.UnknownField.At(at, key))
+		case slot != key:
+			w.report(finding.KeyCase.At(at, slot, key))
 		}
 		if seen[slot] {
 			w.report(finding.DuplicateKey.At(at, slot))
 		}
 		seen[slot] = true
-		// elem is the Go type of the value. It is nil for an unknown field, whose value is then only checked for invalid UTF-8.
-		w.value(elem, at)
+		w.value(valueType, at)
 	}
 	w.noteUnknown(t, path, unknown, seen)
+}
+
+// destinationOf returns where encoding/json stores the member key of an object that decodes into t. slot is the JSON name
+// of the matching struct field, which may differ from key in case. Without such a field, slot is key. valueType is nil if
+// the value has nowhere to go. isUnknown is true only if t is a struct that has no field for key.
+func destinationOf(t reflect.Type, key string) (slot string, valueType reflect.Type, isUnknown bool) {
+	switch t.Kind() {
+	case reflect.Map:
+		return key, t.Elem(), false
+	case reflect.Struct:
+		if field := jsonfields.Find(t, key); field != nil {
+			return field.Name, field.Type, false
+		}
+		return key, nil, true
+	}
+	return key, nil, false
 }
 
 // noteUnknown records keys, the unknown members of the JSON object at path, which decodes into the struct t. present is

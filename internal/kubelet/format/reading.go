@@ -47,21 +47,24 @@ func (r *reading[S]) decode() {
 	}
 	v := r.version
 	r.fillDocument()
-	if r.err == nil && v.Prefilled && r.file.exact == nil {
+	if r.err != nil {
+		r.err = withPrefix(v.fileErrorPrefix, r.err)
+		return
+	}
+	if v.Prefilled && r.file.exact == nil {
 		// v.New stores a default checksum, so r.document has one even if the file does not. To find out whether the file
 		// has its own, decode it again into a zero document. A file that is spelled as a kubelet writes it always has one.
 		bare := reflect.New(v.typ).Interface().(Document[S])
 		r.lacksChecksum = oldjson.Unmarshal(r.file.blob, bare) == nil && v.storedChecksum(bare) == 0
 	}
-	r.err = withPrefix(v.fileErrorPrefix, r.err)
-	if halves, ok := r.document.(Halves[S]); ok && r.err == nil {
+	if halves, ok := r.document.(Halves[S]); ok {
 		r.err = withPrefix(v.innerErrorPrefix, r.decodeDataHalf(halves))
 	}
 }
 
-// isAsWritten reports whether r is the reading in r.file.exact: the file is byte for byte what a kubelet writes, and r's
-// version is the one in which it was written.
-func (r *reading[S]) isAsWritten() bool { return r.file.exact == r }
+// isExact reports whether the file is byte for byte what a kubelet writes, and r's version is the one in which it was
+// written. Unlike File.AsWritten, it does not require the checksum to match.
+func (r *reading[S]) isExact() bool { return r.file.exact == r }
 
 // fillDocument decodes the outer JSON of the file into r.document, and stores a failure in r.err. The standard decoder
 // is slow, so three faster ways are tried first. They apply only to a file that is byte for byte what a kubelet writes.
@@ -69,7 +72,7 @@ func (r *reading[S]) fillDocument() {
 	file := r.file
 	r.document = r.version.New()
 	// The file was written in r's version, so the fast decoder can read it.
-	if r.isAsWritten() {
+	if r.isExact() {
 		r.err = fastsum.Decode(string(file.blob), r.document)
 		return
 	}
@@ -92,7 +95,7 @@ func (r *reading[S]) fillDocument() {
 // (r.file.legacyPrefix). Those members are then copied from the top level, and only the rest of the string is decoded.
 func (r *reading[S]) decodeDataHalf(doc Halves[S]) error {
 	text, into := doc.Inner()
-	if !r.isAsWritten() {
+	if !r.isExact() {
 		return oldjson.Unmarshal([]byte(*text), into)
 	}
 	rest, repeatsLegacyHalf := strings.CutPrefix(*text, r.file.legacyPrefix)
@@ -157,7 +160,7 @@ func (r *reading[S]) decodedContent() (*S, error) {
 // JSON into the same member types, that result is copied. Otherwise the standard decoder is used.
 func (r *reading[S]) decodeEmbedded(doc InString[S]) error {
 	text, into := doc.Inner()
-	if r.isAsWritten() {
+	if r.isExact() {
 		return fastsum.Decode(*text, into)
 	}
 	if decoded := r.reusableInner(); decoded != nil {

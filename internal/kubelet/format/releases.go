@@ -43,14 +43,16 @@ func Readers[S any](k Kind[S], v *Version[S]) (all, unchecked []string) {
 	readsUnchecked := func(g *Generation[S]) bool {
 		return slices.ContainsFunc(g.Attempts, func(a Attempt[S]) bool { return a.Version.Name == v.Name && a.ZeroPasses })
 	}
-	const nameGatesOff = true // a range that needs a gate to be off gets "without GATE"
-	return describeGenerations(k.Generations(), nameGatesOff, reads), describeGenerations(k.Generations(), nameGatesOff, readsUnchecked)
+	const showDisabledGates = true
+	all = describeGenerations(k.Generations(), showDisabledGates, reads)
+	unchecked = describeGenerations(k.Generations(), showDisabledGates, readsUnchecked)
+	return all, unchecked
 }
 
 // Writers returns the release ranges that write v, as text such as "1.18–1.36".
 func Writers[S any](k Kind[S], v *Version[S]) []string {
-	const nameGatesOff = false // a range does not get "without GATE"
-	return describeGenerations(k.Generations(), nameGatesOff, func(g *Generation[S]) bool { return g.writes(v) })
+	const showDisabledGates = false
+	return describeGenerations(k.Generations(), showDisabledGates, func(g *Generation[S]) bool { return g.writes(v) })
 }
 
 // describeGenerations returns, as text, the releases of the generations for which include returns true. A generation is
@@ -60,8 +62,8 @@ func Writers[S any](k Kind[S], v *Version[S]) []string {
 // does not name the gate. If it selects only one, the text for the release 1.36 is:
 //
 //   - "1.36 with GATE" for the twin that has the gate on;
-//   - "1.36 without GATE" for the twin that has it off, or just "1.36" if nameGatesOff is false.
-func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include func(*Generation[S]) bool) []string {
+//   - "1.36 without GATE" for the twin that has it off, or just "1.36" if showDisabledGates is false.
+func describeGenerations[S any](all []Generation[S], showDisabledGates bool, include func(*Generation[S]) bool) []string {
 	ranges := []string{}
 	var pending *release.Span // the range that the next generation may still extend
 	flush := func() {
@@ -86,7 +88,7 @@ func describeGenerations[S any](all []Generation[S], nameGatesOff bool, include 
 		case dependsOnGate && hasGateOn:
 			flush()
 			ranges = append(ranges, span.String()+" with "+g.Gate.Names()[0])
-		case dependsOnGate && nameGatesOff:
+		case dependsOnGate && showDisabledGates:
 			flush()
 			ranges = append(ranges, span.String()+" without "+all[twin].Gate.Names()[0])
 		case isCoveredByTwin: // there is nothing to add

@@ -185,25 +185,29 @@ func (v *Version[S]) compile() *fastsum.Plan {
 // and with which type names at the start of the hashed text.
 func (v *Version[S]) describeSum(i int) fastsum.Sum {
 	s := v.Sums[i]
-	sum := fastsum.Sum{Field: s.Field, Member: s.Member, Algorithm: fastsum.Dump, Of: v.typ}
-	typePrefix := "*" // the kubelet prints a whole document through a pointer
-	if i == legacyHalfSum {
-		sum.Of = v.legacyVersion.typ // this checksum covers the whole document of the older version
-	} else if coversOneMember := s.Member != ""; coversOneMember {
-		memberType := jsonfields.Find(v.typ, s.Member).Type
-		switch {
-		case s.CRC:
-			sum.Algorithm = fastsum.CRC
-		case memberType.Kind() == reflect.String:
-			sum.Algorithm = fastsum.Text
-		default: // the member is a struct, which is printed as a value
-			sum.Of, typePrefix = memberType, ""
+	describe := func(algorithm fastsum.Algorithm, of reflect.Type, typePrefix string) fastsum.Sum {
+		sum := fastsum.Sum{Field: s.Field, Member: s.Member, Algorithm: algorithm, Of: of}
+		for _, name := range s.Names {
+			sum.Heads = append(sum.Heads, typePrefix+name)
 		}
+		return sum
 	}
-	for _, name := range s.Names {
-		sum.Heads = append(sum.Heads, typePrefix+name)
+	// The kubelet prints a whole document through a pointer, and a member that is a struct as a value.
+	const asPointer, asValue = "*", ""
+	if i == legacyHalfSum {
+		return describe(fastsum.Dump, v.legacyVersion.typ, asPointer)
 	}
-	return sum
+	if s.Member == "" {
+		return describe(fastsum.Dump, v.typ, asPointer)
+	}
+	switch memberType := jsonfields.Find(v.typ, s.Member).Type; {
+	case s.CRC:
+		return describe(fastsum.CRC, v.typ, asPointer)
+	case memberType.Kind() == reflect.String:
+		return describe(fastsum.Text, v.typ, asPointer)
+	default: // the member is a struct
+		return describe(fastsum.Dump, memberType, asValue)
+	}
 }
 
 // Scan reports whether blob is spelled exactly as a kubelet writes version v. If so, s.Sums has its stored and computed

@@ -51,11 +51,12 @@ type Reader struct {
 func (r *Reader) EachField(message string, read func(number int32, wire int) error) error {
 	for r.At < len(r.Data) {
 		tag, err := r.tag()
+		if err != nil {
+			return err
+		}
 		fullNumber, wire := SplitTag(tag)
 		number := int32(fullNumber) // gogo/protobuf drops the upper bits too
 		switch {
-		case err != nil:
-			return err
 		case wire == EndGroup:
 			return fmt.Errorf("proto: %s: wiretype end group for non-group", message)
 		case number <= 0:
@@ -127,10 +128,11 @@ func (r *Reader) Varint() (n uint64, err error) {
 // End reads the length of a protobuf value, and returns the offset at which that value ends.
 func (r *Reader) End() (int, error) {
 	n, err := r.Varint()
+	if err != nil {
+		return 0, err
+	}
 	end := int64(r.At) + int64(n)
 	switch {
-	case err != nil:
-		return 0, err
 	case int64(n) < 0 || end < 0: // the length or the offset overflows
 		return 0, errNegative
 	case end > int64(len(r.Data)):
@@ -156,10 +158,11 @@ func (r *Reader) Skip() error { return r.skipWithin(len(r.Data)) }
 // skipWithin moves past the protobuf field whose tag was read last. It fails if the field ends after the offset limit.
 func (r *Reader) skipWithin(limit int) error {
 	size, err := fieldSize(r.Data[r.fieldStart:])
+	if err != nil {
+		return err
+	}
 	end := int64(r.fieldStart) + size
 	switch {
-	case err != nil:
-		return err
 	case end < 0: // the offset overflows
 		return errNegative
 	case end > int64(limit):
