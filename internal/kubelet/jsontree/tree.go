@@ -211,9 +211,7 @@ func (p *parser) readChildren(parent *Node, closing byte, depth int) bool {
 	for {
 		child := &Node{Up: parent, Element: closing == ']'}
 		if child.Element {
-			if parent.Type != nil && parent.Type.Kind() == reflect.Slice {
-				child.Type = parent.Type.Elem()
-			}
+			child.Type = elementType(parent.Type)
 		} else if !p.readName(child) {
 			return false
 		}
@@ -222,15 +220,24 @@ func (p *parser) readChildren(parent *Node, closing byte, depth int) bool {
 		if foundValue := len(p.Nodes) > nodesBefore; foundValue { // a value that is cut off still belongs to parent
 			parent.Add(child)
 		}
-		switch {
-		case !isWhole:
+		if !isWhole {
 			return false
-		case p.accept(closing):
+		}
+		if p.accept(closing) {
 			return true
-		case !p.accept(','):
+		}
+		if !p.accept(',') {
 			return false
 		}
 	}
+}
+
+// elementType returns the Go type of the elements of list. It returns nil if list is nil or is not a slice.
+func elementType(list reflect.Type) reflect.Type {
+	if list == nil || list.Kind() != reflect.Slice {
+		return nil
+	}
+	return list.Elem()
 }
 
 // readName reads the name of an object's member into n, and moves past the colon after it. It reports whether both are

@@ -13,10 +13,10 @@ import (
 	"sync"
 )
 
-// text is the table of messages, which tools/changes writes.
+// messageTable describes the protobuf messages of a pod. tools/changes writes it.
 //
 //go:embed messages.txt
-var text string
+var messageTable string
 
 // message describes one protobuf message type, such as PodSpec.
 type message struct {
@@ -47,37 +47,31 @@ const (
 )
 
 // podList returns the message PodList, from which all other messages can be reached. Its first call parses messages.txt.
-// There, a line with one word starts a message. Each following line is a field: its number, Go name, type, and optionally
-// its JSON name.
-var podList = sync.OnceValue(func() *message {
+var podList = sync.OnceValue(func() *message { return parseMessages(messageTable)["PodList"] })
+
+// parseMessages returns the messages in table by name. A line with one word starts a message, and the following lines are
+// its fields. A line that starts with "# " is a comment.
+func parseMessages(table string) map[string]*message {
 	all := map[string]*message{}
-	get := func(name string) *message {
+	// A field may refer to a message that comes later in the table, so a message is created when it is first mentioned.
+	messageNamed := func(name string) *message {
 		if all[name] == nil {
 			all[name] = &message{name: name}
 		}
 		return all[name]
 	}
-	var m *message
-	for line := range strings.Lines(text) {
+	var current *message
+	for line := range strings.Lines(table) {
 		words := strings.Fields(line)
 		switch {
 		case len(words) == 1:
-			m = get(words[0])
+			current = messageNamed(words[0])
 		case len(words) > 1 && words[0] != "#":
-			number, _ := strconv.Atoi(words[0])
-			f := field{number: int32(number), name: words[1], json: strings.ToLower(words[1][:1]) + words[1][1:], typ: words[2]}
-			if len(words) > 3 {
-				f.json = words[3]
-			}
-			for _, s := range []shape{pointer, repeated, mapping} {
-				if rest, is := strings.CutPrefix(f.typ, string(s)); is {
-					f.shape, f.typ = s, rest
-				}
-			}
+			f := parseField(words)
 			if isMessage := f.typ[0] <= 'Z'; isMessage { // only the names of messages start with a capital letter
-				f.nested = get(f.typ)
+				f.nested = messageNamed(f.typ)
 			}
-			m.fields = append(m.fields, f)
+			current.fields = append(current.fields, f)
 		}
 	}
 	for _, m := range all {
@@ -86,8 +80,26 @@ var podList = sync.OnceValue(func() *message {
 		}
 		slices.SortFunc(m.byNumber, func(a, b *field) int { return int(a.number - b.number) })
 	}
-	return all["PodList"]
-})
+	return all
+}
+
+// parseField parses the words of a field's line in messages.txt: its number, Go name, type, and optionally its JSON name.
+// The table is embedded in the program, so the words are not validated. The result has no nested message yet.
+func parseField(words []string) field {
+	number, _ := strconv.Atoi(words[0])
+	f := field{number: int32(number), name: words[1], typ: words[2]}
+	if len(words) > 3 {
+		f.json = words[3]
+	} else {
+		f.json = strings.ToLower(f.name[:1]) + f.name[1:]
+	}
+	for _, s := range []shape{pointer, repeated, mapping} {
+		if bareType, found := strings.CutPrefix(f.typ, string(s)); found {
+			f.shape, f.typ = s, bareType
+		}
+	}
+	return f
+}
 
 // field returns the field of m that has the given protobuf field number, or nil.
 func (m *message) field(number int32) *field {

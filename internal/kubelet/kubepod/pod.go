@@ -129,7 +129,8 @@ func (f *field) decode(b []byte, existing *Object, budget *int) (any, error) {
 	case f.nested == nil:
 		return string(b), nil
 	case existing == nil || f.nested.name == "Timestamp":
-		existing = &Object{message: f.nested}
+		fresh := &Object{message: f.nested}
+		return fresh, fresh.read(b, budget)
 	}
 	return existing, existing.read(b, budget)
 }

@@ -74,28 +74,29 @@ func (node *Node) check(id int, report func(finding.Finding)) {
 	}
 	for _, name := range sorted.Keys(node.MemoryMap) {
 		t := node.MemoryMap[name]
-		allocatable, total := t.Free+t.Reserved, t.Allocatable+t.SystemReserved
+		allocatableSum := t.Free + t.Reserved
+		totalSum := t.Allocatable + t.SystemReserved
 		if name == "memory" {
-			total += hugePages
+			totalSum += hugePages
 		}
-		if allocatable == t.Allocatable && total == t.TotalMemSize {
+		if allocatableSum == t.Allocatable && totalSum == t.TotalMemSize {
 			continue
 		}
 		path := fmt.Sprintf("machineState.%d.memoryMap.%s", id, name)
-		if allocatable != t.Allocatable {
-			gap, moreOrLess := difference(allocatable, t.Allocatable)
-			show := sizeFormat(t.Free, t.Reserved, allocatable, gap, t.Allocatable)
-			report(finding.NotAllocatable.At(path, name, id, show(t.Free), show(t.Reserved), show(allocatable),
+		if allocatableSum != t.Allocatable {
+			gap, moreOrLess := difference(allocatableSum, t.Allocatable)
+			show := sizeFormat(t.Free, t.Reserved, allocatableSum, gap, t.Allocatable)
+			report(finding.NotAllocatable.At(path, name, id, show(t.Free), show(t.Reserved), show(allocatableSum),
 				show(gap)+moreOrLess, show(t.Allocatable)))
 		}
-		if total != t.TotalMemSize {
-			gap, moreOrLess := difference(total, t.TotalMemSize)
-			show := sizeFormat(t.Allocatable, t.SystemReserved, hugePages, total, gap, t.TotalMemSize)
+		if totalSum != t.TotalMemSize {
+			gap, moreOrLess := difference(totalSum, t.TotalMemSize)
+			show := sizeFormat(t.Allocatable, t.SystemReserved, hugePages, totalSum, gap, t.TotalMemSize)
 			plusHugePages := ""
 			if name == "memory" {
 				plusHugePages = " + huge pages " + show(hugePages)
 			}
-			report(finding.NotTotal.At(path, name, id, show(t.Allocatable), show(t.SystemReserved), plusHugePages, show(total),
+			report(finding.NotTotal.At(path, name, id, show(t.Allocatable), show(t.SystemReserved), plusHugePages, show(totalSum),
 				show(gap)+moreOrLess, show(t.TotalMemSize)))
 		}
 	}

@@ -124,25 +124,30 @@ func (s *State) imbalance(expected Nodes) (diff imbalance, ok bool) {
 // findDifferingGroup compares two machine states, and returns the one group of NUMA nodes on which they differ, and by how much.
 // recorded is the machine state in the file, and expected is the one that the pods' entries imply.
 //
-// ok is false if no group or several groups differ. It is also false if a node's group differs but its number of assignments does not.
+// ok is false if no group or several groups differ. It is also false if a node's group differs but its number of assignments
+// does not, or if a group has more than maxNodes nodes.
 func findDifferingGroup(recorded, expected Nodes) (diff imbalance, ok bool) {
 	compared := map[int]bool{} // the NUMA nodes whose group has been compared
 	for _, id := range sorted.Keys(recorded) {
 		if len(recorded[id].Cells) > maxNodes { // Linux has no group this large, and comparing it would take too long
 			return diff, false
 		}
-		group := slices.Sorted(slices.Values(recorded[id].Cells))
+		recordedGroup := slices.Sorted(slices.Values(recorded[id].Cells))
 		expectedGroup := slices.Sorted(slices.Values(expected[id].Cells))
 		extraAssignments := recorded[id].NumberOfAssignments - expected[id].NumberOfAssignments
-		if extraAssignments == 0 && !slices.Equal(group, expectedGroup) {
+		if extraAssignments == 0 && !slices.Equal(recordedGroup, expectedGroup) {
 			return diff, false // the kubelet changes a node's group only when it also changes the node's assignments
 		}
 		if compared[id] {
 			continue
 		}
-		// If the kubelet has written a pod's blocks but not yet the machine state, only expected has the group that they form.
+		// If the kubelet has written a pod's blocks but not yet the machine state, the group that the blocks form may be
+		// missing from recorded.
+		var group []int
 		if extraAssignments < 0 {
 			group = expectedGroup
+		} else {
+			group = recordedGroup
 		}
 		for _, member := range group {
 			compared[member] = true

@@ -22,14 +22,16 @@ func (Kind) Restore(s *State, canonical bool, k release.Kubelet, node *format.No
 	if s.hasNullTable() {
 		return nil, errNullTable
 	}
-	held := *s
-	if !canonical {
-		held = *s.withoutNils()
+	var restored State // a copy, so that dropping the pod entries does not change s
+	if canonical {
+		restored = *s
+	} else {
+		restored = *s.withoutNils()
 	}
 	if !k.On(release.PodLevelResourceManagers) {
-		held.PodEntries = nil
+		restored.PodEntries = nil
 	}
-	return &held, nil
+	return &restored, nil
 }
 
 // errNullTable is the panic of a kubelet that copies a state with a null memory table.

@@ -50,7 +50,8 @@ func Find(blob []byte) *Text {
 	}
 	t := &Text{}
 	around := t.collectFiles(t.decode(blob))
-	if t.Files == nil || isBinary(around[0]) {
+	head := around[0] // around has one piece more than there are files, so it is never empty
+	if t.Files == nil || isBinary(head) {
 		return nil
 	}
 	t.classifySurroundings(around)
@@ -213,26 +214,32 @@ func (t *Text) Cause() string {
 	if t.fenced {
 		parts = append(parts, "a Markdown code fence surrounds "+subject)
 	}
-	where := ""
-	switch {
-	case t.textBefore && t.textAfter:
-		where = "before and after"
-	case t.textBefore:
-		where = "before"
-	case t.textAfter:
-		where = "after"
-	case t.textBetween:
-		where = "between"
-	}
+	where := t.otherTextPosition()
 	if t.Incomplete {
 		parts = append(parts, "text that may be part of another state file comes "+where+" "+subject)
 	} else if where != "" {
 		parts = append(parts, "other text, such as a shell prompt, comes "+where+" "+subject)
 	}
-	for e, n := range t.edits {
-		if n > 0 {
-			parts = append(parts, editNames[e])
+	for edit, count := range t.edits {
+		if count > 0 {
+			parts = append(parts, editNames[edit])
 		}
 	}
 	return strings.Join(parts, ", and ")
+}
+
+// otherTextPosition says where other text is in relation to the state files, or returns "" if there is none. Text between
+// the files is mentioned only if there is none before or after them.
+func (t *Text) otherTextPosition() string {
+	switch {
+	case t.textBefore && t.textAfter:
+		return "before and after"
+	case t.textBefore:
+		return "before"
+	case t.textAfter:
+		return "after"
+	case t.textBetween:
+		return "between"
+	}
+	return ""
 }

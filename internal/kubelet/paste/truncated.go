@@ -39,8 +39,10 @@ func Readable(blob []byte) []byte {
 	if fault == nil {
 		return nil // the JSON is complete
 	}
-	kept, afterBreak := s.out, s.rest
-	if fault.Reason != jsonfault.Truncated {
+	var kept, afterBreak []byte
+	if fault.Reason == jsonfault.Truncated {
+		kept, afterBreak = s.out, s.rest
+	} else {
 		// The scanner has copied past a syntax error. It does so for "...", because it takes dots for parts of a number.
 		kept, afterBreak = s.out[:fault.Offset], s.out[fault.Offset:]
 	}
@@ -86,7 +88,8 @@ func wrapData(name string, document []byte) []byte {
 	return fmt.Appendf(nil, `{%q:%s}`, name, quoted)
 }
 
-// closeAfterValue closes truncated JSON. If the text ends with a complete string, that string is kept.
+// closeAfterValue closes truncated JSON. If the text ends with a complete string, that string is kept, unless the result
+// would be invalid JSON.
 func closeAfterValue(text []byte) []byte {
 	text = bytes.TrimSpace(text)
 	if bytes.HasSuffix(text, []byte(`"`)) {
