@@ -241,7 +241,25 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 // readDevices loads the content of the device checkpoint: which devices exist, which are healthy and which are free.
 // Each assignment is added to pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
-	assigned := map[kubelet.ResourceName]map[string]mask{} // the NUMA nodes of assigned devices, by resource and ID
+	assigned := readDeviceEntries(k, st, pods)
+	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
+	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
+	for resource, ids := range st.RegisteredDevices {
+		name := kubelet.ResourceName(resource)
+		registered := map[string]mask{}
+		for _, id := range ids {
+			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
+		}
+		k.healthy[name] = sortedDevices(registered)
+		free := devicesExcept(k.healthy[name], assigned[name])
+		k.freeAtStart.devices[name] = free
+		k.devices[name] = append(k.devices[name], free...)
+	}
+}
+
+// readDeviceEntries adds each entry of the device checkpoint to pods, and returns the devices that are assigned to any pod.
+func readDeviceEntries(k *Kubelet, st *kubelet.DeviceState, pods heldByPod) devicesByResource {
+	nodesByResource := map[kubelet.ResourceName]map[string]mask{} // the NUMA nodes of assigned devices, by resource and ID
 	for e := range holdings.Entries(st) {
 		name := kubelet.ResourceName(e.Resource)
 		nodesByID := map[string]mask{}
@@ -252,27 +270,16 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 		}
 		byContainer := pods.getOrAdd(e.Pod).devices
 		byContainer[e.Container] = withEntry(byContainer[e.Container], name, sortedDevices(nodesByID))
-		if assigned[name] == nil {
-			assigned[name] = map[string]mask{}
+		if nodesByResource[name] == nil {
+			nodesByResource[name] = map[string]mask{}
 		}
-		maps.Copy(assigned[name], nodesByID)
+		maps.Copy(nodesByResource[name], nodesByID)
 	}
-
-	k.devices, k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}, devicesByResource{}
-	for name, nodesByID := range assigned {
-		k.devices[name] = sortedDevices(nodesByID)
+	assigned := devicesByResource{}
+	for name, nodesByID := range nodesByResource {
+		assigned[name] = sortedDevices(nodesByID)
 	}
-	for resource, ids := range st.RegisteredDevices {
-		name := kubelet.ResourceName(resource)
-		registered := map[string]mask{}
-		for _, id := range ids {
-			registered[id] = 0 // the file has the NUMA nodes of assigned devices only
-		}
-		k.healthy[name] = sortedDevices(registered)
-		free := devicesExcept(k.healthy[name], k.devices[name]) // so far, k.devices has only the assigned devices
-		k.freeAtStart.devices[name] = free
-		k.devices[name] = append(k.devices[name], free...)
-	}
+	return assigned
 }
 
 // sortedDevices converts a map from device IDs to their NUMA nodes into a list of devices, sorted by ID.

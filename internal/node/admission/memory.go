@@ -135,24 +135,24 @@ func (a *attempt) containerMemoryHints(c container) []hints {
 //
 // No set fits if the containers with exclusive memory leave none of the pod-level memory for the others.
 func (a *attempt) podMemoryHints() []hints {
-	need := a.podMemoryNeed()
+	podNeed := a.podMemoryNeed()
 	if a.managesPodLevel() {
-		if a.exhaustsSharedPool(need, a.memoryNeed) {
+		if a.exhaustsSharedPool(podNeed, a.memoryNeed) {
 			return []hints{noHints(memory)}
 		}
 		if own, assigned := a.held.memory[holdings.WholePod]; assigned && a.restoresPodLevel {
-			return own.hintsFor(need)
+			return own.hintsFor(podNeed)
 		}
 	}
 	for _, c := range a.pod.containers {
 		if own, assigned := a.held.memory[c.name]; assigned {
 			if a.exactPodHints { // from 1.38 on, the entry is compared with the container's request, not the pod's
-				need = a.memoryNeed(c)
+				return own.hintsFor(a.memoryNeed(c))
 			}
-			return own.hintsFor(need)
+			return own.hintsFor(podNeed)
 		}
 	}
-	return a.memoryHints(need)
+	return a.memoryHints(podNeed)
 }
 
 // hintsFor returns the topology hint for a container that already has the memory blocks b, and requests need. The hint
@@ -201,12 +201,9 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the machine has too many NUMA nodes, so the simulation has given up
 	}
-	nodes := chosen.nodes
-	if nodes == 0 || !a.free.memory.bytes.covers(nodes, need) { // as in the kubelet, reusable memory does not count here
-		nodes = a.extendForMemory(chosen, need)
-		if nodes == 0 {
-			return a.rejectForMemory(need, chosen.nodes)
-		}
+	nodes := nodesForMemory(a, chosen, need)
+	if nodes == 0 {
+		return a.rejectForMemory(need, chosen.nodes)
 	}
 	// From 1.32 on, several NUMA nodes are refused if one of them already shares memory with a different set of nodes.
 	if a.checksGroups && nodes.count() > 1 && !a.free.memory.canCombine(nodes) {
@@ -217,6 +214,16 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 	a.held.memory = withEntry(a.held.memory, name, own)
 	a.madeNewAssignment = true
 	return nil
+}
+
+// nodesForMemory returns the NUMA nodes that the topology manager has chosen, if they have enough free memory for need.
+// Otherwise it returns the result of extendForMemory, which is 0 if no set of nodes will do.
+func nodesForMemory(a *attempt, chosen affinity, need amounts) mask {
+	// As in the kubelet, reusable memory does not count here.
+	if chosen.nodes != 0 && a.free.memory.bytes.covers(chosen.nodes, need) {
+		return chosen.nodes
+	}
+	return a.extendForMemory(chosen, need)
 }
 
 // extendForMemory returns the smallest set of NUMA nodes that contains the nodes which the topology manager has chosen,

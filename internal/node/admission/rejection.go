@@ -121,16 +121,19 @@ func (a *attempt) describeHints(h hints) string {
 		}
 	}
 	narrowest := a.narrowestMatch(h.within, h.fitsOn)
-	text := fmt.Sprintf("%s fits on no NUMA node", h.resource)
+	fitsOneNode := narrowest.count() == 1
+	var text string
 	switch {
-	case a.policy == singleNUMANode && narrowest.count() != 1: // this policy accepts no set of several nodes
+	case a.policy == singleNUMANode && !fitsOneNode: // this policy accepts no set of several nodes
 		text = fmt.Sprintf("%s fits on no single NUMA node", h.resource)
 	case preferred != nil:
 		text = fmt.Sprintf("%s fits on NUMA %s", h.resource, strings.Join(preferred, " or "))
 	case narrowest != 0:
 		text = fmt.Sprintf("%s fits only across NUMA %s, which is more nodes than the policy allows", h.resource, a.numaList(narrowest))
+	default:
+		text = fmt.Sprintf("%s fits on no NUMA node", h.resource)
 	}
-	if narrowest.count() == 1 || h.shortfall == nil {
+	if fitsOneNode || h.shortfall == nil {
 		return text
 	}
 	return text + " (" + h.shortfall() + ")"

@@ -211,8 +211,8 @@ func (k *Kubelet) addKnownContainers(r *resident, pod *Pod) {
 	}
 }
 
-// needsPodLevelRequests reports whether the admission of r cannot be simulated without knowing its pod-level requests.
-// allocated_pods_state does not list r, and pod is the spec that was inferred for it.
+// needsPodLevelRequests reports whether the pod-level requests of r must be known to simulate its admission. pod is the
+// spec that was inferred for r without a record of those requests.
 //
 // The requests are needed if the managers use them and the pod may be Guaranteed. They are not needed if the pod has a
 // pod-level assignment that this release keeps after a restart.

@@ -24,7 +24,9 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 		if p.AwaitsStart || !p.MayExist() {
 			continue
 		}
-		restarts.All = restarts.All || k.containerHashChanged // stays false if there is no pod to restart
+		if k.containerHashChanged { // inside the loop, so that All stays false if there is no pod to restart
+			restarts.All = true
+		}
 		policies := k.policiesOfResizedContainers(p)
 		switch {
 		case slices.Contains(policies, inventory.ResizeRestarts):

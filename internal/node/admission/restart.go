@@ -378,19 +378,19 @@ func (r *resident) endedInitsWithoutMemory() (names []string, nodes mask) {
 	if r.Observed == nil { // without a cgroup, its init containers will run again
 		return nil, 0
 	}
-	withEntries := sorted.Keys(r.held.memory)
-	if len(withEntries) == 0 || slices.Contains(withEntries, holdings.WholePod) {
+	entryNames := sorted.Keys(r.held.memory)
+	if len(entryNames) == 0 || slices.Contains(entryNames, holdings.WholePod) {
 		return nil, 0
 	}
-	nodes = r.held.memory[withEntries[0]].nodes // those of any container will do
+	nodes = r.held.memory[entryNames[0]].nodes // those of any container will do
 	if nodes == 0 {
 		return nil, 0
 	}
-	// specs are the specs that the pod may have, the likeliest first.
-	for _, c := range r.specs[0].containers {
+	likeliestSpec := r.specs[0]
+	for _, c := range likeliestSpec.containers {
 		state := r.Container(c.name).State
 		hasEnded := state != inventory.NotStarted && state != inventory.Running
-		if isInit(c) && hasEnded && !slices.Contains(withEntries, c.name) {
+		if isInit(c) && hasEnded && !slices.Contains(entryNames, c.name) {
 			names = append(names, c.name)
 		}
 	}

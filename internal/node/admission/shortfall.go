@@ -28,13 +28,16 @@ func describeShortfall(name kubelet.ResourceName, need, mostFree, largest int64)
 	if mostFree == 0 {
 		tooFull = "no NUMA node has any free"
 	}
+	largestIsAllFree := mostFree >= largest
+	fitsLargestIfEmpty := need <= largest
 	switch {
-	case mostFree >= largest:
+	case largestIsAllFree:
 		return needs + tooSmall
-	case need <= largest:
+	case fitsLargestIfEmpty:
 		return needs + tooFull
+	default:
+		return needs + tooSmall + ", and " + tooFull
 	}
-	return needs + tooSmall + ", and " + tooFull
 }
 
 // describeUnhealthy says that a request for devices fails because the device plugin offers no healthy one.
@@ -62,8 +65,10 @@ func (a *attempt) memoryShortfall(need amounts) string {
 	var groups []string
 	ungrouped := a.allNodes()
 	for i := range a.allNodes().each {
-		usableAlone := a.free.memory.canCombine(mask(1) << i)
-		if ungrouped.has(i) && !usableAlone {
+		if !ungrouped.has(i) {
+			continue // its group was listed with an earlier node
+		}
+		if usableAlone := a.free.memory.canCombine(mask(1) << i); !usableAlone {
 			group := a.free.memory.groups[i]
 			ungrouped &^= group
 			groups = append(groups, a.numaList(group))

@@ -103,23 +103,7 @@ type bounds struct{ least, most amounts }
 // equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. An upper bound that is not known
 // is maxAmount.
 func (k *Kubelet) requestBounds(r *resident) bounds {
-	// r.specs are the specs that the pod may have. The first requests the least: the others only reorder its init containers,
-	// or run a sidecar beside them.
-	b := bounds{least: r.specs[0].totalRequests()}
-	b.most = maps.Clone(b.least)
-	for _, spec := range r.specs[1:] {
-		for name, n := range spec.totalRequests() {
-			b.most[name] = max(b.most[name], n)
-		}
-	}
-	// Init containers run one after another, so their requests do not add up. If any container may be one, the lower
-	// bound assumes that all are, so that the pod is not falsely reported as rejected. A pod that may be gone needs no such
-	// caution, because its rejection is reported only as a possibility.
-	mayBeGone := r.Presence == inventory.PresenceUnknown
-	if !mayBeGone && k.hasUnknownRoles(r) {
-		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
-		b.least = allInit.specs[0].totalRequests()
-	}
+	b := boundsFromSpecs(k, r)
 	if r.Spec != nil {
 		return b
 	}
@@ -130,6 +114,27 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 		b.correctByCgroup(r.Observed)
 	}
 	return b
+}
+
+// boundsFromSpecs returns the least and the most that a pod requests according to its candidate specs.
+func boundsFromSpecs(k *Kubelet, r *resident) bounds {
+	// The first spec requests the least: the others only reorder its init containers, or run a sidecar beside them.
+	ofFirstSpec := r.specs[0].totalRequests()
+	most := maps.Clone(ofFirstSpec)
+	for _, spec := range r.specs[1:] {
+		for name, n := range spec.totalRequests() {
+			most[name] = max(most[name], n)
+		}
+	}
+	// Init containers run one after another, so their requests do not add up. If any container may be one, the lower
+	// bound assumes that all are, so that the pod is not falsely reported as rejected. A pod that may be gone needs no such
+	// caution, because its rejection is reported only as a possibility.
+	mayBeGone := r.Presence == inventory.PresenceUnknown
+	if !mayBeGone && k.hasUnknownRoles(r) {
+		allInit := r.withContainers(func(c *container) { c.role = inventory.Init })
+		return bounds{least: allInit.specs[0].totalRequests(), most: most}
+	}
+	return bounds{least: ofFirstSpec, most: most}
 }
 
 // correctByCgroup adjusts the lower and upper bound of a pod's requests to what the pod's cgroup shows. The cgroup's CPU
@@ -306,13 +311,13 @@ func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
 	}
 	anyRejected := false
 	for _, p := range batch {
-		for _, name := range c.overcommitted {
-			if c.mostRequested[p][name] > 0 && usedWithBatch[name] > c.kubelet.allocatable[name] {
-				anyRejected = true
-				if p.rejection == nil { // an earlier rejection, by a resource manager or for another resource, stays
-					p.rejection = c.kubelet.rejectForTotal(name, c.leastTotal[name])
-				}
-			}
+		name, lacking := c.firstLackingResource(p, usedWithBatch)
+		if !lacking {
+			continue
+		}
+		anyRejected = true
+		if p.rejection == nil { // an earlier rejection by a resource manager stays
+			p.rejection = c.kubelet.rejectForTotal(name, c.leastTotal[name])
 		}
 	}
 	// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
@@ -321,6 +326,17 @@ func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
 		return used
 	}
 	return usedWithBatch
+}
+
+// firstLackingResource returns the first overcommitted resource that the pod may request, and of which used exceeds what
+// the node can allocate. used includes the pod's own requests.
+func (c *overcommitCheck) firstLackingResource(p *podResult, used amounts) (kubelet.ResourceName, bool) {
+	for _, name := range c.overcommitted {
+		if c.mostRequested[p][name] > 0 && used[name] > c.kubelet.allocatable[name] {
+			return name, true
+		}
+	}
+	return "", false
 }
 
 // admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is

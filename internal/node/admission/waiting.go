@@ -144,9 +144,12 @@ func (f *waitingFinder) dependsOnStoredEntries(p *inventory.Pod) bool {
 		losesUID := p.LacksManifest || p.ManifestState() == inventory.Edited // a static pod that is stopped or replaced
 		return p.Presence == inventory.Exists && !losesUID
 	}
-	// The requests of a static pod are never read from a status.
-	hasStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
-	return f.readsUnstartedAsZero && !p.IsStatic() && !slices.ContainsFunc(p.Containers, hasStarted)
+	if !f.readsUnstartedAsZero || p.IsStatic() { // the requests of a static pod are never read from a status
+		return false
+	}
+	mayHaveStarted := func(c inventory.Container) bool { return c.State != inventory.NotStarted }
+	statusIsEmpty := !slices.ContainsFunc(p.Containers, mayHaveStarted)
+	return statusIsEmpty
 }
 
 // getsContainerEntries reports whether the CPU and memory managers create an entry for each container of a pod. They do
@@ -319,13 +322,15 @@ func (f *waitingFinder) showsUnlistedContainers(p *inventory.Pod) bool {
 		return true
 	}
 	var knownMilliCPU int64
-	hasFractions := false
+	allRequestWholeCPUs := true
 	for _, c := range p.Containers {
 		wholeCPUs := c.Observed.Asked // 0 unless the container requests whole CPUs
 		knownMilliCPU += int64(wholeCPUs) * 1000
-		hasFractions = hasFractions || wholeCPUs == 0
+		if wholeCPUs == 0 {
+			allRequestWholeCPUs = false
+		}
 	}
-	if !hasFractions {
+	if allRequestWholeCPUs {
 		return p.Observed.MinMilliCPU > knownMilliCPU
 	}
 	// Some requests are not whole CPUs, so their sum is not known, and the weight alone proves nothing. More evidence is
