@@ -118,42 +118,56 @@ const (
 // causes that lie in the kubelet itself. The details name each pod with its reason. p.Cause is either an
 // [admission.Cause] of a rejection, or one of the further causes that this file declares.
 func (ch readmissionCheck) describe(p problem.Problem) Problem {
-	d := Problem{headline: ch.rejectionHeadline(p), details: rejectionMessages(ch.Node, p)}
-	switch admission.Cause(p.Cause) {
+	details := rejectionMessages(ch.Node, p)
+	switch p.Cause {
 	case podLevelMoved:
-		d.headline = willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"
-		// The first of the problem's pods decides the wording for all of them.
-		if hasPodLevelCPUs := ch.Start.CPU != nil && ch.Start.CPU.PodEntries[p.Pods[0].Pod] != ""; hasPodLevelCPUs {
-			d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
-		} else {
-			d.headline += " or NUMA nodes"
-			d.cause = "the kubelet makes new assignments for pods with pod-level resources"
-		}
-		if len(p.Pods) <= maxNamedPods { // the headline names them
-			d.details = nil
-		}
+		return ch.describePodLevelMove(p, details)
 	case unpinned:
-		d.headline = willOrMay(p) + " leave " + podsPhrase(ch.Node, p.Pods) + " unpinned"
-		d.cause = emptyStatusCause
-	case admission.EmptyStatus:
-		d.cause = emptyStatusCause
+		headline := willOrMay(p) + " leave " + podsPhrase(ch.Node, p.Pods) + " unpinned"
+		return Problem{headline: headline, cause: emptyStatusCause, details: details}
 	case replacedAndMoved:
-		d.headline = willOrMay(p) + " restart " + podsPhrase(ch.Node, p.Pods) + " with new assignments"
-		d.cause = replacedCause
+		headline := willOrMay(p) + " restart " + podsPhrase(ch.Node, p.Pods) + " with new assignments"
+		return Problem{headline: headline, cause: replacedCause, details: details}
+	}
+	return Problem{headline: ch.rejectionHeadline(p), cause: ch.rejectionCause(p), details: details}
+}
+
+// describePodLevelMove is for pods that are admitted, but whose pod-level resources are assigned anew. The details are
+// shown only if there are too many pods for the headline to name them.
+func (ch readmissionCheck) describePodLevelMove(p problem.Problem, details []string) Problem {
+	d := Problem{headline: willOrMay(p) + " move " + podsPhrase(ch.Node, p.Pods) + " to other CPUs"}
+	// The first of the problem's pods decides the wording for all of them.
+	if hasPodLevelCPUs := ch.Start.CPU != nil && ch.Start.CPU.PodEntries[p.Pods[0].Pod] != ""; hasPodLevelCPUs {
+		d.cause = "the kubelet assigns pod-level CPUs again at each start, a bug that 1.38 fixes"
+	} else {
+		d.headline += " or NUMA nodes"
+		d.cause = "the kubelet makes new assignments for pods with pod-level resources"
+	}
+	if len(p.Pods) > maxNamedPods {
+		d.details = details
+	}
+	return d
+}
+
+// rejectionCause explains a rejection that is due to the kubelet's own behaviour. It returns "" for any other rejection.
+func (ch readmissionCheck) rejectionCause(p problem.Problem) string {
+	switch admission.Cause(p.Cause) {
+	case admission.EmptyStatus:
+		return emptyStatusCause
 	case replacedAndRejected:
-		d.cause = replacedCause
+		return replacedCause
 	case admission.InitMemory:
-		d.cause = "a completed init container has no entry in " + p.File + ", so the starting kubelet assigns it memory again"
+		return "a completed init container has no entry in " + p.File + ", so the starting kubelet assigns it memory again"
 	case admission.WholeCores:
 		// The release is to blame only if the pod has its CPUs already, because later releases exempt such a pod from
 		// full-pcpus-only. The first of the problem's pods stands for all of them.
 		hasCPUs := ch.Start.CPU != nil && ch.Start.CPU.Entries[p.Pods[0].Pod] != nil
 		ignoresAssignedCPUs := !admission.KeepsPartialCores(ch.Start.Release)
 		if hasCPUs && ignoresAssignedCPUs {
-			d.cause = "kubelets up to 1.36 check each running pod again at every start, as if it were a new pod"
+			return "kubelets up to 1.36 check each running pod again at every start, as if it were a new pod"
 		}
 	}
-	return d
+	return ""
 }
 
 // rejectionHeadline returns a headline such as "will stop 5 pods". It covers all rejections that are as certain as the

@@ -18,7 +18,7 @@ type badFileCheck struct{ baseCheck }
 // describe returns the headline and cause for a state file that the kubelet refuses or ignores. A kubelet starts in
 // spite of a bad device checkpoint, so for that file the headline is the harm to pods, and the fault is its cause.
 func (ch badFileCheck) describe(p problem.Problem) Problem {
-	headline, cause := ch.wordFault(p)
+	headline, cause := ch.describeFault(p)
 	if p.Code != finding.DevicesIgnored.Code {
 		return Problem{headline: headline, cause: cause}
 	}
@@ -29,31 +29,37 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 	return Problem{headline: harm, cause: headline}
 }
 
-// wordFault says what is wrong with the state file of the problem p: it is a directory, it is damaged, or it is intact
-// but this kubelet refuses it or ignores a part of it. cause is "" if there is nothing to add to the headline.
+// describeFault says what is wrong with the state file of the problem p: it is a directory, it is damaged, or it is
+// intact but this kubelet refuses it or ignores a part of it. cause is "" if there is nothing to add to the headline.
 //
 // The headline is normally a whole clause, such as "cpu_manager_state is corrupt". For an ignored part it has no subject,
 // because the kubelet then starts, and the answer puts it after "the kubelet will start, but". See also [headlineAsRow].
-func (ch badFileCheck) wordFault(p problem.Problem) (headline, cause string) {
+func (ch badFileCheck) describeFault(p problem.Problem) (headline, cause string) {
 	if p.Cause == problem.FileDirectory {
 		return p.File + " is a directory", ""
 	}
 	if isDamaged := p.Cause != problem.FileForeign; isDamaged {
-		headline, cause = p.File+" is "+string(p.Cause), ch.damageCause(p)
-		if field := ch.unverifiableField(p.File); field != "" {
-			headline = p.File + " cannot be verified"
-			cause = "the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
-		}
-		return headline, cause
+		return ch.describeDamage(p)
 	}
 	if p.Code == finding.FileRefused.Code {
 		return whyRefused(ch.Node, p.File), ""
 	}
-	cause = "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
+	headline = "ignores " + p.Ignored + " in " + p.File
 	if ch.lacksPodLevelGate(p) {
-		cause = "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
+		return headline, "feature gate " + kubelet.GatePodLevelResourceManagers + " was turned off"
 	}
-	return "ignores " + p.Ignored + " in " + p.File, cause
+	return headline, "the file is intact, but it is from another release, and this kubelet forgets the part that it cannot read"
+}
+
+// describeDamage is for a state file that looks damaged. The wording is cautious if a field that ckpt does not know may
+// explain the wrong checksum.
+func (ch badFileCheck) describeDamage(p problem.Problem) (headline, cause string) {
+	damage := ch.damageCause(p)
+	if field := ch.unverifiableField(p.File); field != "" {
+		return p.File + " cannot be verified",
+			"the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
+	}
+	return p.File + " is " + string(p.Cause), damage
 }
 
 // candidates returns the possible solutions for a state file that the kubelet refuses or ignores. They are normally the

@@ -54,17 +54,21 @@ func (ch reservedCgroupCheck) suspectCgroups() (all []unusableCgroup) {
 		if len(cgroup.Enforcements) == 0 || slices.ContainsFunc(drivers, mayWork) {
 			continue
 		}
-		// Report the path under the likeliest driver, unless the cgroup is unreadable under another one.
-		path := drivers[0].Path(cgroup.Name)
-		for _, driver := range drivers {
-			if other := driver.Path(cgroup.Name); faults[other].Unreadable {
-				path = other
-				break
-			}
-		}
+		path := reportedCgroupPath(cgroup.Name, drivers, faults)
 		all = append(all, unusableCgroup{ReservedCgroup: cgroup, CgroupFault: faults[path], path: path})
 	}
 	return all
+}
+
+// reportedCgroupPath chooses among the paths that the drivers give a cgroup. An unreadable path is preferred, because
+// the cgroup may be usable there, so the fault is not certain. Otherwise the first driver, which is the likeliest, decides.
+func reportedCgroupPath(name string, drivers []node.CgroupDriver, faults map[string]node.CgroupFault) string {
+	for _, driver := range drivers {
+		if path := driver.Path(name); faults[path].Unreadable {
+			return path
+		}
+	}
+	return drivers[0].Path(name)
 }
 
 // possibleDrivers returns the cgroup drivers that the kubelet may use, the likeliest first. A container runtime can

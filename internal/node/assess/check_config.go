@@ -142,19 +142,20 @@ func (co corrector) policyFault(p problem.Problem) (f configFault, ok bool) {
 // invalidValue returns the wording and corrections for a value that the kubelet refuses on any machine. It lists the
 // valid values if the field has only a few, unless the mistake is just one of case.
 func (co corrector) invalidValue(p problem.Problem) configFault {
-	f := fault(p.Field+" is not valid", p.Text, co.correctionsForValue(p)...)
+	corrections := co.correctionsForValue(p)
+	headline := p.Field + " is not valid"
 	if p.Was != "" {
-		f.headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
+		headline = fmt.Sprintf("%s %q is not valid", p.Field, p.Was)
 	}
 	valid := fieldValues[p.Field]
 	differsOnlyInCase := slices.ContainsFunc(valid, func(value string) bool { return strings.EqualFold(value, p.Was) })
 	switch {
-	case differsOnlyInCase: // the correction shows the mistake
-		f.cause = ""
+	case differsOnlyInCase: // the correction shows the mistake, so no cause is needed
+		return fault(headline, "", corrections...)
 	case valid != nil:
-		f.cause = "the value must be one of " + strings.Join(valid, ", ")
+		return fault(headline, "the value must be one of "+strings.Join(valid, ", "), corrections...)
 	}
-	return f
+	return fault(headline, p.Text, corrections...)
 }
 
 // quotingCorrections returns the edit that adds or removes the quotes around a value, if that is all that is wrong with

@@ -16,14 +16,19 @@ import (
 type deletedFileCheck struct{ baseCheck }
 
 // deletionOf returns the command or program that deletes a state file before the kubelet starts; the zero value if none
-// does. Of several, it prefers one that always deletes the file.
-func deletionOf(n *node.Snapshot, file string) (found node.Deletion) {
+// does. Of several, it returns the first that always deletes the file, or else the last.
+func deletionOf(n *node.Snapshot, file string) node.Deletion {
+	var last node.Deletion
 	for _, d := range n.Deleted {
-		if d.Name == file && found.When != node.Always {
-			found = d
+		if d.Name != file {
+			continue
 		}
+		if d.When == node.Always {
+			return d
+		}
+		last = d
 	}
-	return found
+	return last
 }
 
 // find returns a problem for each state file that the node deletes before the kubelet starts, if running
@@ -78,13 +83,13 @@ func (ch deletedFileCheck) certainDeletionProblem(file string, deletion node.Del
 // pods that the file lists. The simulated start, which runs without the file, may itself report that pods need it. The
 // result is then the pods of that problem, and startNeedsFile is true.
 func (ch deletedFileCheck) podsLosingEntries(file string) (pods []startup.Holder, startNeedsFile bool) {
-	pods, _ = ch.filesBeforeDeletion().Holders(file)
-	for _, p := range ch.startProblems() {
+	listed, _ := ch.filesBeforeDeletion().Holders(file)
+	for _, p := range slices.Backward(ch.startProblems()) {
 		if p.Code == finding.FileMissing.Code && p.File == file {
-			pods, startNeedsFile = p.Pods, true
+			return p.Pods, true
 		}
 	}
-	return pods, startNeedsFile
+	return listed, false
 }
 
 // filesBeforeDeletion returns the input of a start whose only state files are those that the node will delete.

@@ -63,13 +63,15 @@ const slightChange = 256 << 20
 // Only changes that are shown get an explanation: a cause if all are slight, or a note if pods are affected and hugepages have shrunk.
 func describeChangedMemoryTotals(p problem.Problem) Problem {
 	clauses := memoryChangeClauses(p.Memory)
-	d := Problem{headline: words.And(clauses...)}
+	const summary = "the memory of the NUMA nodes has changed"
+	if len(clauses) > maxListedChanges {
+		return Problem{headline: summary}
+	}
+	var d Problem
 	if len(clauses) > 1 {
-		d.headline = "the memory of the NUMA nodes has changed"
-		if len(clauses) > maxListedChanges {
-			return d
-		}
-		d.details, d.sumsUpDetails = clauses, true
+		d = Problem{headline: summary, details: clauses, sumsUpDetails: true}
+	} else {
+		d = Problem{headline: words.And(clauses...)}
 	}
 	allSlight, fewerHugepages := true, false
 	for _, change := range p.Memory {

@@ -44,10 +44,12 @@ func (ch policyTurnedOffCheck) pinnedPods(file string) (pods []startup.Holder) {
 	}
 	allCPUs := cpuset.New(in.Machine.Online()...)
 	for _, container := range inferred.Assignments {
-		// With cgroup v1, the cpuset of an unpinned container is not empty, but has all CPUs.
-		isPinned := !container.CPUs.IsEmpty() && !container.CPUs.Equals(allCPUs)
+		var isPinned bool
 		if file == startup.MemoryManagerState {
 			isPinned = container.Memory != nil
+		} else {
+			// With cgroup v1, the cpuset of an unpinned container is not empty, but has all CPUs.
+			isPinned = !container.CPUs.IsEmpty() && !container.CPUs.Equals(allCPUs)
 		}
 		if isPinned && container.Runs && !problem.HasPod(pods, container.Pod) {
 			pods = append(pods, startup.Holder{Pod: container.Pod})

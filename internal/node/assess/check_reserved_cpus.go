@@ -60,9 +60,9 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	return ch.standardCandidates(p, edits...)
 }
 
-// releaseReservesOtherFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
+// isNewPickOfFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
 // than the release that wrote the file, and none of them is assigned to a pod.
-func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
+func isNewPickOfFreeCPUs(p problem.Problem) bool {
 	pickChanged := earlierPickOf(p) != ""
 	heldByPods := len(p.Pods) > 0
 	return pickChanged && !heldByPods
@@ -72,7 +72,7 @@ func releaseReservesOtherFreeCPUs(p problem.Problem) bool {
 // that is that all reserved CPUs are still in the file's shared pool.
 func isNewlyStrict(p problem.Problem) bool {
 	allReservedAreShared := len(p.CPUs) == 0 // p.CPUs are the reserved CPUs that the shared pool lacks
-	return allReservedAreShared && !releaseReservesOtherFreeCPUs(p)
+	return allReservedAreShared && !isNewPickOfFreeCPUs(p)
 }
 
 // reservedCPUsHeadline says in one clause how the reserved CPUs conflict with cpu_manager_state. p.Is are all reserved
@@ -82,7 +82,7 @@ func reservedCPUsHeadline(snap *node.Snapshot, p problem.Problem) string {
 	reserved, notShared := words.CPUs(p.Is), cpusPhrase(p.CPUs)
 	podsUse := podsPhrase(snap, p.Pods) + words.Plural(len(p.Pods), " uses", " use")
 	switch {
-	case releaseReservesOtherFreeCPUs(p):
+	case isNewPickOfFreeCPUs(p):
 		return fmt.Sprintf("this release reserves %s, not %s as before", reserved, earlierPickOf(p))
 	case isNewlyStrict(p):
 		return fmt.Sprintf("%s %s now strictly reserved, but still in the shared pool of %s", reserved, words.Plural(count, "is", "are"), p.File)

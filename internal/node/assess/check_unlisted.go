@@ -27,14 +27,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 			cause: "this risk was accepted when the file was repaired with ckpt fix --allow-loss"}
 	}
 	harm, assignments := harmOfMissingEntries(p.File)
-	d := Problem{headline: "may " + harm}
-	if len(p.Waiting) > 0 { // pods that have not started yet are harmed in another way
-		if allAreWaiting := len(p.Waiting) == len(p.Pods); allAreWaiting {
-			d.headline = "may " + harmToWaitingPods[p.File]
-		} else {
-			d.headline += " and " + harmToWaitingPods[p.File]
-		}
-	}
+	d := Problem{headline: unlistedPodsHeadline(p, harm)}
 	// p may come from a simulation in which a directory was moved out of the file's place. Such a file is not missing yet.
 	_, isDirectory := ch.original().Node.Directories[p.File]
 	isMissingNow := p.Code == finding.FileMissing.Code && !isDirectory
@@ -54,6 +47,18 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 		d.cause = p.File + " is missing, and " + whatPodsHave
 	}
 	return d
+}
+
+// unlistedPodsHeadline says what the kubelet may do to the problem's pods. Pods that have not started yet are harmed in
+// another way than running pods, so the headline names either harm, or both.
+func unlistedPodsHeadline(p problem.Problem, harmToRunningPods string) string {
+	switch {
+	case len(p.Waiting) == 0:
+		return "may " + harmToRunningPods
+	case len(p.Waiting) == len(p.Pods):
+		return "may " + harmToWaitingPods[p.File]
+	}
+	return "may " + harmToRunningPods + " and " + harmToWaitingPods[p.File]
 }
 
 // harmOfMissingEntries returns two phrases about a state file that lacks the entries of running pods. harm is what the
