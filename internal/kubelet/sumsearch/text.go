@@ -60,10 +60,12 @@ type Beginning struct {
 // sorted by position, and hashes the text up to the end of the last one. [Beginning.Fits] then tests further edits
 // without hashing that part again.
 func (t *Text) With(edits ...Edit) Beginning {
-	b := Beginning{t: t, state: t.stateAt[0]}
-	if len(edits) > 0 {
-		b.end, b.state = edits[0].From, t.stateAt[edits[0].From]
+	if len(edits) == 0 {
+		return Beginning{t: t, state: t.stateAt[0]}
 	}
+	// The text before the first edit is unchanged, so the state at that edit is known without hashing.
+	start := edits[0].From
+	b := Beginning{t: t, state: t.stateAt[start], end: start}
 	b.add(edits)
 	return b
 }

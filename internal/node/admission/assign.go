@@ -216,25 +216,34 @@ func (a *attempt) findMissingEntries(c container, waiting waitingContainer) (tak
 // If memory is assigned already, it adds a hint that keeps the new assignment on the NUMA nodes of that memory. The
 // hint is needed because the kubelet itself gives no memory hint if the assigned memory differs from the request.
 func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
-	all := a.containerHints(a.pod.containers[i])
-	inScope := []waitingContainer{w.containers[i]}
+	containerHints := a.containerHints(a.pod.containers[i])
 	if a.podScope {
-		all = a.podHints()
-		inScope = w.containers
+		// The container's hints are not used, but gathering them counts as effort and can make the simulation give up.
+		return withMemoryNodesHint(a.podHints(), memoryNodesOf(a, w.containers...))
 	}
-	var memoryNodes mask
-	for _, c := range inScope {
-		nodes := a.held.memory[c.name].nodes
-		if nodes == 0 { // without a memory entry, use the NUMA nodes that the runtime has on record
-			nodes = a.maskOf(c.numaNodes...)
+	return withMemoryNodesHint(containerHints, memoryNodesOf(a, w.containers[i]))
+}
+
+// memoryNodesOf returns the NUMA nodes on which any of the containers has memory, or 0 if none is known.
+func memoryNodesOf(a *attempt, containers ...waitingContainer) (nodes mask) {
+	for _, c := range containers {
+		if inEntry := a.held.memory[c.name].nodes; inEntry != 0 {
+			nodes |= inEntry
+		} else { // without a memory entry, use the NUMA nodes that the runtime has on record
+			nodes |= a.maskOf(c.numaNodes...)
 		}
-		memoryNodes |= nodes
 	}
+	return nodes
+}
+
+// withMemoryNodesHint appends a hint that accepts and prefers any subset of memoryNodes, and no other set. It appends
+// nothing if memoryNodes is empty.
+func withMemoryNodesHint(all []hints, memoryNodes mask) []hints {
 	if memoryNodes == 0 {
 		return all
 	}
-	isWithinMemoryNodes := memoryNodes.contains // the added hint accepts and prefers any such set, and no other
-	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: isWithinMemoryNodes, hasMinimalSize: isWithinMemoryNodes})
+	isSubset := memoryNodes.contains
+	return append(all, hints{resource: memory, within: memoryNodes, fitsOn: isSubset, hasMinimalSize: isSubset})
 }
 
 // computeReusable sets a.reusableCPUs and a.reusableMemory to what the pod's container at index i may take over from the

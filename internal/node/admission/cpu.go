@@ -227,19 +227,20 @@ func (a *attempt) socketsNeededFor(nodeCount int) int {
 // checkWholeCores applies full-pcpus-only to a request for need CPUs. It returns an SMTAlignmentError if need is not a
 // multiple of the threads per core, or if too few CPUs are free on whole cores. Otherwise it returns nil.
 func (a *attempt) checkWholeCores(need int) *Rejection {
-	detail := ""
-	switch {
-	case !a.cpuOptions[OptionWholeCores]:
-		return nil
-	case need%a.threadsPerCore != 0:
-		detail = fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threadsPerCore, need)
-	case need > a.free.cpus.onUnreservedCores:
-		detail = fmt.Sprintf("%s needs %s on whole cores, with only %d free",
-			OptionWholeCores, formatAmount(cpu, int64(need)*1000), a.free.cpus.onUnreservedCores)
-	default:
+	if !a.cpuOptions[OptionWholeCores] {
 		return nil
 	}
-	return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
+	reject := func(detail string) *Rejection {
+		return &Rejection{Cause: WholeCores, Reason: "SMTAlignmentError", Detail: detail}
+	}
+	if need%a.threadsPerCore != 0 {
+		return reject(fmt.Sprintf("%s needs a multiple of %d CPUs, not %d", OptionWholeCores, a.threadsPerCore, need))
+	}
+	if free := a.free.cpus.onUnreservedCores; need > free {
+		return reject(fmt.Sprintf("%s needs %s on whole cores, with only %d free",
+			OptionWholeCores, formatAmount(cpu, int64(need)*1000), free))
+	}
+	return nil
 }
 
 // assignCPUs gives a container its exclusive CPUs, unless it has them already, and updates which CPUs later containers
@@ -355,14 +356,16 @@ func (a *attempt) assignPodCPUs(aligned alignment) *Rejection {
 func (a *attempt) dividePodCPUs(podCPUs cpuset.CPUSet, aligned alignment) {
 	shared := podCPUs
 	for _, c := range a.pod.containers {
-		own := shared
-		if count := a.exclusiveCPUCount(c); count > 0 {
-			own = a.selectCPUs(shared, count, aligned().nodes)
+		count := a.exclusiveCPUCount(c)
+		if count > 0 {
+			own := a.selectCPUs(shared, count, aligned().nodes)
+			a.held.cpus = withEntry(a.held.cpus, c.name, own)
 			if c.role != inventory.Init { // an init container ends, so its CPUs stay available
 				shared = shared.Difference(own)
 			}
+		} else if c.role == inventory.Init { // it ends before later containers start, so it shares what is left so far
+			a.held.cpus = withEntry(a.held.cpus, c.name, shared)
 		}
-		a.held.cpus = withEntry(a.held.cpus, c.name, own)
 	}
 	// The long-running containers without exclusive CPUs share what is left, which is known only now.
 	for _, c := range a.pod.containers {

@@ -83,6 +83,7 @@ func fitInto(k *Kubelet, free pool, used bounds, pod *Pod, reported holdings.Dev
 		reversed := k.tryNewPod(pod, free, used.least)
 		nodesKnown := reported != nil
 		k.mergeDeviceNodes(fit.Containers, reversed.Containers, nodesKnown)
+		// Both results now have the same DeviceNodes, so only a difference in the verdict, the CPUs or the memory counts.
 		if reversed.Verdict != fit.Verdict || !reflect.DeepEqual(reversed.Containers, fit.Containers) {
 			k.giveUp(doubtError{PluginChooses, fmt.Sprintf("the result depends on which %s devices the plugin chooses", names[0])})
 		}
@@ -314,16 +315,27 @@ func (a *attempt) fit(used amounts) Fit {
 // placements returns the CPUs and NUMA nodes of each container of an admitted pod.
 func (a *attempt) placements() (all []Placement) {
 	for _, c := range a.pod.containers {
-		p := Placement{Name: c.name, CPUs: a.held.cpus[c.name].String(), DeviceNodes: a.numaIDs(a.possibleDeviceNodes[c.name])}
-		for _, id := range a.held.cpus[c.name].UnsortedList() {
-			node := a.machine.Nodes[a.places[id].node]
-			p.CPUNodes = append(p.CPUNodes, node.ID)
+		cpus := a.held.cpus[c.name]
+		p := Placement{
+			Name:        c.name,
+			CPUs:        cpus.String(),
+			CPUNodes:    cpuNodeIDs(a.Kubelet, cpus),
+			DeviceNodes: a.numaIDs(a.possibleDeviceNodes[c.name]),
 		}
-		p.CPUNodes = cpuset.New(p.CPUNodes...).List() // sorted, and without duplicates
 		if own := a.held.memory[c.name]; len(own.sizes) > 0 {
 			p.MemoryNodes = a.numaIDs(own.nodes)
 		}
 		all = append(all, p)
 	}
 	return all
+}
+
+// cpuNodeIDs returns the IDs of the NUMA nodes that have any of the CPUs, sorted and without duplicates.
+func cpuNodeIDs(k *Kubelet, cpus cpuset.CPUSet) []int {
+	var ids []int
+	for _, id := range cpus.UnsortedList() {
+		node := k.machine.Nodes[k.places[id].node]
+		ids = append(ids, node.ID)
+	}
+	return cpuset.New(ids...).List() // the CPUSet serves only as a set of numbers
 }

@@ -224,15 +224,7 @@ func (k *Kubelet) commonNodes(all []hints) mask {
 // there is none, only best-effort admits the pod. Without any hints, all nodes count as preferred.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	needsSingleNode := k.policy == singleNUMANode
-	nodes := k.allNodes()
-	if len(all) > 0 {
-		nodes = k.bestMatch(k.commonNodes(all), func(m mask) bool {
-			if needsSingleNode && m.count() != 1 {
-				return false
-			}
-			return isPreferredByAll(all, m)
-		})
-	}
+	nodes := preferredNodes(k, all, needsSingleNode)
 	switch {
 	case needsSingleNode && nodes == k.allNodes(): // under this policy, the kubelet turns "all nodes" into "no affinity"
 		return affinity{preferred: true}, true
@@ -242,6 +234,20 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 		return affinity{nodes: k.bestEffortAffinity(all)}, true
 	}
 	return affinity{}, false
+}
+
+// preferredNodes returns the smallest set of NUMA nodes that all resources prefer, or 0 if there is none. With
+// needsSingleNode, only sets of one node qualify. Without any hints it returns all nodes, even with needsSingleNode.
+func preferredNodes(k *Kubelet, all []hints, needsSingleNode bool) mask {
+	if len(all) == 0 {
+		return k.allNodes()
+	}
+	return k.bestMatch(k.commonNodes(all), func(m mask) bool {
+		if needsSingleNode && m.count() != 1 {
+			return false
+		}
+		return isPreferredByAll(all, m)
+	})
 }
 
 // bestEffortAffinity returns the NUMA nodes that the best-effort policy picks if no set is preferred by all resources.
