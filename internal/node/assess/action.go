@@ -198,17 +198,23 @@ func commandAction(kind Kind, command string, effect func(*node.Snapshot)) Actio
 // turns that on instead, which is taken to bring back all offline CPUs.
 func onlineAction(snap *node.Snapshot, cpus []int) Action {
 	requested := cpuset.New(cpus...)
-	command := "sudo chcpu -e " + requested.String()
+	var a Action
 	if snap.Machine.NoSMT { // one switch brings back the second thread of every core
-		cpus = slices.Concat(cpus, snap.Machine.Offline)
-		command = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
+		const enableSMT = "echo on | sudo tee /sys/devices/system/cpu/smt/control"
+		a = commandAction(OnlineCPUs, enableSMT, onlineEffect(slices.Concat(cpus, snap.Machine.Offline)))
+	} else {
+		a = commandAction(OnlineCPUs, "sudo chcpu -e "+requested.String(), onlineEffect(cpus))
 	}
-	a := commandAction(OnlineCPUs, command, func(n *node.Snapshot) {
-		stillOffline := cpulist.New(cpus).Intersect(cpulist.New(n.Machine.Offline))
-		n.Machine = n.Machine.TurnOn(stillOffline)
-	})
 	a.CPUs = requested
 	return a
+}
+
+// onlineEffect returns the effect that turns on those of the CPUs that are still offline when it is applied.
+func onlineEffect(cpus []int) func(*node.Snapshot) {
+	return func(n *node.Snapshot) {
+		stillOffline := cpulist.New(cpus).Intersect(cpulist.New(n.Machine.Offline))
+		n.Machine = n.Machine.TurnOn(stillOffline)
+	}
 }
 
 // afterActions applies the actions to a copy of the node, and returns the scenario that results. Actions without a

@@ -67,31 +67,46 @@ func deletesBottlerocketSetting(a Action) bool {
 // If the edit would have to delete a setting, the instruction is to replace the node.
 func (ed editor) bottlerocketInstruction(a Action) string {
 	group, key, nested := strings.Cut(a.Field, ".")
-	name, value := "settings.kubernetes."+bottlerocketNames[group], strconv.Quote(a.Value)
-	switch {
+	setting := "settings.kubernetes." + bottlerocketNames[group]
 	// Bottlerocket has the options of the CPU policy as a list of those that are on.
-	case group == "cpuManagerPolicyOptions" && nested && a.Value == "true":
-		return fmt.Sprintf("with apiclient add %q to the list %s", key, name)
-	case group == "cpuManagerPolicyOptions" && nested:
-		return fmt.Sprintf("with apiclient take %q out of the list %s", key, name)
-	case group == "cpuManagerPolicyOptions" && a.Kind == RemoveConfig:
-		value = "[]"
-	case group == "topologyManagerPolicyOptions" && nested:
-		name, value = name+"."+key, a.Value+" (Bottlerocket 1.60 or later)"
-	case nested && strings.Contains(key, "."): // a key such as memory.available needs quotes
-		name += "." + strconv.Quote(key)
-	case nested:
-		name += "." + key
-	case group == "reservedMemory":
-		edited := ed.Node.Source.Edited([]config.Edit{*a.edit}, []string{ed.Start.Release})
-		value = ed.bottlerocketReservations(edited.Config().In(ed.Start.Release).ReservedMemory)
-	case group == "maxPods": // a number takes no quotes
-		value = a.Value
+	if group == "cpuManagerPolicyOptions" && nested {
+		if a.Value == "true" {
+			return fmt.Sprintf("with apiclient add %q to the list %s", key, setting)
+		}
+		return fmt.Sprintf("with apiclient take %q out of the list %s", key, setting)
+	}
+	if nested {
+		setting += "." + bottlerocketKey(group, key)
 	}
 	if deletesBottlerocketSetting(a) {
-		return "replace the node with one that does not have " + name + ", because Bottlerocket's API cannot delete a setting"
+		return "replace the node with one that does not have " + setting + ", because Bottlerocket's API cannot delete a setting"
 	}
-	return "with apiclient set " + name + " to " + value
+	return "with apiclient set " + setting + " to " + ed.bottlerocketValue(a)
+}
+
+// bottlerocketKey returns a key of the field group as it is written in the name of a setting. A key with a dot, such as
+// memory.available, gets quotes, unless it is an option of the topology policy.
+func bottlerocketKey(group, key string) string {
+	if strings.Contains(key, ".") && group != "topologyManagerPolicyOptions" {
+		return strconv.Quote(key)
+	}
+	return key
+}
+
+// bottlerocketValue returns the new value of the setting that an action edits, as the instruction prints it.
+func (ed editor) bottlerocketValue(a Action) string {
+	switch {
+	case a.Field == "cpuManagerPolicyOptions" && a.Kind == RemoveConfig:
+		return "[]"
+	case strings.HasPrefix(a.Field, "topologyManagerPolicyOptions."):
+		return a.Value + " (Bottlerocket 1.60 or later)"
+	case a.Field == "reservedMemory":
+		edited := ed.Node.Source.Edited([]config.Edit{*a.edit}, []string{ed.Start.Release})
+		return ed.bottlerocketReservations(edited.Config().In(ed.Start.Release).ReservedMemory)
+	case a.Field == "maxPods": // a number takes no quotes
+		return a.Value
+	}
+	return strconv.Quote(a.Value)
 }
 
 // bottlerocketReservations returns the JSON value of Bottlerocket's setting for reservedMemory that results in the

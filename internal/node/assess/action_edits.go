@@ -111,12 +111,7 @@ func placeOf(n *node.Snapshot, field string) config.Place {
 //
 // where is a phrase for the instruction. file is the path of the file to edit, or "" if there is no such file.
 func persistentLocation(n *node.Snapshot, place config.Place) (where, file string) {
-	file = place.File
-	if place.Flag != "" {
-		file = n.FlagFile(place.Flag)
-	} else if file == "" && n.Origin == node.Presumed { // the command line is unknown, so the usual file is assumed
-		file = node.ConfigFile
-	}
+	file = fileOfPlace(n, place)
 	switch {
 	case file != "" && !n.IsGenerated(file):
 		return file, file
@@ -128,6 +123,18 @@ func persistentLocation(n *node.Snapshot, place config.Place) (where, file strin
 		return "a drop-in in " + n.Source.Dir.Name, ""
 	}
 	return "a configuration file that --config names", ""
+}
+
+// fileOfPlace returns the path of the file that has the setting or flag at place, even if the node generates that file.
+// It returns "" if no such file is known.
+func fileOfPlace(n *node.Snapshot, place config.Place) string {
+	switch {
+	case place.Flag != "":
+		return n.FlagFile(place.Flag)
+	case place.File == "" && n.Origin == node.Presumed: // the command line is unknown, so the usual file is assumed
+		return node.ConfigFile
+	}
+	return place.File
 }
 
 // locationOf names the place where an operator changes a field.
@@ -163,7 +170,7 @@ func respellAction(snap *node.Snapshot, m config.Misspelling) Action {
 }
 
 // settingActions returns the actions that make the user's --set changes in the node's configuration. It skips a change
-// if the node already has that value, or if one of the actions in others edits the same field.
+// if a later --set overrides it, if one of the actions in others edits the same field, or if the node already has that value.
 func (ed editor) settingActions(others []Action) (actions []Action) {
 	for i, setting := range ed.Settings {
 		field, value, _ := strings.Cut(setting, "=")
@@ -228,9 +235,11 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 		}
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
-	place := placeOf(ed.Node, p.Field)
+	var place config.Place
 	if p.Cause == problem.BadValue { // the problem names the file that has the value
 		place = config.Place{File: p.File}
+	} else {
+		place = placeOf(ed.Node, p.Field)
 	}
 	where, file := persistentLocation(ed.Node, place)
 	setting := cmp.Or(p.Field, "the setting that the kubelet refuses")

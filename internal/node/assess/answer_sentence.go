@@ -71,7 +71,7 @@ func mainReason(a *Answer) string {
 }
 
 // goodSentence returns the first line of a good answer, without its subject. It says that running pods keep their
-// assignments only if ckpt has compared those with the containers. A line about the whole node also says what the
+// assignments only if ckpt has seen that the containers match them. A line about the whole node also says what the
 // prediction rests on, unless the running kubelet is the basis.
 func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
@@ -92,7 +92,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	switch {
 	case looksNew && podsMayRun: // whatever the basis, say that there were no files to check such pods against
 		return " will start" + with + ", judging by its resource settings. It has no state files yet."
-	case !an.hasComparedAssignments():
+	case !an.sawAssignmentsMatch():
 		return starts + "."
 	case basis != ByRunningKubelet:
 		return starts + ". Running pods keep their CPUs, memory and devices."
@@ -100,9 +100,9 @@ func (an answerer) goodSentence(basis Basis) string {
 	return starts + ", and running pods keep their CPUs, memory and devices."
 }
 
-// hasComparedAssignments reports whether the state files have assignments, and the running containers were seen to
+// sawAssignmentsMatch reports whether the state files have assignments, and the running containers were seen to
 // match them.
-func (an answerer) hasComparedAssignments() bool {
+func (an answerer) sawAssignmentsMatch() bool {
 	return an.Node.Running.HasRunningPods() && hasAssignments(an.Node) && !an.mismatched
 }
 
@@ -206,10 +206,6 @@ func summaryOf(reasons []Problem) string {
 	if !reasons[0].Stops {
 		return "pods are at risk for " + words.Count(len(reasons), "reason", "reasons")
 	}
-	var subjects []string
-	for _, p := range reasons {
-		subjects = addOnce(subjects, subjectOf(p))
-	}
 	// Ignored pod-level CPUs have the same finding as changed CPUs, although the machine is as before.
 	ignoresCPUs := slices.ContainsFunc(reasons, func(p Problem) bool { return p.Cause == problem.CPUsIgnored })
 	switch {
@@ -219,6 +215,10 @@ func summaryOf(reasons []Problem) string {
 		return "its state files were written for other settings"
 	case areAllDamagedFiles(reasons):
 		return fmt.Sprintf("%d state files are damaged", len(reasons))
+	}
+	var subjects []string
+	for _, p := range reasons {
+		subjects = addOnce(subjects, subjectOf(p))
 	}
 	return "there are problems with " + words.And(subjects...)
 }

@@ -81,17 +81,11 @@ func (an answerer) uncheckedContainerNotes(a *Answer) (notes []string) {
 // wordBad returns the text of a bad answer apart from its first line: the causes, costs, instructions and notes.
 func wordBad(a *Answer) Wording {
 	w := Wording{Fix: instructionTexts(a.Actions), Costs: a.advice.costs}
-	// The headlines become w.Clauses, in which those that stop the kubelet come first.
-	var stopHeadlines, lossHeadlines []string
 	problems := mergeGateProblems(a.Problems)
+	w.Clauses = distinctHeadlines(problems)
 	firstLineIsSummary := len(mainReasons(a)) > 1
 	for _, p := range problems {
-		if p.Stops {
-			stopHeadlines = addOnce(stopHeadlines, p.headline)
-		} else {
-			lossHeadlines = addOnce(lossHeadlines, p.headline)
-		}
-		if p.causeIsGeneral && len(problems) > 1 {
+		if p.causeIsGeneral && len(problems) > 1 { // a general explanation is printed only for a node's sole problem
 			p.cause = ""
 		}
 		w.addCauseOf(p, a.Stops, firstLineIsSummary)
@@ -103,11 +97,23 @@ func wordBad(a *Answer) Wording {
 	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
-	w.Clauses = addOnce(slices.Clone(stopHeadlines), lossHeadlines...)
 	if a.Gap != nil {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w
+}
+
+// distinctHeadlines returns each headline of the problems once. Those of problems that stop the kubelet come first.
+func distinctHeadlines(problems []Problem) []string {
+	var stopHeadlines, lossHeadlines []string
+	for _, p := range problems {
+		if p.Stops {
+			stopHeadlines = addOnce(stopHeadlines, p.headline)
+		} else {
+			lossHeadlines = addOnce(lossHeadlines, p.headline)
+		}
+	}
+	return addOnce(stopHeadlines, lossHeadlines...)
 }
 
 // addCauseOf adds the row that explains the problem p. The row has one of these forms:
@@ -125,9 +131,10 @@ func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
 	detailsReplaceHeadline := p.sumsUpDetails // the caller adds a row for each detail
 	needsHeadline := isHiddenBySummary && !detailsReplaceHeadline
 	harmsPodsOnceStarted := kubeletStops && !p.Stops
-	row := p.cause
+	var row string
 	switch {
 	case p.headline == "": // there is nothing to put before the cause
+		row = p.cause
 	case needsHeadline && p.cause == "":
 		row = headlineAsRow(p)
 		// SentenceWithReasons has this headline too. Record that, so that the row is not printed below that sentence.
@@ -136,6 +143,8 @@ func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
 		row = headlineAsRow(p) + ": " + p.cause
 	case harmsPodsOnceStarted && p.cause != "":
 		row = separateProblem + p.headlineOnceStarted() + ", because " + p.cause
+	default:
+		row = p.cause
 	}
 	w.Causes = addOnce(w.Causes, row)
 }
