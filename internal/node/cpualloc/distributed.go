@@ -146,15 +146,19 @@ func (d *distributor) bestChoice(nodeCount int) (choice, error) {
 		if err != nil {
 			return choice{}, err
 		}
-		better := candidate.balance < best.balance
-		if d.preferOneSocket && candidate.oneSocket != best.oneSocket {
-			better = candidate.oneSocket
-		}
-		if fits := candidate.nodes != nil; fits && better {
+		if fits := candidate.nodes != nil; fits && d.prefers(candidate, best) {
 			best = candidate
 		}
 	}
 	return best, nil
+}
+
+// prefers reports whether the kubelet would replace its best choice so far with candidate. In a tie it keeps best.
+func (d *distributor) prefers(candidate, best choice) bool {
+	if d.preferOneSocket && candidate.oneSocket != best.oneSocket {
+		return candidate.oneSocket
+	}
+	return candidate.balance < best.balance
 }
 
 // spendBudget charges the search for evaluating one combination of NUMA nodes, which costs one step for each node with

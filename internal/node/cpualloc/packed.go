@@ -300,8 +300,11 @@ func (t *Topology) takePacked(free []cpuPlace, need int, o takeOptions) ([]int, 
 	if a.need >= 1 {
 		a.takeSingleCPUs()
 	}
-	if a.need >= 1 || a.crash != nil {
+	if a.crash != nil {
 		return nil, a.crash
+	}
+	if a.need >= 1 {
+		return nil, nil
 	}
 	return a.taken, nil
 }

@@ -73,19 +73,23 @@ type CDIDirectory map[string][]string
 //
 // allFilesRead says whether dirs cover every CDI file. Only then is a device that was not found known to be undefined.
 func FindCDIDevice(id string, dirs []CDIDirectory, allFilesRead bool) CDIDevice {
-	device := CDIDevice{ID: id}
-	if allFilesRead {
-		device.Definition = Undefined
-	}
+	var firstDefinition []string
 	for _, dir := range dirs {
-		switch files := dir[id]; {
-		case len(files) > 1:
+		files := dir[id]
+		if len(files) > 1 {
 			return CDIDevice{ID: id, Definition: Conflicting, Files: files}
-		case len(files) == 1 && device.Definition != Defined:
-			device = CDIDevice{ID: id, Definition: Defined, Files: files}
+		}
+		if len(files) == 1 && firstDefinition == nil {
+			firstDefinition = files
 		}
 	}
-	return device
+	switch {
+	case firstDefinition != nil:
+		return CDIDevice{ID: id, Definition: Defined, Files: firstDefinition}
+	case allFilesRead:
+		return CDIDevice{ID: id, Definition: Undefined}
+	}
+	return CDIDevice{ID: id, Definition: DefinitionUnknown}
 }
 
 var (

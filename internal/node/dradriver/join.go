@@ -85,9 +85,7 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 		s.Checkpoint = drivers.take(claimKey{s.Driver, s.UID})
 		all = append(all, s)
 	}
-	notInKubelet := RecordUnknown
 	if state != nil {
-		notInKubelet = RecordMissing
 		claims := state.List()
 		all = slices.Grow(all, len(claims))
 		for _, claim := range claims {
@@ -96,9 +94,14 @@ func Join(state *kubelet.DRAState, checkpoints map[string]Checkpoint, e Evidence
 			}
 		}
 	}
-	for key, claim := range drivers.claims { // those that remain are the ones that the kubelet lacks
-		add(Status{UID: key.uid, Name: claim.Name, Driver: key.driver, Kubelet: notInKubelet, Devices: claim.Devices,
-			Pods: []string{}, CDI: []CDIDevice{}})
+	// add has taken the kubelet's claims out of the index, so those that remain are known only from their driver.
+	for key, claim := range drivers.claims {
+		s := Status{UID: key.uid, Name: claim.Name, Driver: key.driver, Kubelet: RecordUnknown, Devices: claim.Devices,
+			Pods: []string{}, CDI: []CDIDevice{}}
+		if state != nil {
+			s.Kubelet = RecordMissing
+		}
+		add(s)
 	}
 	sort.Slice(all, func(i, j int) bool { // unlike slices.SortFunc, this does not copy what it compares
 		a, b := &all[i], &all[j]

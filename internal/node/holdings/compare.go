@@ -208,11 +208,7 @@ func (c *comparison) compareSharedCPUs(pod string, ctr running.Container, needsE
 // The container must run on exactly these. needsEntries says that the pod is Guaranteed and is known to get CPUs per container.
 // In that case, the number of assigned CPUs must also equal the container's request.
 func (c *comparison) compareExclusiveCPUs(pod string, ctr running.Container, assigned cpuset.CPUSet, needsEntries bool) {
-	// Normally, report the cpuset that the kernel grants. If the container was configured with a wrong one, report that instead.
-	observed := c.actualCPUs(ctr)
-	if configured := ctr.CPUs; !configured.IsEmpty() && !configured.Equals(assigned) {
-		observed = configured
-	}
+	observed := c.cpusToReport(ctr, assigned)
 	requested := c.requestedCPUs(pod, ctr)
 	mismatch := Mismatch{Pod: pod, Container: ctr.Name, Recorded: assigned, Observed: observed,
 		Requested: uint64(requested), Assigned: uint64(assigned.Size())}
@@ -228,6 +224,15 @@ func (c *comparison) compareExclusiveCPUs(pod string, ctr running.Container, ass
 	if needsEntries && requested != assigned.Size() && !isPlatformPod {
 		c.addMismatch(OtherCPUCount, mismatch)
 	}
+}
+
+// cpusToReport returns the cpuset to compare with a container's assigned CPUs. That is normally the one on which it can
+// run. A wrongly configured cpuset takes precedence, because it is a mismatch whatever the kernel grants.
+func (c *comparison) cpusToReport(ctr running.Container, assigned cpuset.CPUSet) cpuset.CPUSet {
+	if configured := ctr.CPUs; !configured.IsEmpty() && !configured.Equals(assigned) {
+		return configured
+	}
+	return c.actualCPUs(ctr)
 }
 
 // requestedCPUs returns how many whole CPUs a container requests, or 0 if its request is not a whole number. It prefers
@@ -265,20 +270,12 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 	mismatch := Mismatch{Pod: pod.UID, Container: ctr.Name, Observed: ctr.EffectiveMems, Requested: ctr.Memory["memory"]}
 	needsEntry := needsEntries && mismatch.Requested > 0 // an ephemeral container requests nothing
 	if entries[ctr.Name] == nil {
-		// If the file has changed recently, the kubelet may be about to write the missing entry, so it is not reported yet.
-		// But no entry is on its way for a container that has existed for some time and was never bound to NUMA nodes.
-		isOldAndUnbound := len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created)
-		if needsEntry && (c.isSettled() || isOldAndUnbound) {
+		if needsEntry && !c.memoryEntryMayBePending(ctr) {
 			c.addMismatch(NoMemoryEntry, mismatch)
 		}
 		return
 	}
-	for _, block := range entries[ctr.Name] {
-		mismatch.Recorded = mismatch.Recorded.Union(cpuset.New(block.NUMAAffinity...))
-		if block.Type == "memory" {
-			mismatch.Assigned += block.Size
-		}
-	}
+	mismatch.Recorded, mismatch.Assigned = nodesAndOrdinaryBytes(entries[ctr.Name])
 	// The kubelet sets cpuset.mems only when it creates a container, so there is nothing to wait for.
 	if !mismatch.Observed.IsEmpty() && !mismatch.Observed.Equals(mismatch.Recorded) {
 		c.addMismatch(OtherNUMANodes, mismatch)
@@ -292,6 +289,26 @@ func (c *comparison) compareMemory(pod running.Pod, ctr running.Container, needs
 	if needsEntry && (tooMuch || tooLittle) {
 		c.addMismatch(OtherMemorySize, mismatch)
 	}
+}
+
+// memoryEntryMayBePending reports whether the kubelet may be about to write a container's missing memory entry, because
+// the state files have changed recently. No entry is on its way for a container that has existed for some time and was
+// never bound to NUMA nodes.
+func (c *comparison) memoryEntryMayBePending(ctr running.Container) bool {
+	isOldAndUnbound := len(ctr.NUMANodes) == 0 && c.hadTimeToReconcile(ctr.Created)
+	return !c.isSettled() && !isOldAndUnbound
+}
+
+// nodesAndOrdinaryBytes sums up a container's memory entry. The NUMA nodes are those of all blocks, but the bytes leave out
+// hugepages.
+func nodesAndOrdinaryBytes(blocks []kubelet.Block) (nodes cpuset.CPUSet, bytes uint64) {
+	for _, block := range blocks {
+		nodes = nodes.Union(cpuset.New(block.NUMAAffinity...))
+		if block.Type == "memory" {
+			bytes += block.Size
+		}
+	}
+	return nodes, bytes
 }
 
 // mayBeInitializing reports whether a pod may still be running an init container, because some container among its

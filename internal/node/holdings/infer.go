@@ -80,24 +80,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 	if s.Allocated != nil {
 		admitted = s.Allocated.ByPod()
 	}
-	var pods []running.Pod // those whose containers get assignments
-	for _, pod := range o.Pods {
-		if pod.Unknown != "" {
-			inf.addAmbiguity(pod.UID, WholePod, pod.Unknown)
-		}
-		resources, resourcesKnown := admitted[pod.UID]
-		hasPodLevelAssignment := s.WholePods && resources.PodLevelResources != nil
-		mayHavePodLevelAssignment := s.WholePods && !resourcesKnown
-		if hasPodLevelAssignment || mayHavePodLevelAssignment {
-			inf.addAmbiguity(pod.UID, WholePod, "cgroups do not show pod-level assignments")
-		}
-		// A pod with a pod-level assignment gets no inferred assignments. A file that was rebuilt from them would have
-		// entries for the pod's containers but none for the pod, and the kubelet would never free those entries. A pod that
-		// only may have one is treated like an ordinary pod, and its ambiguity makes a repair report it as at risk.
-		if !hasPodLevelAssignment {
-			pods = append(pods, pod)
-		}
-	}
+	pods := inf.screenPods(o.Pods, admitted, s.WholePods)
 	isStartingOrLeaving := func(pod string, ctr running.Container) bool {
 		// A pod that is deleted by force leaves allocated_pods_state before its containers end. Its absence from that file
 		// shows this only if the file is intact.
@@ -112,6 +95,31 @@ func (s Setup) infer(o *Observed) *Inferred {
 		inf.addHugePages(pods, admitted)
 	}
 	return inf
+}
+
+// screenPods returns the pods whose containers get inferred assignments. It records an ambiguity for each pod that is
+// marked as unknown, or that may have a pod-level assignment. admitted is the content of allocated_pods_state, and
+// wholePods is [Setup.WholePods].
+func (inf *Inferred) screenPods(all []running.Pod, admitted map[string]kubelet.PodResources, wholePods bool) []running.Pod {
+	var pods []running.Pod
+	for _, pod := range all {
+		if pod.Unknown != "" {
+			inf.addAmbiguity(pod.UID, WholePod, pod.Unknown)
+		}
+		resources, resourcesKnown := admitted[pod.UID]
+		hasPodLevelAssignment := wholePods && resources.PodLevelResources != nil
+		mayHavePodLevelAssignment := wholePods && !resourcesKnown
+		if hasPodLevelAssignment || mayHavePodLevelAssignment {
+			inf.addAmbiguity(pod.UID, WholePod, "cgroups do not show pod-level assignments")
+		}
+		// A pod with a pod-level assignment gets no inferred assignments. A file that was rebuilt from them would have
+		// entries for the pod's containers but none for the pod, and the kubelet would never free those entries. A pod that
+		// only may have one is treated like an ordinary pod, and its ambiguity makes a repair report it as at risk.
+		if !hasPodLevelAssignment {
+			pods = append(pods, pod)
+		}
+	}
+	return pods
 }
 
 // addAmbiguity records why both the CPUs and the memory of a container are unknown, unless that is recorded already. An

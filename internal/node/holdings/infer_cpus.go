@@ -44,8 +44,8 @@ func (inf *Inferred) isAssignable(cpus cpuset.CPUSet, asked int) bool {
 // If a cpuset may be either exclusive or the shared pool, the container gets an ambiguity about its CPUs, and an assignment
 // with only its memory. Containers that claim the same CPU get an ambiguity about both, and no assignment.
 func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr running.Container) bool) {
-	unclear := map[int]running.Container{} // by index in inf.Assignments; decided once all clear assignments are known
-	owners := map[int]Assignment{}         // by CPU
+	unassignable := map[int]running.Container{} // by index in inf.Assignments
+	owners := map[int]Assignment{}              // by CPU
 	for _, pod := range pods {
 		for _, ctr := range pod.Containers {
 			if !ctr.Runs {
@@ -57,7 +57,8 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 			switch {
 			case ctr.Asked == 0: // it requests no whole CPUs, so it runs in the shared pool
 			case !inf.isAssignable(ctr.CPUs, ctr.Asked):
-				unclear[len(inf.Assignments)] = ctr
+				indexOnceAppended := len(inf.Assignments)
+				unassignable[indexOnceAppended] = ctr
 			case inf.mayBeStrictSharedPool(ctr):
 				inf.addCPUAmbiguity(a, mayBePoolFormat, ctr.CPUs)
 			default:
@@ -68,7 +69,8 @@ func (inf *Inferred) addRunning(pods []running.Pod, inFlux func(pod string, ctr 
 		}
 	}
 	inf.unassigned = inf.unassigned.Difference(cpuset.New(sorted.Keys(owners)...))
-	for i, ctr := range sorted.All(unclear) {
+	// These cpusets may be the shared pool, which can be recognised only now that the unassigned CPUs are known.
+	for i, ctr := range sorted.All(unassignable) {
 		inf.resolveUnassignable(&inf.Assignments[i], ctr)
 	}
 	inf.Assignments = slices.DeleteFunc(inf.Assignments, inf.isWhollyAmbiguous) // those that claim the same CPU
@@ -314,8 +316,9 @@ func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.C
 	if why := inf.whyUnavailable(outsidePod); why != "" {
 		return why
 	}
-	if outsidePod.Intersection(shared).IsEmpty() {
-		return ""
+	isBackInSharedPool := !outsidePod.Intersection(shared).IsEmpty()
+	if !isBackInSharedPool {
+		return "" // the container keeps its CPUs
 	}
 	// A container that will not run again needs no particular CPUs. The topology manager only wants an entry of the
 	// requested size, so take that many from the pod's own.
