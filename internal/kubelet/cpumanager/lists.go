@@ -64,7 +64,7 @@ func (Kind) TooLarge(blob []byte) string {
 }
 
 // countCPUsInJSON counts the CPUs in the strings of a JSON text, as if each were a cpuset. It stops once the total is above
-// maxCPUs. A string that looks like embedded JSON is searched too if searchEmbedded is set, and is otherwise skipped.
+// maxCPUs. If searchEmbedded is set, it also searches the strings that look like embedded JSON.
 func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 	for total <= maxCPUs {
 		_, afterQuote, found := bytes.Cut(blob, []byte(`"`))
@@ -76,14 +76,14 @@ func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 		if !isValid {
 			continue
 		}
-		isEmbeddedJSON := strings.ContainsAny(text, `"{`)
-		switch {
-		case isEmbeddedJSON && searchEmbedded:
+		count := countCPUs(text)
+		if searchEmbedded && strings.ContainsAny(text, `"{`) {
+			// The string may still be a damaged cpuset, such as "0-999999999,{". The parser expands that range before it
+			// meets the brace, so the larger of both counts applies.
 			const searchDeeper = false // no file embeds JSON twice
-			total += countCPUsInJSON([]byte(text), searchDeeper)
-		case !isEmbeddedJSON:
-			total += countCPUs(text)
+			count = max(count, countCPUsInJSON([]byte(text), searchDeeper))
 		}
+		total += count
 	}
 	return total
 }
