@@ -3,6 +3,7 @@ package kubelet
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -118,6 +119,26 @@ func TestDiagnoseBytes(t *testing.T) {
 	t.Logf("all: %d edits, path found %.3f %%, old value first %.3f %%", all, percent(found, all), percent(first, all))
 	if percent(found, all) < 99.5 || percent(first, all) < 99.5 {
 		t.Errorf("of %d edits, the path of %.2f %% was found, and the old value of %.2f %% stood first", all, percent(found, all), percent(first, all))
+	}
+}
+
+// encoding/json also decodes a list of numbers into a []byte. The diagnosis then has no base64 text to correct.
+func TestDiagnoseBytesWrittenAsNumbers(t *testing.T) {
+	intact := goldenByFile(t, "device/1.29/2resources-numa.json").read(t)
+	response := Judge(intact, Options{}).Content.(*DeviceState).PodDeviceEntries[0].AllocResp
+	asBase64 := `"` + base64.StdEncoding.EncodeToString(response) + `"`
+	for _, damagedIndex := range []int{0, 10, len(response) - 1} {
+		damaged := bytes.Clone(response)
+		damaged[damagedIndex] ^= 1
+		asNumbers := strings.ReplaceAll(fmt.Sprint(damaged), " ", ",")
+		blob := bytes.Replace(intact, []byte(asBase64), []byte(asNumbers), 1)
+		if state := Judge(blob, Options{}).State; state != StateCorrupt {
+			t.Fatalf("byte %d: the file is %s, want it corrupt", damagedIndex, state)
+		}
+		got := Diagnose(t.Context(), blob, DiagnoseOptions{})
+		if len(got) == 0 || got[0].Was != nil {
+			t.Errorf("byte %d: got %+v, want an explanation without an original", damagedIndex, got)
+		}
 	}
 }
 

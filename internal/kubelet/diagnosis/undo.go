@@ -90,7 +90,11 @@ func (d *document) locate(c change) (change, bool) {
 	case inFile == nil: // a dump shows every field, but the file may omit one
 		return d.restoreField(c)
 	case isGroup: // the original is the file's base64 string, with the group's four characters put back
-		c.what, c.old = changedJSON, jsontree.Quote(withBase64Group(inFile.Value, c.at.Index, c.old))
+		original, ok := withBase64Group(inFile.Value, c.at.Index, c.old)
+		if !ok {
+			return c, false
+		}
+		c.what, c.old = changedJSON, jsontree.Quote(original)
 	case c.what == changedValue: // a string needs its quotes in the file
 		c.what, c.old = changedJSON, c.oldJSON()
 	}
@@ -108,12 +112,17 @@ func (d *document) locate(c change) (change, bool) {
 	return c, true
 }
 
-// withBase64Group returns encoded with group in place of the four characters that have the given group index.
-func withBase64Group(encoded string, index int, group string) string {
+// withBase64Group returns encoded with group in place of the four characters that have the given group index. It
+// returns false if encoded has no such group. That happens if the file has the bytes as a list of numbers, which
+// encoding/json accepts too.
+func withBase64Group(encoded string, index int, group string) (string, bool) {
 	const groupLength = 4
 	from := groupLength * index
+	if from >= len(encoded) {
+		return "", false
+	}
 	to := min(from+groupLength, len(encoded))
-	return encoded[:from] + group + encoded[to:]
+	return encoded[:from] + group + encoded[to:], true
 }
 
 // oldJSON returns the original value of c as JSON. For a missing map entry, that is an object with only this entry.
