@@ -77,43 +77,45 @@ func (r *record) place() Place {
 //
 // Place.Time, which is shown to the user, comes from the same source. The exception is a klog header: it has no year or time
 // zone, and is shown only if the prefix has no time.
-func (r *record) loggedAt() (p Place) {
-	if inPrefix := anyTime.Find(r.prefix); inPrefix != nil {
-		p.Time = string(inPrefix)
-		p.prefixAt = parseTime(p.Time)
+func (r *record) loggedAt() Place {
+	inPrefix := string(anyTime.Find(r.prefix))
+	var prefixAt time.Time
+	if inPrefix != "" {
+		prefixAt = parseTime(inPrefix)
 	}
-	if byKlog, err := time.Parse("0102 15:04:05", firstGroup(klogTime, r.text)); err == nil {
-		if p.Time == "" {
-			p.Time = byKlog.Format("Jan 02 15:04:05")
+	if at, err := time.Parse("0102 15:04:05", firstGroup(klogTime, r.text)); err == nil {
+		shown := inPrefix
+		if shown == "" {
+			shown = at.Format("Jan 02 15:04:05")
 		}
-		if !p.prefixAt.IsZero() { // klog prints no year, so take that of the prefix
-			byKlog = byKlog.AddDate(p.prefixAt.Year(), 0, 0)
+		if !prefixAt.IsZero() { // klog prints no year, so take that of the prefix
+			at = at.AddDate(prefixAt.Year(), 0, 0)
 		}
-		p.at, p.source = byKlog, fromKlogHeader
-		return p
+		return Place{Time: shown, at: at, source: fromKlogHeader, prefixAt: prefixAt}
 	}
 	if digits := firstGroup(jsonTime, head(r.text)); digits != "" {
-		const digitsOfMillis = 13 // a time in seconds has 10
-		// Appending three zeros converts seconds to milliseconds. A time that is in milliseconds already loses them again.
-		millis, _ := strconv.ParseInt((digits + "000")[:digitsOfMillis], 10, 64)
-		p.at, p.source = time.UnixMilli(millis).UTC(), fromJSONField
-		p.Time = p.at.Format(time.RFC3339)
-		return p
+		at := parseUnixTime(digits)
+		return Place{Time: at.Format(time.RFC3339), at: at, source: fromJSONField, prefixAt: prefixAt}
 	}
 	// kubectl prints only the age of an event. Counting back from an invented moment makes two ages comparable.
 	if groups := eventAge.FindStringSubmatch(string(head(r.text))); groups != nil {
 		age := groups[1] + groups[2] // as kubectl get or kubectl describe places it; only one is set
-		p.at, p.source = listingTime.Add(-parseAge(age)), fromEventAge
-		p.Time = age + " ago"
-		return p
+		return Place{Time: age + " ago", at: listingTime.Add(-parseAge(age)), source: fromEventAge, prefixAt: prefixAt}
 	}
-	if p.Time != "" {
-		p.at, p.source = p.prefixAt, fromPrefix
-		return p
+	if inPrefix != "" {
+		return Place{Time: inPrefix, at: prefixAt, source: fromPrefix, prefixAt: prefixAt}
 	}
-	p.Time = string(anyTime.Find(head(r.text)))
-	p.at, p.source = parseTime(p.Time), fromText
-	return p
+	inText := string(anyTime.Find(head(r.text)))
+	return Place{Time: inText, at: parseTime(inText), source: fromText}
+}
+
+// parseUnixTime parses a Unix time that has 10 digits for seconds, or 13 for milliseconds. The result is in UTC.
+func parseUnixTime(digits string) time.Time {
+	n, _ := strconv.ParseInt(digits, 10, 64) // 13 digits cannot overflow
+	if inSeconds := len(digits) == 10; inSeconds {
+		return time.Unix(n, 0).UTC()
+	}
+	return time.UnixMilli(n).UTC()
 }
 
 // parseTime parses a time in any of the layouts that logs use. It returns the zero time if none fits.

@@ -49,29 +49,32 @@ func (r *record) read(m match) Finding {
 // is left out of both the values and the quotation.
 func (r *record) readValues(m match, values message.Values) (quote string, lacksValue bool) {
 	phraseEnd := 0 // where the previous phrase ends in r.text
-	for i, g := range m.gaps {
-		var gapText, phrase string
-		if isLastGap := i == len(m.phrases); isLastGap {
-			gapText = g.readTrailing(r, string(r.text[phraseEnd:]), values)
-		} else {
-			from, to := r.span(m, i)
-			gapText, phrase = string(r.text[phraseEnd:from]), string(r.text[from:to])
-			phraseEnd = to
-			if i == 0 {
-				gapText = g.leadingPart(gapText)
-			}
-			g.readWords(gapText, values)
+	for i := range m.phrases {
+		g := m.gaps[i] // the gap before this phrase
+		from, to := r.span(m, i)
+		gapText := string(r.text[phraseEnd:from])
+		if i == 0 {
+			gapText = g.leadingPart(gapText)
 		}
-		isIncomplete := g.lacksValueIn(values)
-		// The empty name stands for a value that may be secret, so its text must not be quoted either.
-		mayShowSecret := slices.Contains(g.names, "") && onlyLetters(gapText) != ""
-		if isIncomplete || mayShowSecret {
-			gapText = " " + message.Omitted + " "
-		}
-		quote += gapText + phrase
-		lacksValue = lacksValue || isIncomplete
+		g.readWords(gapText, values)
+		quote += g.quotable(gapText, values) + string(r.text[from:to])
+		lacksValue = lacksValue || g.lacksValueIn(values)
+		phraseEnd = to
 	}
-	return quote, lacksValue
+	lastGap := m.gaps[len(m.phrases)]
+	trailingText := lastGap.readTrailing(r, string(r.text[phraseEnd:]), values)
+	return quote + lastGap.quotable(trailingText, values), lacksValue || lastGap.lacksValueIn(values)
+}
+
+// quotable returns text, which a record has in this gap, if it may be shown to the user. It returns an ellipsis instead
+// if one of the gap's values is missing from values, or if text may be secret.
+func (g gap) quotable(text string, values message.Values) string {
+	// The empty name stands for a value that may be secret.
+	mayShowSecret := slices.Contains(g.names, "") && onlyLetters(text) != ""
+	if g.lacksValueIn(values) || mayShowSecret {
+		return " " + message.Omitted + " "
+	}
+	return text
 }
 
 // lacksValueIn reports whether any named value of the gap is missing from values.
@@ -86,7 +89,7 @@ func (g gap) lacksValueIn(values message.Values) bool {
 
 // stateFile returns the name of the state file that the record's words point to, or "" if they point to none.
 func (r *record) stateFile() string {
-	for _, sign := range slices.Backward(fileSigns) { // the most reliable sign first
+	for _, sign := range fileSigns {
 		if r.hasWords(sign.letters) {
 			return sign.file
 		}
@@ -94,16 +97,16 @@ func (r *record) stateFile() string {
 	return ""
 }
 
-// fileSigns are the skeletons that show which state file a record is about. The most reliable sign comes last.
+// fileSigns are the skeletons that show which state file a record is about. The most reliable sign comes first.
 var fileSigns = []struct{ letters, file string }{
-	{"getorcreateoncheckpoint", "dra_manager_state"},
-	{"memorymanager", "memory_manager_state"},
-	{"cpumanager", "cpu_manager_state"},
-	{"kubeletinternalcheckpoint", "kubelet_internal_checkpoint"},
-	{"podstatusmanagerstate", "pod_status_manager_state"},
-	{"actuatedpodsstate", "actuated_pods_state"},
-	{"allocatedpodsstate", "allocated_pods_state"},
 	{"dramanagerstate", "dra_manager_state"},
+	{"allocatedpodsstate", "allocated_pods_state"},
+	{"actuatedpodsstate", "actuated_pods_state"},
+	{"podstatusmanagerstate", "pod_status_manager_state"},
+	{"kubeletinternalcheckpoint", "kubelet_internal_checkpoint"},
+	{"cpumanager", "cpu_manager_state"},
+	{"memorymanager", "memory_manager_state"},
+	{"getorcreateoncheckpoint", "dra_manager_state"},
 }
 
 // leadingPart returns what a record has of a message before the message's first literal phrase: a value, or punctuation. That is a
@@ -192,7 +195,7 @@ func (g gap) readTrailing(r *record, text string, values message.Values) string 
 		}
 		end = start + len(value)
 		if value == "" || r.mayHaveCut(value, text[end:]) {
-			break
+			return text[:end]
 		}
 		setValue(values, name, strings.TrimRight(value, quotes+".,:;)]}"))
 	}

@@ -246,7 +246,8 @@ func checkHugepages(list []Hugepages) error {
 // capacity and the numbers of sockets and CPUs follow from the nodes, unless the description overrides them. It fails
 // if one of those is out of range.
 func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (Machine, error) {
-	m := Machine{MemoryCapacity: d.MemoryCapacity, Sockets: d.NumSockets, CgroupV1: d.CgroupV1, Offline: sorted.Keys(offline)}
+	m := Machine{CgroupV1: d.CgroupV1, Offline: sorted.Keys(offline)}
+	var memory uint64
 	sockets := make(map[int]bool)
 	for _, described := range nodes {
 		node := Node{ID: described.ID, Memory: described.Memory, Hugepages: described.Hugepages, Distances: described.Distances}
@@ -259,15 +260,12 @@ func (d description) buildMachine(nodes []describedNode, offline map[int]bool) (
 			m.CPUs += len(online)
 			sockets[core.Socket] = true
 		}
-		if d.MemoryCapacity == 0 {
-			m.MemoryCapacity += node.Memory
-		}
+		memory += node.Memory
 		m.Nodes = append(m.Nodes, node)
 	}
 	slices.SortFunc(m.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
-	if m.Sockets == 0 {
-		m.Sockets = len(sockets)
-	}
+	m.MemoryCapacity = cmp.Or(d.MemoryCapacity, memory)
+	m.Sockets = cmp.Or(d.NumSockets, len(sockets))
 	if d.NumCores != nil {
 		m.CPUs = *d.NumCores
 	}
@@ -301,12 +299,11 @@ func decodeStrict(blob []byte, into any) error {
 		return fmt.Errorf("not JSON: %w at byte %d", err, syntax.Offset)
 	case errors.As(err, &mistyped):
 		// Go 1.27 names the field differently. Decode again in the old way, so that the text is the same with every Go version.
-		errors.As(oldjson.Unmarshal(blob, into), &mistyped)
-		if mistyped.Field == "" {
-			return fmt.Errorf("found a JSON %s where an object was expected", mistyped.Value)
+		var oldStyle *json.UnmarshalTypeError
+		if errors.As(oldjson.Unmarshal(blob, into), &oldStyle) {
+			return rewordTypeError(oldStyle)
 		}
-		field := strings.TrimPrefix(mistyped.Field, "regular.") // an embedded Go struct, which is not part of the JSON
-		return fmt.Errorf("field %q is a JSON %s, not %s", field, mistyped.Value, jsonType(mistyped.Type.Kind()))
+		return rewordTypeError(mistyped)
 	case err != nil:
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
 	}
@@ -314,4 +311,13 @@ func decodeStrict(blob []byte, into any) error {
 		return fmt.Errorf("unexpected text follows the JSON, at byte %d", dec.InputOffset())
 	}
 	return nil
+}
+
+// rewordTypeError returns an error that names the field and the expected type in terms of JSON, not of Go.
+func rewordTypeError(err *json.UnmarshalTypeError) error {
+	if err.Field == "" {
+		return fmt.Errorf("found a JSON %s where an object was expected", err.Value)
+	}
+	field := strings.TrimPrefix(err.Field, "regular.") // an embedded Go struct, which is not part of the JSON
+	return fmt.Errorf("field %q is a JSON %s, not %s", field, err.Value, jsonType(err.Type.Kind()))
 }

@@ -59,17 +59,23 @@ func checkMembers(blob []byte) error {
 // such as "sockets", the CPU must be one of theirs. If the description lists the nodes, any valid CPU number will do,
 // because ckpt debug machine leaves offline CPUs out of the nodes.
 func (d description) checkOffline(nodes []describedNode, offline map[int]bool) error {
-	limit := MaxCPUs
-	if len(d.NUMA) == 0 { // generated CPUs are numbered from 0
-		limit = 0
-		for _, n := range nodes {
-			limit += len(n.Cores) * countOrOne(d.ThreadsPerCore)
-		}
-	}
+	limit := d.cpuLimit(nodes)
 	for _, cpu := range sorted.Keys(offline) {
 		if cpu < 0 || cpu >= limit {
 			return fmt.Errorf("CPU %d is listed as offline, but the machine has no such CPU", cpu)
 		}
 	}
 	return nil
+}
+
+// cpuLimit returns the number that all CPUs of the described machine are below. nodes is the result of d.listNodes.
+func (d description) cpuLimit(nodes []describedNode) int {
+	if listsNodes := len(d.NUMA) > 0; listsNodes {
+		return MaxCPUs
+	}
+	generated := 0 // these CPUs are numbered from 0, without gaps
+	for _, n := range nodes {
+		generated += len(n.Cores) * countOrOne(d.ThreadsPerCore)
+	}
+	return generated
 }

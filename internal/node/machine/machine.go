@@ -80,16 +80,26 @@ func (m Machine) TurnOn(cpus []int) Machine {
 				nearest = &m.Nodes[i]
 			}
 		}
-		core := Core{Threads: []int{cpu}}
-		// The new core gets the next free ID, and the socket and uncore cache of the node's last core.
-		for _, c := range nearest.Cores {
-			core.ID = max(core.ID, c.ID+1)
-			core.Socket, core.Uncore = c.Socket, c.Uncore
-		}
+		core := nearest.newCore(cpu)
 		nearest.Cores = append(slices.Clip(nearest.Cores), core) // Clip forces a copy, so the original machine is unchanged
 		m.CPUs++
 	}
 	return m
+}
+
+// newCore returns a core that could be added to n, with cpu as its only thread. Its ID is above those of n's cores, and
+// it shares the socket and uncore cache of n's last core. If n has no cores, all three are 0.
+func (n Node) newCore(cpu int) Core {
+	core := Core{Threads: []int{cpu}}
+	if len(n.Cores) == 0 {
+		return core
+	}
+	for _, c := range n.Cores {
+		core.ID = max(core.ID, c.ID+1)
+	}
+	last := n.Cores[len(n.Cores)-1]
+	core.Socket, core.Uncore = last.Socket, last.Uncore
+	return core
 }
 
 // distanceByNumber returns the smallest difference between cpu and the number of a CPU in n; MaxCPUs if n has none.

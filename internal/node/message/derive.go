@@ -83,8 +83,8 @@ func deriveCPUDifference(v Values) {
 		return
 	}
 	var parts []string
-	if added := online.Difference(recorded); !added.IsEmpty() {
-		parts = append(parts, "lacks "+words.CPUs(added.String()))
+	if unrecorded := online.Difference(recorded); !unrecorded.IsEmpty() {
+		parts = append(parts, "lacks "+words.CPUs(unrecorded.String()))
 	}
 	if gone := recorded.Difference(online); !gone.IsEmpty() {
 		parts = append(parts, "has "+words.CPUs(gone.String())+", which the machine no longer has")

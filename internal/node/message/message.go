@@ -166,11 +166,8 @@ func (t Text) Split() (literals, names []string) {
 
 // Fill returns the text with each {name} replaced by the value of that name, or by [Omitted] if there is none.
 func (t Text) Fill(values Values) string {
-	return placeholder.ReplaceAllStringFunc(string(t), func(name string) string {
-		if value, known := values[strings.Trim(name, "{}")]; known {
-			return value
-		}
-		return Omitted
+	return placeholder.ReplaceAllStringFunc(string(t), func(nameInBraces string) string {
+		return values.orOmitted(strings.Trim(nameInBraces, "{}"))
 	})
 }
 
