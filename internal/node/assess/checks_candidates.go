@@ -163,8 +163,10 @@ func (ch checker) repairOf(p problem.Problem) *remedy.Change {
 	if !fixMayHelp || ch.fixPlan() == nil {
 		return nil
 	}
-	change := ch.Plan.Change(p.File)
-	if !hasFile { // look for a change that drops the entries of pods that are gone
+	var change *remedy.Change
+	if hasFile {
+		change = ch.Plan.Change(p.File)
+	} else { // look for a change that drops the entries of pods that are gone
 		change = findFirst(ch.Plan.Changes, func(c remedy.Change) bool { return remedy.Frees(&c) })
 	}
 	if change == nil {
@@ -191,19 +193,23 @@ func (ch checker) fixesWithoutLoss(p problem.Problem) bool {
 // problem p, or brings it nearer to a solution. The kubelet ignores a misspelt field, which can cause nearly any
 // problem.
 func (ch checker) spellingCandidates(p problem.Problem) (all []candidate) {
-	before := obstacle{Problem: p, at: ch}
 	for _, r := range ch.respellings() {
-		corrected := newChecker(r.corrected)
-		remaining := findFirst(corrected.problems(), func(other problem.Problem) bool { return idOf(other) == idOf(p) })
-		if remaining != nil {
-			after := obstacle{Problem: *remaining, at: corrected}
-			if !after.showsProgressSince(before) {
-				continue
-			}
+		if editHelps(p, ch, newChecker(r.corrected)) {
+			all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
 		}
-		all = append(all, changing(respellAction(ch.Node, r.Misspelling)))
 	}
 	return all
+}
+
+// editHelps reports whether an edit solves the problem p, or brings it nearer to a solution. before and after check the
+// node without and with the edit.
+func editHelps(p problem.Problem, before, after checker) bool {
+	remaining := findFirst(after.problems(), func(other problem.Problem) bool { return idOf(other) == idOf(p) })
+	if remaining == nil {
+		return true
+	}
+	unsolved := obstacle{Problem: *remaining, at: after}
+	return unsolved.showsProgressSince(obstacle{Problem: p, at: before})
 }
 
 // respectingQuestion filters the candidates for the problem p. It drops those that would take back a --set change,

@@ -76,7 +76,11 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 			undeleted: snap, mismatched: len(r.Mismatches) > 0}
 		r.Answers = append(r.Answers, qualifiedAnswerFor(s))
 	}
-	r.chooseMainAnswer()
+	r.Main = r.mainAnswer()
+	r.Outcome = r.Main.Outcome
+	if g := snap.Gaps.Denied(); g != nil && r.Outcome == Unknown {
+		r.Denied = g.Path
+	}
 	if len(o.Settings) > 0 { // for comparison, also simulate the starts without the --set changes
 		unchanged := in
 		unchanged.Config, unchanged.Gaps = snap.Configured, snap.Gaps
@@ -96,35 +100,35 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	return r, nil
 }
 
-// chooseMainAnswer sets r.Main to the answer that decides the outcome, and r.Outcome to that outcome. The main answer
-// is the worst one. Among equally bad ones it is that of the node's own release, or else the newest. If the outcome is
-// unknown because ckpt may not read a file, r.Denied is set to that file.
+// mainAnswer returns the answer that decides the outcome, which is normally the worst one.
 //
-// If the node's release is unknown and the releases have different outcomes, the main answer is a separate one with an
-// unknown outcome, or an answer about a broken file.
-func (r *Result) chooseMainAnswer() {
-	outcomesDiffer := false
-	for i := range r.Answers {
-		a := &r.Answers[i]
-		if a.Outcome != r.Answers[0].Outcome {
-			outcomesDiffer = true
-		}
-		if r.Main == nil || r.outranksMain(a) {
-			r.Main = a
+// If the node's release is unknown and the releases have different outcomes, it returns a separate answer that says
+// so. An answer about a broken file comes before that, because a broken file is worth reporting whatever the release is.
+func (r *Result) mainAnswer() *Answer {
+	outcomesDiffer := slices.ContainsFunc(r.Answers, func(a Answer) bool { return a.Outcome != r.Answers[0].Outcome })
+	if !r.AnyRelease || !outcomesDiffer {
+		return r.worstAnswer()
+	}
+	if a := r.newestAnswerOnBrokenFile(); a != nil {
+		return a
+	}
+	return dependsOnRelease(r.worstAnswer())
+}
+
+// worstAnswer returns the answer with the worst outcome. Among equally bad ones, it returns that of the node's own
+// release, or else the newest.
+func (r *Result) worstAnswer() *Answer {
+	worst := &r.Answers[0]
+	for i := 1; i < len(r.Answers); i++ {
+		newer := &r.Answers[i]
+		isEquallyBad := newer.Outcome == worst.Outcome
+		isWorse := !isEquallyBad && Worse(worst.Outcome, newer.Outcome) == newer.Outcome
+		worstIsOwnRelease := worst.Release == r.Snapshot.Kubelet.Release
+		if isWorse || (isEquallyBad && !worstIsOwnRelease) {
+			worst = newer
 		}
 	}
-	// If the node's release is unknown and the outcome depends on it, the main answer says just that. But a broken file
-	// is worth reporting whatever the release is.
-	if r.AnyRelease && outcomesDiffer {
-		r.Main = dependsOnRelease(r.Main)
-		if a := r.newestAnswerOnBrokenFile(); a != nil {
-			r.Main = a
-		}
-	}
-	r.Outcome = r.Main.Outcome
-	if g := r.Snapshot.Gaps.Denied(); g != nil && r.Outcome == Unknown {
-		r.Denied = g.Path
-	}
+	return worst
 }
 
 // newestAnswerOnBrokenFile returns the answer of the newest release that has a problem with a broken state file, or nil.
@@ -136,16 +140,6 @@ func (r *Result) newestAnswerOnBrokenFile() *Answer {
 		}
 	}
 	return nil
-}
-
-// outranksMain reports whether the answer a should replace r.Main as the one that decides the outcome. A worse outcome
-// always wins. The caller offers the answers from the oldest release to the newest. So with the same outcome, a wins as
-// the newer one, unless r.Main is the answer for the node's own release.
-func (r *Result) outranksMain(a *Answer) bool {
-	if a.Outcome == r.Main.Outcome {
-		return r.Main.Release != r.Snapshot.Kubelet.Release
-	}
-	return Worse(r.Main.Outcome, a.Outcome) == a.Outcome
 }
 
 // Covers reports whether the state file at the given path can be judged in the context of the node snap. That needs

@@ -88,31 +88,36 @@ func (ad *Advice) lastResort() string {
 // addCostOfDeleting adds to the advice what pods would lose if the problem's state file were deleted, and whether the
 // node would have to be drained first.
 func (r *Result) addCostOfDeleting(ad *Advice, o *occurrence) {
-	held, readable := r.Snapshot.Holders(o.File)
-	if len(held) == 0 && readable {
-		// The file is missing or lists no pod. The problem's pods, if any, have assignments that it should list. A kubelet
-		// without the file would not know those either, so they count as lost.
-		held = o.Pods
-	}
 	ad.File = o.File
-	ad.Lost = append(ad.Lost, held...)
-	ad.Drain = len(held) > 0 || !readable
+	listed, readable := r.Snapshot.Holders(o.File)
+	ad.Lost = append(ad.Lost, listed...)
 	switch {
-	case len(held) == 0 && !readable:
-		ad.Deleting = "the assignments in this file cannot be read, so assume that pods have some"
-	case len(held) == 0:
-		ad.Deleting = "nothing is lost: no pod has an assignment in this file"
-		if pods := problem.SuspectedPods(&r.Snapshot.Input, o.File); len(pods) > 0 {
-			what := "exclusive CPUs"
-			if o.File == startup.MemoryManagerState {
-				what = "guaranteed memory"
-			}
-			ad.Drain = true
-			ad.Deleting = "this file lists no pod, but the node's other files suggest that pod " + pods[0].Pod + " has " + what
-		}
+	case !readable && len(listed) == 0:
+		ad.Drain, ad.Deleting = true, "the assignments in this file cannot be read, so assume that pods have some"
 	case !readable:
-		ad.Deleting = problem.LossOf(len(held), o.File) + "; the file is damaged, so more pods may be affected"
+		ad.Drain, ad.Deleting = true, problem.LossOf(len(listed), o.File)+"; the file is damaged, so more pods may be affected"
+	case len(listed) > 0:
+		ad.Drain, ad.Deleting = true, problem.LossOf(len(listed), o.File)
+	case len(o.Pods) > 0:
+		// The file is missing or lists no pod, but the problem's pods have assignments that it should list. A kubelet
+		// without the file would not know those either, so they count as lost.
+		ad.Lost = append(ad.Lost, o.Pods...)
+		ad.Drain, ad.Deleting = true, problem.LossOf(len(o.Pods), o.File)
 	default:
-		ad.Deleting = problem.LossOf(len(held), o.File)
+		ad.Drain, ad.Deleting = costOfDeletingEmptyFile(&r.Snapshot.Input, o.File)
 	}
+}
+
+// costOfDeletingEmptyFile says how deleting a state file that lists no pod would affect pods. A drain is needed only if
+// the node's other files suggest that the file should list a pod.
+func costOfDeletingEmptyFile(in *startup.Input, file string) (needsDrain bool, cost string) {
+	suspected := problem.SuspectedPods(in, file)
+	if len(suspected) == 0 {
+		return false, "nothing is lost: no pod has an assignment in this file"
+	}
+	what := "exclusive CPUs"
+	if file == startup.MemoryManagerState {
+		what = "guaranteed memory"
+	}
+	return true, "this file lists no pod, but the node's other files suggest that pod " + suspected[0].Pod + " has " + what
 }

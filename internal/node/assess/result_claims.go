@@ -99,18 +99,19 @@ func claimFinding(snap *node.Snapshot, f dradriver.Fault, uid string) kubelet.Fi
 	}
 	// The remaining kind is CDIUnresolvable, which has at least one such device.
 	devices := f.Unresolvable()
-	first, row := devices[0], finding.CDIUnresolvable
-	why := "no CDI file defines " + first.ID
+	first, aboutOthers := devices[0], ""
+	if more := len(devices) - 1; more > 0 {
+		aboutOthers = ", and " + words.Count(more, "more device is", "more devices are") + " unresolvable"
+	}
 	if first.Definition == dradriver.Conflicting {
-		why = words.And(first.Files...) + " each define CDI device " + first.ID
-		row = row.Hinting("remove all but one of these files")
-	} else if invalid := snap.ClaimEvidence.InvalidCDIFiles; len(invalid) > 0 {
+		why := words.And(first.Files...) + " each define CDI device " + first.ID
+		return finding.CDIUnresolvable.Hinting("remove all but one of these files").At(at, pod, f.Name, why+aboutOthers)
+	}
+	why := "no CDI file defines " + first.ID
+	if invalid := snap.ClaimEvidence.InvalidCDIFiles; len(invalid) > 0 {
 		why += " (" + invalid[0] + " is not valid)"
 	}
-	if more := len(devices) - 1; more > 0 {
-		why += ", and " + words.Count(more, "more device is", "more devices are") + " unresolvable"
-	}
-	return row.At(at, pod, f.Name, why)
+	return finding.CDIUnresolvable.At(at, pod, f.Name, why+aboutOthers)
 }
 
 // unreadClaimFilesNotes returns a note if a CDI file or a driver's checkpoint could not be compared with the claims.

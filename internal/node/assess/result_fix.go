@@ -46,27 +46,33 @@ func PlanFix(ctx context.Context, snap *node.Snapshot, o FixOptions) (*Fix, erro
 	if err != nil {
 		return nil, err
 	}
-	ch := before.mainChecker()
-	lacksEvidence := before.AnyRelease || ch.blockingGap() != nil
-	wantsAdaptation := before.Outcome == Bad || o.Boot || o.AllowLoss
-	var plan remedy.Plan
-	switch {
-	case lacksEvidence || !wantsAdaptation:
-		plan, err = remedy.FindRestores(ctx, ch.startInput())
-	case ch.Plan != nil: // the assessment has made the plan already
-		plan = *ch.Plan
-	default:
-		plan, err = remedy.Find(ctx, ch.startInput())
-	}
-	if err == nil && !o.AllowLoss {
-		mayProtectRunningPods := before.Outcome == Bad && !snap.Running.Idle()
-		dropHarmlessToo := o.Boot || !mayProtectRunningPods
-		err = plan.DropOptionalChanges(dropHarmlessToo)
-	}
+	plan, err := fullPlan(ctx, before, o)
 	if err != nil {
 		return nil, err
 	}
+	if !o.AllowLoss {
+		mayProtectRunningPods := before.Outcome == Bad && !snap.Running.Idle()
+		dropHarmlessToo := o.Boot || !mayProtectRunningPods
+		if err := plan.DropOptionalChanges(dropHarmlessToo); err != nil {
+			return nil, err
+		}
+	}
 	return Review(before, &plan)
+}
+
+// fullPlan returns the changes for the assessed node, including the optional ones. See [PlanFix] for when they only
+// undo damage.
+func fullPlan(ctx context.Context, before *Result, o FixOptions) (remedy.Plan, error) {
+	ch := before.mainChecker()
+	lacksEvidence := before.AnyRelease || ch.blockingGap() != nil
+	wantsAdaptation := before.Outcome == Bad || o.Boot || o.AllowLoss
+	if lacksEvidence || !wantsAdaptation {
+		return remedy.FindRestores(ctx, ch.startInput())
+	}
+	if ch.Plan != nil { // the assessment has made the plan already
+		return *ch.Plan, nil
+	}
+	return remedy.Find(ctx, ch.startInput())
 }
 
 // Review assesses a node again as if the changes of plan were written; before is the assessment without them. If the
@@ -109,11 +115,12 @@ func acceptedLosses(earlier map[string][]startup.Holder, plan *remedy.Plan) map[
 	accepted := map[string][]startup.Holder{}
 	maps.Copy(accepted, earlier)
 	for _, c := range plan.Changes {
-		delete(accepted, c.File)
 		switch {
-		case c.Lossy() && c.Unread:
+		case !c.Lossy():
+			delete(accepted, c.File)
+		case c.Unread:
 			accepted[c.File] = []startup.Holder{} // not nil: a loss is accepted, but its pods are unknown
-		case c.Lossy():
+		default:
 			accepted[c.File] = c.Loses
 		}
 	}

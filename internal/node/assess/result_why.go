@@ -33,12 +33,11 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	cpusByContainer := state.Entries[uid]
 	requestedCPUs := wholeCPURequests(snap.Running, uid, admitted)
 	if len(cpusByContainer) == 0 {
-		why := whyPodIsShared(snap, state.PolicyName, uid, admitted)
-		if why == "" && len(requestedCPUs) == 0 {
-			why = "the reason is unknown, since its requests were not found"
-		}
-		if why != "" {
+		if why := whyPodIsShared(snap, state.PolicyName, uid, admitted); why != "" {
 			return []string{r.WithPodNames(uid) + " has no exclusive CPUs: " + why + "."}
+		}
+		if len(requestedCPUs) == 0 {
+			return []string{r.WithPodNames(uid) + " has no exclusive CPUs: the reason is unknown, since its requests were not found."}
 		}
 	}
 	// Nothing rules out exclusive CPUs for the pod as a whole, so the reasons lie with single containers.

@@ -132,7 +132,8 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 }
 
 // withFilesOf returns the scenario after ckpt fix has written the state files of plan. If the node deletes some of
-// those files before the kubelet starts, the start is simulated again without them.
+// those files before the kubelet starts, the start is simulated again without them. If that simulation is not possible,
+// the result keeps all the written files, and the start that plan predicts.
 func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
 	written := s.derived(withFiles(s.Node, plan.Input.Files))
 	written.Start = plan.After

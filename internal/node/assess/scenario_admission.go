@@ -78,16 +78,23 @@ func (s *Scenario) previousStart() (startup.Input, *startup.Result) {
 	if own := s.Node.Kubelet.Release; own != "" {
 		in.Releases = []string{own}
 	}
-	if !s.isConfigOverwritten() {
-		starts, err := startup.Start(in) // the input names one release, so there is one start
-		if err != nil {
-			return in, nil
-		}
-		// A start that gets as far as computing its reservations has accepted the configuration.
-		if acceptsConfig := starts[0].Starts || starts[0].Reservation != nil; acceptsConfig {
-			return in, &starts[0]
-		}
+	if s.isConfigOverwritten() {
+		return startWithObservedConfig(in)
 	}
+	starts, err := startup.Start(in) // the input names one release, so there is one start
+	if err != nil {
+		return in, nil
+	}
+	// A start that gets as far as computing its reservations has accepted the configuration.
+	if acceptsConfig := starts[0].Starts || starts[0].Reservation != nil; !acceptsConfig {
+		return startWithObservedConfig(in)
+	}
+	return in, &starts[0]
+}
+
+// startWithObservedConfig simulates a start with the configuration that the node's cgroups suggest. It returns the
+// changed input and the result, which is nil if the start cannot be simulated. in must name one release.
+func startWithObservedConfig(in startup.Input) (startup.Input, *startup.Result) {
 	in.Config = admission.ObservedConfig(&in)
 	starts, err := startup.Start(in)
 	if err != nil {
