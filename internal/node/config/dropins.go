@@ -123,14 +123,7 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	if err := f.checkReadable("drop-in kubelet"); err != nil {
 		return nil, fmt.Errorf("error: %w", err)
 	}
-	doc, err := toJSON(f.Bytes)
-	if err == nil {
-		_, err = readKind(doc) // only for its errors, which the kubelet reports first
-	}
-	var duplicates []error
-	if err == nil {
-		duplicates, err = kjson.UnmarshalStrict(doc, &patch)
-	}
+	patch, duplicates, err := decodePatch(f.Bytes)
 	if err != nil {
 		return nil, fmt.Errorf("error: %w", err)
 	}
@@ -151,15 +144,30 @@ func (f *File) readDropIn(mustSayKind bool) (patch map[string]any, err error) {
 	return patch, nil
 }
 
+// decodePatch decodes the YAML or JSON of a drop-in file. duplicates has an error for each field that is still repeated
+// after the conversion to JSON.
+func decodePatch(content []byte) (patch map[string]any, duplicates []error, err error) {
+	doc, err := toJSON(content)
+	if err != nil {
+		return nil, nil, err
+	}
+	// The kubelet reads the kind before the rest, so an error in the kind or apiVersion comes first.
+	if _, err := readKind(doc); err != nil {
+		return nil, nil, err
+	}
+	duplicates, err = kjson.UnmarshalStrict(doc, &patch)
+	return patch, duplicates, err
+}
+
 // jsonTree returns the configuration as generic JSON values. It starts from all the fields that were decoded, and replaces those
 // that Config also has as typed fields with their current values.
 func (c *Config) jsonTree() (tree map[string]any, err error) {
 	for _, part := range []any{c.fields, c} { // the second overrides the first
 		blob, err := json.Marshal(part)
-		if err == nil {
-			err = addMembers(&tree, blob)
-		}
 		if err != nil {
+			return nil, err
+		}
+		if err := addMembers(&tree, blob); err != nil {
 			return nil, err
 		}
 	}

@@ -104,18 +104,18 @@ func (l Line) edited(e Edit) Line {
 	removes := e.Value == "null"
 	_, key, isKey := strings.Cut(e.Field, ".")
 	var values []string
-	if isKey {
-		values = l.pairsWithout(flag, key)
-	}
 	switch {
-	case removes: // only the other keys remain
+	case isKey && removes:
+		values = l.pairsWithout(flag, key)
 	case isKey:
-		values = append(values, FlagPair(flag, key, e.Value))
+		values = append(l.pairsWithout(flag, key), FlagPair(flag, key, e.Value))
+	case removes:
+		return l.Without(flag)
 	default:
 		values = []string{FlagValue(flag, e.Value)}
 	}
 	l = l.Without(flag)
-	if len(values) == 0 {
+	if len(values) == 0 { // the edit removed the only key
 		return l
 	}
 	return l.With(flag + "=" + strings.Join(values, ","))

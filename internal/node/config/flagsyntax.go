@@ -122,11 +122,7 @@ func checkTaints(text string) error {
 	seen := map[string]bool{}
 	for spec := range strings.SplitSeq(text, ",") {
 		taint, removes := strings.CutSuffix(spec, "-")
-		key, effect, hasEffect := strings.Cut(taint, ":")
-		value := ""
-		if hasEffect {
-			key, value, _ = strings.Cut(key, "=")
-		}
+		key, value, effect, hasEffect := splitTaint(taint)
 		switch {
 		case strings.Contains(effect, ":"):
 			return fmt.Errorf("invalid taint spec: %v", taint)
@@ -144,4 +140,15 @@ func checkTaints(text string) error {
 		seen[key+":"+effect] = true
 	}
 	return nil
+}
+
+// splitTaint splits KEY[=VALUE]:EFFECT into its parts. Without a colon, the whole text is the key, even if it has an
+// equals sign.
+func splitTaint(taint string) (key, value, effect string, hasEffect bool) {
+	keyAndValue, effect, hasEffect := strings.Cut(taint, ":")
+	if !hasEffect {
+		return taint, "", "", false
+	}
+	key, value, _ = strings.Cut(keyAndValue, "=")
+	return key, value, effect, true
 }

@@ -74,6 +74,9 @@ func parseGateState(word string, class Class) gateState {
 
 // gateOf returns the state of a feature gate in a release, and whether the release has the gate. The release may be a
 // full version; without a patch number it stands for its newest patch.
+//
+// The state says something even if exists is false. For a removed gate, state.gone is set and state.on is its last
+// default. If only a later patch of the release adds the gate, state.from is that patch.
 func gateOf(release, gate string) (state gateState, exists bool) {
 	for _, next := range gateTable()[gate] {
 		isReached := kubelet.Span{From: next.from}.Has(release) // a Span ignores patch numbers

@@ -313,19 +313,26 @@ func (l *loader) loadMain(f *File, kindIsOptional bool) error {
 	if err := f.checkReadable("kubelet"); err != nil {
 		return err
 	}
-	doc, err := toJSON(f.Bytes)
-	if err == nil && !kindIsOptional {
-		err = l.checkKind(doc, f.Bytes)
+	if err := l.decodeMain(f, kindIsOptional); err != nil {
+		return fmt.Errorf("failed to decode: %w", err)
 	}
-	if err == nil {
-		l.config.Strict = f.duplicateKeyErrors()
-		err = l.decode(doc)
-		if err != nil {
-			err = l.withBadValue(err, doc, kjson.UnmarshalCaseSensitivePreserveInts)
+	return nil
+}
+
+// decodeMain is the part of loadMain whose errors the kubelet reports as "failed to decode".
+func (l *loader) decodeMain(f *File, kindIsOptional bool) error {
+	doc, err := toJSON(f.Bytes)
+	if err != nil {
+		return err
+	}
+	if !kindIsOptional {
+		if err := l.checkKind(doc, f.Bytes); err != nil {
+			return err
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("failed to decode: %w", err)
+	l.config.Strict = f.duplicateKeyErrors()
+	if err := l.decode(doc); err != nil {
+		return l.withBadValue(err, doc, kjson.UnmarshalCaseSensitivePreserveInts)
 	}
 	return nil
 }

@@ -47,8 +47,11 @@ func thresholdBytes(threshold string, capacity uint64) uint64 {
 // parseBytes converts an amount such as "1Gi" to bytes. It returns 0 for one that is empty, invalid, negative or too large.
 func parseBytes(amount string) uint64 {
 	q, err := quantity.Parse(amount)
+	if err != nil {
+		return 0
+	}
 	bytes, fits := q.Scaled(0) // in units of 10^0
-	if err != nil || !fits || bytes < 0 {
+	if !fits || bytes < 0 {
 		return 0
 	}
 	return uint64(bytes)

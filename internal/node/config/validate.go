@@ -335,11 +335,14 @@ func cpuListError(s setting) error {
 // logSizeError returns the kubelet's error for a value of containerLogMaxSize, or nil if the value is valid.
 func logSizeError(s setting) error {
 	size, err := quantity.Parse(s.text())
+	if err != nil {
+		return err
+	}
 	// Plain fails for an amount that is not stored as an integer, such as 1.5Gi or 1000m.
-	if _, isWhole := size.Plain(); err == nil && !isWhole {
+	if _, isWhole := size.Plain(); !isWhole {
 		return errors.New("invalid max log size")
 	}
-	return err
+	return nil
 }
 
 // validValues returns the valid values of each field for which a rule lists them, by the name of the field.
