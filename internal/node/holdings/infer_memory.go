@@ -12,9 +12,8 @@ import (
 // addHugePages adds hugepages to the assignments that have memory. They may be missing so far, because by default
 // containerd's record of a container leaves them out.
 //
-// The amounts come from admitted, the content of allocated_pods_state, or else from the limits of the pod's cgroup. Those
-// limits are totals for the pod. If they are unknown, an ambiguity is recorded. If the pod has several containers and their
-// assignments do not add up to the limits, an ambiguity is recorded too, and the assignment loses all its memory blocks.
+// The amounts come from admitted, the content of allocated_pods_state, or else from the pod's cgroup. If neither shows
+// them, an ambiguity is recorded, and the assignment may lose its memory blocks. pods must have the pod of every assignment.
 func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	for i := range inf.Assignments {
 		a := &inf.Assignments[i]
@@ -25,22 +24,28 @@ func (inf *Inferred) addHugePages(pods []running.Pod, admitted map[string]kubele
 			a.addMissingBlocks(MemoryOf(resources))
 			continue
 		}
-		pod := pods[slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })]
-		limitsAreKnown := pod.HugePages != nil
-		if limitsAreKnown && len(pod.Containers) <= 1 {
-			a.addMissingBlocks(pod.HugePages)
-			continue
-		}
-		if limitsAreKnown && inf.hugePagesAddUp(pod) { // the runtime has recorded them, so a container without any has none
-			continue
-		}
-		if limitsAreKnown {
-			// The pod has hugepages, but it is not known which containers have them. An entry without them would be
-			// incomplete, so give the container no entry. The kubelet then creates one itself.
-			a.Memory = nil
-		}
-		const why = "the node does not record how many hugepages each container has"
-		inf.Ambiguities = append(inf.Ambiguities, Ambiguity{Pod: a.Pod, Why: why, onlyFile: kubelet.Memory})
+		podIndex := slices.IndexFunc(pods, func(p running.Pod) bool { return p.UID == a.Pod })
+		inf.addHugePagesFromCgroup(a, pods[podIndex])
+	}
+}
+
+// addHugePagesFromCgroup adds hugepages to a, the assignment of a container of pod, from the limits of the pod's cgroup.
+// Those limits are totals for the pod. If they do not show the container's share, it records an ambiguity instead.
+func (inf *Inferred) addHugePagesFromCgroup(a *Assignment, pod running.Pod) {
+	const why = "the node does not record how many hugepages each container has"
+	unknownShare := Ambiguity{Pod: a.Pod, Why: why, onlyFile: kubelet.Memory}
+	switch {
+	case pod.HugePages == nil: // the cgroup does not show the limits
+		inf.Ambiguities = append(inf.Ambiguities, unknownShare)
+	case len(pod.Containers) <= 1:
+		a.addMissingBlocks(pod.HugePages)
+	case inf.hugePagesAddUp(pod):
+		// Nothing is missing. The runtime has recorded the hugepages, so a container without any has none.
+	default:
+		// The pod has hugepages, but it is not known which containers have them. An entry without them would be
+		// incomplete, so give the container no entry. The kubelet then creates one itself.
+		a.Memory = nil
+		inf.Ambiguities = append(inf.Ambiguities, unknownShare)
 	}
 }
 

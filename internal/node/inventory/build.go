@@ -118,12 +118,8 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 	if !src.Observed.ListsAllPods() {
 		return PresenceUnknown
 	}
-	// A kubelet gets its pods from the API server, and its static pods from manifests. The pod was found in neither. That
-	// proves that it was deleted only if ckpt could read the source of this kind of pod.
-	isDeleted := src.Specs.Listed
-	if p.IsStatic() {
-		isDeleted = src.Specs.ManifestDir != DirUnknown
-	}
+	// The pod was found neither in the API server nor in a manifest. That proves that it was deleted only if ckpt could look.
+	isDeleted := src.Specs.includeAllPodsLike(p)
 	likely, hasDirectory := byDirectory[p.UID]
 	switch {
 	case hasDirectory && isDeleted: // the kubelet has yet to clean up after the pod
@@ -134,6 +130,15 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 		return PresenceUnknown
 	}
 	return Gone
+}
+
+// includeAllPodsLike reports whether the specs are complete for the source from which a kubelet gets p. That source is the
+// manifests for a static pod, and the API server for any other pod.
+func (s *Specs) includeAllPodsLike(p *Pod) bool {
+	if p.IsStatic() {
+		return s.ManifestDir != DirUnknown
+	}
+	return s.Listed
 }
 
 // podLevelOf returns a pod's pod-level resources, or nil if it has none. It takes them from allocated_pods_state, or else from the

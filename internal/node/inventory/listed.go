@@ -120,17 +120,11 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 			runs[c.Name] = c.Runs
 		}
 	}
-	contradictsNode := func(c ContainerSpec) bool {
-		isRunning, hasStarted := runs[c.Name]
-		listedAsRunning, listedAsNotStarted := c.State == Running, c.State == NotStarted
-		return isRunning != listedAsRunning || (hasStarted && listedAsNotStarted)
-	}
-	isContradicted := slices.ContainsFunc(spec.Containers, contradictsNode)
 	cgroupShowsContainers := observed != nil && observed.Unknown == ""
 	confirmedNotStarted := observed == nil && cgroupsKnown && !spec.hasStarted()
 	isFinal := spec.Finished // the status of a finished pod does not change any more
 	isTrustworthy := cgroupShowsContainers || confirmedNotStarted || isFinal
-	if isTrustworthy && !isContradicted { // a contradiction overrules even a final status
+	if isTrustworthy && !spec.statusContradicts(runs) { // a contradiction overrules even a final status
 		return spec
 	}
 	spec = spec.clone()
@@ -141,4 +135,20 @@ func withoutStaleStatus(spec *Spec, observed *running.Pod, cgroupsKnown bool) *S
 		}
 	}
 	return spec
+}
+
+// statusContradicts reports whether the status of any container differs from what the node shows. runs has a key for
+// each container that has started on the node, and its value is false if the container has ended.
+func (s *Spec) statusContradicts(runs map[string]bool) bool {
+	return slices.ContainsFunc(s.Containers, func(c ContainerSpec) bool {
+		isRunning, hasStarted := runs[c.Name]
+		switch c.State {
+		case Running:
+			return !isRunning
+		case NotStarted:
+			return hasStarted
+		default:
+			return isRunning
+		}
+	})
 }

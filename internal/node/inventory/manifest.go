@@ -65,12 +65,12 @@ func ParseStaticPod(text []byte) (*Spec, error) {
 	if len(text) > MaxManifest {
 		return nil, errManifestSize
 	}
-	var object podObject
 	doc, err := yamldoc.ToJSON(text)
-	if err == nil {
-		err = json.Unmarshal(doc, &object)
-	}
 	if err != nil {
+		return nil, fmt.Errorf("not a manifest: %w", err)
+	}
+	var object podObject
+	if err := json.Unmarshal(doc, &object); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
 	if object.Kind != "Pod" {
@@ -130,7 +130,10 @@ func (s *podSearch) visit(value any, at *yamldoc.Path, owner mapping) error {
 		}
 		return nil
 	}
-	object, _ := value.(mapping)
+	object, isObject := value.(mapping)
+	if !isObject { // a scalar cannot contain a pod
+		return nil
+	}
 	if owner == nil || isKubernetesObject(object) {
 		owner = object
 		if path := builtInSpecPath(object); path != nil {

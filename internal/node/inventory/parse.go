@@ -129,10 +129,13 @@ func ParseRequests(text string) (*Spec, error) {
 	}
 	object := podObject{Spec: podSpec{Containers: []containerObject{{Name: "app", Resources: kubelet.Requirements{Limits: limits}}}}}
 	spec, err := object.toValidSpec()
-	if err == nil && (limits["cpu"].Sign() == 0 || limits["memory"].Sign() == 0) {
+	if err != nil {
+		return nil, err
+	}
+	if limits["cpu"].Sign() == 0 || limits["memory"].Sign() == 0 {
 		return nil, errors.New("a Guaranteed pod needs both cpu and memory, such as cpu=8,memory=16Gi")
 	}
-	return spec, err
+	return spec, nil
 }
 
 // toSpec converts the object to a Spec, and fills in missing requests as the API server does. It fails if the result
@@ -227,7 +230,7 @@ func (s *Spec) WithPodLevelLimits() *Spec {
 	peakLimits := s.peak(func(r kubelet.Requirements) kubelet.ResourceList { return r.Limits })
 	limits := kubelet.ResourceList{}
 	for name, peak := range peakLimits {
-		if request, requested := s.Resources.Requests[name]; requested && s.limitsEveryContainer(name) {
+		if request, requested := s.Resources.Requests[name]; requested && s.everyContainerHasLimit(name) {
 			limits[name] = slices.MaxFunc([]quantity.Quantity{request, peak}, quantity.Quantity.Cmp)
 		}
 	}
@@ -237,8 +240,8 @@ func (s *Spec) WithPodLevelLimits() *Spec {
 	return &spec
 }
 
-// limitsEveryContainer reports whether every container of the pod has a limit for a resource.
-func (s *Spec) limitsEveryContainer(name kubelet.ResourceName) bool {
+// everyContainerHasLimit reports whether every container of the pod has a limit for a resource.
+func (s *Spec) everyContainerHasLimit(name kubelet.ResourceName) bool {
 	for _, c := range s.Containers {
 		if _, limited := c.Resources.Limits[name]; !limited {
 			return false

@@ -48,23 +48,20 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	// that entry either, so they must be ruled out.
 	isNotEphemeral := c.MemoryKnown() // an ephemeral container has no memory request that could be known
 	isOmitted := p.IsAllocated() && !isListed && isNotEphemeral
-	switch {
-	// While an init container runs, the app containers of its pod do not. So a running container is an init container
-	// only if allocated_pods_state omits it and another container is stopped.
-	case c.State == Running:
+	switch c.State {
+	case Running: // while an init container runs, the app containers of its pod do not
 		return isOmitted && p.hasContainer(func(other Container) bool { return other.State.IsStopped() })
-	case isOmitted:
-		return true
-	case c.State == NotStarted:
-		return false
-	case c.State == StateUnknown: // it is not known to have ended, so only its memory can give a sign
-		return p.hasReleasedMemoryOf(c)
-	// This release leaves init containers out of allocated_pods_state, so a listed container is not one.
-	case isListed && src.InitUnlisted:
-		return false
+	case NotStarted:
+		return isOmitted
+	case StateUnknown:
+		return isOmitted || p.hasReleasedMemoryOf(c)
+	default:
+		if isListed && src.InitUnlisted { // this release would have left an init container out
+			return false
+		}
+		stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
+		return isOmitted || c.State == Completed || stoppedWhileOthersRun || p.hasReleasedMemoryOf(c)
 	}
-	stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
-	return c.State == Completed || stoppedWhileOthersRun || p.hasReleasedMemoryOf(c)
 }
 
 // isReusedByLaterContainer reports whether a container that may start after c is assigned some of the same CPUs or

@@ -77,16 +77,21 @@ func splitLine(line []byte) (prefix, text []byte) {
 	if bytes.IndexByte(line, '\x1b') >= 0 {
 		line = colourCode.ReplaceAll(line, nil)
 	}
-	exportPrefix, text := fromJSON(line)
-	if exportPrefix == nil {
-		exportPrefix, text = fromCSV(line)
-	}
+	exportPrefix, text := fromExport(line)
 	// The program's own text begins at klog's header, or else after the journal's prefix.
 	textStart := findKlogHeader(text)
 	if textStart < 0 {
 		textStart = len(journalPrefix.Find(head(text)))
 	}
 	return append(exportPrefix, text[:textStart]...), text[textStart:]
+}
+
+// fromExport unpacks a line that was exported as JSON or CSV. Any other line is returned as it is, with a nil prefix.
+func fromExport(line []byte) (prefix, text []byte) {
+	if prefix, text := fromJSON(line); prefix != nil {
+		return prefix, text
+	}
+	return fromCSV(line)
 }
 
 var hostField = regexp.MustCompile(`"[\w.]*(?i:host|node|instance|computer)[\w.]*": ?(?:\{"name": ?)?"([\w.-]+)"`)

@@ -232,27 +232,30 @@ var (
 // If the denial is certainly about a resize, f is replaced by a harmless finding. If it may be about either, the effect
 // of f becomes MayReject.
 func (s *scanner) classifyDenial(r *record, f *Finding) {
-	isResize := resizeSign.Match(r.text)
+	saysResize := resizeSign.Match(r.text)
 	saysNewPod := r.hasWords("operationadd")
 	isAmbiguous := !saysNewPod && (r.hasWords("podadmissiondenied") || r.hasWords("predicatefailedonpod"))
+	isRepeated := false
 	if uid := firstGroup(podUID, r.text); isAmbiguous && uid != "" {
-		// A rejection is final, while a resize is retried. So it is a resize if one kubelet process denies a pod twice.
-		processAndPod := firstGroup(klogProcess, head(r.text)) + uid
-		lastDenial := s.denials.latest(processAndPod, f.Newest)
-		// Compare in both directions, because a log may be sorted either way. Two lines with the same time are one
-		// denial.
-		if f.Newest.isAfter(lastDenial) || lastDenial.isAfter(f.Newest) {
-			isResize = true
-		}
-		// Record this denial, and date f like the pod's newest one. keepUndecidedPods lets a resize cancel only denials that
-		// are not newer than it. With this date it cancels them all, even in a log that has the newest line first.
-		f.Newest = s.denials.add(processAndPod, f.Newest)
+		// Date f like the pod's newest denial. keepUndecidedPods lets a resize cancel only denials that are not newer than
+		// it. With this date it cancels them all, even in a log that has the newest line first.
+		f.Newest, isRepeated = s.addDenial(r, uid, f.Newest)
 	}
-	if isResize {
+	if saysResize || isRepeated { // a rejection is final, while a resize is retried
 		*f = Finding{Entry: &message.ResizeWaits, Effect: message.Harmless, Newest: f.Newest}
 	} else if isAmbiguous && (f.Cut || mayBeResize(f.Values)) { // a truncated line may lack the values that mayBeResize needs
 		f.Effect = message.MayReject
 	}
+}
+
+// addDenial records that the kubelet process that wrote r denied the pod with this UID at place. It returns the newest
+// known denial of that pod by that process. isRepeated is set if the denial that was recorded before has another time.
+func (s *scanner) addDenial(r *record, uid string, place Place) (newest Place, isRepeated bool) {
+	processAndPod := firstGroup(klogProcess, head(r.text)) + uid
+	recorded := s.denials.latest(processAndPod, place)
+	// Compare in both directions, because a log may be sorted either way. Two lines with the same time are one denial.
+	isRepeated = place.isAfter(recorded) || recorded.isAfter(place)
+	return s.denials.add(processAndPod, place), isRepeated
 }
 
 // mayBeResize reports whether the values of a message about a shortage could come from a resize instead of a new pod. Only CPU and
@@ -304,7 +307,8 @@ func (r *record) saysUnitFailed() bool { return r.hasWords("kubeletservice") && 
 
 // fatalError returns the text of a record that is a fatal error, without klog's header before it or a stack trace after it.
 func (r *record) fatalError() string {
-	groups := fatalText.FindStringSubmatch(string(r.text))
+	groups := fatalText.FindStringSubmatch(string(r.text)) // never nil, because the pattern matches any text
+
 	afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
 	return afterKlogHeader + withoutHeader
 }
@@ -316,7 +320,7 @@ func (s *scanner) addFinding(seen Finding, pod string) {
 	f := s.findings[key]
 	if f == nil {
 		s.makeRoom()
-		f = &seen
+		f = &seen // the first occurrence becomes the finding, and is counted below like any other
 		f.newestFor = map[string]Place{}
 		s.findings[key] = f
 	}
@@ -360,20 +364,24 @@ func (f *Finding) addPod(pod string, place Place) {
 	f.newestFor[pod] = place
 }
 
-// makeRoom drops one finding if there are maxFindings already. It drops the oldest one that does not stop the kubelet,
-// or the oldest of all if they all do.
+// makeRoom drops one finding if there are maxFindings already.
 func (s *scanner) makeRoom() {
 	if len(s.findings) < maxFindings {
 		return
 	}
-	all := s.newestFirst()
-	victim := all[len(all)-1]
-	for _, f := range slices.Backward(all) {
-		if f.Effect != message.Stops {
-			victim = f
-			break
-		}
-	}
+	victim := s.leastImportantFinding()
 	maps.DeleteFunc(s.findings, func(_ string, f *Finding) bool { return f == victim })
 	s.Dropped = true
+}
+
+// leastImportantFinding returns the oldest finding that does not stop the kubelet, or the oldest of all if they all do.
+// There must be at least one finding.
+func (s *scanner) leastImportantFinding() *Finding {
+	all := s.newestFirst()
+	for _, f := range slices.Backward(all) {
+		if f.Effect != message.Stops {
+			return f
+		}
+	}
+	return all[len(all)-1]
 }
