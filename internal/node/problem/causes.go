@@ -71,9 +71,10 @@ func (f *finder) problemOf(g *group) Problem {
 // configured one. It sets the policy's field, the file's policy (Was), the configured one (Is), and the file's pods.
 func (f *finder) addPolicyDetails(p *Problem) {
 	settings := f.input.Settings()
-	p.Field, p.Is = "cpuManagerPolicy", settings.CPUManagerPolicy
 	if p.File == startup.MemoryManagerState {
 		p.Field, p.Is = "memoryManagerPolicy", settings.MemoryManagerPolicy
+	} else {
+		p.Field, p.Is = "cpuManagerPolicy", settings.CPUManagerPolicy
 	}
 	p.Was = f.input.Verdict(p.File).Policy
 	p.Pods = f.holdersIn(p.File)
@@ -150,10 +151,12 @@ func (f *finder) addAbsentCPUDetails(p *Problem) {
 	reserved, _ := cpulist.Parse(p.Was, machine.MaxCPUs) // empty if the list has more than MaxCPUs
 	online := cpulist.Of(p.Is)
 	absent := reserved.Minus(online)
-	p.Cause, p.CPUs = CPUsGone, absent
+	p.CPUs = absent
 	p.Better = reserved.Intersect(online).String()
 	if len(absent) > 0 && f.allOffline(absent) {
 		p.Cause = CPUsOffline
+	} else {
+		p.Cause = CPUsGone
 	}
 }
 
@@ -198,9 +201,11 @@ func (f *finder) addUnexpectedCPUDetails(p *Problem, unexpected cpulist.List) {
 		p.Cause = CPUsReserved
 		return
 	}
-	p.Cause, p.Pods = CPUsGone, holdersOfCPUs(f.holdersIn(startup.CPUManagerState), unexpected)
+	p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), unexpected)
 	if f.allOffline(unexpected) {
 		p.Cause = CPUsOffline
+	} else {
+		p.Cause = CPUsGone
 	}
 }
 

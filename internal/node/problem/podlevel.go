@@ -3,6 +3,7 @@ package problem
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -28,20 +29,15 @@ func (f *finder) podLevelIgnored() []Problem {
 	}
 	isPinned := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil }
 	pinnedPods := f.runningPodsWith(isPinned)
-	// No file shows the unrecorded resources, so they are inferred. runningPodsWith passes only containers of Guaranteed pods. If
-	// such a pod is not pinned to CPUs or memory, each of the two signs below shows that it has pod-level resources.
+	// No file shows the unrecorded resources, so they are inferred for the pods that are not pinned to CPUs or memory.
+	// runningPodsWith passes only containers of Guaranteed pods.
 	hasUnrecordedPodLevel := func(c startup.Assignment) bool {
 		resources, isListed := allocated.Pods[c.Pod]
-		lacksPodLevelRecord := isListed && resources.PodLevelResources == nil
-		if !lacksPodLevelRecord || holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod) {
+		if !isListed || resources.PodLevelResources != nil {
 			return false
 		}
-		// First sign: the container requests whole CPUs, so without pod-level resources it would be pinned already.
-		const needsLimit = false // a request counts even if the container has no CPU limit
-		requestsWholeCPUs := holdings.WholeCPUs(resources.ContainerResources[c.Container], needsLimit) > 0
-		// Second sign: the pod is Guaranteed, although the resources of its containers do not qualify for that.
-		guaranteedOnlyAtPodLevel := !holdings.IsGuaranteed(resources)
-		return (settings.StaticCPU() && requestsWholeCPUs) || (settings.StaticMemory() && guaranteedOnlyAtPodLevel)
+		podIsPinned := holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod)
+		return !podIsPinned && impliesPodLevelResources(&settings, resources, c.Container)
 	}
 	pods := f.runningPodsWith(hasUnrecordedPodLevel)
 	if len(pods) == 0 {
@@ -49,4 +45,15 @@ func (f *finder) podLevelIgnored() []Problem {
 	}
 	return []Problem{{Code: finding.PodLevelIgnored.Code, Path: startup.AllocatedPods, File: startup.AllocatedPods,
 		Field: "featureGates." + startup.GatePodLevelResize, Pods: pods}}
+}
+
+// impliesPodLevelResources reports whether only pod-level resources can explain why a container of a Guaranteed pod is
+// not pinned to CPUs or memory. recorded is the pod's entry in allocated_pods_state.
+func impliesPodLevelResources(settings *config.Effective, recorded kubelet.PodResources, container string) bool {
+	// First sign: the container requests whole CPUs, so without pod-level resources it would be pinned already.
+	const needsLimit = false // a request counts even if the container has no CPU limit
+	requestsWholeCPUs := holdings.WholeCPUs(recorded.ContainerResources[container], needsLimit) > 0
+	// Second sign: the pod is Guaranteed, although the resources of its containers do not qualify for that.
+	guaranteedOnlyAtPodLevel := !holdings.IsGuaranteed(recorded)
+	return (settings.StaticCPU() && requestsWholeCPUs) || (settings.StaticMemory() && guaranteedOnlyAtPodLevel)
 }

@@ -97,14 +97,7 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	f := &finder{input: &in, results: []startup.Result{result}}
 	for _, g := range groupByCause(result) {
 		p := f.problemOf(g)
-		p.Finding = g.cause.At(p.Path, g.message())
-		switch {
-		case g.cause == finding.NoCPUs && in.Machine.TopologyError != "":
-			p.Finding.Message += ": " + in.Machine.TopologyError
-		case p.Cause == HalfWritten: // g.cause is what the kubelet complains of, but problemOf has found a more exact code
-			p.Finding.Code = p.Code
-			p.Finding.Message = "the kubelet may have been killed between two writes of " + p.File + ": " + p.Finding.Message
-		}
+		p.Finding = f.findingOf(g, &p)
 		all = append(all, p)
 	}
 	// Some losses cause no error or warning in the kubelet. Only a simulation of the whole start can show them.
@@ -118,18 +111,37 @@ func Find(in startup.Input, result startup.Result) (all []Problem) {
 	}
 	for i := range all {
 		p := &all[i]
-		// A problem that is a warning anyway, such as a misspelt setting, does not become harmless on an idle node.
-		threatensRunningPods := !p.Stops && !p.Warning
-		if threatensRunningPods && in.Running.Idle() { // no pod has anything to lose
-			p.Warning = true
-			// With a directory in place of the device checkpoint, the kubelet rejects new pods that ask for devices.
-			if harmsNewPods := p.Cause == FileDirectory; !harmsNewPods {
-				p.Finding.Message += ". You can ignore this for now, because no container is running at the moment"
-			}
-		}
+		f.downgradeIfIdle(p)
 		p.Consequence = slices.ContainsFunc(all, p.FollowsFrom)
 	}
 	return all
+}
+
+// findingOf returns the finding that reports p, the problem that problemOf has made of the steps in g.
+func (f *finder) findingOf(g *group, p *Problem) kubelet.Finding {
+	report := g.cause.At(p.Path, g.message())
+	switch {
+	case g.cause == finding.NoCPUs && f.input.Machine.TopologyError != "":
+		report.Message += ": " + f.input.Machine.TopologyError
+	case p.Cause == HalfWritten: // g.cause is what the kubelet complains of, but problemOf has found a more exact code
+		report.Code = p.Code
+		report.Message = "the kubelet may have been killed between two writes of " + p.File + ": " + report.Message
+	}
+	return report
+}
+
+// downgradeIfIdle makes p a warning if it threatens running pods without stopping the kubelet, and no pod runs.
+func (f *finder) downgradeIfIdle(p *Problem) {
+	// A problem that is a warning anyway, such as a misspelt setting, does not become harmless on an idle node.
+	if p.Stops || p.Warning || !f.input.Running.Idle() {
+		return
+	}
+	p.Warning = true
+	// With a directory in place of the device checkpoint, the kubelet rejects new pods that ask for devices.
+	harmsNewPods := p.Cause == FileDirectory
+	if !harmsNewPods {
+		p.Finding.Message += ". You can ignore this for now, because no container is running at the moment"
+	}
 }
 
 // FollowsFrom reports whether p is only a consequence of the problem other, so that other is the one to solve. For

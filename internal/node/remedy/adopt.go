@@ -156,14 +156,8 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 	oldShared := cpulist.Set(old.DefaultCPUSet)
 	added, removed := newShared.Difference(oldShared), oldShared.Difference(newShared)
 	unassigned := newShared.Union(reserved)
-	for _, numaNode := range p.input.Machine.Nodes {
-		for _, core := range numaNode.Cores {
-			threads := cpuset.New(core.Threads...)
-			addedThreads := threads.Intersection(added)
-			if !addedThreads.IsEmpty() && !threads.IsSubsetOf(unassigned) {
-				return "", fmt.Errorf("CPU %s was added on a core that a pod has for itself", addedThreads)
-			}
-		}
+	if err := p.checkNotOnPodCores(added, unassigned); err != nil {
+		return "", err
 	}
 	if gone := removed.Difference(reserved); !gone.IsEmpty() {
 		return "", fmt.Errorf("CPUs of the default set are no longer there: %s", gone)
@@ -182,6 +176,21 @@ func (p *planner) classifyCPUChange(old *kubelet.CPUState, newShared, reserved c
 		return AdoptCPUs, nil
 	}
 	return AdoptReserved, nil
+}
+
+// checkNotOnPodCores returns an error if one of the added CPUs is on the same core as a pod's exclusive CPU. Any CPU that
+// is not in unassigned counts as a pod's.
+func (p *planner) checkNotOnPodCores(added, unassigned cpuset.CPUSet) error {
+	for _, numaNode := range p.input.Machine.Nodes {
+		for _, core := range numaNode.Cores {
+			threads := cpuset.New(core.Threads...)
+			addedThreads := threads.Intersection(added)
+			if !addedThreads.IsEmpty() && !threads.IsSubsetOf(unassigned) {
+				return fmt.Errorf("CPU %s was added on a core that a pod has for itself", addedThreads)
+			}
+		}
+	}
+	return nil
 }
 
 // checkOnlyTotalsDrifted returns an error unless two memory states differ only in the totals of their NUMA nodes. The

@@ -76,9 +76,11 @@ func allocationOf(pod *inventory.Pod) (entry kubelet.PodResources, evidence []Ev
 		if !started {
 			continue
 		}
-		resources := withDevices(actuated, c.Assigned.Devices)
+		var resources kubelet.Requirements
 		if pod.Spec != nil {
 			resources = pod.Spec.Container(c.Name).Resources
+		} else {
+			resources = withDevices(actuated, c.Assigned.Devices)
 		}
 		entry.ContainerResources[c.Name] = kubelet.Requirements{
 			Requests: resizedTo(resources.Requests, actuated.Requests),

@@ -67,11 +67,13 @@ func (p *planner) adaptCPUs(full, loaded *kubelet.CPUState, strictReservation bo
 	oldShared := cpulist.Set(loaded.DefaultCPUSet)
 	listed := oldShared.Union(keptCPUs, lostCPUs) // all CPUs that the file names
 	unlisted := shared.Difference(listed)
-	step := &Step{Does: Adapt, Basis: "the CPUs that change are not assigned to any pod", losers: losers}
+	step := &Step{Does: Adapt}
 	switch {
 	case losers != nil:
-		step.Basis = p.explainLostCPUs(losers)
-	case !unlisted.IsEmpty():
+		step.Basis, step.losers = p.explainLostCPUs(losers), losers
+	case unlisted.IsEmpty():
+		step.Basis = "the CPUs that change are not assigned to any pod"
+	default: // the shared pool gains CPUs that the file does not name
 		// With strict reservation, the file does not mention the reserved CPUs. If the CPUs that are reserved now were
 		// shared before, the unlisted CPUs may simply be the ones that used to be reserved.
 		reservationMoved := strictReservation && reserved.IsSubsetOf(oldShared) && unlisted.Size() <= reserved.Size()

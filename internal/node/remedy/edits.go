@@ -75,8 +75,8 @@ var subjects = []struct {
 }
 
 // pathPattern compiles a regular expression for a whole path, in which each [*] captures a quoted key.
-func pathPattern(path string) *regexp.Regexp {
-	return regexp.MustCompile("^" + strings.ReplaceAll(path, "[*]", `\["([^"]+)"\]`) + "$")
+func pathPattern(expr string) *regexp.Regexp {
+	return regexp.MustCompile("^" + strings.ReplaceAll(expr, "[*]", `\["([^"]+)"\]`) + "$")
 }
 
 // subjectOfPath names the value at a path in a state file for people, such as "the CPUs of container app in pod

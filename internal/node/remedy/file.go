@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // maxChance is the highest accepted probability that an explanation matches by accident,
@@ -22,8 +23,8 @@ func (p *planner) restore(file string) *Step {
 	candidates := p.input.Diagnose(p.ctx, file)
 	lacksUndamagedFile := func(c kubelet.Explanation) bool { return c.Was == nil } // Was is the file before the damage
 	candidates = slices.DeleteFunc(candidates, lacksUndamagedFile)
-	checksumMatches := len(candidates)
-	if checksumMatches == 1 {
+	matchCount := len(candidates) // how many contents match the checksum, including the implausible ones
+	if matchCount == 1 {
 		only := &candidates[0]
 		if only.Confidence == kubelet.Certain && !mayLackNewerHalf(file, damaged, only) {
 			return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: only, newBytes: only.Was}
@@ -42,9 +43,11 @@ func (p *planner) restore(file string) *Step {
 	if nodeMayBeUnknown := p.fileOnly || p.restoreOnly; nodeMayBeUnknown && !isFreeOfFindings(file, only.Was) {
 		return nil
 	}
-	step := &Step{Does: Restore, Basis: "a checksum in the file matches the restored content, and that content is consistent", Undone: only, newBytes: only.Was}
-	if checksumMatches > 1 {
-		step.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", checksumMatches)
+	step := &Step{Does: Restore, Undone: only, newBytes: only.Was}
+	if matchCount > 1 {
+		step.Basis = fmt.Sprintf("the checksum matches %d possible files, and only this one fits the machine", matchCount)
+	} else {
+		step.Basis = "a checksum in the file matches the restored content, and that content is consistent"
 	}
 	return step
 }
@@ -90,22 +93,34 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	if !ok {
 		return nil
 	}
-	step := &Step{Does: Renew, Basis: "no pod has an assignment in this file"}
+	step := &Step{Does: Renew}
+	step.losers, step.lossUnknown, step.Basis = p.lossByEmptying(file)
+	return p.propose(step, empty)
+}
+
+// lossByEmptying returns the pods that lose assignments if a state file is replaced by an empty one, whether further
+// pods that cannot be named may lose theirs, and the reasoning that the plan prints.
+func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnknown bool, basis string) {
+	const unavoidable = "the file cannot be repaired without a loss"
 	holders, readable := p.input.Holders(file)
-	step.losers, step.lossUnknown = holders, !readable
-	if nothingReadable := !readable && holders == nil; nothingReadable && kind == kubelet.CPU {
+	if len(holders) > 0 {
+		return holders, !readable, unavoidable
+	}
+	if readable {
+		return holders, false, "no pod has an assignment in this file"
+	}
+	if nothingReadable := holders == nil; nothingReadable && kubelet.KindOfName(file) == kubelet.CPU {
 		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
 		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))
 		// All says that the other files name every admitted pod. Unread says that one of those files is damaged or unreadable.
 		if isComplete := byOtherFiles.All && !byOtherFiles.Unread; isComplete {
-			step.losers, step.lossUnknown = asHolders(byOtherFiles), false
-			step.Basis = "the node's other files show that no pod has exclusive CPUs"
+			if len(byOtherFiles.Pods) == 0 {
+				return nil, false, "the node's other files show that no pod has exclusive CPUs"
+			}
+			return asHolders(byOtherFiles), false, unavoidable
 		}
 	}
-	if len(step.losers) > 0 || step.lossUnknown {
-		step.Basis = "the file cannot be repaired without a loss"
-	}
-	return p.propose(step, empty)
+	return holders, true, unavoidable
 }
 
 // emptyState returns the content that a kubelet writes if it finds no state file of this kind. ok is false if the

@@ -1,6 +1,8 @@
 package remedy
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -18,21 +20,24 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 	if err != nil {
 		return nil
 	}
-	step := &Step{Does: Adapt, Basis: "every pod keeps its memory"}
-	verdict := p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState])
-	for _, f := range verdict.Findings {
-		switch {
-		case f.Code == finding.Interrupted.Code: // this case wins over any later finding
+	findings := p.verdictOf(startup.MemoryManagerState, p.input.Files[startup.MemoryManagerState]).Findings
+	isError := func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError }
+	interruptedAt := slices.IndexFunc(findings, func(f kubelet.Finding) bool { return f.Code == finding.Interrupted.Code })
+	step := &Step{Does: Adapt}
+	switch {
+	case interruptedAt >= 0:
+		// An error that was found before the interrupted write still makes the loss unknown. Later findings do not count.
+		step.lossUnknown = slices.ContainsFunc(findings[:interruptedAt], isError)
+		step.losers = p.input.PodsUnlistedInMemory(st)
+		if step.losers != nil {
+			step.Basis = "the file has no owner for some used memory, and pods that are missing from the file may be using that memory"
+		} else { // for example, the totals are off by exactly the request of one container
 			step.Basis = "every pod that the file lists keeps its memory, and only the totals change"
-			// There are no losers if, for example, the totals are off by exactly the request of one container.
-			step.losers = p.input.PodsUnlistedInMemory(st)
-			if step.losers != nil {
-				step.Basis = "the file has no owner for some used memory, and pods that are missing from the file may be using that memory"
-			}
-			return p.propose(step, rebuilt)
-		case f.Severity == kubelet.SeverityError:
-			step.Basis, step.lossUnknown = "the file contradicts itself, so a pod may be missing from it", true
 		}
+	case slices.ContainsFunc(findings, isError):
+		step.Basis, step.lossUnknown = "the file contradicts itself, so a pod may be missing from it", true
+	default:
+		step.Basis = "every pod keeps its memory"
 	}
 	return p.propose(step, rebuilt)
 }
