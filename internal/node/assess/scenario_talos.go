@@ -60,25 +60,30 @@ func talosCPUStateReason(snap *node.Snapshot, c config.Config, st *kubelet.CPUSt
 			assigned = append(assigned, cpulist.Of(cpus)...)
 		}
 	}
-	shared, reserved := cpulist.Of(st.DefaultCPUSet), cpulist.Of(c.ReservedSystemCPUs)
+	shared := cpulist.Of(st.DefaultCPUSet)
 	inFile := cpulist.New(slices.Concat(shared, assigned))
 	sharesAssignedCPUs := len(shared.Intersect(cpulist.New(assigned))) > 0
-	// The shared pool must have all reserved CPUs or, with strict-cpu-reservation, none of them.
-	misplacedReserved := reserved.Minus(shared)
-	if !c.SharesReserved() {
-		misplacedReserved = reserved.Intersect(shared)
-	}
 	switch {
 	case !c.StaticCPU() || len(inFile) == 0:
 		return ""
 	case len(shared) == 0 || sharesAssignedCPUs:
 		return contradictory
-	case len(misplacedReserved) > 0:
+	case len(misplacedReservedCPUs(c, shared)) > 0:
 		return otherReservation
 	case snap.Gaps.Has(gap.Machine):
 		return ""
 	}
 	return talosOnlineCPUsReason(c, inFile, snap.Machine.Online())
+}
+
+// misplacedReservedCPUs returns the CPUs of reservedSystemCPUs that are wrongly in the shared pool, or wrongly missing from
+// it. The pool must have all of them or, with strict-cpu-reservation, none of them.
+func misplacedReservedCPUs(c config.Config, shared cpulist.List) cpulist.List {
+	reserved := cpulist.Of(c.ReservedSystemCPUs)
+	if c.SharesReserved() {
+		return reserved.Minus(shared)
+	}
+	return reserved.Intersect(shared)
 }
 
 // talosOnlineCPUsReason returns why Talos deletes a cpu_manager_state whose CPUs, inFile, do not match the online CPUs,
@@ -95,15 +100,20 @@ func talosOnlineCPUsReason(c config.Config, inFile, online cpulist.List) deletio
 		}
 		return ""
 	}
-	reserved := cpulist.Of(c.ReservedSystemCPUs)
-	omitsReserved := slices.Equal(unlisted, reserved)
-	if len(reserved) == 0 { // the kubelet picks the CPUs, so only their number is known
-		omitsReserved = len(unlisted) == reservedCount(c)
-	}
-	if !omitsReserved {
+	if !matchesCPUReservation(c, unlisted) {
 		return otherReservation
 	}
 	return ""
+}
+
+// matchesCPUReservation reports whether cpus are exactly those of reservedSystemCPUs. Without that field, the kubelet
+// picks the reserved CPUs itself, so only their number is compared.
+func matchesCPUReservation(c config.Config, cpus cpulist.List) bool {
+	reserved := cpulist.Of(c.ReservedSystemCPUs)
+	if len(reserved) == 0 {
+		return len(cpus) == reservedCount(c)
+	}
+	return slices.Equal(cpus, reserved)
 }
 
 // reservedCount returns the number of CPUs that kubeReserved and systemReserved add up to, rounded up to a whole

@@ -296,8 +296,8 @@ func (t *trial) chooseFix() bool {
 }
 
 // runFix simulates the trial's ckpt fix, and stores the result in t.written and t.fixed. Obstacles that show only after
-// the fix are added to t.open. It returns false if the trial has failed, because a problem remains that the fix was
-// meant to solve.
+// the fix are added to t.open. It returns false if the trial has failed: the fix's optional changes cannot be left
+// out, or a problem remains that the fix was meant to solve.
 func (t *trial) runFix() bool {
 	before := t.prepared
 	fullPlan := before.fixPlan()
@@ -315,12 +315,7 @@ func (t *trial) runFix() bool {
 	}
 	t.written = &written
 	t.fixed = newChecker(before.afterFix(&written))
-	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
-	// An obstacle whose step cannot be simulated (byTrust) is expected to remain, so the loop skips it.
-	for _, o := range t.stillOpen(remaining, byTrust) {
-		if t.isInReplacedFile(o) || isAcceptedLoss(o.Problem, t.written) {
-			continue
-		}
+	for _, o := range t.obstaclesAfterFix() {
 		if wasLeftToFix := t.hasStepFor(o.Problem, byFix); wasLeftToFix {
 			return false
 		}
@@ -334,6 +329,13 @@ func (t *trial) runFix() bool {
 		t.fixed = newChecker(t.fixed.withConfigOverwritten())
 	}
 	return true
+}
+
+// obstaclesAfterFix returns the obstacles that the plan still has to deal with once its ckpt fix has been simulated.
+func (t *trial) obstaclesAfterFix() []obstacle {
+	remaining := slices.Concat(t.search.obstacles(t.fixed), t.rejectionsBehindLoss())
+	open := t.stillOpen(remaining, byTrust) // an obstacle whose step cannot be simulated is expected to remain
+	return slices.DeleteFunc(open, func(o obstacle) bool { return t.isInReplacedFile(o) || isAcceptedLoss(o.Problem, t.written) })
 }
 
 // isInReplacedFile reports whether the obstacle o was found in a version of a file that the kubelet will never read.

@@ -17,17 +17,8 @@ func (out *solution) adviseFix(t *trial) []Action {
 	if t.fix == nil {
 		return nil
 	}
-	fix, needsConsent := *t.fix, false
-	var losers []startup.Holder
-	for _, change := range t.lossyChanges() {
-		needsConsent = true
-		losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
-		out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
-	}
-	if !needsConsent && t.isVerifiable() { // the changes take nothing from pods, but starting the kubelet still may
-		needsConsent = t.startNeedsConsent()
-		out.addDoubtAboutStart(t, needsConsent)
-	}
+	losers, needsConsent := out.addImpactOfFix(t)
+	fix := *t.fix
 	if needsConsent && !fix.AllowLoss {
 		fix = fix.allowingLoss()
 	}
@@ -36,6 +27,25 @@ func (out *solution) adviseFix(t *trial) []Action {
 		return out.suggestPodListFirst(fix, t.prepared.Node)
 	}
 	return []Action{fix}
+}
+
+// addImpactOfFix adds to the solution's costs what the ckpt fix of the plan t may do to pods. losers lose something by its
+// changes to the files. needsConsent says that those changes, or starting the kubelet after them, need --allow-loss.
+func (out *solution) addImpactOfFix(t *trial) (losers []startup.Holder, needsConsent bool) {
+	if lossy := t.lossyChanges(); len(lossy) > 0 {
+		for _, change := range lossy {
+			losers = append(losers, t.prepared.withoutEvicted(change.Loses)...)
+			out.costs = addOnce(out.costs, t.prepared.costsOf(&change)...)
+		}
+		return losers, true
+	}
+	if !t.isVerifiable() { // the simulation does not show the node on which the kubelet would start
+		return nil, false
+	}
+	// The changes take nothing from pods, but starting the kubelet still may.
+	needsConsent = t.startNeedsConsent()
+	out.addDoubtAboutStart(t, needsConsent)
+	return nil, needsConsent
 }
 
 // startNeedsConsent reports whether ckpt fix needs --allow-loss for starting the kubelet after its changes. That is so if

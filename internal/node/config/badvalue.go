@@ -94,15 +94,17 @@ var numberOrBool = regexp.MustCompile(`^"?(-?[0-9.]+|(?i:true|false))"?$`)
 func (l *loader) retyped(path []string, value json.RawMessage) json.RawMessage {
 	field := strings.Join(path, ".")
 	groups := numberOrBool.FindSubmatch(value)
+	if groups == nil {
+		return nil
+	}
+	unquoted := string(groups[1])
 	// A value of the classes Scalar and Settings cannot be secret. In any other field, package secret may have replaced a long
 	// number with 0, and that 0 must not be suggested as a correction.
 	content := FieldContent(field)
 	isKeyOfSettings := FieldContent(path[0]) == Settings // such as systemReserved.cpu, which is no field itself
-	cannotBeSecret := content == Scalar || content == Settings || isKeyOfSettings
-	if groups == nil || !cannotBeSecret {
+	if mayBeSecret := content != Scalar && content != Settings && !isKeyOfSettings; mayBeSecret {
 		return nil
 	}
-	unquoted := string(groups[1])
 	parsed, err := parseChange(field, unquoted, knownSettings([]string{l.release})) // it gives the value the field's type
 	if err != nil {
 		return nil

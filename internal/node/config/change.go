@@ -47,18 +47,17 @@ func (s *Source) Change(setting string, releases []string) error {
 // parseChange returns the change that sets name, a field or a key such as "systemReserved.cpu", to the value in text.
 // goTypeOf has the Go type of each valid field, as knownSettings returns it. A flag or an unknown name is an error.
 func parseChange(name, text string, goTypeOf map[string]string) (change, error) {
-	path := strings.Split(name, ".")
-	goType := goTypeOf[name]
-	if goType == "" { // it is no field, but it may be a key of a field that is a map
-		elemType, isMap := strings.CutPrefix(goTypeOf[path[0]], "map[string]")
-		if !isMap {
-			return change{}, unknownNameError(name, goTypeOf)
-		}
-		path = strings.SplitN(name, ".", 2) // the key may contain dots
-		goType = elemType
+	if goType := goTypeOf[name]; goType != "" { // name is a field
+		value, err := parseValue(text, goType)
+		return change{path: strings.Split(name, "."), value: value}, err
 	}
-	value, err := parseValue(text, goType)
-	return change{path: path, value: value}, err
+	fieldAndKey := strings.SplitN(name, ".", 2) // the key of a map may contain dots
+	elemType, isMap := strings.CutPrefix(goTypeOf[fieldAndKey[0]], "map[string]")
+	if !isMap {
+		return change{}, unknownNameError(name, goTypeOf)
+	}
+	value, err := parseValue(text, elemType)
+	return change{path: fieldAndKey, value: value}, err
 }
 
 // asPatch returns the change as a JSON merge patch: its value, nested in one object for each key of its path. The path
@@ -126,6 +125,7 @@ func (*Source) Literal(name, value string) string {
 		return value
 	}
 	// doc is the bare value as YAML reads it, converted to JSON. Its first character shows its type.
+	// doc is never empty, because an empty value becomes null.
 	if isStringListOrObject := doc[0] == '"' || doc[0] == '[' || doc[0] == '{'; isStringListOrObject {
 		return value
 	}

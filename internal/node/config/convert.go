@@ -18,13 +18,9 @@ const MaxSize = 1 << 20
 func CheckSize(files ...File) error {
 	total := 0
 	for _, f := range files {
-		size := len(f.Bytes)
-		if size <= MaxSize { // a larger file is refused without being parsed
-			var err error
-			size, err = yamldoc.ExpandedSize(f.Bytes)
-			if err != nil {
-				return fmt.Errorf("%q is too large: %w", f.Name, err)
-			}
+		size, err := sizeForLimit(f)
+		if err != nil {
+			return fmt.Errorf("%q is too large: %w", f.Name, err)
 		}
 		total += size
 		if size > MaxSize {
@@ -35,6 +31,15 @@ func CheckSize(files ...File) error {
 		}
 	}
 	return nil
+}
+
+// sizeForLimit returns the size of a file with its YAML aliases expanded. A file that exceeds MaxSize as it is will be
+// refused anyway, so it is not parsed, and its plain size is returned.
+func sizeForLimit(f File) (int, error) {
+	if len(f.Bytes) > MaxSize {
+		return len(f.Bytes), nil
+	}
+	return yamldoc.ExpandedSize(f.Bytes)
 }
 
 // conversion is the result of converting a YAML or JSON document to JSON, as a kubelet does.

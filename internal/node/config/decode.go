@@ -50,7 +50,7 @@ func (l *loader) decodeLayers(layers ...any) error {
 }
 
 // storeFields replaces the fields of the loader's configuration with those of decoded, a whole KubeletConfiguration.
-// The refusals, strict errors, kind and version that were recorded so far are kept.
+// The refusals, strict errors, kind and apiVersion that were recorded so far are kept.
 func (l *loader) storeFields(decoded any) error {
 	blob, err := json.Marshal(decoded)
 	if err != nil {
@@ -85,39 +85,35 @@ func kubeletStructName(field string) string {
 	if dot := strings.LastIndexByte(field, '.'); dot >= 0 {
 		parent = field[:dot]
 	}
-	structName := "KubeletConfiguration"
-	for _, f := range fieldTable() {
-		if f.name == parent {
-			// A kind is a Go type, such as "v1beta1.KubeletAuthentication". A colon may add the name of a type that is defined
-			// from the first, as in "uint32:v1.VerbosityLevel".
-			qualified, _, _ := strings.Cut(f.kind, ":")
-			structName = qualified[strings.LastIndexByte(qualified, '.')+1:]
-		}
+	parentRow := fieldTable().find(parent)
+	if parentRow.name == "" { // as for a top-level field, which has no parent
+		return "KubeletConfiguration"
 	}
-	return structName
+	// A kind is a Go type, such as "v1beta1.KubeletAuthentication". A colon may add the name of a type that is defined
+	// from the first, as in "uint32:v1.VerbosityLevel".
+	qualified, _, _ := strings.Cut(parentRow.kind, ":")
+	return qualified[strings.LastIndexByte(qualified, '.')+1:]
 }
 
 // kubeletTypeName returns the name by which a kubelet's error calls the Go type of a field, such as
 // "v1beta1.KubeletAuthentication". ckptType is the type into which ckpt failed to decode the field's value, or an item
 // of it. A built-in type such as int32 normally has the same name in both programs.
 func kubeletTypeName(field string, ckptType reflect.Type) string {
-	name := ckptType.String()
-	for _, f := range fieldTable() {
-		if f.name != field {
-			continue
-		}
-		// The table has TYPE:NAME if the kubelet defines a named type for a basic one, as in string:v1.TaintEffect.
-		tableType, definedName, hasDefinedName := strings.Cut(f.kind, ":")
-		switch {
-		case hasDefinedName:
-			name = definedName
-		case ckptType.Kind() == reflect.Struct: // if the field is a list of structs, the error is about one item
-			name = strings.TrimPrefix(tableType, "[]")
-		case strings.ContainsAny(name, ".{"): // the name mentions a package or a struct of ckpt, which the kubelet lacks
-			name = tableType
-		}
+	ckptName := ckptType.String()
+	fieldRow := fieldTable().find(field)
+	// The table has TYPE:NAME if the kubelet defines a named type for a basic one, as in string:v1.TaintEffect.
+	tableType, definedName, hasDefinedName := strings.Cut(fieldRow.kind, ":")
+	switch {
+	case fieldRow.name == "": // the table lacks the field
+		return ckptName
+	case hasDefinedName:
+		return definedName
+	case ckptType.Kind() == reflect.Struct: // if the field is a list of structs, the error is about one item
+		return strings.TrimPrefix(tableType, "[]")
+	case strings.ContainsAny(ckptName, ".{"): // the name mentions a package or a struct of ckpt, which the kubelet lacks
+		return tableType
 	}
-	return name
+	return ckptName
 }
 
 // typeMeta is the kind and version that a document declares. The struct is spelled as in
