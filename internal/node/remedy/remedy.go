@@ -198,9 +198,10 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 			kept = append(kept, c)
 			continue
 		}
-		p.Input.Files[c.File] = c.Old
 		if c.Old == nil { // the file did not exist
 			delete(p.Input.Files, c.File)
+		} else {
+			p.Input.Files[c.File] = c.Old
 		}
 	}
 	droppedAny := len(kept) < len(p.Changes)

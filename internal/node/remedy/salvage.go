@@ -23,18 +23,12 @@ func (p *planner) salvage(file string) *Step {
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
-	// adaptToNode works on the planner's copy of the file, so the readable part stands in for it until salvage returns.
-	p.input.Files[file], p.salvaging = readable, true
-	defer func() { p.input.Files[file], p.salvaging = old, false }()
-	step := &Step{newBytes: readable}
 	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty state, and would then
 	// give away the CPUs of the pods that are cut off.
 	isTruncatedCPUState := truncated && file == startup.CPUManagerState
-	if isTruncatedCPUState || p.isFaulty(file, readable) {
-		step = p.adaptToNode(file)
-		if step == nil {
-			return nil
-		}
+	step := proposeReadablePart(p, file, readable, isTruncatedCPUState)
+	if step == nil {
+		return nil
 	}
 	step.Does = Salvage
 	// For a truncated CPU state, adaptToNode has worked out from the node's other files which pods were cut off. For any
@@ -46,6 +40,19 @@ func (p *planner) salvage(file string) *Step {
 		step.Basis = "the file cannot be repaired without a loss"
 	}
 	return step
+}
+
+// proposeReadablePart returns a step that writes readable in place of the damaged file. The content is adapted to the node if
+// it is faulty, or if alwaysAdapt is set. The result is nil if that adaptation fails.
+func proposeReadablePart(p *planner, file string, readable []byte, alwaysAdapt bool) *Step {
+	// adaptToNode works on the planner's copy of the file, so the readable part stands in for it during this call.
+	damaged := p.input.Files[file]
+	p.input.Files[file], p.salvaging = readable, true
+	defer func() { p.input.Files[file], p.salvaging = damaged, false }()
+	if alwaysAdapt || p.isFaulty(file, readable) {
+		return p.adaptToNode(file)
+	}
+	return &Step{newBytes: readable}
 }
 
 // encodeReadablePart returns a valid state file with what can still be read of the damaged bytes, or nil if nothing
@@ -61,15 +68,13 @@ func (p *planner) encodeReadablePart(file string, damaged []byte) (blob []byte, 
 			damaged = pasted.Files[0]
 		}
 	}
-	content := p.input.ContentOf(file, damaged)
-	truncated = content == nil
-	if truncated {
-		content = p.input.ContentOf(file, jsonfault.CloseTruncated(damaged))
+	if content := p.input.ContentOf(file, damaged); content != nil {
+		return p.encode(content), false
 	}
-	if content == nil {
-		return nil, truncated
+	if content := p.input.ContentOf(file, jsonfault.CloseTruncated(damaged)); content != nil {
+		return p.encode(content), true
 	}
-	return p.encode(content), truncated
+	return nil, true
 }
 
 // endsInChecksum matches a file that is truncated in its last member, the checksum. The pattern leaves out the first

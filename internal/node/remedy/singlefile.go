@@ -38,15 +38,22 @@ func restoreOlderCopy(ctx context.Context, name string, blob []byte) *Change {
 	if !isCorrupt {
 		return nil
 	}
-	for _, answer := range slices.Backward(verdict.Kubelets) {
-		if answer.Verdict != kubelet.Refused {
-			continue
-		}
-		change := planForFile(ctx, name, blob, []string{answer.Release})
-		if change == nil || slices.ContainsFunc(change.Steps, func(s Step) bool { return s.Does != Restore }) {
-			return nil
-		}
-		return change
+	release, found := newestRefusingRelease(verdict)
+	if !found {
+		return nil
 	}
-	return nil
+	change := planForFile(ctx, name, blob, []string{release})
+	if change == nil || slices.ContainsFunc(change.Steps, func(s Step) bool { return s.Does != Restore }) {
+		return nil
+	}
+	return change
+}
+
+func newestRefusingRelease(verdict kubelet.Verdict) (release string, found bool) {
+	for _, answer := range slices.Backward(verdict.Kubelets) {
+		if answer.Verdict == kubelet.Refused {
+			return answer.Release, true
+		}
+	}
+	return "", false
 }

@@ -92,23 +92,23 @@ func (r *reader) checkProcessesVisible() error {
 	if rootProcs != "" { // in both situations the root cgroup would seem empty too, so the files can be trusted
 		return nil
 	}
-	if r.hasLivePod() {
-		// Processes were found all the same, since the pids controller counts those of all namespaces. The result is in doubt
-		// only if some cgroup had no such count, and was taken for empty because of its cgroup.procs alone.
-		if !r.reliedOnEmptyProcs {
-			return nil
+	if !r.hasLivePod() {
+		noCgroupsAtAll := !r.Busy && errors.Is(err, ErrMissing)
+		if noCgroupsAtAll {
+			return nil // checkAllVisible reports that
 		}
-		if err != nil {
-			return fmt.Errorf("some cgroups list no process, and ckpt needs %s/cgroup.procs to confirm that: %w", r.hierarchy, err)
-		}
-		return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
-			"run ckpt with hostPID")
+		return errors.New("the cgroups list no process at all")
 	}
-	noCgroupsAtAll := !r.Busy && errors.Is(err, ErrMissing)
-	if noCgroupsAtAll {
-		return nil // checkAllVisible reports that
+	// A live pod can be found all the same, since the pids controller counts the processes of all namespaces. The result is in
+	// doubt only if some cgroup had no such count, and was taken for empty because of its cgroup.procs alone.
+	if !r.reliedOnEmptyProcs {
+		return nil
 	}
-	return errors.New("the cgroups list no process at all")
+	if err != nil {
+		return fmt.Errorf("some cgroups list no process, and ckpt needs %s/cgroup.procs to confirm that: %w", r.hierarchy, err)
+	}
+	return errors.New("cgroup v1 hides the processes of other PID namespaces, and the pids controller does not count them; " +
+		"run ckpt with hostPID")
 }
 
 // hasLivePod reports whether any of the pods found so far has, or may have, a process.
@@ -208,9 +208,10 @@ func (r *reader) expectEmpty(dir string) {
 	populated, err := r.isPopulated(dir)
 	if populated {
 		r.Busy = true
-		err = fmt.Errorf("%s has processes that are not in any pod's cgroup", dir)
+		r.markIncomplete(fmt.Errorf("%s has processes that are not in any pod's cgroup", dir))
+	} else {
+		r.markIncomplete(err)
 	}
-	r.markIncomplete(err)
 }
 
 // readPod fills in p from its cgroup in dir: the running containers, the CPU request and, if the pod is Guaranteed, its memory

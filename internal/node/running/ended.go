@@ -20,19 +20,25 @@ func (r *reader) addEnded() {
 	logDirs := r.podLogDirs()
 	for i := range r.Shared { // the pods that are not Guaranteed
 		p := &r.Shared[i]
-		err := r.addEndedByName(p, logDirs[p.UID])
-		p.EndedListed = err == nil
-		if err != nil { // the pod's directory cannot be read, so fall back on its logs
-			for _, logged := range r.listLogged(p, logDirs[p.UID]) {
-				// Starts is 0 if the container's directory has no log file, so that nothing shows that it has ever run.
-				if logged.Starts > 0 {
-					p.Containers = append(p.Containers, logged)
-				}
+		r.addEndedToSharedPod(p, logDirs[p.UID])
+	}
+	r.addEndedWithRecords(logDirs) // the Guaranteed pods
+}
+
+// addEndedToSharedPod adds the names of the ended containers to a pod that is not Guaranteed. They come from the pod's
+// directory. If that cannot be read, the logs in logDir are used too.
+func (r *reader) addEndedToSharedPod(p *Pod, logDir string) {
+	err := r.addEndedByName(p, logDir)
+	p.EndedListed = err == nil
+	if err != nil {
+		for _, logged := range r.listLogged(p, logDir) {
+			// Starts is 0 if the container's directory has no log file, so that nothing shows that it has ever run.
+			if logged.Starts > 0 {
+				p.Containers = append(p.Containers, logged)
 			}
 		}
-		markLastAsCrashed(p.Containers)
 	}
-	r.addEndedWithRecords(logDirs)
+	markNewestAsCrashedIfNoneRuns(p.Containers)
 }
 
 // podLogDirs returns the path of each pod's log directory, by pod UID. It ignores errors, because the logs are only a second
@@ -72,7 +78,7 @@ func (r *reader) addEndedWithRecords(logDirs map[string]string) {
 			confirmed, onlyLogged := p.Containers[:firstOnlyLogged[i]], p.Containers[firstOnlyLogged[i]:]
 			p.Containers = append(confirmed, slices.DeleteFunc(onlyLogged, lacksRecord)...)
 		}
-		markLastAsCrashed(p.Containers)
+		markNewestAsCrashedIfNoneRuns(p.Containers)
 	}
 }
 
@@ -187,12 +193,12 @@ func (r *reader) listLogged(p *Pod, logDir string) (logged []Container) {
 	return logged
 }
 
-// markLastAsCrashed handles a pod in which no container runs, as when its init container keeps failing. It sets Crashes on the
-// newest container, which marks it as due to run again. It does nothing if any container runs.
+// markNewestAsCrashedIfNoneRuns handles a pod in which no container runs, as when its init container keeps failing. It sets
+// Crashes on the newest container, which marks it as due to run again.
 //
 // The newest container still has its CPUs and memory, even if it is an init container, because the kubelet releases them only
 // when the next container starts.
-func markLastAsCrashed(containers []Container) {
+func markNewestAsCrashedIfNoneRuns(containers []Container) {
 	var newest *Container
 	for i, c := range containers {
 		if c.Runs {

@@ -31,16 +31,17 @@ func (r *reader) readSet(file string) (cpuset.CPUSet, error) {
 
 // readCpuset reads a running container's configured and effective CPUs from its cgroup in dir. The CPUs that c had from
 // the runtime's record become its InitialCPUs. If the pod is guaranteed, it also reads the container's NUMA nodes.
-func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err error) {
+func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) error {
+	cpus, cpusetDir, err := r.readConfiguredCPUs(dir)
 	c.InitialCPUs = c.CPUs
-	c.CPUs, dir, err = r.readConfiguredCPUs(dir)
+	c.CPUs = cpus
 	if err != nil {
 		return err
 	}
 	// The container was created with a cpuset, but this cgroup shows none. If the cgroup has no processes either, the
 	// container must be running in another cgroup, whose cpuset is not known.
 	if c.CPUs.IsEmpty() && !c.InitialCPUs.IsEmpty() {
-		if procs, err := r.readText(dir + "/cgroup.procs"); err == nil && procs == "" {
+		if procs, err := r.readText(cpusetDir + "/cgroup.procs"); err == nil && procs == "" {
 			return errors.New("the cgroup that has its processes was not found")
 		}
 	}
@@ -50,11 +51,11 @@ func (r *reader) readCpuset(c *Container, dir string, guaranteed bool) (err erro
 	if c.Asked == maxRequestFromShares {
 		c.Asked = max(c.Asked, c.CPUs.Size())
 	}
-	c.EffectiveCPUs = r.readEffectiveSet(dir, "cpus")
+	c.EffectiveCPUs = r.readEffectiveSet(cpusetDir, "cpus")
 	if guaranteed {
-		c.EffectiveMems, _ = r.readSet(dir + "/cpuset.mems")
+		c.EffectiveMems, _ = r.readSet(cpusetDir + "/cpuset.mems")
 		if c.EffectiveMems.IsEmpty() { // it is inherited from the parent cgroup
-			c.EffectiveMems = r.readEffectiveSet(dir, "mems")
+			c.EffectiveMems = r.readEffectiveSet(cpusetDir, "mems")
 		}
 	}
 	return nil

@@ -135,7 +135,8 @@ func (r *reader) readText(file string) (string, error) {
 // A task is ignored if it has ended, is harmless, or belongs to a deleted pod. If the doubt cannot be confined to one pod, the
 // whole observation is marked as incomplete.
 func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
-	byCRIO, crioStatus := t.store == crioRunStore, ""
+	byCRIO := t.store == crioRunStore
+	var crioStatus string
 	if byCRIO {
 		crioStatus = r.crioStatus(t.id)
 		if crioStatus == "stopped" { // CRI-O also lists ended containers
@@ -147,21 +148,21 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 		return
 	}
 	sawNoPod := !r.Busy
-	podIsUnknown := rec.pod == "" // for example, because the record cannot be read
-	if sawNoPod || podIsUnknown {
+	recordNamesNoPod := rec.pod == "" // for example, because it cannot be read
+	if sawNoPod || recordNamesNoPod {
 		r.markIncompleteForTask(t)
 		return
 	}
 	if r.isDeletedPod(rec.pod, podsWithDir) { // the runtime has leaked the container
 		return
 	}
-	p := r.foundByUID[rec.pod]
-	podHasCgroup := p != nil && p.hasCgroup
+	foundPod := r.foundByUID[rec.pod]
+	podHasCgroup := foundPod != nil && foundPod.hasCgroup
 	lacksCRIOStatus := byCRIO && crioStatus == ""
 	if lacksCRIOStatus && podHasCgroup && r.isReadable(crioDiskStore.recordPath(t.id)) {
 		return // nothing says that the container runs, so addEnded can list it as ended, from CRI-O's record on disk
 	}
-	p = r.getOrAddPod(rec.pod, rec.guaranteed)
+	p := r.getOrAddPod(rec.pod, rec.guaranteed)
 	p.Stopped = false
 	p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
 }

@@ -112,7 +112,6 @@ func maskShortFlags(letters string) string {
 // maskFlagValue keeps a flag's value if it looks like what the flag should hold, such as a host name, a path or a number.
 // Otherwise it masks the value, or the words of it that may be secret. exists reports whether a path exists on the node.
 func maskFlagValue(f config.Flag, exists func(path string) bool) string {
-	public := Words{} // the words of the value that may stay
 	switch f.Content() {
 	case config.Foreign: // a flag that no known release has
 		return vocabulary().Mask(f.Value)
@@ -126,27 +125,33 @@ func maskFlagValue(f config.Flag, exists func(path string) bool) string {
 			return f.Value
 		}
 		// A named pipe is masked word by word, because ckpt recognises a Windows node by the prefix.
-		if !strings.HasPrefix(f.Value, "npipe:") {
-			return Path(f.Value)
+		if strings.HasPrefix(f.Value, "npipe:") {
+			return redactFlagValue(f, Words{})
 		}
+		return Path(f.Value)
 	case config.Scalar:
 		if f.IsTyped() || isNearlyScalar(f.Value) {
 			return f.Value
 		}
+		return redactFlagValue(f, Words{})
 	case config.FreeText:
 		// The kubelet does not start if --node-labels has a reserved key, so ckpt must be able to name that key.
+		public := Words{}
 		for _, key := range f.ReservedLabels() {
 			// A valid key has no spaces, so any text after a space is not part of the key and stays subject to masking.
 			public.Add(strings.Fields(key)[0])
 		}
+		return redactFlagValue(f, public)
 	case config.Settings:
 		if f.IsTyped() {
 			return f.Value
 		}
+		public := Words{}
 		addSettings(public, f.Value)
+		return redactFlagValue(f, public)
+	default:
+		return redactFlagValue(f, Words{})
 	}
-	// Every case that has not returned ends here, where the value is masked word by word.
-	return redactFlagValue(f, public)
 }
 
 // redactFlagValue masks the words of a flag's value that are not in public, and keeps the syntax between them. If that would turn
