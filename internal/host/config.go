@@ -23,17 +23,27 @@ const (
 	maxWalked  = 100000
 )
 
-// readConfig reads the configuration of the kubelet with this command line. It stores the node's own configuration in
-// Snapshot.Configured, and the one to simulate, which has Options.Settings applied, in Snapshot.Input.Config. It fails
+// readConfig reads the configuration of the kubelet with this command line. It stores the configuration without the user's
+// --set options in Snapshot.Configured, and the one to simulate, which has them applied, in Snapshot.Input.Config. It fails
 // only for a setting that cannot be applied.
 func (r *reader) readConfig(line config.Line) error {
-	// The whole kubelet is simulated with input that a real one must accept. A question about one manager, such as the CPU
-	// manager, is less strict: its gates need not exist in the release, and its file may be only a part of a configuration,
-	// without kind and apiVersion.
-	simulatesOneManager := r.opts.Only != ""
-	if !simulatesOneManager {
+	if simulatesWholeKubelet := r.opts.Only == ""; simulatesWholeKubelet {
 		line = r.moveGatesToFlag(line)
 	}
+	r.readSource(line)
+	r.findRuntime()
+	r.learnVendorGates()
+	// OwnSource keeps the files and flags as they are now, because applySettings changes Source.
+	r.snap.OwnSource = r.snap.Source
+	r.snap.Configured = r.snap.Source.Config()
+	r.snap.Input.Config = r.snap.Configured
+	return r.applySettings(line)
+}
+
+// readSource fills Snapshot.Source with the command line, and with the configuration file and drop-ins that it names.
+func (r *reader) readSource(line config.Line) {
+	// For a question about one manager, the file may be only a part of a configuration, without kind and apiVersion.
+	simulatesOneManager := r.opts.Only != ""
 	r.snap.Source = config.Source{Line: line, Part: simulatesOneManager, Vendor: r.snap.Vendor, Installed: r.snap.Kubelet.Version}
 	// The full versions are needed, because some feature gates exist only from a certain patch release on. The user's versions come
 	// first in the list, and so win: if the user asks about 1.36.4 on a node with 1.36.1, then 1.36.4 is simulated.
@@ -42,18 +52,16 @@ func (r *reader) readConfig(line config.Line) error {
 	if err := r.readDropIns(); err != nil {
 		r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), err)
 	}
-	r.findRuntime()
-	// A kubelet that runs with this configuration evidently knows all its feature gates, even those that upstream lacks.
+}
+
+// learnVendorGates records the configured feature gates that upstream Kubernetes lacks, if the kubelet is running with this
+// configuration. That kubelet evidently knows them, so they must not count as mistakes.
+func (r *reader) learnVendorGates() {
 	checker := crossChecker{r.snap, r.files, r.opts}
 	if checker.runsWithCurrentConfig() {
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}
-	// OwnSource keeps the node's own files and flags, because applySettings changes Source.
-	r.snap.OwnSource = r.snap.Source
-	r.snap.Configured = r.snap.Source.Config()
-	r.snap.Input.Config = r.snap.Configured
-	return r.applySettings(line)
 }
 
 // moveGatesToFlag returns line with the feature gates that the user has given to ckpt as a flag, so that the simulated kubelet

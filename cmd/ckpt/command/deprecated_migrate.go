@@ -272,7 +272,7 @@ func (o *migrateOptions) recordFailure(f *migratedFile, err error) {
 	switch {
 	case releaseHasNoSuchFile && o.inPlace:
 		f.Kind = f.source.Kind
-		f.skipAsLost(err.Error())
+		f.markUnusedAndLost(err.Error())
 	case targetHasNoFormat, sourceIsBroken, isRefused:
 		f.Error, f.code = err.Error(), exitBad
 	case needsContainers && o.containers == "":

@@ -50,7 +50,7 @@ func (o *migrateOptions) followRename(r *input.Reader, f *migratedFile, stateFil
 	otherName, wasRenamed := otherFileName[stateFile.Name]
 	if !wasRenamed { // this file has only ever had one name
 		if isConverted && !targetReadsIt {
-			f.skipAsLost("kubelet " + release + " keeps no such file")
+			f.markUnusedAndLost("kubelet " + release + " keeps no such file")
 			f.keepOnlyResizeLosses(earlier) // this affects only actuated_pods_state; any other file stays lost as a whole
 		}
 		return
@@ -105,11 +105,11 @@ func (o *migrateOptions) deferToOtherFile(r *input.Reader, f *migratedFile, othe
 	case statErr != nil:
 		f.Error, f.code = statErr.Error(), exitUndecided
 	case isConverted && bytes.Equal(f.new, other.new):
-		f.skipWithoutLoss(reasonPrefix + "says the same, as far as its format can")
+		f.markUnused(reasonPrefix + "says the same, as far as its format can")
 	case otherIsNewer && other.source.State == kubelet.StateOK:
-		f.skipWithoutLoss(reasonPrefix + "is newer: this one is stale")
+		f.markUnused(reasonPrefix + "is newer: this one is stale")
 	case isConverted:
-		f.skipAsLost(reasonPrefix + "differs, and is broken or not newer")
+		f.markUnusedAndLost(reasonPrefix + "differs, and is broken or not newer")
 		if len(f.Losses) > 0 {
 			f.Info = fmt.Sprintf("to keep this file's state, run `mv -n %s %s` and migrate again",
 				termtext.ShellWord(otherPath), termtext.ShellWord(otherPath+".stale"))
@@ -127,26 +127,26 @@ func compareModTimes(a, b string) (int, error) {
 	return x.ModTime().Compare(y.ModTime()), nil
 }
 
-// skipWithoutLoss marks f as a file that is not written, because the target release does not read it. why is the reason
+// markUnused marks f as a file that is not written, because the target release does not read it. why is the reason
 // to show the user. The results of converting f no longer matter then, so its losses, findings and error are cleared.
-func (f *migratedFile) skipWithoutLoss(why string) {
+func (f *migratedFile) markUnused(why string) {
 	f.Unused = why
 	f.Losses, f.Gaps, f.Differences = nil, nil, nil
 	f.Findings, f.Then = nil, nil
 	f.Error, f.code = "", exitGood
 }
 
-// skipAsLost marks f as not to be written, for the reason why, and records each of its non-empty fields as a loss.
-func (f *migratedFile) skipAsLost(why string) {
-	f.skipWithoutLoss(why)
-	const reason = "the kubelet does not read this file"
+// markUnusedAndLost is like markUnused, but also records each non-empty field of the file as a loss.
+func (f *migratedFile) markUnusedAndLost(why string) {
+	f.markUnused(why)
+	const whyLost = "the kubelet does not read this file"
 	fields, err := nonEmptyFields(f.source.Content)
 	if err != nil { // one loss without a path stands for the whole file
-		f.Losses = []loss{{Reason: reason}}
+		f.Losses = []loss{{Reason: whyLost}}
 		return
 	}
 	for _, name := range fields {
-		f.Losses = append(f.Losses, loss{Path: name, Reason: reason})
+		f.Losses = append(f.Losses, loss{Path: name, Reason: whyLost})
 	}
 }
 

@@ -52,9 +52,8 @@ func (s *State) keyedByName(node *format.Node) (*State, error) {
 		}
 		seen[container] = true
 	}
-	migrate := resolveContainerIDs("") // it needs no error prefix, since all IDs are known
-	var noLeftover *State
-	return migrate(s, noLeftover, node)
+	const errorPrefix = "" // it is never shown, since all IDs are known
+	return replaceContainerIDs(s, node, errorPrefix)
 }
 
 // keyedByID returns s with its pod UIDs and container names replaced by container IDs. It fails unless the node has

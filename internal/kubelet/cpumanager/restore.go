@@ -181,31 +181,36 @@ func canonicalIfValid(pods sets) sets {
 // migration is the type of [format.Attempt.Migrate].
 type migration = func(read, leftover *State, node *format.Node) (*State, error)
 
-// resolveContainerIDs returns the step with which a kubelet upgrades a v1 file. Such a file names containers by ID. The
-// step looks up each ID among the node's containers, and files the cpuset under the pod's UID and the container's name
-// instead. It fails if an ID is unknown. errorPrefix starts that error, because its wording depends on the release.
+// resolveContainerIDs returns the step with which a kubelet upgrades a v1 file; see replaceContainerIDs.
 func resolveContainerIDs(errorPrefix string) migration {
 	return func(read, _ *State, node *format.Node) (*State, error) {
-		// read.Containers has the cpusets by container ID, whereas node.Containers has the pod and name for each ID.
-		if read.Containers == nil {
-			return read, nil
-		}
-		out := *read
-		out.Containers, out.Entries = nil, sets{}
-		var errs format.OneOf
-		for _, id := range sorted.Keys(read.Containers) {
-			c, ok := node.Containers[id]
-			if !ok {
-				errs = append(errs, errors.New(errorPrefix+"containerID '"+id+"' not found in initial containers list"))
-				continue
-			}
-			if out.Entries[c.PodUID] == nil {
-				out.Entries[c.PodUID] = map[string]string{}
-			}
-			out.Entries[c.PodUID][c.Name] = read.Containers[id]
-		}
-		return &out, errs.Err()
+		return replaceContainerIDs(read, node, errorPrefix)
 	}
+}
+
+// replaceContainerIDs upgrades the state of a v1 file, which names containers by ID. It looks up each ID among the node's
+// containers, and files the cpuset under the pod's UID and the container's name instead. It fails if an ID is unknown.
+// errorPrefix starts that error, because its wording depends on the release.
+func replaceContainerIDs(s *State, node *format.Node, errorPrefix string) (*State, error) {
+	// s.Containers has the cpusets by container ID, whereas node.Containers has the pod and name for each ID.
+	if s.Containers == nil {
+		return s, nil
+	}
+	out := *s
+	out.Containers, out.Entries = nil, sets{}
+	var errs format.OneOf
+	for _, id := range sorted.Keys(s.Containers) {
+		c, ok := node.Containers[id]
+		if !ok {
+			errs = append(errs, errors.New(errorPrefix+"containerID '"+id+"' not found in initial containers list"))
+			continue
+		}
+		if out.Entries[c.PodUID] == nil {
+			out.Entries[c.PodUID] = map[string]string{}
+		}
+		out.Entries[c.PodUID][c.Name] = s.Containers[id]
+	}
+	return &out, errs.Err()
 }
 
 // keepPods reproduces a bug of kubelet 1.36 with the gate PodLevelResourceManagers. That kubelet first tries to read the

@@ -277,7 +277,7 @@ func isUnlistedInit(container string, admitted kubelet.PodResources) bool {
 //
 // The CPUs that the container had are unknown. For a completed init container that does not matter: it will not run again, and
 // needs an entry only so that the kubelet assigns it no new CPUs. It gets podCPUs, the exclusive CPUs of the pod's other containers.
-// Any other container gets no CPUs, and an ambiguity is recorded unless it is known to have run in the shared pool.
+// Any other container gets no CPUs. An ambiguity is recorded if it is waiting to restart, or may have had exclusive CPUs.
 func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodResources, podCPUs cpuset.CPUSet) Assignment {
 	if a.Restarts {
 		why := fmt.Sprintf("container %q is waiting to restart, and the runtime has no record of its CPUs and memory", a.Container)
@@ -290,17 +290,21 @@ func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodR
 	if listed && requested == 0 { // it ran in the shared pool
 		return a
 	}
-	// The container's former CPUs are either unassigned now, or later containers of its pod have reused them. If too few are
-	// unassigned and the pod has exclusive CPUs, they were reused, which happens only to those of an init container.
-	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
-	wereReused := requested > unassigned && !podCPUs.IsEmpty()
-	if isInit := isUnlistedInit(a.Container, admitted) || wereReused; !isInit {
+	wasInitContainer := isUnlistedInit(a.Container, admitted) || inf.wereReusedByPod(requested, podCPUs)
+	if wasInitContainer {
+		a.CPUs, a.Source = podCPUs, "container of the same pod"
+	} else {
 		inf.addCPUAmbiguity(a, "has ended, and the runtime has no record of its CPUs")
-		return a
 	}
-	a.CPUs = podCPUs
-	a.Source = "container of the same pod"
 	return a
+}
+
+// wereReusedByPod reports whether later containers of a pod must have reused the count CPUs of an ended container. The
+// kubelet does that only with the CPUs of an init container. If they were not reused, they are still unassigned, so the
+// sign is that too few CPUs are unassigned. podCPUs are the exclusive CPUs of the pod's other containers.
+func (inf *Inferred) wereReusedByPod(count int, podCPUs cpuset.CPUSet) bool {
+	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
+	return count > unassigned && !podCPUs.IsEmpty()
 }
 
 // keepOrMoveEndedCPUs checks that a rebuilt state file can still give an ended container the CPUs that it had, a.CPUs.

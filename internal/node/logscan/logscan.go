@@ -308,7 +308,6 @@ func (r *record) saysUnitFailed() bool { return r.hasWords("kubeletservice") && 
 // fatalError returns the text of a record that is a fatal error, without klog's header before it or a stack trace after it.
 func (r *record) fatalError() string {
 	groups := fatalText.FindStringSubmatch(string(r.text)) // never nil, because the pattern matches any text
-
 	afterKlogHeader, withoutHeader := groups[1], groups[2] // at most one is set
 	return afterKlogHeader + withoutHeader
 }

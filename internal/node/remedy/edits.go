@@ -74,7 +74,8 @@ var subjects = []struct {
 	{pathPattern(`\w+[*](?:\.ContainerResources)?[*]\.(limit|request)s[*]`), "the $4 $3 of container $2 in pod $1"},
 }
 
-// pathPattern compiles a regular expression for a whole path, in which each [*] captures a quoted key.
+// pathPattern compiles expr, a regular expression that must match a whole path. In addition to the usual syntax, each [*]
+// matches a quoted key in brackets, and captures the key.
 func pathPattern(expr string) *regexp.Regexp {
 	return regexp.MustCompile("^" + strings.ReplaceAll(expr, "[*]", `\["([^"]+)"\]`) + "$")
 }
