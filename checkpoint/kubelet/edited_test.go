@@ -57,3 +57,18 @@ func TestWrittenUnreadable(t *testing.T) {
 		t.Errorf("%s with %+v", v.State, v.Findings)
 	}
 }
+
+// Kubelet 1.29 cannot read the file that it writes without claims. That bug does not explain a file that has claims.
+func TestWrittenUnreadableOnlyWithoutClaims(t *testing.T) {
+	blamesKubelet := func(v Verdict) bool {
+		return slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Code == "written-unreadable" })
+	}
+	empty := Judge(goldenFile(t, "dra/1.29/fresh.json"), Options{})
+	if !blamesKubelet(empty) {
+		t.Fatalf("without claims: got %+v, want written-unreadable", empty.Findings)
+	}
+	claimAdded := Judge(otherSum(t, goldenByFile(t, "dra/1.29/1claim.json"), empty.Checksums[0].Stored), Options{})
+	if claimAdded.State != StateCorrupt || blamesKubelet(claimAdded) {
+		t.Errorf("with a claim added: %s with %+v, want corrupt without written-unreadable", claimAdded.State, claimAdded.Findings)
+	}
+}

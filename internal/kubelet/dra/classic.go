@@ -92,6 +92,9 @@ func (d *classicDoc[H]) OwnDump() (string, error) {
 // difference. A kubelet that never had a claim computes the checksum over a nil list of claims. The file omits that list,
 // so it is read back as an empty list, which has another checksum.
 func (d *classicDoc[H]) Others(yield func(any, string) bool) {
+	if len(d.Entries) > 0 {
+		return
+	}
 	c := *d
 	c.Entries = nil
 	yield(&c, "the checksum covers a nil list of claims, but the kubelet reads it back as an empty list")
