@@ -99,7 +99,8 @@ func (p *Places) addDir(dir string) (added bool) {
 		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
 			return false
 		}
-		p.matches = append(p.matches, match{err: notCheckedError(dir)}) // this stands for any errors in found
+		// The user gets this one error for the directory, and none of the errors of the search below it.
+		p.matches = append(p.matches, match{err: notCheckedError(dir)})
 		return true
 	}
 	for _, m := range found {

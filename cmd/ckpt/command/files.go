@@ -146,8 +146,9 @@ func (how judgeOptions) recogniseDriver(f *report.File, blob []byte) {
 	}
 }
 
-// relabelProgramState corrects the verdict of f, which was taken for a kubelet's file, if another program has written
-// blob with the library type checkpoint.State. It then sets f.StateFile too.
+// relabelProgramState checks whether another program has written blob with the library type checkpoint.State. Such a file
+// can have the same JSON fields as a kubelet's file, so f may have been taken for one. In that case, relabelProgramState
+// sets f.StateFile and corrects the verdict.
 func relabelProgramState(f *report.File, blob []byte) {
 	f.CheckState(blob)
 	if f.StateFile != nil { // CheckState has replaced the findings; keep its findings, and reset the rest of the verdict

@@ -145,8 +145,8 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 	return o.confirmAndApply(cmd, job)
 }
 
-// makePlan plans the undo or the repair of files, or of the whole node that where locates if files is empty. An undo
-// takes at most one file, which run has checked.
+// makePlan plans a repair, or an undo with --undo. The plan covers the given files. If there are none, it covers the whole
+// node that where describes. The caller must have checked that an undo has at most one file.
 func (o *fixOptions) makePlan(cmd *cobra.Command, where host.Options, files []string) (repair.Plan, error) {
 	if o.undo {
 		onlyFile := "" // undo the last fix for all its files

@@ -82,7 +82,7 @@ type stepWithPath struct {
 }
 
 // lookUpChild looks name up in this directory, and returns it together with its full path. If name does not exist, it
-// sets *s.nameMissing and returns an empty file instead of an error.
+// sets *s.nameMissing and returns an empty file instead of an error. That lets a path be resolved before its file is created.
 func (s stepWithPath) lookUpChild(name string) (step, error) {
 	path := filepath.Join(s.path, name)
 	child, err := s.step.lookUpChild(name)

@@ -136,6 +136,7 @@ func riskyRestartAdvice(after *assess.Result) string {
 	if asked := after.Snapshot.Releases; len(asked) > 0 {
 		command += " --kubelet " + asked[0]
 	}
+	// On the node, kubectl can use the kubelet's credentials. With --root, the paths of those credentials would be wrong.
 	runsOnNode := !after.Snapshot.IsBelowRoot()
 	return "to check the pods, run " + assess.WithPodList(command, after.Snapshot, runsOnNode)
 }

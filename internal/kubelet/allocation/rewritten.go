@@ -180,7 +180,8 @@ func spellingsByUnit(q quantity.Hashed, text string) []quantity.Hashed {
 		if err == nil && other.Quantity().Equal(q.Quantity()) {
 			spellings = append(spellings, other)
 		} else {
-			spellings = append(spellings, q) // stands in for the unusable spelling, so that each index still equals its steps
+			// This spelling is unusable. q takes its place, so that the later spellings keep their indexes.
+			spellings = append(spellings, q)
 		}
 	}
 }

@@ -78,8 +78,8 @@ func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 		}
 		count := countCPUs(text)
 		if searchEmbedded && strings.ContainsAny(text, `"{`) {
-			// The string may still be a damaged cpuset, such as "0-999999999,{". The parser expands that range before it
-			// meets the brace, so the larger of both counts applies.
+			// The string looks like embedded JSON, but it may also be a damaged cpuset such as "0-999999999,{". cpuset.Parse
+			// would expand that range before it fails at the brace. So count the string both ways, and use the larger count.
 			const searchDeeper = false // no file embeds JSON twice
 			count = max(count, countCPUsInJSON([]byte(text), searchDeeper))
 		}

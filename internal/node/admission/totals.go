@@ -328,8 +328,8 @@ func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
 	return usedWithBatch
 }
 
-// firstLackingResource returns the first overcommitted resource that the pod may request, and of which used exceeds what
-// the node can allocate. used includes the pod's own requests.
+// firstLackingResource returns the first overcommitted resource that the node lacks for the pod p. The node lacks a resource
+// if the pod may request it, and the amount in used is more than the node can allocate. used includes the pod's own requests.
 func (c *overcommitCheck) firstLackingResource(p *podResult, used amounts) (kubelet.ResourceName, bool) {
 	for _, name := range c.overcommitted {
 		if c.mostRequested[p][name] > 0 && used[name] > c.kubelet.allocatable[name] {

@@ -60,8 +60,8 @@ func (ch reservedCPUConflictCheck) candidates(p problem.Problem) []candidate {
 	return ch.standardCandidates(p, edits...)
 }
 
-// isNewPickOfFreeCPUs reports whether a conflict of reserved CPUs is only that this release picks other CPUs
-// than the release that wrote the file, and none of them is assigned to a pod.
+// isNewPickOfFreeCPUs reports whether a conflict of reserved CPUs affects no pod, and arises only because this kubelet
+// release picks different CPUs to reserve than the release that wrote the file.
 func isNewPickOfFreeCPUs(p problem.Problem) bool {
 	pickChanged := earlierPickOf(p) != ""
 	heldByPods := len(p.Pods) > 0

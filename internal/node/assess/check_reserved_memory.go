@@ -86,7 +86,7 @@ func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, 
 	switch kubeField, kubeAmount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]; {
 	case kubeAmount != "":
 		field, amount = kubeField, kubeAmount
-	case ch.asksAbout(kubeField): // --set removes the field, and an adjustment would bring the reservation back
+	case ch.asksAbout(kubeField): // the field is empty because --set removes it, and an adjustment would bring it back
 		return nil
 	default:
 		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")

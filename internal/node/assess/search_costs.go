@@ -29,8 +29,9 @@ func (out *solution) adviseFix(t *trial) []Action {
 	return []Action{fix}
 }
 
-// addImpactOfFix adds to the solution's costs what the ckpt fix of the plan t may do to pods. losers lose something by its
-// changes to the files. needsConsent says that those changes, or starting the kubelet after them, need --allow-loss.
+// addImpactOfFix adds to the solution's costs how the ckpt fix of the plan t may harm pods. losers are the pods that lose an
+// assignment when the fix changes the files. needsConsent is true if the fix needs --allow-loss, either for those changes
+// or for starting the kubelet after them.
 func (out *solution) addImpactOfFix(t *trial) (losers []startup.Holder, needsConsent bool) {
 	if lossy := t.lossyChanges(); len(lossy) > 0 {
 		for _, change := range lossy {

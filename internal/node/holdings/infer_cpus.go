@@ -299,9 +299,11 @@ func (inf *Inferred) inferEndedWithoutRecord(a Assignment, admitted kubelet.PodR
 	return a
 }
 
-// wereReusedByPod reports whether later containers of a pod must have reused the count CPUs of an ended container. The
-// kubelet does that only with the CPUs of an init container. If they were not reused, they are still unassigned, so the
-// sign is that too few CPUs are unassigned. podCPUs are the exclusive CPUs of the pod's other containers.
+// wereReusedByPod reports whether later containers of a pod must have reused the CPUs of an ended container. The kubelet
+// reuses only the CPUs of an init container. count is the number of CPUs that the ended container had, and podCPUs are the
+// exclusive CPUs of the pod's other containers.
+//
+// CPUs that were not reused are unassigned now. So they must have been reused if fewer than count CPUs are unassigned.
 func (inf *Inferred) wereReusedByPod(count int, podCPUs cpuset.CPUSet) bool {
 	unassigned := inf.unassigned.Difference(inf.Reserved).Size()
 	return count > unassigned && !podCPUs.IsEmpty()

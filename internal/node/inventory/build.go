@@ -118,7 +118,8 @@ func (src *Sources) presenceOf(p *Pod, byDirectory map[string]Presence) Presence
 	if !src.Observed.ListsAllPods() {
 		return PresenceUnknown
 	}
-	// The pod was found neither in the API server nor in a manifest. That proves that it was deleted only if ckpt could look.
+	// The pod is neither in the list of pods nor in a manifest. That proves a deletion only if ckpt could read the source
+	// in which this kind of pod would be.
 	isDeleted := src.Specs.includeAllPodsLike(p)
 	likely, hasDirectory := byDirectory[p.UID]
 	switch {

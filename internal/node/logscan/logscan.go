@@ -237,8 +237,9 @@ func (s *scanner) classifyDenial(r *record, f *Finding) {
 	isAmbiguous := !saysNewPod && (r.hasWords("podadmissiondenied") || r.hasWords("predicatefailedonpod"))
 	isRepeated := false
 	if uid := firstGroup(podUID, r.text); isAmbiguous && uid != "" {
-		// Date f like the pod's newest denial. keepUndecidedPods lets a resize cancel only denials that are not newer than
-		// it. With this date it cancels them all, even in a log that has the newest line first.
+		// Record the denial, and give f the time of the pod's newest denial. If f turns out to be about a resize,
+		// keepUndecidedPods later drops the pod's denials that are not newer than f. With the newest time, it drops all of
+		// them, even if the log has its newest line first.
 		f.Newest, isRepeated = s.addDenial(r, uid, f.Newest)
 	}
 	if saysResize || isRepeated { // a rejection is final, while a resize is retried

@@ -163,7 +163,8 @@ func (f *FS) Remove(name string) error {
 	return nil
 }
 
-// RemoveAll is not implemented: no program under test should need it.
+// RemoveAll always fails with ENOSYS. The interface afero.Fs requires the method, but ckpt never deletes a directory tree.
+// The error makes a test fail if the code under test starts to do so.
 func (f *FS) RemoveAll(name string) error {
 	return &fs.PathError{Op: "removeall", Path: name, Err: syscall.ENOSYS}
 }
