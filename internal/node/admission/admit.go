@@ -168,7 +168,7 @@ func (a *attempt) alignTopology(gatherHints func(*attempt) []hints) (alignment, 
 		return nil, a.rejectMisaligned(all)
 	}
 	return func() affinity {
-		giveUpIfStrategyChooses(a.Kubelet)
+		a.giveUpIfStrategyChooses()
 		return chosen
 	}, nil
 }
@@ -182,7 +182,7 @@ func (a *attempt) alignLater(gatherHints func(*attempt) []hints) alignment {
 	var chosen affinity
 	isChosen := false
 	return func() affinity {
-		giveUpIfStrategyChooses(a.Kubelet)
+		a.giveUpIfStrategyChooses()
 		if !isChosen {
 			chosen, _ = a.mergeHints(gatherHints(&snapshot))
 			isChosen = true
@@ -193,7 +193,7 @@ func (a *attempt) alignLater(gatherHints func(*attempt) []hints) alignment {
 
 // giveUpIfStrategyChooses makes the answer unknown if the topology manager option numa-allocation-strategy is in use. The
 // option affects which NUMA nodes are chosen, so call this whenever an assignment depends on that choice.
-func giveUpIfStrategyChooses(k *Kubelet) {
+func (k *Kubelet) giveUpIfStrategyChooses() {
 	if k.hasAllocationStrategy {
 		k.giveUp(errors.New("ckpt does not simulate the topology manager option numa-allocation-strategy"))
 	}

@@ -118,11 +118,11 @@ func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]s
 			// The weight of the pod's cgroup may show a larger request than the known containers do.
 			wholeCPUsByWeight := w.minMilliCPU / 1000
 			requests := amounts{cpu: max(peak[cpu], wholeCPUsByWeight*1000)}
-			if !admitLoneInitContainer(k, requests, &free) {
+			if !k.admitLoneInitContainer(requests, &free) {
 				cramped[kubelet.CPU] = append(cramped[kubelet.CPU], w.UID)
 			}
 		}
-		if w.memoryFileLost && !admitLoneInitContainer(k, peak.memoryOnly(), &free) {
+		if w.memoryFileLost && !k.admitLoneInitContainer(peak.memoryOnly(), &free) {
 			cramped[kubelet.Memory] = append(cramped[kubelet.Memory], w.UID)
 		}
 	}
@@ -131,7 +131,7 @@ func (k *Kubelet) findCramped(pods []WaitingPod, free pool) map[kubelet.Kind][]s
 
 // admitLoneInitContainer simulates the admission of a Guaranteed pod that has only an init container with these requests,
 // and takes its assignments out of free. It returns false if the pod is rejected, or if the simulation gives up.
-func admitLoneInitContainer(k *Kubelet, requests amounts, free *pool) bool {
+func (k *Kubelet) admitLoneInitContainer(requests amounts, free *pool) bool {
 	only := container{role: inventory.Init, requests: requests, guaranteed: true}
 	a := attempt{Kubelet: k, pod: &Pod{guaranteed: true, containers: []container{only}}, free: *free}
 	rejection := a.admit()
@@ -219,13 +219,13 @@ func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
 	containerHints := a.containerHints(a.pod.containers[i])
 	if a.podScope {
 		// The container's hints are not used, but gathering them counts as effort and can make the simulation give up.
-		return withMemoryNodesHint(a.podHints(), memoryNodesOf(a, w.containers...))
+		return withMemoryNodesHint(a.podHints(), a.memoryNodesOf(w.containers...))
 	}
-	return withMemoryNodesHint(containerHints, memoryNodesOf(a, w.containers[i]))
+	return withMemoryNodesHint(containerHints, a.memoryNodesOf(w.containers[i]))
 }
 
 // memoryNodesOf returns the NUMA nodes on which any of the containers has memory, or 0 if none is known.
-func memoryNodesOf(a *attempt, containers ...waitingContainer) (nodes mask) {
+func (a *attempt) memoryNodesOf(containers ...waitingContainer) (nodes mask) {
 	for _, c := range containers {
 		if inEntry := a.held.memory[c.name].nodes; inEntry != 0 {
 			nodes |= inEntry

@@ -53,22 +53,22 @@ type Placement struct {
 // that this kubelet reports, or nil if it was not asked. The verdict is Unknown if it depends on a device plugin's
 // choice, or on requests that the node does not record.
 func (k *Kubelet) Fit(pod *Pod, reported holdings.DeviceNodes) Fit {
-	return fitInto(k, k.poolWithoutGonePods(), k.totalRequestBounds(), pod, reported)
+	return k.fitInto(k.poolWithoutGonePods(), k.totalRequestBounds(), pod, reported)
 }
 
 // FitOnEmptyNode is like [Kubelet.Fit], but for the node after all its pods have left.
 func (k *Kubelet) FitOnEmptyNode(pod *Pod, reported holdings.DeviceNodes) Fit {
 	noRequests := bounds{least: amounts{}, most: amounts{}}
-	return fitInto(k, poolWithoutAnyPods(k), noRequests, pod, reported)
+	return k.fitInto(k.poolWithoutAnyPods(), noRequests, pod, reported)
 }
 
 // fitInto returns the verdict on a new pod, given what is free and what the other pods request.
-func fitInto(k *Kubelet, free pool, used bounds, pod *Pod, reported holdings.DeviceNodes) Fit {
+func (k *Kubelet) fitInto(free pool, used bounds, pod *Pod, reported holdings.DeviceNodes) Fit {
 	k = new(*k) // a copy, since applyReport replaces its devices
 	k.resetSimulation()
 	requests := pod.totalRequests()
 	free.devices = k.applyReport(reported, free.devices)
-	if err := checkDevicesKnown(k, requests, reported, free); err != nil {
+	if err := k.checkDevicesKnown(requests, reported, free); err != nil {
 		k.giveUp(err)
 	}
 	// The requests of the other pods are known only within bounds. Begin with the lower bound.
@@ -92,19 +92,19 @@ func fitInto(k *Kubelet, free pool, used bounds, pod *Pod, reported holdings.Dev
 		return unknownFit(k.err)
 	}
 	if fit.Verdict == Rejected {
-		fit.NoHealthyDevice = resourceWithoutHealthyDevice(k, requests)
+		fit.NoHealthyDevice = k.resourceWithoutHealthyDevice(requests)
 	}
 	// The pod is certain to be admitted only if it also fits when the other pods request their upper bound.
 	if fit.Verdict == Admitted && k.tryNewPod(pod, free, used.most).Verdict != Admitted {
 		fit.Verdict, fit.Doubt = Unknown, RequestsUnrecorded
 		fit.Why = "the node does not record how much some other pods request"
 	}
-	fit.Unchecked = listUnchecked(k, requests)
+	fit.Unchecked = k.listUnchecked(requests)
 	return fit
 }
 
 // resourceWithoutHealthyDevice returns the first requested resource whose plugin offers no healthy device, or "".
-func resourceWithoutHealthyDevice(k *Kubelet, requests amounts) kubelet.ResourceName {
+func (k *Kubelet) resourceWithoutHealthyDevice(requests amounts) kubelet.ResourceName {
 	for _, name := range k.requestedDeviceResources(requests) {
 		if len(k.healthy[name]) == 0 {
 			return name
@@ -115,14 +115,14 @@ func resourceWithoutHealthyDevice(k *Kubelet, requests amounts) kubelet.Resource
 
 // checkDevicesKnown returns an error if too little is known of the devices that a new pod requests to simulate its
 // admission. reported are the devices that the running kubelet reports, or nil if it was not asked.
-func checkDevicesKnown(k *Kubelet, requests amounts, reported holdings.DeviceNodes, free pool) error {
+func (k *Kubelet) checkDevicesKnown(requests amounts, reported holdings.DeviceNodes, free pool) error {
 	for _, name := range requests.sortedNames() {
 		_, hasPlugin := k.devices[name]
 		if !hasPlugin && inventory.IsExtended(name) {
 			return doubtError{NoPlugin, fmt.Sprintf("no device plugin on this node has registered %s", name)}
 		}
 		nodesUnknown := hasPlugin && reported[string(name)] == nil
-		if nodesUnknown && deviceAffinityMayMatter(k, name, requests[name], free) {
+		if nodesUnknown && k.deviceAffinityMayMatter(name, requests[name], free) {
 			return doubtError{DeviceNodesUnknown, fmt.Sprintf("ckpt lacks the NUMA nodes of the free %s devices", name)}
 		}
 	}
@@ -131,7 +131,7 @@ func checkDevicesKnown(k *Kubelet, requests amounts, reported holdings.DeviceNod
 
 // listUnchecked returns phrases for what the verdict on a new pod with these requests does not cover, such as a request
 // for ephemeral storage.
-func listUnchecked(k *Kubelet, requests amounts) (unchecked []string) {
+func (k *Kubelet) listUnchecked(requests amounts) (unchecked []string) {
 	if !k.podsKnown {
 		unchecked = append(unchecked, "which pods are still running (ckpt counted every pod in the state files)")
 	}
@@ -162,7 +162,7 @@ func (k *Kubelet) mergeDeviceNodes(a, b []Placement, nodesKnown bool) {
 // deviceAffinityMayMatter reports whether the admission of a request for devices may depend on the NUMA nodes of the free
 // devices. That is so if the topology manager aligns resources on a machine with several nodes, enough devices are free,
 // and devices of this resource are or may be attached to particular nodes.
-func deviceAffinityMayMatter(k *Kubelet, name kubelet.ResourceName, request int64, free pool) bool {
+func (k *Kubelet) deviceAffinityMayMatter(name kubelet.ResourceName, request int64, free pool) bool {
 	alignsToNUMA := k.policy != noPolicy && len(k.machine.Nodes) > 1
 	enoughFree := request > 0 && request <= int64(len(free.devices[name]))
 	// The kubelet's file has the NUMA nodes of assigned devices only, so nothing is known while all are free.
@@ -178,7 +178,7 @@ func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResou
 	all, healthy, freeAndHealthy := devicesByResource{}, devicesByResource{}, devicesByResource{}
 	for name := range k.devices {
 		nodesByID := reported[string(name)]
-		all[name] = withReportedNodes(k, k.devices[name], nodesByID)
+		all[name] = k.withReportedNodes(k.devices[name], nodesByID)
 
 		isUnhealthy := func(d device) bool { return reported.IsUnhealthy(string(name), d.id) }
 		healthy[name] = slices.DeleteFunc(slices.Clone(k.healthy[name]), isUnhealthy)
@@ -186,14 +186,14 @@ func (k *Kubelet) applyReport(reported holdings.DeviceNodes, free devicesByResou
 		// Keep only the free devices that are also in the list of healthy ones.
 		freeButUnhealthy := devicesExcept(free[name], healthy[name])
 		usable := devicesExcept(free[name], freeButUnhealthy)
-		freeAndHealthy[name] = withReportedNodes(k, usable, nodesByID)
+		freeAndHealthy[name] = k.withReportedNodes(usable, nodesByID)
 	}
 	k.devices, k.healthy = all, healthy
 	return freeAndHealthy
 }
 
 // withReportedNodes returns a copy of devices in which each also has the NUMA nodes that nodesByID lists for its ID.
-func withReportedNodes(k *Kubelet, devices []device, nodesByID map[string][]int) (located []device) {
+func (k *Kubelet) withReportedNodes(devices []device, nodesByID map[string][]int) (located []device) {
 	for _, d := range devices {
 		d.nodes |= k.maskOf(nodesByID[d.id]...)
 		located = append(located, d)
@@ -208,7 +208,7 @@ func (k *Kubelet) poolWithoutGonePods() pool {
 }
 
 // poolWithoutAnyPods returns what is free once every pod has left the node.
-func poolWithoutAnyPods(k *Kubelet) pool {
+func (k *Kubelet) poolWithoutAnyPods() pool {
 	return k.poolWithout(func(*resident) bool { return true })
 }
 
@@ -266,7 +266,7 @@ func (k *Kubelet) NeverFits(uid string) bool {
 		return false
 	}
 	k.resetSimulation()
-	emptyNode := poolWithoutAnyPods(k)
+	emptyNode := k.poolWithoutAnyPods()
 	// A new pod has no history, so clear what only applies after a restart.
 	asNew := k.residents[i].withContainers(func(c *container) { c.stopped, c.mayLookStopped, c.requestsReadAsZero = false, false, false })
 	for _, pod := range asNew.specs {
@@ -319,7 +319,7 @@ func (a *attempt) placements() (all []Placement) {
 		p := Placement{
 			Name:        c.name,
 			CPUs:        cpus.String(),
-			CPUNodes:    cpuNodeIDs(a.Kubelet, cpus),
+			CPUNodes:    a.cpuNodeIDs(cpus),
 			DeviceNodes: a.numaIDs(a.possibleDeviceNodes[c.name]),
 		}
 		if own := a.held.memory[c.name]; len(own.sizes) > 0 {
@@ -331,7 +331,7 @@ func (a *attempt) placements() (all []Placement) {
 }
 
 // cpuNodeIDs returns the IDs of the NUMA nodes that have any of the CPUs, sorted and without duplicates.
-func cpuNodeIDs(k *Kubelet, cpus cpuset.CPUSet) []int {
+func (k *Kubelet) cpuNodeIDs(cpus cpuset.CPUSet) []int {
 	var ids []int
 	for _, id := range cpus.UnsortedList() {
 		node := k.machine.Nodes[k.places[id].node]

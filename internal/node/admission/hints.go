@@ -224,7 +224,7 @@ func (k *Kubelet) commonNodes(all []hints) mask {
 // there is none, only best-effort admits the pod. Without any hints, all nodes count as preferred.
 func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 	needsSingleNode := k.policy == singleNUMANode
-	nodes := preferredNodes(k, all, needsSingleNode)
+	nodes := k.preferredNodes(all, needsSingleNode)
 	switch {
 	case needsSingleNode && nodes == k.allNodes(): // under this policy, the kubelet turns "all nodes" into "no affinity"
 		return affinity{preferred: true}, true
@@ -238,7 +238,7 @@ func (k *Kubelet) mergeHints(all []hints) (affinity, bool) {
 
 // preferredNodes returns the smallest set of NUMA nodes that all resources prefer, or 0 if there is none. With
 // needsSingleNode, only sets of one node qualify. Without any hints it returns all nodes, even with needsSingleNode.
-func preferredNodes(k *Kubelet, all []hints, needsSingleNode bool) mask {
+func (k *Kubelet) preferredNodes(all []hints, needsSingleNode bool) mask {
 	if len(all) == 0 {
 		return k.allNodes()
 	}

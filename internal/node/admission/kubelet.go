@@ -241,7 +241,7 @@ func (k *Kubelet) readMemory(st *kubelet.MemoryState, pods heldByPod) {
 // readDevices loads the content of the device checkpoint: which devices exist, which are healthy and which are free.
 // Each assignment is added to pods.
 func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
-	assigned := readDeviceEntries(k, st, pods)
+	assigned := k.readDeviceEntries(st, pods)
 	k.devices = maps.Clone(assigned) // a resource may have assigned devices, but no registered ones
 	k.healthy, k.freeAtStart.devices = devicesByResource{}, devicesByResource{}
 	for resource, ids := range st.RegisteredDevices {
@@ -258,7 +258,7 @@ func (k *Kubelet) readDevices(st *kubelet.DeviceState, pods heldByPod) {
 }
 
 // readDeviceEntries adds each entry of the device checkpoint to pods, and returns the devices that are assigned to any pod.
-func readDeviceEntries(k *Kubelet, st *kubelet.DeviceState, pods heldByPod) devicesByResource {
+func (k *Kubelet) readDeviceEntries(st *kubelet.DeviceState, pods heldByPod) devicesByResource {
 	nodesByResource := map[kubelet.ResourceName]map[string]mask{} // the NUMA nodes of assigned devices, by resource and ID
 	for e := range holdings.Entries(st) {
 		name := kubelet.ResourceName(e.Resource)

@@ -201,7 +201,7 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 	if a.subsetsOf(a.allNodes()) == nil {
 		return nil // the machine has too many NUMA nodes, so the simulation has given up
 	}
-	nodes := nodesForMemory(a, chosen, need)
+	nodes := a.nodesForMemory(chosen, need)
 	if nodes == 0 {
 		return a.rejectForMemory(need, chosen.nodes)
 	}
@@ -218,7 +218,7 @@ func (a *attempt) takeMemory(name string, need amounts, chosen affinity) *Reject
 
 // nodesForMemory returns the NUMA nodes that the topology manager has chosen, if they have enough free memory for need.
 // Otherwise it returns the result of extendForMemory, which is 0 if no set of nodes will do.
-func nodesForMemory(a *attempt, chosen affinity, need amounts) mask {
+func (a *attempt) nodesForMemory(chosen affinity, need amounts) mask {
 	// As in the kubelet, reusable memory does not count here.
 	if chosen.nodes != 0 && a.free.memory.bytes.covers(chosen.nodes, need) {
 		return chosen.nodes

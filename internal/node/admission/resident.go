@@ -94,7 +94,7 @@ func (k *Kubelet) inferSpecs(r *resident) {
 		}
 	default:
 		k.addKnownContainers(r, pod)
-		r.specUnknown = describeMissingRequests(k, r, pod)
+		r.specUnknown = k.describeMissingRequests(r, pod)
 		if r.knowsCreationTimes(pod) {
 			r.orderByCreation(pod)
 		} else {
@@ -105,7 +105,7 @@ func (k *Kubelet) inferSpecs(r *resident) {
 
 // describeMissingRequests says which requests of pod r are needed to simulate its admission, but are recorded nowhere. It
 // returns "" if there are none. pod is a candidate spec of r.
-func describeMissingRequests(k *Kubelet, r *resident, pod *Pod) string {
+func (k *Kubelet) describeMissingRequests(r *resident, pod *Pod) string {
 	if !r.IsAllocated() && k.needsPodLevelRequests(r, pod) {
 		return "its pod-level requests are not known, because " + startup.AllocatedPods + " does not list the pod"
 	}

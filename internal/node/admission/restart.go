@@ -76,7 +76,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 	for _, p := range results {
 		whyUnknown, rejection := k.whyUnknown(p)
 		switch {
-		case whyUnknown != "" && losesPodLevelCPUs(k, p): // the loss is certain despite what is unknown
+		case whyUnknown != "" && k.losesPodLevelCPUs(p): // the loss is certain despite what is unknown
 			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true})
 		case whyUnknown != "":
 			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: whyUnknown, Rejection: rejection})
@@ -93,7 +93,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 
 // losesPodLevelCPUs reports whether a pod certainly loses its pod-level CPUs. Releases before 1.38 assign such CPUs anew
 // at every start. The loss is certain if the pod was rejected or got other CPUs in every simulated restart.
-func losesPodLevelCPUs(k *Kubelet, p *podResult) bool {
+func (k *Kubelet) losesPodLevelCPUs(p *podResult) bool {
 	_, hasPodCPUs := p.held.cpus[holdings.WholePod]
 	assignsAnew := k.podScope && !k.restoresPodLevel
 	alwaysLoses := p.isRejectedOrMoved() && !p.mayKeepAssignments

@@ -103,7 +103,7 @@ type bounds struct{ least, most amounts }
 // equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. An upper bound that is not known
 // is maxAmount.
 func (k *Kubelet) requestBounds(r *resident) bounds {
-	b := boundsFromSpecs(k, r)
+	b := k.boundsFromSpecs(r)
 	if r.Spec != nil {
 		return b
 	}
@@ -117,7 +117,7 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 }
 
 // boundsFromSpecs returns the least and the most that a pod requests according to its candidate specs.
-func boundsFromSpecs(k *Kubelet, r *resident) bounds {
+func (k *Kubelet) boundsFromSpecs(r *resident) bounds {
 	// The first spec requests the least: the others only reorder its init containers, or run a sidecar beside them.
 	ofFirstSpec := r.specs[0].totalRequests()
 	most := maps.Clone(ofFirstSpec)
