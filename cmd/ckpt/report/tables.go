@@ -229,7 +229,7 @@ func (c *Holder) describeRequests() string {
 	resources := map[string]string{} // only the keys are used
 	maps.Copy(resources, c.Limits)
 	maps.Copy(resources, c.Requests)
-	for name := range sorted.All(resources) {
+	for _, name := range sorted.Keys(resources) {
 		request, hasRequest := c.Requests[name]
 		limit, hasLimit := c.Limits[name]
 		switch {

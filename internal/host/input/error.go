@@ -87,7 +87,7 @@ func wrongTypeError(path string, mode fs.FileMode) *Error {
 
 // systemError turns an error of the system into an *Error with a reason and a message.
 func systemError(path string, err error) *Error {
-	err = withoutOpAndPath(err)
+	err = Cause(err)
 	e := &Error{Path: path, Err: err}
 	gap, isGap := errors.AsType[Gap](err)
 	dangling, isDangling := errors.AsType[*danglingError](err)
@@ -119,9 +119,9 @@ func systemError(path string, err error) *Error {
 	return e
 }
 
-// withoutOpAndPath returns the cause of the *fs.PathError in err, or err itself if there is none. The messages of this
-// package name the path themselves.
-func withoutOpAndPath(err error) error {
+// Cause returns the cause of the *fs.PathError in err, or err itself if there is none. It is for messages that name the
+// path themselves.
+func Cause(err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return pathErr.Err
 	}
@@ -144,7 +144,7 @@ func inRootError(path string, err error) *Error {
 	e := systemError(path, err)
 	if rootErr, ok := errors.AsType[*rootError](err); ok {
 		e.Reason = BadRoot
-		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", rootErr.root, withoutOpAndPath(rootErr.err))
+		e.Message = fmt.Sprintf("cannot be looked up in the root %q: %s", rootErr.root, Cause(rootErr.err))
 	}
 	return e
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
@@ -132,9 +133,7 @@ var errEscapes = errors.New("a link leads out of the directory that is read")
 // withoutPath removes the path from an error, because that path is relative and the caller reports the full one. The error
 // of os.Root for a link that leads out of the root becomes errEscapes.
 func withoutPath(err error) error {
-	if e, ok := errors.AsType[*fs.PathError](err); ok {
-		err = e.Err
-	}
+	err = input.Cause(err)
 	// Package os does not export this error.
 	if err.Error() == "path escapes from parent" {
 		return errEscapes

@@ -114,20 +114,13 @@ func (Kind) Restore(s *State, _ bool, k release.Kubelet, _ *format.Node) (*State
 	case k.Release == 32: // in 1.32 they are in Containers, and from 1.33 on in Pods
 		restored.Containers = withoutNils(s.Containers)
 	}
-	restored.Pods = mapPods(podsSeenBy(k, s), func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
-	return &restored, nil
-}
-
-// podsSeenBy returns the entries of s.Pods that kubelet k reads. If the file has whole pods, a kubelet from 1.38 on reads
-// only those, so it does not see a pod that is stored only for older kubelets.
-func podsSeenBy(k release.Kubelet, s *State) map[string]Pod {
-	readsOnlyWholePods := k.Release >= 38 && s.whole
-	if !readsOnlyWholePods {
-		return s.Pods
+	pods := s.Pods
+	if readsWholePods && s.whole { // the kubelet does not see a pod that is stored only for older kubelets
+		pods = maps.Clone(pods)
+		maps.DeleteFunc(pods, func(_ string, p Pod) bool { return p.object == nil })
 	}
-	pods := maps.Clone(s.Pods)
-	maps.DeleteFunc(pods, func(_ string, p Pod) bool { return p.object == nil })
-	return pods
+	restored.Pods = mapPods(pods, func(p Pod) (Pod, bool) { return p.asKnownTo(k) })
+	return &restored, nil
 }
 
 // asKnownTo returns p without the fields that kubelet k does not know, and with an empty map of containers in place of a

@@ -82,13 +82,11 @@ func (ch reservedMemorySumCheck) correctMilliSuffix(resource string) []candidate
 // The field is kubeReserved if that has the resource, and otherwise systemReserved. The result is nil if total is 0, if
 // --set removes the resource from kubeReserved, or if the field is invalid or would have to become negative.
 func (ch reservedMemorySumCheck) adjustOtherReservation(resource string, total, required uint64) []candidate {
-	var field, amount string
-	switch kubeField, kubeAmount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]; {
-	case kubeAmount != "":
-		field, amount = kubeField, kubeAmount
-	case ch.asksAbout(kubeField): // the field is empty because --set removes it, and an adjustment would bring it back
-		return nil
-	default:
+	field, amount := "kubeReserved."+resource, ch.settings().KubeReserved[resource]
+	if userRemovesField := amount == "" && ch.asksAbout(field); userRemovesField {
+		return nil // adjusting the field would bring it back
+	}
+	if amount == "" {
 		field, amount = "systemReserved."+resource, cmp.Or(ch.settings().SystemReserved[resource], "0")
 	}
 	current, isValid := bytesOf(amount)
