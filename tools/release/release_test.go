@@ -44,8 +44,8 @@ func TestRelease(t *testing.T) {
 	}
 	sh(t, dist, "sha256sum --check checksums.txt")
 
-	readme := sh(t, root, "sed -n '/^```sh/,/^```$/p' README.md | grep -v '```'")
-	for commands := range strings.SplitSeq(readme, "\n\n") {
+	blocks := sh(t, root, "sed -n '/^```sh/,/^```$/p' docs/install.md | grep -v '```'")
+	for commands := range strings.SplitSeq(blocks, "\n\n") {
 		name, _, _ := strings.Cut(strings.TrimPrefix(commands, "# "), "\n")
 		t.Run(name, func(t *testing.T) { install(t, commands, dist) })
 	}
@@ -73,7 +73,7 @@ mount --rbind /proc root/proc
 chroot root sh -exc "$2"
 `
 
-// install runs the README's commands as if dist had been published.
+// install runs the commands of docs/install.md as if dist had been published.
 func install(t *testing.T, commands, dist string) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root")

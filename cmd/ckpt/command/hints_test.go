@@ -204,8 +204,8 @@ func TestRootWithoutAKubelet(t *testing.T) {
 	says(t, "verify --root copies", exitUndecided, "there is no kubelet", "check that copies is the root directory of a node")
 }
 
-// The README selects three fields of the JSON with jq, and shows their values.
-func TestFieldsThatTheReadmeShowsToScripts(t *testing.T) {
+// docs/output.md selects three fields of the JSON with jq, and shows their values.
+func TestFieldsThatTheManualShowsToScripts(t *testing.T) {
 	t.Chdir("../../..")
 	_, out, _ := run(0, nil, "verify", "-o", "json", "examples/broken-node")
 	var answer struct {
@@ -226,8 +226,8 @@ func TestFieldsThatTheReadmeShowsToScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if readme, err := os.ReadFile("README.md"); err != nil || !bytes.Contains(readme, selected) {
-		t.Errorf("error %v, or the README does not show\n%s", err, selected)
+	if manual, err := os.ReadFile("docs/output.md"); err != nil || !bytes.Contains(manual, selected) {
+		t.Errorf("error %v, or the manual does not show\n%s", err, selected)
 	}
 }
 

@@ -14,7 +14,7 @@
 //	         are an "// Output:" comment, which must be what it prints. Anything
 //	         else is compiled as the body of a function, with the imports it needs.
 //	json     must parse.
-//	sh       in the README, is run by the test of tools/release.
+//	sh       in docs/install.md, is run by the test of tools/release.
 //
 // Text, yaml, ini, diff and mermaid are for reading only. Any other language,
 // or none, is an error, so that no block goes unchecked by accident.

@@ -1,11 +1,13 @@
 package doctest
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -51,21 +53,38 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
-var link = regexp.MustCompile(`\]\(([^)#:" \n]+)(#[^)]*)?\)`)
+var (
+	link        = regexp.MustCompile(`\]\(([^)#:" \n]*)(?:#([^)]*))?\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)
+	punctuation = regexp.MustCompile(`[^\w -]`)
+)
 
-// Links lead to something.
+// Links lead to a file, and to a heading in it if they name one.
 func TestLinks(t *testing.T) {
 	for _, path := range documents(t) {
 		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		for _, m := range link.FindAllStringSubmatch(string(text), -1) {
-			if _, err := os.Stat(filepath.Join(filepath.Dir(path), m[1])); err != nil {
-				t.Errorf("%s has a link to %s, which is not there", path, m[1])
+			file, anchor := cmp.Or(m[1], filepath.Base(path)), m[2]
+			target := filepath.Join(filepath.Dir(path), file)
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s has a link to %s, which is not there", path, file)
+			} else if anchor != "" && !slices.Contains(anchors(t, target), anchor) {
+				t.Errorf("%s has a link to %s#%s, but there is no such heading", path, file, anchor)
 			}
 		}
 	}
+}
+
+// anchors returns the names that GitHub gives to the headings of a page.
+func anchors(t *testing.T, path string) (names []string) {
+	text, err := os.ReadFile(path)
+	must(t, err)
+	for _, m := range heading.FindAllStringSubmatch(string(text), -1) {
+		title := punctuation.ReplaceAllString(strings.ToLower(m[1]), "")
+		names = append(names, strings.ReplaceAll(title, " ", "-"))
+	}
+	return names
 }
 
 func posix(t *testing.T) {
