@@ -2,17 +2,17 @@ package launch
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 var (
-	serviceName = regexp.MustCompile(`^\w[-\w.:@\\]*$`)
-	versionText = regexp.MustCompile(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
+	serviceName = lazyregexp.New(`^\w[-\w.:@\\]*$`)
+	versionText = lazyregexp.New(`^v1\.\d+\.\d+[-+.0-9A-Za-z]*$`)
 )
 
 // ownText lists the words that ckpt itself writes into Omitted and Deletion.By, apart from paths. Sanitise masks other words

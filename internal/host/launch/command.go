@@ -4,12 +4,12 @@ import (
 	"errors"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // command is a program with its arguments and environment.
@@ -85,7 +85,7 @@ func launcherOf(c command) *launcher {
 }
 
 // kubeletName matches the base name of a kubelet binary, such as kubelet, kubelet-v1.33.2, kubelet.real or .kubelet-wrapped.
-var kubeletName = regexp.MustCompile(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
+var kubeletName = lazyregexp.New(`^\.?kubelet([-_.]?v?\d.*|[-_.](bin|orig|real|wrapped))?$`)
 
 // IsKubeletBinary reports whether exe, the target of the link /proc/PID/exe, is named like a kubelet. It ignores the suffix
 // " (deleted)", which the kernel adds if the file has been replaced since the process started.

@@ -2,7 +2,6 @@ package launch
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // findDeletions adds to l.Deleted each state file that one of the commands deletes or may delete. The commands are those of
@@ -104,8 +104,8 @@ func removedOperands(c command) (operands []word, removesDirectories bool) {
 
 // These match the option of mv that names the destination: alone, and with the directory in the same argument.
 var (
-	targetFlag          = regexp.MustCompile(`^(-[bfinuvZ]*t|--target-directory)$`)
-	targetFlagWithValue = regexp.MustCompile(`^(-[bfinuvZ]*t|--target-directory=).`)
+	targetFlag          = lazyregexp.New(`^(-[bfinuvZ]*t|--target-directory)$`)
+	targetFlagWithValue = lazyregexp.New(`^(-[bfinuvZ]*t|--target-directory=).`)
 )
 
 // withoutDestination returns the arguments of mv without the destination. That is the last argument, unless the option
@@ -248,7 +248,7 @@ func mayReachDeletion(c command, name string) bool {
 	return false
 }
 
-var recursiveFlag = regexp.MustCompile(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
+var recursiveFlag = lazyregexp.New(`^(-[a-z]*[rR][a-z]*|--recursive)$`)
 
 // matchesGlob reports whether name matches a shell pattern. Besides the wildcards of path.Match, it understands one pair of
 // braces, as in {cpu,memory}_manager_state.

@@ -2,9 +2,10 @@ package launch
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Most ways to delete a file cannot be followed: xargs rm, a command substitution, a program in Python. For these, ckpt
@@ -12,10 +13,10 @@ import (
 
 var (
 	// deletingCommand matches a command of the shell within other text.
-	deletingCommand = regexp.MustCompile(`(^|[\s;&|('"=]|bin/)(rm|unlink|mv|shred|-delete)($|[\s'";])`)
+	deletingCommand = lazyregexp.New(`(^|[\s;&|('"=]|bin/)(rm|unlink|mv|shred|-delete)($|[\s'";])`)
 	// deletingCall matches a function of Python, Perl, Ruby or JavaScript.
-	deletingCall = regexp.MustCompile(`\b(unlink|remove|rmtree|remove_tree|rename|move|delete|rm|rm_r?f?|os\.replace)(Sync)?\(`)
-	interpreter  = regexp.MustCompile(`^(python|perl|ruby|node)[\d.]*$`)
+	deletingCall = lazyregexp.New(`\b(unlink|remove|rmtree|remove_tree|rename|move|delete|rm|rm_r?f?|os\.replace)(Sync)?\(`)
+	interpreter  = lazyregexp.New(`^(python|perl|ruby|node)[\d.]*$`)
 )
 
 // hasDeletingWord reports whether any of the words has a command or a function that deletes or moves files.
@@ -80,7 +81,7 @@ func (l *launch) isUnrelatedDeletion(c command, file string) bool {
 	return slices.ContainsFunc(c.argv, func(w word) bool { return slices.Contains(notAboutFiles, path.Base(w.Text)) })
 }
 
-var stateFileName = regexp.MustCompile(`_manager_state|_pods_state|kubelet_internal_checkpoint`)
+var stateFileName = lazyregexp.New(`_manager_state|_pods_state|kubelet_internal_checkpoint`)
 
 // mentionsState reports whether a word of any of the commands refers to the kubelet's state. Such a word contains the name
 // of a state file, ends in the kubelet's directory dir, or has a wildcard in that directory.

@@ -2,15 +2,16 @@ package launch
 
 import (
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // The code in this file distinguishes the node's own kubelet from the kubelets of nodes that run in its containers, as with kind.
 // Only root may read the links in /proc/PID/ns, so the code also uses files that every user may read.
 
 // nestedPID matches the status of a process that has an ID in a second PID namespace.
-var nestedPID = regexp.MustCompile(`(?m)^NSpid:\s+\d+[ \t]+\d+`)
+var nestedPID = lazyregexp.New(`(?m)^NSpid:\s+\d+[ \t]+\d+`)
 
 // inOtherNamespace reports whether p is known to be in another namespace of this kind ("pid", "mnt") than process 1.
 func (p *process) inOtherNamespace(h Host, kind string) bool {

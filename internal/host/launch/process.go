@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // process is a running kubelet, or a running program that embeds one.
@@ -29,9 +29,9 @@ type process struct {
 
 var (
 	// embedsKubelet matches the names of the processes that have a kubelet built in.
-	embedsKubelet = regexp.MustCompile(`^(k3s-(server|agent)|kubelite|microshift)$`)
+	embedsKubelet = lazyregexp.New(`^(k3s-(server|agent)|kubelite|microshift)$`)
 	// cgroupService finds the systemd service of a process in /proc/PID/cgroup. Its only group is the name of that service.
-	cgroupService = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
+	cgroupService = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.service)$`)
 )
 
 // findKubeletProcesses returns up to maxServices processes that are named like a kubelet, or like a program that embeds
@@ -188,7 +188,7 @@ func (l *launch) runningVersion(p *process) string {
 	return version
 }
 
-var bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
+var bootTime = lazyregexp.New(`(?m)^btime (\d+)$`)
 
 // startTimes returns when the kubelet p started and when it became ready. socketCreated is the time of the socket for device
 // plugins, whose creation makes a kubelet ready. If no kubelet listens, socketCreated is zero, and so are both results.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,15 +11,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/shell"
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 const kubeletService = "kubelet.service"
 
 var (
 	// mayLaunch matches the names of the services that are examined first. Such a service is a candidate if it starts a kubelet.
-	mayLaunch = regexp.MustCompile(`kube|k3s|rke2|k0s`)
+	mayLaunch = lazyregexp.New(`kube|k3s|rke2|k0s`)
 	// mustLaunch matches the names of services that are candidates even if ckpt cannot see how they start a kubelet.
-	mustLaunch = regexp.MustCompile(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
+	mustLaunch = lazyregexp.New(`^(kubelet|k3s|k3s-agent|rke2-(agent|server)|k0sworker|snap\.kubelet\.daemon)(\.service)?$`)
 )
 
 // maxServices limits how many services are examined, and also how many kubelet processes.
@@ -140,7 +140,7 @@ func servicesToExamine(units *systemd.Units, running []process, wanted func(name
 }
 
 // standardTool matches the path of a program in /bin, /sbin, /usr/bin or /usr/sbin whose name has no dot, so not cleanup.sh.
-var standardTool = regexp.MustCompile(`^(/usr)?/s?bin/[^/.]+$`)
+var standardTool = lazyregexp.New(`^(/usr)?/s?bin/[^/.]+$`)
 
 // manualStop is the default for Layout.ManualStop: what to tell the operator if ckpt cannot stop the kubelet itself.
 const manualStop = "stop the kubelet and whatever restarts it, but not the container runtime"
@@ -286,7 +286,7 @@ func (l launch) openRCServices() (all []candidate) {
 	return all
 }
 
-var customStartFunction = regexp.MustCompile(`(?m)^\s*start\s*\(\)`)
+var customStartFunction = lazyregexp.New(`(?m)^\s*start\s*\(\)`)
 
 // fromOpenRC returns a copy of l that describes the OpenRC service with this name. An OpenRC service is a shell script that
 // sets the variable "command" to its program, and "command_args" to the arguments. fromOpenRC evaluates the service's settings

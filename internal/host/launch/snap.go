@@ -1,10 +1,10 @@
 package launch
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host/shell"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // snap is an application of a snap that starts a kubelet with the arguments in a file.
@@ -28,7 +28,7 @@ func startsSnap(c command) bool {
 	return isSnapRun && snaps[c.argv[2].Text] != nil
 }
 
-var snapVersion = regexp.MustCompile(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
+var snapVersion = lazyregexp.New(`(?m)^version: *["']?(v1\.\d+\.\d+)`)
 
 // readSnap sets the distribution, and reads the kubelet's version and its file of arguments from the snap that c
 // runs.

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"regexp"
 
 	"github.com/kubeckpt/ckpt/internal/host/systemd"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // MaxBinary limits how much of a binary is scanned. It is several times the size of any kubelet.
@@ -19,11 +19,11 @@ const MaxBinary = 1 << 30
 
 var (
 	// linkedVersion matches a version in a binary. The linker puts a zero byte before and after a string that it sets.
-	linkedVersion = regexp.MustCompile(`^\x00(v1\.\d+\.\d+[-+.0-9A-Za-z]*)\x00`)
+	linkedVersion = lazyregexp.New(`^\x00(v1\.\d+\.\d+[-+.0-9A-Za-z]*)\x00`)
 	// bundledVersion matches the suffix of a version of k3s, RKE2 or k0s. Their binaries also contain the versions of other
 	// components, and the suffix shows which is that of Kubernetes.
-	bundledVersion = regexp.MustCompile(`\+(k3s|rke2|k0s)`)
-	plainVersion   = regexp.MustCompile(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?$`)
+	bundledVersion = lazyregexp.New(`\+(k3s|rke2|k0s)`)
+	plainVersion   = lazyregexp.New(`^v[\d.]+(-(alpha|beta|rc)\.\d+)?$`)
 )
 
 // IsVendorBuild reports whether a version is that of a vendor's build, which may have flags and feature gates of its own.
@@ -125,7 +125,7 @@ var usualBinaries = []string{"/usr/bin/kubelet", "/usr/local/bin/kubelet", "/opt
 
 // packagedKubelet matches the kubelet's line in the output of dpkg -l or rpm -qa. The status may be "hi", because kubeadm's
 // instructions put the package on hold.
-var packagedKubelet = regexp.MustCompile(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
+var packagedKubelet = lazyregexp.New(`(?m)^(?:[ih]i  kubelet(?::\w+)? +|kubelet-)(1\.\d+\.\d+)`)
 
 // findVersion sets l.Version if reading the service has not revealed the kubelet's version. p is the running kubelet, or nil.
 //

@@ -3,11 +3,11 @@ package logscan
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // choose selects which of the known messages that match a record are reported: the most informative one, and any
@@ -77,7 +77,7 @@ func (r *record) isPastedAlone(m match) bool {
 }
 
 // beforeStatus matches what comes before the reason of a pod or an event, in a field or a table.
-var beforeStatus = regexp.MustCompile(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\d/\d+\s)[\s"]*(?:Init:)?$`)
+var beforeStatus = lazyregexp.New(`(?:(?:^|[\s"])[Rr]eason"?[:=]|Warning\s|\d/\d+\s)[\s"]*(?:Init:)?$`)
 
 // isStatus reports whether a known message is the status of a pod or the reason of an event. Only those messages consist of a
 // single word.
@@ -119,7 +119,7 @@ func (r *record) isUsedAsStatus(m match) bool {
 	return r.isPastedAlone(m) || beforeStatus.Match(r.text[:from])
 }
 
-var notLetters = regexp.MustCompile(`[^A-Za-z]+`)
+var notLetters = lazyregexp.New(`[^A-Za-z]+`)
 
 // onlyLetters returns the ASCII letters of text, in their original case.
 func onlyLetters(text string) string { return notLetters.ReplaceAllString(text, "") }

@@ -3,7 +3,8 @@ package logscan
 import (
 	"bytes"
 	"io"
-	"regexp"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // maxRecord is the length at which no more lines are added to a record.
@@ -20,16 +21,16 @@ const (
 )
 
 var (
-	kubectlField = regexp.MustCompile(fieldPattern)
-	kubectlLine  = regexp.MustCompile(fieldPattern + `|` + beforeEvent + `(?:Warning|Normal) +[A-Z]|` + podRowPattern)
+	kubectlField = lazyregexp.New(fieldPattern)
+	kubectlLine  = lazyregexp.New(fieldPattern + `|` + beforeEvent + `(?:Warning|Normal) +[A-Z]|` + podRowPattern)
 	// promptLine matches a shell's prompt, or a command of kubectl after any prompt.
-	promptLine = regexp.MustCompile(`^(?:\[[^\]]*\] ?[$#]|\S*[$#❯]|\S+@\S+ \S+ [$#%]|PS \S+>) |^(?:\S+ +){0,5}kubectl +[-a-z]`)
+	promptLine = lazyregexp.New(`^(?:\[[^\]]*\] ?[$#]|\S*[$#❯]|\S+@\S+ \S+ [$#%]|PS \S+>) |^(?:\S+ +){0,5}kubectl +[-a-z]`)
 	// logLine matches the start of a line that continues no other, although it lacks klog's header.
-	logLine = regexp.MustCompile(`^(?:\S+: )?\{"|^[> ]*(?:time=|panic: |fatal error: |Error: |` + timePattern + `)`)
+	logLine = lazyregexp.New(`^(?:\S+: )?\{"|^[> ]*(?:time=|panic: |fatal error: |Error: |` + timePattern + `)`)
 	// faultlessLine matches the lines of kubectl that contain no error, and so cannot continue on the next line.
-	faultlessLine = regexp.MustCompile(podRowPattern + `|` + beforeEvent + `Normal +[A-Z]|^Events: +<none>`)
+	faultlessLine = lazyregexp.New(podRowPattern + `|` + beforeEvent + `Normal +[A-Z]|^Events: +<none>`)
 	// moreFields matches the rest of a structured entry of klog that was wrapped between its quoted values.
-	moreFields = regexp.MustCompile(`^\s|^\S*(?:[="]|$| [\w.]+=)`)
+	moreFields = lazyregexp.New(`^\s|^\S*(?:[="]|$| [\w.]+=)`)
 )
 
 // readRecords calls visit for each record of a text, and returns the number of lines. The record is reused, so visit

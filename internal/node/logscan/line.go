@@ -8,16 +8,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // maxLine is the length from which a line is read in pieces.
 const maxLine = 64 << 10
 
 // nextElement separates the objects of a JSON array. Within a string, the quote would be escaped.
-var nextElement = regexp.MustCompile(`\}, ?\{"`)
+var nextElement = lazyregexp.New(`\}, ?\{"`)
 
 // readLines calls visit with each line of a text and its number, and returns the last number. The objects of a JSON
 // array and the lines within a JSON string count as lines of their own, but share a number.
@@ -69,7 +70,7 @@ func (s *lineSplitter) nextPiece(data []byte, atEOF bool) (advance int, piece []
 	return len(piece), piece, nil
 }
 
-var colourCode = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
+var colourCode = lazyregexp.New(`\x1b\[[0-?]*[ -/]*[@-~]`)
 
 // splitLine separates the text that a program wrote from the prefix that the journal, an export or anything else has
 // added. It also removes terminal colours.
@@ -94,7 +95,7 @@ func fromExport(line []byte) (prefix, text []byte) {
 	return fromCSV(line)
 }
 
-var hostField = regexp.MustCompile(`"[\w.]*(?i:host|node|instance|computer)[\w.]*": ?(?:\{"name": ?)?"([\w.-]+)"`)
+var hostField = lazyregexp.New(`"[\w.]*(?i:host|node|instance|computer)[\w.]*": ?(?:\{"name": ?)?"([\w.-]+)"`)
 
 // fromJSON unpacks a line that journalctl or a log collector has exported as JSON. It builds the prefix that the line
 // would have in a journal: "TIME HOST PROGRAM[0]: ". Other lines, such as events and the kubelet's own JSON, are
@@ -169,7 +170,7 @@ func logColumn(columns []string) int {
 	return longest
 }
 
-var klogStamp = regexp.MustCompile(`^[IWEF]\d{4} \d\d:\d\d:\d\d`)
+var klogStamp = lazyregexp.New(`^[IWEF]\d{4} \d\d:\d\d:\d\d`)
 
 // findKlogHeader returns the offset at which a line has klog's header, such as "I0303 09:00:00", or -1. For speed, it
 // tries the pattern only where the two colons of the time are in place.
@@ -190,7 +191,7 @@ func head(text []byte) []byte {
 }
 
 // firstGroup returns the first group of a pattern in a text, or "".
-func firstGroup(pattern *regexp.Regexp, text []byte) string {
+func firstGroup(pattern *lazyregexp.Regexp, text []byte) string {
 	if m := pattern.FindSubmatch(text); m != nil {
 		return string(m[1])
 	}

@@ -14,11 +14,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Report is what was found in a log or in kubectl's output.
@@ -126,10 +126,10 @@ func (events latestEvents) hasAfter(name string, p Place) bool {
 }
 
 var (
-	logOrKubectl = regexp.MustCompile(`(?m)^\s*(` + timePattern + `|Events:|QoS Class:|(NAMESPACE +)?(LAST SEEN +TYPE|NAME +READY +STATUS))` +
+	logOrKubectl = lazyregexp.New(`(?m)^\s*(` + timePattern + `|Events:|QoS Class:|(NAMESPACE +)?(LAST SEEN +TYPE|NAME +READY +STATUS))` +
 		`|\b(Warning|Normal) +[A-Z]\w+ +(\d+[smhd]|\w+/)`)
-	noEntries    = regexp.MustCompile(`(?m)^-- No entries --`)
-	startedEvent = regexp.MustCompile(`\bNormal +Started `)
+	noEntries    = lazyregexp.New(`(?m)^-- No entries --`)
+	startedEvent = lazyregexp.New(`\bNormal +Started `)
 )
 
 // add notes what one record shows: a start, known messages, or else a failure that the catalogue lacks.
@@ -219,10 +219,10 @@ func (s *scanner) addMessage(r *record, m match, who speaker) {
 }
 
 var (
-	resizeSign = regexp.MustCompile(`\boperation"?[=:]"(resize|update)"|Resize cannot be accommodated` +
+	resizeSign = lazyregexp.New(`\boperation"?[=:]"(resize|update)"|Resize cannot be accommodated` +
 		`|Pod resize \w+:|Resize(Deferred|Infeasible)|"PodResizePending"|reason"?: "?(Deferred|Infeasible)\b`)
-	klogProcess = regexp.MustCompile(`^\S+ \S+ +(\d+) `)
-	podUID      = regexp.MustCompile(`\bpodUID"?[=:]"([0-9a-f-]{32,36})"`)
+	klogProcess = lazyregexp.New(`^\S+ \S+ +(\d+) `)
+	podUID      = lazyregexp.New(`\bpodUID"?[=:]"([0-9a-f-]{32,36})"`)
 )
 
 // classifyDenial corrects f, a finding that says a pod was rejected, if the record r may instead be about a resize that
@@ -269,7 +269,7 @@ func mayBeResize(values message.Values) bool {
 }
 
 // fatalText finds a fatal error after klog's header, and before a stack, the usage or the other fields of an export.
-var fatalText = regexp.MustCompile(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
+var fatalText = lazyregexp.New(`(?s)^(?:[IWEF]\d{4} [\d:.]+ +\d+ \S+\] (.*?)(?:\n\n|", ?"[\w.@]+":|$)|(.*?)(?:\n\n|\n\[signal|$))`)
 
 // addFailure records a finding if r, which has no known message, still shows that the kubelet has failed. The record
 // may be a supervisor's notice that the kubelet has exited, systemd's notice that the unit has failed, or a fatal

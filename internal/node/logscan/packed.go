@@ -3,7 +3,8 @@ package logscan
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Ansible and the run commands of clouds return a whole log in one line of JSON: as a string with \n between the log's
@@ -11,7 +12,7 @@ import (
 
 // packedEntry matches the start of a line of a log or of kubectl, after an escaped line break or as the first string of
 // an array.
-var packedEntry = regexp.MustCompile(`(?:[^\\]\\n|\[")(?:[IWEF]\d{4} \d\d:|` + timePattern + `|\{\\"ts\\":|time=|Namespace:` +
+var packedEntry = lazyregexp.New(`(?:[^\\]\\n|\[")(?:[IWEF]\d{4} \d\d:|` + timePattern + `|\{\\"ts\\":|time=|Namespace:` +
 	`| *(?:[\w./-]+ +){0,3}(?:(?:Warning|Normal) +[A-Z]|\d+/\d+ +[A-Z]))`)
 
 // isPacked reports whether a line has a whole log packed into JSON strings. It is false for a single entry of a log that quotes

@@ -3,10 +3,11 @@ package logscan
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Place says where and when a message occurs in a text.
@@ -39,11 +40,11 @@ const (
 const timePattern = `\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d[\d.:Z+-]*|\pL{3,4}\.? +\d\d? \d\d:\d\d:\d\d|\d\d?月 +\d\d? \d\d:\d\d:\d\d`
 
 var (
-	anyTime  = regexp.MustCompile(timePattern)
-	klogTime = regexp.MustCompile(`^[IWEF](\d{4} [\d:]{8}(?:\.\d{6})?)`)
-	jsonTime = regexp.MustCompile(`"ts":(\d{13}|\d{10})`)
+	anyTime  = lazyregexp.New(timePattern)
+	klogTime = lazyregexp.New(`^[IWEF](\d{4} [\d:]{8}(?:\.\d{6})?)`)
+	jsonTime = lazyregexp.New(`"ts":(\d{13}|\d{10})`)
 	// eventAge finds the age of an event, which kubectl get puts before its type, and kubectl describe after its reason.
-	eventAge = regexp.MustCompile(`(?:^|\s)((?:\d+[dhms])+)(?: \(x\d+ over \w+\))? +(?:Warning|Normal) |(?:Warning|Normal) +\S+ +((?:\d+[dhms])+) `)
+	eventAge = lazyregexp.New(`(?:^|\s)((?:\d+[dhms])+)(?: \(x\d+ over \w+\))? +(?:Warning|Normal) |(?:Warning|Normal) +\S+ +((?:\d+[dhms])+) `)
 
 	timeLayouts = []string{time.Stamp, time.RFC3339, "2006-01-02T15:04:05Z0700", time.DateTime, "2006/01/02 15:04:05"}
 	// listingTime stands for the moment at which kubectl listed events.

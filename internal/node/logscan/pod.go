@@ -1,8 +1,9 @@
 package logscan
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 const dnsName = `[a-z0-9][a-z0-9.-]*`
@@ -11,12 +12,12 @@ const dnsName = `[a-z0-9][a-z0-9.-]*`
 const maxPodName = 63 + 1 + 253
 
 // podForms are the ways in which a record names its pod.
-var podForms = []*regexp.Regexp{
-	regexp.MustCompile(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
-	regexp.MustCompile(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
-	regexp.MustCompile(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
-	regexp.MustCompile(`^(?:(?P<namespace>[a-z][a-z0-9-]*) )?.*\s[pP]od/(?P<name>` + dnsName + `) `),                         // kubectl get events
-	regexp.MustCompile(`^(?:(?P<namespace>` + dnsName + `) +)?(?P<name>` + dnsName + `) +\d+/\d+ `),                          // kubectl get pods
+var podForms = []*lazyregexp.Regexp{
+	lazyregexp.New(`\b(?:pod|object)="(?P<namespace>` + dnsName + `)/(?P<name>` + dnsName + `)"`),                        // klog
+	lazyregexp.New(`"(?:pod|object)":\{"name":"(?P<name>` + dnsName + `)","namespace":"(?P<namespace>` + dnsName + `)"`), // JSON
+	lazyregexp.New(`\b(?P<name>` + dnsName + `)_(?P<namespace>` + dnsName + `)\([0-9a-f-]{32,36}\)`),                     // before 1.21
+	lazyregexp.New(`^(?:(?P<namespace>[a-z][a-z0-9-]*) )?.*\s[pP]od/(?P<name>` + dnsName + `) `),                         // kubectl get events
+	lazyregexp.New(`^(?:(?P<namespace>` + dnsName + `) +)?(?P<name>` + dnsName + `) +\d+/\d+ `),                          // kubectl get pods
 }
 
 // pod returns the pod that a record names, as namespace/name or as a name alone. It returns "" if the record names no
@@ -53,9 +54,9 @@ type subject struct {
 }
 
 var (
-	eventsHeading = regexp.MustCompile(`^Events:( +<none>)?`)
+	eventsHeading = lazyregexp.New(`^Events:( +<none>)?`)
 	// describedEvent matches an event in a description. Other lists of events begin with a namespace or an age.
-	describedEvent = regexp.MustCompile(`^\W*(?:Warning|Normal) `)
+	describedEvent = lazyregexp.New(`^\W*(?:Warning|Normal) `)
 )
 
 // podOf returns the pod that kubectl is describing, if the record is one of that pod's fields or events. Otherwise it
@@ -85,7 +86,7 @@ func (s *subject) endsAt(r *record) bool {
 
 // nameField matches a name or namespace field in kubectl's output. Its groups are the indentation, the field and the
 // value. The value leaves out the suffix that the name of an event adds to that of its pod.
-var nameField = regexp.MustCompile(`^(\s*)"?([Nn]ame|[Nn]amespace)"?: +"?(` + dnsName + `?)(?:\.[0-9a-f]{16})?(?:["\s]|$)`)
+var nameField = lazyregexp.New(`^(\s*)"?([Nn]ame|[Nn]amespace)"?: +"?(` + dnsName + `?)(?:\.[0-9a-f]{16})?(?:["\s]|$)`)
 
 // follow keeps track of which pod kubectl is printing, so that an error further down can be attributed to that pod. r
 // is the next record of the output. "Name: web" sets s.pod to "web", and "Namespace: lab" in the next record makes that

@@ -2,8 +2,9 @@ package logscan
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // noSeverity is the severity of a line without the header of a log, such as the output of kubectl.
@@ -25,8 +26,8 @@ type record struct {
 
 var (
 	// journalPrefix matches a time, a host and a process, as in "Mar 03 09:00:00 node-a kubelet[900]: ".
-	journalPrefix = regexp.MustCompile(`^[> ]*(?:(?:\S+ +){0,5}[\w.()/-]+\[\d+\]|(?:` + timePattern + `) \S+ [\w.-]+): ?`)
-	logrusLevel   = regexp.MustCompile(`\blevel"?[=:]"?(\w)`)
+	journalPrefix = lazyregexp.New(`^[> ]*(?:(?:\S+ +){0,5}[\w.()/-]+\[\d+\]|(?:` + timePattern + `) \S+ [\w.-]+): ?`)
+	logrusLevel   = lazyregexp.New(`\blevel"?[=:]"?(\w)`)
 )
 
 // severityOf returns the severity of a log line in the format of klog, logrus or JSON, as klog's letter: I, W, E or F.
@@ -54,7 +55,7 @@ func severityOf(text []byte) byte {
 var (
 	plainQuotes = strings.NewReplacer("“", `"`, "”", `"`)
 	// escape matches an escape at any depth: errors are quoted once by klog, again in an event, and again in JSON.
-	escape    = regexp.MustCompile(`\\[\\\n]*(?:[nt"'/]|u00(?:26|3c|3e)|$)`)
+	escape    = lazyregexp.New(`\\[\\\n]*(?:[nt"'/]|u00(?:26|3c|3e)|$)`)
 	unescaped = strings.NewReplacer(`\`, "", "\n", "", "n", " ", "t", " ", "u0026", "&", "u003c", "<", "u003e", ">")
 )
 

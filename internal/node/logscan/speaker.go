@@ -2,9 +2,10 @@ package logscan
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // A speaker is the program that wrote a record, as far as the record shows.
@@ -22,31 +23,31 @@ const unnamed = "-"
 
 var (
 	// hostAndProgram finds the host and the program at the end of the prefix of a journal or, without a process ID, of syslog.
-	hostAndProgram = regexp.MustCompile(`(?:(?:\s([\w.-]+) )?([\w.()/-]+)\[\d+\]|:\d\d\S* ([\w.-]+) ([\w.-]+)): [\s>]*$`)
-	kubeletProgram = regexp.MustCompile(`kubelet|kubenswrapper`)
+	hostAndProgram = lazyregexp.New(`(?:(?:\s([\w.-]+) )?([\w.()/-]+)\[\d+\]|:\d\d\S* ([\w.-]+) ([\w.-]+)): [\s>]*$`)
+	kubeletProgram = lazyregexp.New(`kubelet|kubenswrapper`)
 	// kubeletSource matches a klog header that names one of two source files of the kubelet. That identifies the kubelet in
 	// lines whose words other programs, such as kube-proxy, use too.
-	kubeletSource = regexp.MustCompile(`^[IE][\d :.]+(?:codec|state_checkpoint)\.go:`)
+	kubeletSource = lazyregexp.New(`^[IE][\d :.]+(?:codec|state_checkpoint)\.go:`)
 	// sharedProgram matches the programs that contain a kubelet among other components.
-	sharedProgram = regexp.MustCompile(`kubelite|hyperkube|k3s|rke2|k0s|^` + unnamed + `$`)
+	sharedProgram = lazyregexp.New(`kubelite|hyperkube|k3s|rke2|k0s|^` + unnamed + `$`)
 
 	// The next two match text without its blanks, so that it may be wrapped. Case and punctuation count here: a
 	// runtime too says `failed to start container "manager"`.
 
 	// kubeletFatal matches messages that only a kubelet logs, and only when it exits.
-	kubeletFatal = regexp.MustCompile(`Failedto(?:startContainerManager|startcAdvisor|initializeinternalmodules|registerCRIauthplugins)` +
+	kubeletFatal = lazyregexp.New(`Failedto(?:startContainerManager|startcAdvisor|initializeinternalmodules|registerCRIauthplugins)` +
 		`|[Ff]ailedto(?:run|parse|load|validate|merge|construct)[Kk]ubelet(?:[:"]|flag|config|dependencies)` +
 		`|frominitialflags-basedconfig|in-flightKubeletConfiguration|[Kk]ubeletexited:|^panic:.*kubernetes/(?:cmd/kubelet|pkg/kubelet\.\(\*Kubelet\))`)
 	// anyFatal matches how Go programs end.
-	anyFatal = regexp.MustCompile(`^(?:panic|Error|fatalerror):|(?:^|\]|"msg":)"commandfailed"`)
+	anyFatal = lazyregexp.New(`^(?:panic|Error|fatalerror):|(?:^|\]|"msg":)"commandfailed"`)
 
 	// exitNotice matches systemd's or a supervisor's word that the kubelet has ended.
-	exitNotice = regexp.MustCompile(`\bkubelet\.service: (?:[Mm]ain process exited, code=\w+, status=[1-9]|Failed at step).*` +
+	exitNotice = lazyregexp.New(`\bkubelet\.service: (?:[Mm]ain process exited, code=\w+, status=[1-9]|Failed at step).*` +
 		`|[Kk]ubelet exited: (?:exit status|signal:) \w+`)
 	// failedResult matches what systemd logs after its exitNotice. The line is short, so a pager rarely cuts it.
-	failedResult = regexp.MustCompile(`\bkubelet\.service: Failed with result '(?:exit-code|signal|core-dump|oom-kill)'`)
+	failedResult = lazyregexp.New(`\bkubelet\.service: Failed with result '(?:exit-code|signal|core-dump|oom-kill)'`)
 	// unitState finds the kubelet's state in the output of systemctl status.
-	unitState = regexp.MustCompile(`(?ms)^\S{0,3} *kubelet\.service\b.*?^\s*(Active: \w+(?: \([^)\n]{1,40}\)){0,2})`)
+	unitState = lazyregexp.New(`(?ms)^\S{0,3} *kubelet\.service\b.*?^\s*(Active: \w+(?: \([^)\n]{1,40}\)){0,2})`)
 )
 
 // unitFailure returns the words with which systemd says that the kubelet's unit has failed or waits to be restarted. It

@@ -2,11 +2,11 @@ package logscan
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 const (
@@ -145,18 +145,18 @@ func (g gap) readWords(text string, values message.Values) {
 
 var (
 	// word matches one value. It continues across a line break if the value then ends with a quote, a comma or the end of the line.
-	word = regexp.MustCompile(`^(?:[^\s"']+(?:\n[^\s"',]+)+["',]|[^\s"']+\n[\w-]+(?:\n|$)|[^\s"']*)`)
+	word = lazyregexp.New(`^(?:[^\s"']+(?:\n[^\s"',]+)+["',]|[^\s"']+\n[\w-]+(?:\n|$)|[^\s"']*)`)
 	// emptyValue is an empty list of CPUs, but not the doubled quote of CSV.
-	emptyValue = regexp.MustCompile(`^[\s:]*""+(?:[^\w"]|$)`)
-	quotedWord = regexp.MustCompile(`^[^"]*"`)
+	emptyValue = lazyregexp.New(`^[\s:]*""+(?:[^\w"]|$)`)
+	quotedWord = lazyregexp.New(`^[^"]*"`)
 	// errorKey is what a structured log has between a message and its error, where an event has a colon.
-	errorKey = regexp.MustCompile(`^err"?[=:]"?`)
+	errorKey = lazyregexp.New(`^err"?[=:]"?`)
 	// endOfError matches what follows an error: the kubelet's own additions, the end of a long value of klog, or a
 	// closing quote and the next field.
-	endOfError = regexp.MustCompile(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|\n >(?: |$)|` +
+	endOfError = lazyregexp.New(`,\s+which\s+is\s+unexpected|[,\s]+[Pp]lease\s+drain|,\s+path:\s+&TypeMeta|\n >(?: |$)|` +
 		`"[" ]*(?:\s[\w.]+=|,\s*"[\w.]+":)`)
 	// endOfQuotedError also matches a quote at the end of a line.
-	endOfQuotedError = regexp.MustCompile(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
+	endOfQuotedError = lazyregexp.New(endOfError.String() + `|(?m)"[" ]*[,}]* *$`)
 )
 
 // readTrailing reads the values that a message ends with, as in "unknown flag: {flag}", and stores them in values. g has
@@ -219,7 +219,7 @@ func firstValue(punctuation, text string) string {
 }
 
 // lineBreak is where a line was wrapped, with the indentation or the mark of a Markdown quote after it.
-var lineBreak = regexp.MustCompile(` *\n[\s>]*`)
+var lineBreak = lazyregexp.New(` *\n[\s>]*`)
 
 // setValue stores value under name, without the line breaks of a wrapped line. It stores nothing if name is empty, or if the value
 // is too long or shows a sign of truncation such as "...".
@@ -255,7 +255,7 @@ func (r *record) freeText(rest string) string {
 
 // afterError matches the lines that follow an error and are no part of it: an empty line, the end of a block of
 // Markdown, and a stack.
-var afterError = regexp.MustCompile("^\\s*$|^[> ]*```|^goroutine |^\\[signal ")
+var afterError = lazyregexp.New("^\\s*$|^[> ]*```|^goroutine |^\\[signal ")
 
 // continuesError reports whether a further line of the record belongs to the error before it. Normally it does, unless
 // afterError matches it. If the record begins with a field of kubectl's output, such as "Message:" in kubectl describe,

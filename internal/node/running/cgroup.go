@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Where cgroups are mounted, and the version 1 hierarchy that has cpusets.
@@ -17,12 +18,12 @@ const (
 
 // Names of cgroups.
 var (
-	podCgroup       = regexp.MustCompile(`^(?:.+-)?pod([0-9A-Za-z_-]+?)(?:\.slice)?$`)
-	containerCgroup = regexp.MustCompile(`^(?:(?:cri-containerd|crio|docker)-)?([0-9a-f]{64})(?:\.scope)?$`)
+	podCgroup       = lazyregexp.New(`^(?:.+-)?pod([0-9A-Za-z_-]+?)(?:\.slice)?$`)
+	containerCgroup = lazyregexp.New(`^(?:(?:cri-containerd|crio|docker)-)?([0-9a-f]{64})(?:\.scope)?$`)
 	// podlessCgroup matches the cgroups in which a runtime puts containers if the kubelet creates no cgroups for pods.
-	podlessCgroup = regexp.MustCompile(`^(k8s\.io|(cri-containerd|crio)-.*\.scope)$`)
+	podlessCgroup = lazyregexp.New(`^(k8s\.io|(cri-containerd|crio)-.*\.scope)$`)
 	// runtimeService matches the units below which a runtime may put containers.
-	runtimeService = regexp.MustCompile(`(containerd|k3s|rke2|k0s).*\.service$`)
+	runtimeService = lazyregexp.New(`(containerd|k3s|rke2|k0s).*\.service$`)
 )
 
 // podUID returns the pod UID in a cgroup's name, or "" if it is not a pod's. The systemd driver writes dashes as

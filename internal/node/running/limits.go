@@ -4,13 +4,13 @@ import (
 	"errors"
 	"math"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // readSet reads a cpuset file. Most containers have the same few cpusets, so each distinct text is parsed only once.
@@ -212,7 +212,7 @@ func (r *reader) readWorkingSet(dir string) uint64 {
 }
 
 // hugePageLimitFile matches the file with how many bytes of hugepages of a size a cgroup may use.
-var hugePageLimitFile = regexp.MustCompile(`^hugetlb\.(\d+[KMG]B)\.(max|limit_in_bytes)$`)
+var hugePageLimitFile = lazyregexp.New(`^hugetlb\.(\d+[KMG]B)\.(max|limit_in_bytes)$`)
 
 // hugePagesResource converts a page size as cgroups write it, such as "2MB", to the kubelet's resource name,
 // "hugepages-2Mi".

@@ -2,13 +2,13 @@ package secret
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -17,7 +17,7 @@ import (
 var vocabulary = sync.OnceValue(func() Words { return WordsOf(append(config.Vocabulary(), redacted)...) })
 
 // shortFlags matches the kubelet's -h and -v with their values, which may share a dash.
-var shortFlags = regexp.MustCompile(`^-(h+(=(?i:[01tf]|true|false))?|h*v[= ]?\d*)$`)
+var shortFlags = lazyregexp.New(`^-(h+(=(?i:[01tf]|true|false))?|h*v[= ]?\d*)$`)
 
 // Args returns a kubelet's arguments with everything that may be secret masked. exists reports whether a path exists on the node.
 // If the value of a path flag exists, it is never masked, whatever it looks like.
@@ -94,7 +94,7 @@ func maskStrayArg(arg string) string {
 }
 
 // refusedLetter matches the letters after a dash up to the first one that the kubelet can refuse.
-var refusedLetter = regexp.MustCompile(`^h*.?`)
+var refusedLetter = lazyregexp.New(`^h*.?`)
 
 // maskShortFlags masks the letters that follow a single dash in an argument, unless they are harmless words. The kubelet reads
 // them as short flags, and its error names the first one that it does not know. So the letters up to that one are kept.
@@ -168,7 +168,7 @@ func redactFlagValue(f config.Flag, public Words) string {
 func isPathOrSocket(text string) bool { return IsPath(strings.TrimPrefix(text, "unix://")) }
 
 // nearlyNumber matches a number with a typing error: a few letters in it, or a word after it.
-var nearlyNumber = regexp.MustCompile(`^(\PL*\pL){0,3}\PL*$|^\PL*\d ?\pL{1,10}$`)
+var nearlyNumber = lazyregexp.New(`^(\PL*\pL){0,3}\PL*$|^\PL*\d ?\pL{1,10}$`)
 
 // isNearlyScalar reports whether text is a number, a duration or a boolean, or a mistyped one such as 512 MB, 11O or ture.
 func isNearlyScalar(text string) bool {

@@ -2,22 +2,22 @@ package secret
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // opaque matches the names of the fields in which the kubelet stores arbitrary data from a plugin or a pod's author.
 const opaque = `(?i:AllocResp|podList|Data)`
 
 var (
-	opaquePath   = regexp.MustCompile(`(^|\.)` + opaque + `$`)
-	opaqueMember = regexp.MustCompile(`("` + opaque + `"\s*:\s*)"(?:[^"\\]|\\.)+"?`)
+	opaquePath   = lazyregexp.New(`(^|\.)` + opaque + `$`)
+	opaqueMember = lazyregexp.New(`("` + opaque + `"\s*:\s*)"(?:[^"\\]|\\.)+"?`)
 	// base64Run matches text that may be a part of an encoded protobuf message, in a field whose name is damaged.
-	base64Run = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
-	byteCount = regexp.MustCompile(`^\d+ bytes$`)
-	podList   = regexp.MustCompile(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)
+	base64Run = lazyregexp.New(`[A-Za-z0-9+/]{24,}`)
+	byteCount = lazyregexp.New(`^\d+ bytes$`)
+	podList   = lazyregexp.New(`(?i)("podList"\s*:\s*)("[^"]*"?|\[[^\]]*\]?)`)
 )
 
 // Explanation returns a copy of the explanation of a damaged state file, in which the data of pods and plugins is masked in all

@@ -5,12 +5,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"reflect"
-	"regexp"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/recent"
 	"github.com/kubeckpt/ckpt/internal/text/charset"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Config returns a kubelet's configuration file with everything that may be secret masked. It keeps the names of fields, and the
@@ -61,7 +61,7 @@ func addPublicWords(masker redactor, asJSON []byte) {
 }
 
 // bareNumber matches a long number without quotes in YAML or JSON. Its first group is the number without its sign.
-var bareNumber = regexp.MustCompile(`(?:[:,\[]|\s-)\s*-?(\d[-+.e\d]{4,})`)
+var bareNumber = lazyregexp.New(`(?:[:,\[]|\s-)\s*-?(\d[-+.e\d]{4,})`)
 
 // maskBroken masks a configuration file that has a syntax error. The result has a syntax error too, so that ckpt gives the same
 // verdict for the masked file.
@@ -182,4 +182,4 @@ func (c *publicFields) addText(text string, expected config.Content) {
 }
 
 // timestamp matches a time such as 2025-01-31T12:00:00Z.
-var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\dT[-+.:\dZ]+$`)
+var timestamp = lazyregexp.New(`^\d{4}-\d\d-\d\dT[-+.:\dZ]+$`)

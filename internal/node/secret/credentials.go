@@ -1,8 +1,9 @@
 package secret
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // This file finds the values that are secret whatever they look like, because of the text before them.
@@ -34,12 +35,12 @@ var announcements = []string{
 }
 
 var (
-	announcement = regexp.MustCompile(`(?i)(?:` + strings.Join(announcements, "|") + `)` + openingQuote)
+	announcement = lazyregexp.New(`(?i)(?:` + strings.Join(announcements, "|") + `)` + openingQuote)
 	// spacedValue matches a value that is separated from its key only by a space. The value must contain a digit, which
 	// distinguishes it from the next word of a sentence.
-	spacedValue   = regexp.MustCompile(`(?i)(` + clearName + `\s+(?:is\s+)?)[^\s"'\\]*\d(?:[^\s"'\\]*\w)?`)
-	urlUser       = regexp.MustCompile(`://[^\s/@:]*(:[^\s@]*)?@`)
-	credentialKey = regexp.MustCompile(`(?i)` + credentialName + `$`)
+	spacedValue   = lazyregexp.New(`(?i)(` + clearName + `\s+(?:is\s+)?)[^\s"'\\]*\d(?:[^\s"'\\]*\w)?`)
+	urlUser       = lazyregexp.New(`://[^\s/@:]*(:[^\s@]*)?@`)
+	credentialKey = lazyregexp.New(`(?i)` + credentialName + `$`)
 )
 
 // maskCredentials masks the user and password of each URL in text, and each value that follows an announcement. An announcement is

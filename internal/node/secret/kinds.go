@@ -1,11 +1,11 @@
 package secret
 
 import (
-	"regexp"
 	"strings"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -22,24 +22,24 @@ const (
 
 var (
 	// amount is a number with any units of quantities and durations: 110, 1Gi, 1h30m, 1e3.
-	amount = regexp.MustCompile(`^\d+(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
+	amount = lazyregexp.New(`^\d+(?i:[kmgtpe]i?b?|[nuµm]?s|[nuh]|e\d\d?)?(\d{1,4}(m|[nuµm]?s)){0,3}$`)
 	// smallAmount matches a number that is too short to be a password, with an optional unit.
-	smallAmount = regexp.MustCompile(`^\d{1,4}([KMGT]i?|[mhs]|ms)?$`)
-	numberChars = regexp.MustCompile(`^[-+.,:%\s\w]*$`)
+	smallAmount = lazyregexp.New(`^\d{1,4}([KMGT]i?|[mhs]|ms)?$`)
+	numberChars = lazyregexp.New(`^[-+.,:%\s\w]*$`)
 	// nameShape matches an API version such as v1beta1. It also matches letters that may be followed by up to four digits
 	// and one more letter, such as Ascend310P.
-	nameShape = regexp.MustCompile(`^(v\d[a-z]+\d|[A-Za-z]*\d{0,4}[A-Za-z]?)$`)
-	nameChars = regexp.MustCompile(`^[-./\w]*$`)
-	idChars   = regexp.MustCompile(`^[-./:,+\w]*$`)
+	nameShape = lazyregexp.New(`^(v\d[a-z]+\d|[A-Za-z]*\d{0,4}[A-Za-z]?)$`)
+	nameChars = lazyregexp.New(`^[-./\w]*$`)
+	idChars   = lazyregexp.New(`^[-./:,+\w]*$`)
 	// objectName is a UID, a DNS name, or several of those with slashes, as the name of a pool may be.
-	objectName = regexp.MustCompile(`^[-./a-z0-9]*$`)
+	objectName = lazyregexp.New(`^[-./a-z0-9]*$`)
 	// cdiName is what follows the equals sign in the name of a CDI device.
-	cdiName = regexp.MustCompile(`^[-.:\w]*$`)
+	cdiName = lazyregexp.New(`^[-.:\w]*$`)
 	// alternating matches digits and letters that take turns, as in 3ab7cd.
-	alternating = regexp.MustCompile(`\d\pL{2,}\d+\pL{2}`)
+	alternating = lazyregexp.New(`\d\pL{2,}\d+\pL{2}`)
 	// These two are slow to compile, so they are compiled at their first use.
-	hostName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[[:alnum:]][-.\w]{0,252}$`) })
-	pathChars = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-./+~*@\pL\pN_]*$`) })
+	hostName  = lazyregexp.New(`^[[:alnum:]][-.\w]{0,252}$`)
+	pathChars = lazyregexp.New(`^[-./+~*@\pL\pN_]*$`)
 )
 
 // IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
@@ -68,7 +68,7 @@ func hasOneCase(word string) bool {
 
 var (
 	// hump is a part of a word in camel case.
-	hump = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
+	hump = lazyregexp.New(`[A-Z]?[a-z]+|[A-Z]+`)
 	// vocabularyText is config.Vocabulary as one text in lower case, in which sequences of letters can be looked up.
 	vocabularyText = sync.OnceValue(func() string { return strings.ToLower(strings.Join(config.Vocabulary(), " ")) })
 )
@@ -144,8 +144,8 @@ func IsValue(text string) bool { return IsNumbers(text) || IsID(text) }
 
 // IsPath reports whether text is a path and nothing else. That needs checking even for the value of a path flag: after an unclosed
 // quote, the value may also contain an assignment, a URL or more words, which can be secret.
-func IsPath(text string) bool { return len(text) <= maxPath && pathChars().MatchString(text) }
+func IsPath(text string) bool { return len(text) <= maxPath && pathChars.MatchString(text) }
 
 // IsHostName reports whether text can be the name of a node. Such a name never starts with a dash, so no command reads it as an
 // option.
-func IsHostName(text string) bool { return hostName().MatchString(text) }
+func IsHostName(text string) bool { return hostName.MatchString(text) }

@@ -1,8 +1,9 @@
 package secret
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // The code in this file separates what a kubelet has written in a state file from all other text, such as unknown fields or pasted
@@ -19,12 +20,12 @@ var (
 var (
 	// quote matches a double quote. It may be escaped, as in JSON within a JSON string, or curly, as a word processor
 	// writes it.
-	quote = regexp.MustCompile(`\\*["“”]`)
+	quote = lazyregexp.New(`\\*["“”]`)
 	// syntax matches what can stand between two JSON strings, at the start of a text.
-	syntax     = regexp.MustCompile(`^(?:[{}\[\],:\s]|\\n|-?\d{1,20}\b|true|false|null)*`)
-	base64Text = regexp.MustCompile(`^[A-Za-z0-9+/=]*$`)
+	syntax     = lazyregexp.New(`^(?:[{}\[\],:\s]|\\n|-?\d{1,20}\b|true|false|null)*`)
+	base64Text = lazyregexp.New(`^[A-Za-z0-9+/=]*$`)
 	// resizeStatus is a value of resizeStatusEntries, whose keys are UIDs.
-	resizeStatus = regexp.MustCompile(`^(Proposed|InProgress|Deferred|Infeasible)$`)
+	resizeStatus = lazyregexp.New(`^(Proposed|InProgress|Deferred|Infeasible)$`)
 	// unwrap removes the line breaks that a terminal has put into a long line.
 	unwrap = strings.NewReplacer("\r", "", "\n", "")
 )

@@ -10,10 +10,11 @@
 package secret
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Hidden stands in for what is masked.
@@ -54,7 +55,7 @@ func newRedactor(public Words) redactor { return redactor{public, map[string]str
 //   - An escaped character, such as \n. This is the first group.
 //   - The prefix "hugepages-", which the kubelet demands, so that it is not masked with what follows.
 //   - Words up to the next white space, quote, bracket or separator.
-var settingRun = regexp.MustCompile(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
+var settingRun = lazyregexp.New(`(\\u[02]0..|\\x..|\\[^uU])|hugepages-|\\?[\pL\pN](?:[^\s"'\\:,=<>;{}\[\]]|\\u0026)*`)
 
 // redact masks text piece by piece, and keeps the quotes, brackets and other syntax between the pieces. A piece stays if each of
 // its words is in r.public, is one of the kubelet's own words, or is a small amount. Any other piece becomes a placeholder such as

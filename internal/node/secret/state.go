@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // StateFile masks a state file for an archive. It masks the free text in pod specs, the data that plugins have returned, and any
@@ -91,7 +92,7 @@ func Unsigned(name string, blob []byte) []byte {
 // layoutFields are the fields by which the kind of a state file is recognised.
 const layoutFields = "checksum policyName defaultCpuSet machineState entries PodDeviceEntries RegisteredDevices ClaimInfoStateList allocationEntries podList"
 
-var layoutField = regexp.MustCompile(`(?i)["“”](` + strings.ReplaceAll(layoutFields, " ", "|") + `)\\?["“”]`)
+var layoutField = lazyregexp.New(`(?i)["“”](` + strings.ReplaceAll(layoutFields, " ", "|") + `)\\?["“”]`)
 
 // isMisnamed reports whether a file that is named like a state file contains something else, such as a kubeconfig that was copied
 // over it. ckpt cannot know where such a file has secrets. v is the verdict on blob, and has the kind that the name suggests.
@@ -243,7 +244,7 @@ func (m stateMask) maskPieces(text []byte) {
 }
 
 // escapeOrWord matches an escape of JSON, or a word with any escaped letters in it.
-var escapeOrWord = regexp.MustCompile(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
+var escapeOrWord = lazyregexp.New(`\\+u00..|(\\+u|[\pL\pN])+|\\+[a-z]`)
 
 // overwrite masks the words of text that are not public, in place. It leaves words of one byte, and escapes such as \n.
 func (m stateMask) overwrite(text []byte, isPublic func(word string) bool) {

@@ -1,11 +1,12 @@
 package secret
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 // Words is a set of words that are known to be harmless. A word is a run of letters and digits.
@@ -62,9 +63,9 @@ func allWords(text string, isHarmless func(word string) bool) bool {
 var (
 	// phrase matches the text between white space, quotes, brackets and commas, without any ".", ":" or ";" at its ends.
 	// A phrase is kept or masked as a whole, so that no piece of a token remains.
-	phrase = regexp.MustCompile(`[^\s"'\\()\[\]{},.:;]([^\s"'\\()\[\]{},]*[^\s"'\\()\[\]{},.:;])?`)
+	phrase = lazyregexp.New(`[^\s"'\\()\[\]{},.:;]([^\s"'\\()\[\]{},]*[^\s"'\\()\[\]{},.:;])?`)
 	// generatedID is a UID, or the hash in the name of a Deployment's pod.
-	generatedID = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|-[b-df-hj-np-tv-z24-9]{8,10}-`)
+	generatedID = lazyregexp.New(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|-[b-df-hj-np-tv-z24-9]{8,10}-`)
 )
 
 // Text masks the tokens and credentials in free text, such as a line of a log. It keeps plain words, numbers, UIDs and
@@ -101,7 +102,7 @@ var (
 	// yamlValue matches a YAML parser's message. Its first group is the part that quotes the document. That part may be a
 	// secret even if the parser calls it a name: a password that begins with "*" is read as an alias, and one in braces
 	// as a key.
-	yamlValue = regexp.MustCompile("(?s)(?:^|[^.])yaml: [^'\"`{]*(.*['\"`}])")
+	yamlValue = lazyregexp.New("(?s)(?:^|[^.])yaml: [^'\"`{]*(.*['\"`}])")
 	// yamlWords are the parser's own words that can occur within that part.
 	yamlWords = WordsOf("or not a as interface nil character found value contains itself int str float bool map")
 )
