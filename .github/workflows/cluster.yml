@@ -7,7 +7,7 @@ permissions:
 jobs:
   cluster:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
@@ -16,3 +16,5 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install -y containernetworking-plugins busybox-static
       # The newest kubelet may need a newer Go than ckpt does.
       - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster
+      # The judge tries the current kubelets, on other random nodes each week.
+      - run: sudo env "PATH=$PATH" GOTOOLCHAIN=auto go run -C tools ./cluster -seed "$GITHUB_RUN_ID" -nodes 6 judge 200

@@ -23,6 +23,7 @@ type bench struct {
 	plan     *nodePlan
 	plugin   plugin
 	visitors []workload // of the last trial
+	logs     string     // the directory to keep the kubelet's log in, or ""
 }
 
 func (b *bench) binary(release string) string {
@@ -69,20 +70,23 @@ func (b *bench) open() error {
 
 func (b *bench) close() error {
 	b.plugin.stop()
-	return errors.Join(b.stop(b.node), b.clear(b.node))
+	return errors.Join(b.keepLog(), b.stop(b.node), b.clear(b.node))
 }
 
-func (b *bench) keepLog(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+func (b *bench) keepLog() error {
+	if b.logs == "" {
+		return nil
+	}
+	if err := os.MkdirAll(b.logs, 0o755); err != nil {
 		return err
 	}
-	return copyFile(filepath.Join(dir, b.plan.name+".log"), b.path(b.node, "kubelet.log"))
+	return copyFile(filepath.Join(b.logs, b.plan.name+".log"), b.path(b.node, "kubelet.log"))
 }
 
 // setUp replaces the visitors of the last trial with those of this one.
 func (b *bench) setUp(t trialPlan) error {
 	var err error
-	if t.number == 1 {
+	if b.pid(b.node) == "" {
 		err = b.open()
 	} else {
 		err = errors.Join(b.openGate(endGate, t.number-1), b.undeploy(b.node, b.visitors...))
@@ -152,12 +156,12 @@ func (b *bench) try(t trialPlan, r *recording) (answers, error) {
 		return answers{}, err
 	}
 	r.Drift = !before.reconciled()
-	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}}
+	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}, keepsPods: t.keepsPods}
 	if err := op.work(); err != nil || op.gaveUp() {
 		return op.said, err
 	}
 	r.Outcome, err = b.observe(t, op.remaining)
-	if err == nil && r.Outcome.Started {
+	if err == nil && r.Outcome.Started && !t.keepsPods {
 		err = op.finish()
 	}
 	return op.said, err

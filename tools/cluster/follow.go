@@ -46,6 +46,16 @@ func (a action) needsPerson() bool {
 	return a.Run == ""
 }
 
+// removesPods reports whether the instruction takes pods off the node before the kubelet restarts.
+func (a action) removesPods() bool { return a.Kind == "drain" || a.Kind == "stop-pods" }
+
+// restartsByHand reports whether an instruction without a command tells the operator to restart a healthy pod. One that
+// begins with a condition applies only to pods that have failed.
+func (a action) restartsByHand(pod string) bool {
+	isNamed := slices.ContainsFunc(a.Pods, func(named namedPod) bool { return named.Name == pod })
+	return a.Run == "" && isNamed && !strings.HasPrefix(a.Text, "if ")
+}
+
 func (a action) givesPods() bool { return strings.Contains(a.Text, podsFlag) }
 
 // steps returns the instructions in their order, without alternatives.
@@ -71,7 +81,8 @@ func sameSteps(a, b []action) bool {
 	return slices.EqualFunc(a, b, func(a, b action) bool {
 		sameEdit := a.Field == b.Field && a.YAML == b.YAML
 		sameFix := a.AllowLoss == b.AllowLoss && a.givesPods() == b.givesPods()
-		return a.Kind == b.Kind && sameEdit && sameFix && slices.Equal(a.Pods, b.Pods)
+		sameDeletion := a.Kind != "restart-pods" || a.Run == b.Run
+		return a.Kind == b.Kind && sameEdit && sameFix && sameDeletion && slices.Equal(a.Pods, b.Pods)
 	})
 }
 

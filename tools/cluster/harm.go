@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -13,6 +14,8 @@ type harm struct {
 	UID  string   `json:"uid"`
 	Kind harmKind `json:"kind"`
 	Text string   `json:"text"`
+	// Workload identifies the pod on a twin of the node, where its name and UID differ.
+	Workload string `json:"workload,omitempty"`
 }
 
 type harmKind string
@@ -38,7 +41,7 @@ func (h harms) add(p pod, kind harmKind, format string, args ...any) {
 	name := p.Metadata.Name
 	old, found := h[name]
 	if !found || old.Kind == podReplaced || old.Kind == podRestarted {
-		h[name] = harm{name, p.Metadata.UID, kind, fmt.Sprintf(format, args...)}
+		h[name] = harm{name, p.Metadata.UID, kind, fmt.Sprintf(format, args...), cmp.Or(p.Metadata.Labels[workloadLabel], name)}
 	}
 }
 

@@ -14,6 +14,9 @@ import (
 	"time"
 )
 
+// currentReleases are the kubelets that the judge tries by default.
+const currentReleases = "1.35,1.36,1.37,1.38"
+
 // judge runs random trials on several nodes at a time.
 type judge struct {
 	*cluster
@@ -74,12 +77,8 @@ func (j *judge) work(place int, seed uint64) error {
 		if plan == nil {
 			return nil
 		}
-		b := &bench{cluster: j.cluster, place: place, node: fmt.Sprint("node-", place), plan: plan}
-		err := j.tryNode(b)
-		if j.logs != "" {
-			err = errors.Join(err, b.keepLog(j.logs))
-		}
-		if err := errors.Join(err, b.close()); err != nil {
+		b := &bench{cluster: j.cluster, place: place, node: fmt.Sprint("node-", place), plan: plan, logs: j.logs}
+		if err := errors.Join(j.tryNode(b), b.close()); err != nil {
 			return err
 		}
 	}
@@ -124,7 +123,11 @@ func (j *judge) tryNode(b *bench) error {
 			return nil
 		}
 		r := &recording{Name: fmt.Sprint(b.plan.name, "-", t.number), Question: t.question, files: map[string]string{}}
+		before := b.plan.clone(t.Release)
 		said, err := b.try(t, r)
+		if err == nil {
+			err = b.tryControls(before, t, r, said)
+		}
 		if err != nil {
 			r.Unsettled = err.Error()
 		}

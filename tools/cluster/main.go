@@ -13,10 +13,11 @@
 //
 // The judge tests ckpt's answers against what real kubelets then do:
 //
-//	go run -C tools ./cluster -kubelet 1.32,1.33,1.34,1.36,1.38 -seed 7 -record /tmp/trials judge 200
-//	go run -C tools ./cluster -kubelet 1.32,1.33,1.34,1.36,1.38 -seed 7 -only 12 -logs /tmp/logs judge 4
+//	go run -C tools ./cluster -seed 7 -record /tmp/trials judge 200
+//	go run -C tools ./cluster -seed 7 -only 12 -logs /tmp/logs judge 4
 //	go run -C tools ./cluster replay /tmp/trials
 //
+// By default, the nodes run kubelets 1.35 to 1.38, with upgrades and rollbacks between them.
 // A seed and the list of kubelets decide each node's hardware, policies, workloads and
 // trials; -only repeats one node. Trial 7-012-3 is the third on node 12 of seed 7. Pods
 // come from Deployments, DaemonSets, Jobs and manifests. Some wait for an init container
@@ -45,16 +46,27 @@
 //	right            the answer was certain and came true, or the advice or fix hurt no pod
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;
 //	                 or after fix --boot, a static pod runs only once the state files are deleted
-//	bad advice       a step failed, or has --allow-loss where --pods makes that needless
+//	bad advice       a step failed, did needless harm, or has --allow-loss where --pods makes that needless
 //	false all-clear  verify missed a loss or a failure, or fix found nothing to do about one
 //	false alarm      what verify was certain of did not happen
 //	false warning    a warning that is no part of the answer, about a node that nobody has touched
-//	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced
+//	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced,
+//	                 or what it also loses in a plain restart
 //	may/unknown      verify was not certain, fix refused, or a step needs a person
 //	unsettled        the pods did not reach the planned state, so nothing was judged
 //	other plan       in a replay, ckpt advises or writes something else than was tried
 //
-// It also checks a law: the answer without --pods is the answer with it, or less certain.
+// Harm is needless in three cases, even if ckpt has announced it:
+//
+//   - A step deletes or restarts a pod that runs and has lost nothing. Turning on the Static
+//     memory policy is an exception, because Guaranteed pods must then be recreated.
+//   - A step drains the node or stops pods, although the other steps alone would hurt no pod.
+//   - "ckpt fix" finds the kubelet working, and leaves it failing.
+//
+// To see what happens without a drain, or in a plain restart, the judge repeats the trial that
+// way on a twin: a new node with the same hardware, configuration and workloads.
+//
+// The judge also checks a law: the answer without --pods is the answer with it, or less certain.
 // The exit code is 1 after a wrong answer, a broken law or an unsettled trial, and unless
 // over a third of the answers with --pods are right. Last, it counts the settings and upgrades
 // that at most restarted pods, and how many of them got a quiet answer: exit code 0, and no
@@ -81,6 +93,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -103,7 +116,7 @@ func main() {
 	flag.IntVar(&j.only, "only", 0, "for judge: try only the node with this number")
 	flag.StringVar(&c.dir, "dir", filepath.Join(os.TempDir(), "ckpt-nodes"), "where the cluster is")
 	flag.StringVar(&c.cache, "cache", "", "where programs are built and found (default: ckpt-live in the user's cache directory)")
-	flag.StringVar(&c.kubelets, "kubelet", "1.35", "releases of the kubelets, such as 1.32,1.38")
+	flag.StringVar(&c.kubelets, "kubelet", "", "releases of the kubelets (default: 1.35, and for judge "+currentReleases+")")
 	flag.StringVar(&c.controlPlane, "control-plane", "", "absolute path of a directory with etcd, kube-apiserver, kube-controller-manager, kube-scheduler and kubectl (default: build them)")
 	flag.IntVar(&c.nodes, "nodes", 3, "how many nodes are tried at the same time")
 	machine := flag.String("machine", "", "for up: the nodes' hardware as JSON, such as {\"numa\":2,\"cores\":4,\"threads\":1,\"memoryKiB\":[8388608,8388608]} (default: this machine's)")
@@ -111,11 +124,13 @@ func main() {
 	seed := flag.Uint64("seed", 1, "of what is made at random")
 	flag.Parse()
 	if flag.NArg() == 2 && flag.Arg(0) == "judge" {
+		c.kubelets = cmp.Or(c.kubelets, currentReleases)
 		exit(j.run(flag.Arg(1), *seed))
 	}
 	if flag.NArg() > 1 && flag.Arg(0) == "replay" {
 		exit(c.replay(flag.Args()[1:]))
 	}
+	c.kubelets = cmp.Or(c.kubelets, "1.35")
 	exit(c.run(flag.Args(), *machine, *random, *seed))
 }
 

@@ -30,6 +30,8 @@ type operator struct {
 	started bool
 	// resume brings back each pod that a step has stopped, by its name.
 	resume map[string]func() error
+	// keepsPods is set in a control, which skips the steps that take pods off the node.
+	keepsPods bool
 }
 
 // work does all that comes before the start of the kubelet that is judged.
@@ -59,7 +61,7 @@ func (op *operator) work() error {
 // gaveUp reports whether the operator could not go on, so that there is no outcome.
 func (op *operator) gaveUp() bool {
 	refused := op.said.repair != nil && op.said.repair.refused()
-	return refused || op.record.FailedStep != "" || slices.ContainsFunc(op.record.Steps, action.needsPerson)
+	return refused || op.record.Stranded || op.record.FailedStep != "" || slices.ContainsFunc(op.record.Steps, action.needsPerson)
 }
 
 // changeFirst does to the node what happens before ckpt is asked.
@@ -135,6 +137,9 @@ func (op *operator) follow() error {
 	for _, step := range op.record.Steps {
 		if op.gaveUp() {
 			break
+		}
+		if op.keepsPods && step.removesPods() {
+			continue
 		}
 		if err := op.noteFailure(step, op.do(step)); err != nil {
 			return err
@@ -226,24 +231,6 @@ func (op *operator) finish() error {
 	return nil
 }
 
-// restartPods runs the command of a restart-pods step, if it has one.
-func (op *operator) restartPods(step action) error {
-	if step.Run == "" {
-		return nil
-	}
-	pods, err := op.pods(op.node)
-	if err != nil {
-		return err
-	}
-	err = op.runKubectl(step)
-	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
-	isReplaced := func(named namedPod) bool { return pods[named.Name].Metadata.UID != named.UID }
-	if slices.ContainsFunc(step.Pods, isReplaced) {
-		return nil
-	}
-	return err
-}
-
 // resumePods undoes stopPods. A pod that the drain has evicted was never stopped, and needs nothing.
 func (op *operator) resumePods(step action) (err error) {
 	for _, named := range step.Pods {
@@ -269,6 +256,10 @@ func (op *operator) fix(line string) error {
 	if err != nil {
 		return err
 	}
+	worked, err := op.kubeletWorks()
+	if err != nil {
+		return err
+	}
 	service := op.serviceState()
 	real := &repair{rehearsal: onCopy.rehearsal}
 	real.exit, err = op.shell(line).run(real, "--yes")
@@ -277,7 +268,14 @@ func (op *operator) fix(line string) error {
 	}
 	r.Plan, op.said.repair = onCopy.plan, real
 	op.started = op.serviceState() != service && op.kubeletRuns()
-	return nil
+	// Before an upgrade, fix leaves the kubelet stopped on purpose, so that it does not write the old format again.
+	awaitsUpgrade := real.Written && r.Question.NextRelease != ""
+	if !worked || awaitsUpgrade {
+		return nil
+	}
+	works, err := op.kubeletWorks()
+	r.Stranded = !works
+	return err
 }
 
 func (op *operator) kubeletRuns() bool { return strings.HasPrefix(op.serviceState(), "active ") }

@@ -31,6 +31,8 @@ type trialPlan struct {
 	question
 	number   int
 	visitors []workload
+	// keepsPods makes the trial a control, in which no pod is taken off the node.
+	keepsPods bool
 }
 
 // allocatableMilliCPU is what pods can request of a new node: one CPU is reserved.
@@ -199,11 +201,12 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		q.Follow = q.Kind == damageTrial && !d.oneIn(4)
 	}
 	// A running kubelet may overwrite the damage, so an alarm about it could not be judged.
-	q.Running = (q.Edited || (q.Damage != "" && q.Follow)) && d.oneIn(2)
+	q.Running = (q.Edited || q.Kind == fixTrial || (q.Damage != "" && q.Follow)) && d.oneIn(2)
 	if n.devices {
 		q.Plugin = pick(d, pluginPrompt, pluginPrompt, pluginLate, pluginLate, pluginGone)
 	}
-	if q.Plugin == pluginPrompt && (q.Follow || q.Reboot.APIDown) { // the kubelet starts before the judge waits for it
+	fixRestarts := q.Kind == fixTrial && q.Running
+	if q.Plugin == pluginPrompt && (q.Follow || fixRestarts || q.Reboot.APIDown) { // the kubelet starts before the judge waits for it
 		q.Plugin = pluginLate
 	}
 	return q

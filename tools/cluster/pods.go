@@ -24,7 +24,7 @@ type pod struct {
 		}
 	}
 	Status struct {
-		Phase, Reason, Message                   string
+		Phase, Reason, Message, QOSClass         string
 		Conditions                               []struct{ Type, Reason string }
 		ContainerStatuses, InitContainerStatuses []container
 	}

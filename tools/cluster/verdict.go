@@ -49,6 +49,8 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 		alone = verdict{unsettled, r.Unsettled}
 	case !sameSteps(said.advised.steps(), r.Steps):
 		alone = verdict{otherPlan, "the advice is now: " + describe(said.advised.steps())}
+	case r.needlessHarm() != "":
+		alone = verdict{badAdvice, r.needlessHarm()}
 	case fix != nil && fix.refused() && r.Steps == nil:
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():
@@ -141,7 +143,7 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		}
 	}
 	named, hasUnnamedCost := said.advised.costs()
-	missed := r.Outcome.unannounced(append(announced, named...))
+	missed := r.Outcome.unannounced(slices.Concat(announced, named, r.unavoidable()))
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
 		wrong = falseAllClear

@@ -1,0 +1,144 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// needlessHarm says how the advice or ckpt fix did more harm than the fault; or "". Announcing such harm is no excuse.
+func (r *recording) needlessHarm() string {
+	switch {
+	case r.Stranded:
+		return "fix found the kubelet working, and left it failing"
+	case r.Deleted != nil:
+		return "a step deleted or restarted healthy pods: " + strings.Join(r.Deleted, ", ")
+	case r.Undrained != nil && r.Undrained.Started && r.Undrained.onlyRestarts():
+		return "a step took pods off the node, but they keep running without that step"
+	}
+	return ""
+}
+
+// healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before has the pods
+// from before the trial, and now has the present ones.
+func (r *recording) healthyPods(before, now map[string]pod) (names []string) {
+	for name, p := range before {
+		hasLost := slices.ContainsFunc(r.Outcome.Harms, func(h harm) bool {
+			return h.Pod == name && (h.Kind == podStopped || h.Kind == podMoved || h.Kind == podLockedOut)
+		})
+		// The kubelet pins memory only when it creates a container.
+		awaitsPinning := r.Question.Set["memoryManagerPolicy"] == "Static" && p.Status.QOSClass == "Guaranteed"
+		if p.remainsAmong(now) && !hasLost && !awaitsPinning {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// remainsAmong reports whether a later list has the pod, and the pod has neither ended nor been deleted.
+func (p pod) remainsAmong(later map[string]pod) bool {
+	is := later[p.Metadata.Name]
+	return is.Metadata.UID == p.Metadata.UID && is.live() && is.Metadata.DeletionTimestamp == ""
+}
+
+// restartPods takes a restart-pods step, and records the healthy pods that the step deletes. A step without a command
+// is not taken, but judged by the pods that it names.
+func (op *operator) restartPods(step action) error {
+	before, err := op.pods(op.node)
+	if err != nil {
+		return err
+	}
+	var failure error
+	if step.Run != "" {
+		failure = op.runKubectl(step)
+	}
+	after, err := op.pods(op.node)
+	if err != nil {
+		return err
+	}
+	for _, name := range op.record.healthyPods(op.remaining.pods, before) {
+		if step.restartsByHand(name) || !before[name].remainsAmong(after) {
+			op.record.Deleted = append(op.record.Deleted, name)
+		}
+	}
+	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
+	isReplaced := func(named namedPod) bool {
+		return strings.Contains(step.Run, named.Name) && before[named.Name].Metadata.UID != named.UID
+	}
+	if slices.ContainsFunc(step.Pods, isReplaced) {
+		return nil
+	}
+	return failure
+}
+
+// kubeletWorks reports whether the kubelet runs and serves its pods. It waits for a kubelet that has only just started.
+func (b *bench) kubeletWorks() (bool, error) {
+	err := b.awaitStaticPods(b.serviceState())
+	if errors.Is(err, errKubeletEnded) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// clone returns a plan for a twin of the node as it is now, with a kubelet of the given release.
+func (n *nodePlan) clone(release string) *nodePlan {
+	twin := *n
+	twin.release, twin.config = release, maps.Clone(n.config)
+	return &twin
+}
+
+// tryControls finds out what would have happened without the advice, if the verdict on a trial depends on that. Each
+// control replaces the node with a twin, which is made from the plan that the node had before the trial.
+func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said answers) error {
+	if !r.Outcome.Started {
+		return nil
+	}
+	if slices.ContainsFunc(r.Steps, action.removesPods) {
+		undrained := t
+		undrained.keepsPods = true
+		control, err := b.tryOnTwin(before, undrained)
+		if err != nil {
+			return fmt.Errorf("the control without a drain: %w", err)
+		}
+		// The twin's pods may have got other CPUs, so that ckpt sees no need to remove them there.
+		if slices.ContainsFunc(control.Steps, action.removesPods) {
+			r.Undrained = &control.Outcome
+		}
+	}
+	if v, _ := r.verdicts(said); v.class == harmfulFix && t.Kind != rebootTrial {
+		t.question = question{Kind: restartTrial, Release: t.Release, Plugin: t.Plugin}
+		control, err := b.tryOnTwin(before, t)
+		if err != nil {
+			return fmt.Errorf("the control with intact files: %w", err)
+		}
+		r.RestartHarms = control.Outcome.Harms
+	}
+	return nil
+}
+
+func (b *bench) tryOnTwin(plan *nodePlan, t trialPlan) (*recording, error) {
+	if err := b.close(); err != nil {
+		return nil, err
+	}
+	b.plan = plan.clone(t.Release)
+	b.plan.name += "-twin"
+	control := &recording{Question: t.question, files: map[string]string{}}
+	_, err := b.try(t, control)
+	return control, err
+}
+
+// unavoidable returns the pods that suffer the same harm after a plain restart with intact files.
+func (r *recording) unavoidable() (pods []threat) {
+	for _, h := range r.Outcome.Harms {
+		isAlike := func(other harm) bool { return other.Workload == h.Workload && other.Kind == h.Kind }
+		if slices.ContainsFunc(r.RestartHarms, isAlike) {
+			pods = append(pods, threat{Pod: h.UID})
+		}
+	}
+	return pods
+}

@@ -1,0 +1,84 @@
+//go:build linux
+
+package main
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestNeedlessHarmIsBadAdvice(t *testing.T) {
+	const deletesBoth = `{"answers":[{"actions":[{"kind":"restart-pods","pods":[{"uid":"a"},{"uid":"b"}]}]}]}`
+	for name, c := range map[string]struct {
+		advice string
+		fix    *repair
+		record recording
+		want   class
+	}{
+		"only the rejected pod is deleted": {deletesBoth, nil, recording{Outcome: started(podStopped, "a")}, lossy},
+		"a healthy pod is deleted too":     {deletesBoth, nil, recording{Outcome: started(podStopped, "a"), Deleted: []string{"b"}}, badAdvice},
+		"the drain saves a pod":            {drainsForA, nil, recording{Outcome: started(""), Undrained: new(started(podStopped, "a"))}, right},
+		"the drain lets the kubelet start": {drainsForA, nil, recording{Outcome: started(""), Undrained: &outcome{}}, right},
+		"the drain saves nothing":          {drainsForA, nil, recording{Outcome: started(""), Undrained: new(started(""))}, badAdvice},
+		"fix refuses before the stop":      {`{}`, &repair{exit: 1}, recording{}, uncertain},
+		"fix refuses after the stop":       {`{}`, &repair{exit: 1}, recording{Stranded: true}, badAdvice},
+	} {
+		said := answers{advised: answerOf(t, 1, c.advice), repair: c.fix}
+		c.record.Steps = said.advised.steps()
+		if got, _ := c.record.verdicts(said); got.class != c.want {
+			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestLossOfAnyRestartIsNotTheRepairsFault(t *testing.T) {
+	rejected := outcome{Started: true, Harms: []harm{{UID: "a", Workload: "gpu", Kind: podStopped, Text: "rejected"}}}
+	for onTwin, want := range map[harm]class{
+		{UID: "b", Workload: "gpu", Kind: podStopped}:   lossy,
+		{UID: "b", Workload: "gpu", Kind: podRestarted}: harmfulFix,
+		{UID: "b", Workload: "web", Kind: podStopped}:   harmfulFix,
+	} {
+		r := recording{Question: question{Kind: fixTrial}, Outcome: rejected, RestartHarms: []harm{onTwin}}
+		if got, _ := r.verdicts(answers{repair: &repair{Written: true}}); got.class != want {
+			t.Errorf("%+v on the twin: got %v, want %s", onTwin, got, want)
+		}
+	}
+}
+
+func TestHealthyPods(t *testing.T) {
+	before, now := map[string]pod{}, map[string]pod{}
+	for name, change := range map[string]func(*pod){
+		"plain":       func(*pod) {},
+		"guaranteed":  func(*pod) {},
+		"moved":       func(*pod) {},
+		"intruder":    func(*pod) {},
+		"failed":      func(p *pod) { p.Status.Phase = "Failed" },
+		"replaced":    func(p *pod) { p.Metadata.UID = "new" },
+		"terminating": func(p *pod) { p.Metadata.DeletionTimestamp = "soon" },
+	} {
+		var p pod
+		p.Metadata.Name, p.Metadata.UID, p.Status.Phase = name, name, "Running"
+		if name == "guaranteed" {
+			p.Status.QOSClass = "Guaranteed"
+		}
+		before[name] = p
+		change(&p)
+		now[name] = p
+	}
+	r := recording{Outcome: outcome{Harms: []harm{{Pod: "moved", Kind: podMoved}, {Pod: "intruder", Kind: podIntrudes}}}}
+	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"guaranteed", "intruder", "plain"}) {
+		t.Errorf("got %v", got)
+	}
+	r.Question.Set = object{"memoryManagerPolicy": "Static"}
+	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"intruder", "plain"}) {
+		t.Errorf("once memory is to be pinned, got %v", got)
+	}
+}
+
+func TestAnotherDeleteCommandIsAnotherPlan(t *testing.T) {
+	byName := []action{{Kind: "restart-pods", Run: "kubectl delete pod a"}}
+	failedOnly := []action{{Kind: "restart-pods", Run: "kubectl delete pods --field-selector status.phase=Failed"}}
+	if sameSteps(byName, failedOnly) {
+		t.Error("what one command deleted says nothing about the other")
+	}
+}
