@@ -1,10 +1,14 @@
 package problem
 
 import (
+	"sync"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -29,6 +33,7 @@ func (f *finder) podLevelIgnored() []Problem {
 	}
 	isPinned := func(c startup.Assignment) bool { return !c.CPUs.IsEmpty() || c.Memory != nil }
 	pinnedPods := f.runningPodsWith(isPinned)
+	inv := sync.OnceValue(f.input.Inventory) // the inventory is costly, and not needed if all pods are pinned
 	// No file shows the unrecorded resources, so they are inferred for the pods that are not pinned to CPUs or memory.
 	// runningPodsWith passes only containers of Guaranteed pods.
 	hasUnrecordedPodLevel := func(c startup.Assignment) bool {
@@ -37,7 +42,7 @@ func (f *finder) podLevelIgnored() []Problem {
 			return false
 		}
 		podIsPinned := holdings.PodCPUs(cpuState, c.Pod).Size() > 0 || HasPod(pinnedPods, c.Pod)
-		return !podIsPinned && impliesPodLevelResources(&settings, resources, c.Container)
+		return !podIsPinned && f.dependsOnPodLevel(inv().Pod(c.Pod), c.Container)
 	}
 	pods := f.runningPodsWith(hasUnrecordedPodLevel)
 	if len(pods) == 0 {
@@ -47,13 +52,34 @@ func (f *finder) podLevelIgnored() []Problem {
 		Field: "featureGates." + startup.GatePodLevelResize, Pods: pods}}
 }
 
-// impliesPodLevelResources reports whether only pod-level resources can explain why a container of a Guaranteed pod is
-// not pinned to CPUs or memory. recorded is the pod's entry in allocated_pods_state.
-func impliesPodLevelResources(settings *config.Effective, recorded kubelet.PodResources, container string) bool {
-	// First sign: the container requests whole CPUs, so without pod-level resources it would be pinned already.
+// dependsOnPodLevel reports whether an unpinned, Guaranteed pod has pod-level resources without which a static policy
+// would treat one of its containers differently.
+func (f *finder) dependsOnPodLevel(pod *inventory.Pod, containerName string) bool {
+	container := pod.Container(containerName) // nil for a debug container
+	specHasNone := pod.Spec != nil && pod.PodLevel == nil
+	if container == nil || specHasNone {
+		return false
+	}
+	settings := f.input.Settings()
+	guaranteedOnlyAtPodLevel := !holdings.IsGuaranteed(pod.Allocated)
+	if settings.StaticMemory() && guaranteedOnlyAtPodLevel {
+		return true
+	}
 	const needsLimit = false // a request counts even if the container has no CPU limit
-	requestsWholeCPUs := holdings.WholeCPUs(recorded.ContainerResources[container], needsLimit) > 0
-	// Second sign: the pod is Guaranteed, although the resources of its containers do not qualify for that.
-	guaranteedOnlyAtPodLevel := !holdings.IsGuaranteed(recorded)
-	return (settings.StaticCPU() && requestsWholeCPUs) || (settings.StaticMemory() && guaranteedOnlyAtPodLevel)
+	if !settings.StaticCPU() || holdings.WholeCPUs(pod.Allocated.ContainerResources[containerName], needsLimit) == 0 {
+		return false
+	}
+	// Without pod-level resources, a static policy would have pinned the container already.
+	return pod.PodLevel != nil || guaranteedOnlyAtPodLevel || f.ranUnderStaticCPUPolicy(container.Observed)
+}
+
+// ranUnderStaticCPUPolicy reports whether the static policy has managed a container that has no exclusive CPUs. The
+// policy's name in cpu_manager_state cannot show that, because ckpt fix changes the name before any kubelet has used it.
+func (f *finder) ranUnderStaticCPUPolicy(c running.Container) bool {
+	if !c.InitialCPUs.IsEmpty() { // the policy none creates containers without a cpuset
+		return true
+	}
+	// With cgroup v1, a container without a cpuset shows all CPUs.
+	isConfined := !c.CPUs.IsEmpty() && c.CPUs.Size() < len(f.input.Machine.Online())
+	return isConfined && c.CPUs.Equals(cpulist.Set(f.input.IntactCPUState().DefaultCPUSet))
 }
