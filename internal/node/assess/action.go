@@ -55,6 +55,8 @@ type Action struct {
 	CPUs cpuset.CPUSet `json:"-"`
 	// Pods are those to stop or restart, or those that may lose something.
 	Pods []Pod `json:"pods,omitempty"`
+	// IfRejected is set if the action touches only those of Pods that the kubelet has rejected.
+	IfRejected bool `json:"ifRejected,omitempty"`
 	// Command is the command line of RunFix, and AllowLoss is set if pods may lose something by it.
 	Command   string `json:"command,omitempty"`
 	AllowLoss bool   `json:"allowLoss,omitempty"`

@@ -4,61 +4,126 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
-// restart returns the actions for pods that lose their assignments when the kubelet starts. The operator starts the
-// kubelet all the same, and then recreates the pods, so that they get new assignments.
-func (ev evictor) restart(pods []startup.Holder) []Action {
-	return append([]Action{startKubeletAction()}, ev.recreate(pods)...)
+// startDespite returns the actions with which the operator starts the kubelet although p harms pods, and then cleans up.
+func (ch checker) startDespite(p problem.Problem) []Action {
+	return append([]Action{startKubeletAction()}, ch.cleanUpAfter(p)...)
 }
 
-// recreate returns the actions that have pods deleted, so that they are created and admitted anew. It skips pods that
-// a simulated eviction has removed. The others are deleted one by one if they are few, or if a drain may leave any of
-// them running. Otherwise the node is drained and uncordoned.
-//
-// An empty list means that the affected pods are unknown, so it leads to a drain. So does a list of which every pod is skipped.
-func (ev evictor) recreate(pods []startup.Holder) []Action {
-	pods = ev.withoutEvicted(pods)
-	mayOutliveDrain := slices.ContainsFunc(pods, func(h startup.Holder) bool { return ev.drainEffect(h.Pod) != inventory.Evicts })
-	areFew := len(pods) > 0 && len(pods) <= maxNamedPods
-	if areFew || mayOutliveDrain {
-		return ev.recreateEach(pods)
+// cleanUpAfter returns the actions that make up for the problem p once the kubelet has started. A pod that goes on
+// running is recreated only if that is the one way for it to get valid assignments.
+func (ch checker) cleanUpAfter(p problem.Problem) []Action {
+	pods := ch.withoutEvicted(p.Pods)
+	switch {
+	case p.Code == finding.PodLevelMoved.Code, p.Cause == replacedAndMoved, p.File == startup.ActuatedPods:
+		return nil // the kubelet itself moves or restarts the containers
+	case p.Cause == unpinned && p.Uncertain:
+		return ch.evict.recreateIfUnpinned(pods)
+	case p.Cause == unpinned:
+		return ch.evict.recreateEach(pods)
+	case isReadmission(p), p.File == startup.AllocatedPods, p.Code == finding.MemoryInUse.Code:
+		return ch.evict.removeRejected(pods)
+	case p.File == startup.CPUManagerState && startsWithoutAssignments(p):
+		// The kubelet moves running containers to their new CPUs. It cannot do the same with memory or devices.
+		waiting := ch.withoutEvicted(holdersOf(p.Waiting))
+		return append(ch.evict.removeRejected(pods), ch.evict.recreateIfUnpinned(waiting)...)
+	case len(pods) == 0:
+		_, assignments := harmOfMissingEntries(p.File)
+		return []Action{{Kind: RestartPods, Text: "recreate the pods that have " + assignments}}
 	}
-	// This drain comes after the kubelet's start, so it is of the kind RestartPods.
-	drain := ev.drain()
-	restart := Action{Kind: RestartPods, Text: drain.Text, Run: drain.Run, Pods: ev.podsOf(pods), cost: drain.cost}
-	uncordon := *drain.undo
-	return []Action{restart, uncordon}
+	return ch.evict.recreateEach(pods)
 }
 
-// recreateEach returns the actions that recreate the given pods without a drain, so that the kubelet admits them as new
-// pods. Ordinary pods are deleted with one kubectl command for each namespace. Static pods, and pods whose names are
-// unknown, get instructions in words.
-func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
-	var static, unnamed []startup.Holder
-	byNamespace := map[string][]startup.Holder{}
+// podsByAccess divides pods by how an operator can recreate them.
+type podsByAccess struct {
+	byNamespace     map[string][]startup.Holder // kubectl can delete these
+	static, unnamed []startup.Holder
+}
+
+func (ev evictor) byAccess(pods []startup.Holder) podsByAccess {
+	groups := podsByAccess{byNamespace: map[string][]startup.Holder{}}
 	for _, h := range pods {
 		switch name := ev.Node.Pods[h.Pod]; {
 		case ev.podBeforeActions(h.Pod).IsStatic():
-			static = append(static, h)
+			groups.static = append(groups.static, h)
 		case name.Name != "":
-			byNamespace[name.Namespace] = append(byNamespace[name.Namespace], h)
+			groups.byNamespace[name.Namespace] = append(groups.byNamespace[name.Namespace], h)
 		default:
-			unnamed = append(unnamed, h)
+			groups.unnamed = append(groups.unnamed, h)
 		}
 	}
-	for namespace, named := range sorted.All(byNamespace) {
+	return groups
+}
+
+// removeRejected returns the actions that delete those of the pods that the kubelet has rejected, and leave the others
+// running. If pods is empty, any pod may be rejected.
+func (ev evictor) removeRejected(pods []startup.Holder) (actions []Action) {
+	onThisNode := "spec.nodeName=" + nodeArgument(ev.Node)
+	groups := ev.byAccess(pods)
+	for namespace, named := range sorted.All(groups.byNamespace) {
+		if len(named) > maxNamedPods { // a field selector cannot list several names
+			actions = append(actions, ev.deleteFailed(namespace, onThisNode, named))
+			continue
+		}
+		for _, h := range named {
+			actions = append(actions, ev.deleteFailed(namespace, "metadata.name="+ev.Node.Pods[h.Pod].Name, []startup.Holder{h}))
+		}
+	}
+	if groups.unnamed != nil || len(pods) == 0 {
+		text := "if the kubelet rejects pods, recreate them. To list them: " + listFailedPods(ev.Node)
+		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(groups.unnamed), IfRejected: true})
+	}
+	for _, h := range groups.static {
+		text := "if the kubelet rejects " + podName(ev.Node, h.Pod) + ", move its manifest out of " + ev.manifestDir() +
+			", and back once the pod is gone"
+		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf([]startup.Holder{h}), IfRejected: true})
+	}
+	return actions
+}
+
+// deleteFailed returns the command that deletes the failed pods that match a field selector.
+func (ev evictor) deleteFailed(namespace, selector string, atRisk []startup.Holder) Action {
+	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" --field-selector status.phase=Failed,"+selector, nil)
+	a.Pods, a.IfRejected = ev.podsOf(atRisk), true
+	a.note = "status.phase=Failed selects only pods that have failed, so wait until the node is Ready. " +
+		"A failed pod is replaced only if it has a controller"
+	return a
+}
+
+func listFailedPods(n *node.Snapshot) string {
+	return "kubectl get pods -A --field-selector status.phase=Failed,spec.nodeName=" + nodeArgument(n)
+}
+
+// recreateIfUnpinned returns the instruction for pods that may start a container without its assignments.
+func (ev evictor) recreateIfUnpinned(pods []startup.Holder) []Action {
+	if len(pods) == 0 {
+		return nil
+	}
+	text := "run ckpt verify again, and recreate " + namedPods(ev.Node, pods) + " only if it reports a container without an entry"
+	return []Action{{Kind: RestartPods, Text: text, Pods: ev.podsOf(pods)}}
+}
+
+// recreateEach returns the actions that recreate the given pods, so that the kubelet admits them as new pods. Ordinary
+// pods are deleted with one kubectl command for each namespace. Static pods, and pods whose names are unknown, get
+// instructions in words.
+func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
+	groups := ev.byAccess(pods)
+	for namespace, named := range sorted.All(groups.byNamespace) {
 		actions = append(actions, ev.deletePods(namespace, named))
 	}
-	if unnamed != nil {
+	if unnamed := groups.unnamed; unnamed != nil {
 		actions = append(actions, Action{Kind: RestartPods, Text: "restart " + namedPods(ev.Node, unnamed), Pods: ev.podsOf(unnamed)})
 	}
 	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
-	if static != nil {
+	if static := groups.static; static != nil {
 		text := "move the " + words.Plural(len(static), "manifest", "manifests") + " of " + namedPods(ev.Node, static) +
 			" out of " + ev.manifestDir() +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"

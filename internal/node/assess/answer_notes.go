@@ -171,8 +171,7 @@ func (an answerer) adviseOnAdmissionDoubt(w *Wording, a *Answer) {
 	if !isAdmissionUnknown(a) || hasNextStep {
 		return
 	}
-	w.Next = "after the kubelet's next start, look for rejected pods: " +
-		"kubectl get pods -A --field-selector status.phase=Failed,spec.nodeName=" + nodeArgument(an.Node)
+	w.Next = "after the kubelet's next start, look for rejected pods: " + listFailedPods(an.Node)
 	if isPlannedChange := an.Planned || len(an.Settings) > 0; isPlannedChange {
 		w.Notes = slices.Insert(w.Notes, 0, "to lower the risk, drain the node before the change, and uncordon it afterwards")
 	}

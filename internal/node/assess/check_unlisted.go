@@ -108,19 +108,22 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 // restartAfterAcceptedLoss returns the candidate for a loss that the user has accepted. Nothing more has to be done, so
 // it only suggests restarting the pods, in a note and as optional actions.
 func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidate {
-	restart := ch.evict.recreate(p.Pods)
+	restart := ch.cleanUpAfter(p)
+	if restart == nil {
+		return candidate{note: "no further step is needed once the kubelet runs", letsLossHappen: true}
+	}
 	if p.File == startup.DRAManagerState { // the kubelet prepares claims only for a new sandbox
 		restart = []Action{{Kind: RestartPods, Pods: ch.evict.podsOf(p.Pods),
 			Text: "stop their sandboxes with crictl stopp, or reboot; deleting them first would leave their devices prepared"}}
 	}
-	note := "once the kubelet runs, restart these pods: " + inOneLine(restart)
+	note := "once the kubelet runs: " + inOneLine(restart)
 	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
 }
 
 // askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a
 // copy back. The alternative without a copy is a drain if the kubelet still runs, and otherwise a restart of the pods.
 func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
-	withoutCopy := ch.evict.restart(p.Pods)
+	withoutCopy := ch.startDespite(p)
 	if ch.Node.Kubelet.Running {
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = append(drain, ch.evict.closingActions(drain)...)

@@ -76,7 +76,7 @@ func (ch checker) isLossUnavoidable(p problem.Problem) bool {
 // has no repair for it.
 //
 // If the kubelet starts in spite of the problem, ckpt fix --allow-loss is offered only if it can limit the harm. The
-// last solution is then to restart the affected pods.
+// last solution is then to start the kubelet, and to clean up after the loss.
 func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 	change := ch.repairOf(p) // nil if ckpt fix has no solution
 	// If the kubelet starts anyway, ckpt fix --allow-loss helps only by rebuilding the file or dropping unused entries.
@@ -86,8 +86,8 @@ func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 		mayHarmPods := change == nil || ch.harmsPods(change) // without a planned change, assume the worst
 		all = append(all, candidate{actions: []Action{lossyFix}, loses: mayHarmPods})
 	}
-	if !p.Stops { // let the loss happen, and restart the pods afterwards
-		return append(all, candidate{actions: ch.evict.restart(p.Pods), loses: true, letsLossHappen: true})
+	if !p.Stops { // let the loss happen, and clean up afterwards
+		return append(all, candidate{actions: ch.startDespite(p), loses: true, letsLossHappen: true})
 	}
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
 	if change == nil && isAboutStateFile {
