@@ -37,9 +37,8 @@ var (
 	cdiName = lazyregexp.New(`^[-.:\w]*$`)
 	// alternating matches digits and letters that take turns, as in 3ab7cd.
 	alternating = lazyregexp.New(`\d\pL{2,}\d+\pL{2}`)
-	// These two are slow to compile, so they are compiled at their first use.
-	hostName  = lazyregexp.New(`^[[:alnum:]][-.\w]{0,252}$`)
-	pathChars = lazyregexp.New(`^[-./+~*@\pL\pN_]*$`)
+	hostName    = lazyregexp.New(`^[[:alnum:]][-.\w]{0,252}$`)
+	pathChars   = lazyregexp.New(`^[-./+~*@\pL\pN_]*$`)
 )
 
 // IsNumbers reports whether text has only numbers and their units, as a cpuset, a quantity or a duration has.
