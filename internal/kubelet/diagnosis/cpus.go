@@ -141,7 +141,7 @@ func (s *search) tryMovedCPUs() {
 	if c.defaultIndex < 0 {
 		return
 	}
-	// Both loops pass the default cpuset to tryWith, because it comes before the other sets in the text.
+	// Both loops pass the default cpuset to tryWith, because a kubelet writes it before the other sets.
 	defaultSet := c.sets[c.defaultIndex]
 	// CPUs that are now in the default cpuset may have belonged to any other set.
 	for _, moved := range c.likelySubsets(defaultSet) {

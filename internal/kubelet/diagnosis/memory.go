@@ -31,7 +31,8 @@ func memoryIn(doc *jsontree.Tree) (tables []table, blocks []block) {
 			tables = append(tables, t)
 		}
 		size, resource, affinity := n.Part("size"), n.Part("type"), n.Part("numaAffinity")
-		if size != nil && resource != nil && affinity != nil {
+		isInListOfBlocks := n.Element && n.Up.Up != nil
+		if isInListOfBlocks && size != nil && resource != nil && affinity != nil {
 			blocks = append(blocks, block{size: size, resource: resource.Value, numaNodes: affinity.Parts})
 		}
 	}
@@ -148,8 +149,7 @@ func (s *search) tryResizedBlocks() {
 		t := &tables[i]
 		bySize := map[string][]*node{} // blocks by their size
 		for _, b := range blocks {
-			// tryWith needs the block to come after the table in the text.
-			if b.belongsTo(t) && b.size.From > t.free.To && b.size.From > t.reserved.To {
+			if b.belongsTo(t) {
 				bySize[b.size.Value] = append(bySize[b.size.Value], b.size)
 			}
 		}

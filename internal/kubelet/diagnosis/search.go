@@ -141,8 +141,8 @@ func (s *search) try(changes ...change) {
 }
 
 // tryWith returns a function that tests whether undoing one more change, together with the fixed changes in others, gives
-// the stored checksum. The function records each match. Its change must come later in the text than the others, so that
-// their part of the checksum is computed only once.
+// the stored checksum. The function records each match. It is faster than try if its change comes later in the text than
+// the others, because their part of the checksum is computed only once.
 func (s *search) tryWith(others ...change) func(change) {
 	edits, ok := s.doc.undoEdits(nil, others...)
 	if !ok {
@@ -150,6 +150,10 @@ func (s *search) tryWith(others ...change) func(change) {
 	}
 	beginning := s.text.With(edits...)
 	return func(c change) {
+		if c.at.From < edits[len(edits)-1].To {
+			s.try(append(slices.Clip(others), c)...)
+			return
+		}
 		s.tried++
 		var ok bool
 		s.editBuffer, ok = s.doc.appendUndoEdits(s.editBuffer[:0], c)

@@ -40,8 +40,8 @@ func New(alg Algorithm, head string, text []byte, sum uint32) *Text {
 	return t
 }
 
-// Fits reports whether the text has the wanted checksum once the edits are applied. The edits must be sorted by
-// position and must not overlap. The test takes about as long as hashing the inserted text.
+// Fits reports whether the text has the wanted checksum once the edits are applied. It returns false if the edits
+// overlap or are not sorted by position. The test takes about as long as hashing the inserted text.
 func (t *Text) Fits(edits ...Edit) bool {
 	if len(edits) == 0 {
 		return t.stateAt[0] == t.neededAt[0]
@@ -54,6 +54,8 @@ type Beginning struct {
 	t     *Text
 	state uint32 // the state of the hash after that part
 	end   int    // the offset in the unedited text at which that part ends
+	// isInvalid is set if the edits overlap or are not sorted, so that they describe no text.
+	isInvalid bool
 }
 
 // With prepares for testing many candidates that all start with the same edits. It applies the edits, which must be
@@ -74,6 +76,10 @@ func (t *Text) With(edits ...Edit) Beginning {
 func (b *Beginning) add(edits []Edit) {
 	for i := range edits {
 		e := &edits[i]
+		if e.From < b.end {
+			b.isInvalid = true
+			return
+		}
 		b.state = b.t.Pass(b.end, e.From, b.state) // the unchanged text before the edit
 		b.state = hashFrom(b.t.alg, b.state, e.New)
 		if copyFrom, copyTo := e.Copy[0], e.Copy[1]; copyFrom < copyTo {
@@ -84,10 +90,10 @@ func (b *Beginning) add(edits []Edit) {
 }
 
 // Fits reports whether the text has the wanted checksum with both the edits that b already includes and the given ones.
-// The given edits must come later in the text.
+// It returns false unless the given edits come later in the text.
 func (b Beginning) Fits(edits ...Edit) bool {
 	b.add(edits)
-	return b.state == b.t.neededAt[b.end]
+	return !b.isInvalid && b.state == b.t.neededAt[b.end]
 }
 
 // FitsWith reports whether the text has the wanted checksum once the bytes [a:b] are replaced by s.
