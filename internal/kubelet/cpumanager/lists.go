@@ -63,7 +63,7 @@ func (Kind) TooLarge(blob []byte) string {
 	return fmt.Sprintf("the CPU sets list more than %d CPUs in total", maxCPUs)
 }
 
-// countCPUsInJSON counts the CPUs in the strings of a JSON text, as if each were a cpuset. It stops once the total is above
+// countCPUsInJSON counts the CPUs in the string values of a JSON text, as if each were a cpuset. It stops once the total is above
 // maxCPUs. If searchEmbedded is set, it also searches the strings that look like embedded JSON.
 func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 	for total <= maxCPUs {
@@ -73,7 +73,8 @@ func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {
 		}
 		text, rest, isValid := cutString(afterQuote)
 		blob = rest
-		if !isValid {
+		isKey := bytes.HasPrefix(bytes.TrimLeft(rest, " \t\r\n"), []byte(":")) // a container may be named 1-20240101
+		if !isValid || isKey {
 			continue
 		}
 		count := countCPUs(text)

@@ -8,6 +8,8 @@ import (
 
 func TestTooLarge(t *testing.T) {
 	for file, want := range map[string]bool{
+		`{"entries":{"pod":{"1-20240101" :"2"}}}`:          false,
+		`{"data":"{\"entries\":{\"1-20240101\":{}}}"}`:     false,
 		`{"defaultCpuSet":"0-8191"}`:                       false,
 		`{"defaultCpuSet":"0-8191,{"}`:                     false,
 		`{"data":"{\"defaultCpuSet\":\"0,2-999999,0\"}"}`:  false, // the range is counted only once
