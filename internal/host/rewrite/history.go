@@ -115,7 +115,7 @@ func (d *Dir) PlanUndo(onlyPath string) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, entry := range slices.Backward(entries) {
+	for _, entry := range slices.Backward(d.fixesInEffect(entries)) {
 		files, err := d.planUndoOfEntry(entry, onlyPath)
 		if err != nil {
 			return nil, err
@@ -127,14 +127,61 @@ func (d *Dir) PlanUndo(onlyPath string) ([]File, error) {
 	return nil, nil
 }
 
+// fixesInEffect returns the log without its undos, and without the changes that they have taken back.
+func (d *Dir) fixesInEffect(log []Entry) (fixes []Entry) {
+	for i, entry := range log {
+		var kept []Change
+		for _, change := range entry.Files {
+			if change.Why != reasonUndo {
+				kept = append(kept, change)
+			} else if d.wasMade(change, log[i+1:]) {
+				removeUndone(fixes, change)
+			}
+		}
+		entry.Files = kept
+		fixes = append(fixes, entry)
+	}
+	return fixes
+}
+
+// wasMade reports whether a logged change has reached its file. A change is logged first, so a crash can leave the old content
+// in place. That shows in the file's next change among the later entries, or else in the file itself.
+func (d *Dir) wasMade(change Change, later []Entry) bool {
+	for _, entry := range later {
+		for _, next := range entry.Files {
+			if next.File == change.File {
+				return next.Was != change.Was
+			}
+		}
+	}
+	path, err := resolveWithinRoot(d.Root, filepath.Join(d.Path, change.File))
+	if err != nil {
+		return true
+	}
+	current, _ := d.readFile(path) // planUndoOf reports the error if the file has a fix left to undo
+	return contentHash(current) != change.Was
+}
+
+// removeUndone removes from fixes the change that undo has taken back. It also removes the later changes of that file, which
+// the undo has skipped because they were not in effect.
+func removeUndone(fixes []Entry, undo Change) {
+	isSameFile := func(c Change) bool { return c.File == undo.File }
+	isUndone := func(c Change) bool { return isSameFile(c) && c.Was == undo.Is && c.Is == undo.Was }
+	for first, fix := range slices.Backward(fixes) {
+		if slices.ContainsFunc(fix.Files, isUndone) {
+			for i := first; i < len(fixes); i++ {
+				fixes[i].Files = slices.DeleteFunc(fixes[i].Files, isSameFile)
+			}
+			return
+		}
+	}
+}
+
 // planUndoOfEntry returns the writes that would take back the changes of one run, or only its change of onlyPath if that is
-// not "". There are none if the run was itself an undo, or if the files already have their old content.
+// not "". There are none if the files already have their old content.
 func (d *Dir) planUndoOfEntry(entry Entry, onlyPath string) ([]File, error) {
 	var files []File
 	for _, change := range entry.Files {
-		if change.Why == reasonUndo { // the whole run was an undo, which is never taken back
-			break
-		}
 		if onlyPath != "" && filepath.Join(d.Path, change.File) != onlyPath {
 			continue
 		}
@@ -150,7 +197,7 @@ func (d *Dir) planUndoOfEntry(entry Entry, onlyPath string) ([]File, error) {
 }
 
 // planUndoOf returns the write that would take back the logged change of one file. It returns nil if the file already has its
-// old content, because the change was undone or never made. It fails if the file has changed since, or if its backup is gone.
+// old content, because the change was never made or was reverted by hand. It fails if the file has changed since, or if its backup is gone.
 func (d *Dir) planUndoOf(change Change) (*File, error) {
 	path, err := resolveWithinRoot(d.Root, filepath.Join(d.Path, change.File)) // the log is untrusted input
 	if err != nil {

@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"errors"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"syscall"
@@ -62,5 +64,48 @@ func TestFailedRollbackOfNewFileNamesNoBackup(t *testing.T) {
 	err := d.rollBack([]File{created})
 	if err == nil || strings.Contains(err.Error(), "previous content") {
 		t.Errorf("got %v; want an error that mentions no previous content", err)
+	}
+}
+
+// Fixes and undos alternate at random, and some of them crash after writing the log. There are only three contents, so
+// the same hashes occur again and again.
+func TestEachUndoTakesBackOneFix(t *testing.T) {
+	for seed := range uint64(30) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		d := on(fresh(t))
+		file := todo(t, d)[0]
+		history := []string{string(file.Old)}
+		for step := range 25 {
+			current := history[len(history)-1]
+			next := string(rune('a' + r.IntN(3)))
+			files := []File{{Path: file.Path, Old: []byte(current), New: []byte(next)}}
+			after := append(history, next)
+			if next == current || r.IntN(3) == 0 {
+				undo, err := d.PlanUndo("")
+				if len(history) == 1 && undo == nil && err == nil {
+					continue
+				}
+				if len(history) == 1 || len(undo) != 1 || string(undo[0].New) != history[len(history)-2] {
+					t.Fatalf("seed %d, step %d: after the contents %q, the undo is %+v, %v", seed, step, history, undo, err)
+				}
+				files, after = undo, history[:len(history)-1]
+			}
+			if crashes := r.IntN(5) == 0; crashes {
+				logOnly(t, d, files)
+				continue
+			}
+			if err := d.Replace(files); err != nil {
+				t.Fatal(err)
+			}
+			history = after
+		}
+	}
+}
+
+func logOnly(t *testing.T, d *Dir, files []File) {
+	log, readErr := d.readLog()
+	entry, entryErr := d.newEntry(files)
+	if err := errors.Join(readErr, entryErr, d.writeLog(append(log, entry))); err != nil {
+		t.Fatal(err)
 	}
 }
