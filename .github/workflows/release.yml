@@ -2,14 +2,17 @@ name: release
 on:
   push: {tags: ["v*"]}
 permissions:
-  contents: write # the release and its files
-  packages: write # the image
+  contents: read
 jobs:
+  check:
+    uses: ./.github/workflows/check.yml
   vulnerabilities:
-    permissions: {contents: read}
     uses: ./.github/workflows/vulnerabilities.yml
   release:
-    needs: vulnerabilities
+    needs: [check, vulnerabilities]
+    permissions:
+      contents: write # the release and its files
+      packages: write # the image
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
