@@ -56,6 +56,7 @@ func TestExplainNode(t *testing.T) {
 		{"A NUMA node", healthy, "--numa 1"},
 		{"A pod", healthy, "--pod dpdk-7x"},
 		{"A pod that is not there", healthy, "--pod web"},
+		{"A part of a pod's name", healthy, "--pod dpdk"},
 		{"A Burstable pod", shared, "--pod burstable"},
 		{"A Guaranteed pod with a fraction of a CPU", shared, "--pod fraction"},
 		{"A pod of which only the logs are there", shared, "--pod logged"},
@@ -72,6 +73,34 @@ func TestExplainNode(t *testing.T) {
 		fmt.Fprintf(&all, "# %s: exit code %d\n$ ckpt %s\n%s\n", q.title, code, strings.TrimSpace("explain "+q.args), strings.ReplaceAll(out+errs, q.dir, "DIR"))
 	}
 	golden(t, "testdata/explain.txt", all.String())
+}
+
+func TestPartOfAPodsUIDInASingleFile(t *testing.T) {
+	_, out, _ := run(0, nil, "explain", "--pod", "604f", "../../../examples/valid/memory_manager_state")
+	if want := "Did you mean 604fb023a58cca8ebae068052e1a322d?"; !strings.Contains(out, want) {
+		t.Errorf("got %q, want %q", out, want)
+	}
+}
+
+func TestClaimsFitTheTerminal(t *testing.T) {
+	const file = "../../../testdata/kubelets/dra/1.37/skip-node-ops.json"
+	_, wide, _ := run(0, nil, "explain", file)
+	_, narrow, _ := run(60, nil, "explain", "--no-color", file)
+	_, table, found := strings.Cut(wide, "\nPOD ")
+	if !found {
+		t.Fatalf("no table of claims in\n%s", wide)
+	}
+	_, list, _ := strings.Cut(narrow, "\n\n")
+	for name := range strings.FieldsSeq(table) {
+		if !strings.Contains(list, name) {
+			t.Errorf("%q is missing or broken in\n%s", name, list)
+		}
+	}
+	for line := range strings.SplitSeq(list, "\n") {
+		if len(line) > 60 {
+			t.Errorf("the line is wider than the terminal: %q", line)
+		}
+	}
 }
 
 // A machine of 256 CPUs fits 80 columns, and colour adds nothing but colour.

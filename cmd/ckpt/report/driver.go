@@ -52,15 +52,15 @@ func DriverOf(file string, c dradriver.Checkpoint, claims []kubelet.Claim) Drive
 
 // writeDriverClaims writes a table of the claims in a driver's file.
 func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
-	t := newTable("llll", "CLAIM", "DRIVER", "STATE", "DEVICES")
+	t := newClaimTable("CLAIM", "DRIVER", "STATE", "DEVICES")
 	for _, claim := range c.Claims {
 		state := claim.State
 		if state == dradriver.Prepared {
 			state = string(dradriver.RecordPrepared) // the word that ckpt uses in its other tables
 		}
-		t.Row(cmp.Or(claim.Name, claim.UID), c.Driver, state, strings.Join(claim.Devices, " "))
+		t.add(cmp.Or(claim.Name, claim.UID), c.Driver, state, strings.Join(claim.Devices, " "))
 	}
-	p.Section(t)
+	t.write(p)
 }
 
 // writeClaims writes a table of each resource claim's status with the kubelet, in its driver's checkpoint, at the
@@ -68,16 +68,16 @@ func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
 // already show.
 func writeClaims(p *page.Page, claims []dradriver.Status) {
 	knowsDriversSide := false
-	t := newTable("llllll", "CLAIM", "DRIVER", "KUBELET", "CHECKPOINT", "SOCKET", "CDI")
+	t := newClaimTable("CLAIM", "DRIVER", "KUBELET", "CHECKPOINT", "SOCKET", "CDI")
 	for _, c := range claims {
 		cdi := worstDefinition(c.CDI)
 		if c.Checkpoint != dradriver.RecordUnknown || c.Socket != dradriver.SocketUnknown || cdi != dradriver.DefinitionUnknown {
 			knowsDriversSide = true
 		}
-		t.Row(cmp.Or(c.Name, c.UID), c.Driver, string(c.Kubelet), string(c.Checkpoint), string(c.Socket), string(cdi))
+		t.add(cmp.Or(c.Name, c.UID), c.Driver, string(c.Kubelet), string(c.Checkpoint), string(c.Socket), string(cdi))
 	}
 	if knowsDriversSide {
-		p.Section(t)
+		t.write(p)
 	}
 }
 

@@ -50,11 +50,11 @@ type nodeRow struct {
 	path    string // the path of the node's directory or archive
 	nth     int    // its number among the nodes with this path; concatenated archives can have several
 	release string
-	// problem is the text for the table, which may sum up several problems. problems lists them for the details below it.
+	// problem is the node's only problem, or a summary of its problems. problems lists them.
 	problem  string
 	problems []string
-	// status is shown in the table if problem is too long for it, as in "will not start".
-	status string
+	// prefix marks a problem in the table as a warning, or as the reason for an unknown answer.
+	prefix string
 	// impact says what pods may lose if the user takes the steps.
 	impact []string
 	// steps say what to do, with their labels.
@@ -110,7 +110,7 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 	hasMismatches := a.result != nil && len(a.result.Mismatches) > 0 // containers differ from their assignments
 	switch {
 	case a.isBadOnlyByWarnings(), told.Outcome == Good && hasMismatches:
-		row.status = "has warnings"
+		row.prefix = "warning: "
 		n.warned = append(n.warned, a.withWarnings(row))
 	case told.Outcome == Good:
 		if len(a.Files) == 0 {
@@ -124,13 +124,11 @@ func (n *Nodes) record(a *NodeAnswer, path string) {
 		n.withoutSys++
 		n.nextWithoutSys = told.next
 	case told.Outcome == Unknown:
-		row.status = "not fully checked"
+		row.prefix = "unknown: "
 		n.unknown[row.problem] = append(n.unknown[row.problem], row)
 	case told.Stops:
-		row.status = "will not start"
 		n.notStarting = append(n.notStarting, row)
 	default:
-		row.status = "pods are at risk"
 		n.podsAtRisk = append(n.podsAtRisk, row)
 	}
 }
@@ -171,8 +169,7 @@ func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
 	}
 	return nodeRow{
 		name: name, host: a.Name, path: path, nth: n.paths[path],
-		release: release,
-		// The table has room for one text. The first of these that is not empty is used.
+		release:  release,
 		problem:  cmp.Or(told.reason, strings.Join(told.Problems, ", and "), a.Undecided),
 		problems: told.Problems,
 		impact:   told.impact,
@@ -204,11 +201,8 @@ func (a *NodeAnswer) stepsForTable(t Told) []page.Row {
 // withWarnings returns row with the node's warnings as its problems, and their hints as its steps.
 func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
 	row.problems = a.warningMessages()
-	switch {
-	case len(row.problems) == 1:
+	if len(row.problems) > 0 {
 		row.problem = row.problems[0]
-	case len(row.problems) > 1:
-		row.problem = "several warnings, such as: " + row.problems[0]
 	}
 	var steps output.Rows
 	steps.Add("fix", a.warningHints()...)
@@ -230,10 +224,7 @@ func (n *Nodes) unknownNodes() (rows []nodeRow, counted []string, total int) {
 			counted = append(counted, fmt.Sprintf("%d nodes could not be checked: %s", len(some), why))
 			continue
 		}
-		for _, row := range some {
-			row.problem = "unknown: " + row.problem
-			rows = append(rows, row)
-		}
+		rows = append(rows, some...)
 	}
 	return rows, counted, total
 }

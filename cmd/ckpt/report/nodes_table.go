@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
@@ -13,8 +14,8 @@ import (
 const (
 	// widthWithoutTerminal is the width of the table of nodes in a file or a pipe.
 	widthWithoutTerminal = 100
-	// seeBelow replaces a cell whose text is below the table.
-	seeBelow = "see below"
+	// minProblemWidth keeps some of the problem visible beside very long node names.
+	minProblemWidth = 9
 )
 
 // nodeCells are the cells of one node in the table, and the rows below the table that have what the cells leave out.
@@ -29,7 +30,7 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	width := cmp.Or(n.o.Width, widthWithoutTerminal)
 	var lines []nodeCells
 	for _, node := range nodes {
-		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problem, fix: node.fixCell()}
+		line := nodeCells{name: n.uniqueName(node), release: node.release, problem: node.problemCell(math.MaxInt), fix: node.fixCell(math.MaxInt)}
 		lines = append(lines, line)
 	}
 	if !page.New(width, false /* color */).HasRoomFor(nodeTable(lines)) {
@@ -37,9 +38,7 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	}
 	for i, node := range nodes {
 		line := &lines[i]
-		problemIsLeftOut := line.problem != node.problem // moveLongTextBelow has replaced it
-		lineIsIncomplete := len(node.problems) > 1 || problemIsLeftOut || line.fix == seeBelow
-		if lineIsIncomplete {
+		if !line.showsAllOf(node) {
 			line.details = append(line.details, node.problemsAndSteps()...)
 		}
 	}
@@ -47,15 +46,46 @@ func (n *Nodes) writeTable(p *page.Page, nodes []nodeRow) {
 	writeNodeDetails(p, lines)
 }
 
-// fixCell returns the node's text for the column FIX, whatever its width. It is empty if there is no step and no impact.
-func (r nodeRow) fixCell() string {
+// showsAllOf reports whether the cells have the node's whole problem and fix.
+func (c nodeCells) showsAllOf(r nodeRow) bool {
+	if len(r.problems) > 1 || len(r.impact) > 0 || c.problem != r.prefix+r.problem {
+		return false
+	}
+	return len(r.steps) == 0 || c.fix == r.steps[0].Text
+}
+
+// problemCell returns the node's first problem, shortened to width, and the number of other problems if there is room.
+func (r nodeRow) problemCell(width int) string {
+	if len(r.problems) <= 1 {
+		return shorten(r.prefix+r.problem, width)
+	}
+	return shorten(fmt.Sprintf("%s%s (+%d more)", r.prefix, r.problems[0], len(r.problems)-1), width)
+}
+
+// shorten cuts text to width, and marks the cut. It cuts between words where it can, because a part of a name or a number
+// could mislead.
+func shorten(text string, width int) string {
+	if printedWidth(text) <= width {
+		return text
+	}
+	start := termtext.Truncate(termtext.Sanitize(text), width)
+	if space := strings.LastIndexByte(start, ' '); space > 0 {
+		return start[:space] + " …"
+	}
+	return start
+}
+
+// fixCell returns the node's only step if it fits into width. A command is never cut, or shown without its impact.
+func (r nodeRow) fixCell(width int) string {
 	switch {
-	case len(r.steps) > 1, len(r.impact) > 0: // a fix is never shown without its impact
-		return seeBelow
-	case len(r.steps) == 1:
+	case len(r.impact) > 0:
+		return "may harm pods"
+	case len(r.steps) == 0:
+		return ""
+	case len(r.steps) == 1 && printedWidth(r.steps[0].Text) <= width:
 		return r.steps[0].Text
 	}
-	return ""
+	return page.Count(len(r.steps), "step below", "steps below")
 }
 
 func nodeTable(lines []nodeCells) *page.Table {
@@ -68,8 +98,7 @@ func nodeTable(lines []nodeCells) *page.Table {
 
 // moveLongTextBelow shortens the cells of lines so that the table fits into width. lines[i] is the table line of
 // nodes[i]. A name with a path may take a third of the width; a longer one is replaced by the host name and a number,
-// and its path goes below the table. A fix may take a quarter; a longer one is replaced by seeBelow, because a command
-// must not be cut. The problem gets the width that remains.
+// and its path goes below the table. A fix may take a quarter. The problem gets the width that remains.
 func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int) {
 	nameWidth, fixWidth := len("NODE"), len("FIX")
 	for i, node := range nodes {
@@ -78,15 +107,13 @@ func (n *Nodes) moveLongTextBelow(lines []nodeCells, nodes []nodeRow, width int)
 			line.name = fmt.Sprintf("%s [%d]", node.host, i+1)
 			line.details = []page.Row{{Label: "path", Text: n.uniquePath(node)}}
 		}
-		if printedWidth(line.fix) > width/4 {
-			line.fix = seeBelow
-		}
+		line.fix = node.fixCell(width / 4)
 		nameWidth, fixWidth = max(nameWidth, printedWidth(line.name)), max(fixWidth, printedWidth(line.fix))
 	}
 	const gaps = 3 * len("  ") // between the four columns
 	problemWidth := width - nameWidth - len("KUBELET") - fixWidth - gaps
 	for i, node := range nodes {
-		lines[i].problem = node.problemWithin(problemWidth)
+		lines[i].problem = node.problemCell(max(problemWidth, minProblemWidth))
 	}
 }
 
@@ -95,22 +122,10 @@ func (r nodeRow) problemsAndSteps() []page.Row {
 	var rows output.Rows
 	rows.Add("problem", r.problems...)
 	if len(rows) == 0 { // no list of problems, so use the one reason that the table shows
-		rows.Add("problem", r.problem)
+		rows.Add("problem", r.prefix+r.problem)
 	}
 	rows.Add("impact", r.impact...)
 	return append(rows, r.steps...)
-}
-
-// problemWithin returns the most informative text for the node's problem that fits into width: the problem itself, the
-// node's status, or only a pointer to the details below the table. A sentence is never cut, because its start could
-// mislead.
-func (r nodeRow) problemWithin(width int) string {
-	for _, text := range []string{r.problem, r.status} {
-		if printedWidth(text) <= width {
-			return text
-		}
-	}
-	return seeBelow
 }
 
 func printedWidth(text string) int { return termtext.Width(termtext.Sanitize(text)) }

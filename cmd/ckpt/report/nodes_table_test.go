@@ -1,6 +1,7 @@
 package report
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -11,6 +12,7 @@ func TestTableOfNodesFits(t *testing.T) {
 		longPath = "/home/operator/tickets/2031/evidence/second-attempt.tar.gz/twin"
 	)
 	longProblem := strings.TrimSpace(strings.Repeat("the machine has changed ", 15))
+	shortened := regexp.MustCompile(`  the machine has changed( the| machine| has| changed)* … +2 steps below`)
 	for _, terminal := range []int{0, 80, 100} {
 		var out strings.Builder
 		nodes := NewNodes(&out, Text, Options{Width: terminal})
@@ -38,8 +40,8 @@ func TestTableOfNodesFits(t *testing.T) {
 				t.Errorf("terminal of %d columns: the line is too long: %s", terminal, line)
 			}
 		}
-		if strings.Count(table, "will not start  ") != 2 || strings.Contains(table, "the machine") {
-			t.Errorf("terminal of %d columns: want a status in place of each long problem:\n%s", terminal, table)
+		if len(shortened.FindAllString(table, -1)) != 2 {
+			t.Errorf("terminal of %d columns: want the first words of each long problem:\n%s", terminal, table)
 		}
 		for _, want := range []string{"node-2, node-3:\n", " " + command + "\n", " " + longPath + "\n"} {
 			if strings.Count(details, want) != 1 {

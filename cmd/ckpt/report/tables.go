@@ -57,7 +57,7 @@ func (h Holdings) writeMemoryTable(p *page.Page) {
 // drawn.
 func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 	pinned := newTable("lllll", "", "POD", "CONTAINER", "CPUS", "MEMORY")
-	claims := newTable("llll", "POD", "CLAIM", "DRIVER", "DEVICE")
+	claims := newClaimTable("POD", "CLAIM", "DRIVER", "DEVICE")
 	requests := newTable("llp", "POD", "CONTAINER", "REQUESTS AND LIMITS")
 	var devices []deviceRow
 	foldCPUs := marks != nil // below a map, the table should be no wider than the map
@@ -71,13 +71,13 @@ func (h Holdings) writeHolderTables(p *page.Page, marks map[string]page.Span) {
 		requests.Row(pod, c.containerLabel(), c.describeRequests())
 	}
 	addPinnedRows(pinned, page.Span{}, Holder{Pod: "(shared pool)", CPUs: h.Shared}, foldCPUs)
-	if pinned.Empty() && len(devices) == 0 && claims.Empty() { // none of the files assigns anything
+	if pinned.Empty() && len(devices) == 0 && len(claims.rows) == 0 { // none of the files assigns anything
 		p.Section(requests)
 		return
 	}
 	p.Section(pinned)
 	writeDevices(p, devices)
-	p.Section(claims)
+	claims.write(p)
 }
 
 // addPinnedRows adds the CPUs and memory of holder c to table, after mark, its letter on the map. Each memory block
@@ -199,7 +199,7 @@ func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 
 // addClaimRows adds a row to table for each device that the container has through a DRA resource claim. pod is the name
 // to show for its pod.
-func (c *Holder) addClaimRows(table *page.Table, pod string) {
+func (c *Holder) addClaimRows(table *claimTable, pod string) {
 	if c.Status == statusGone {
 		pod += " (gone)"
 	}
@@ -208,7 +208,7 @@ func (c *Holder) addClaimRows(table *page.Table, pod string) {
 			continue
 		}
 		for _, id := range d.labels() {
-			table.Row(pod, d.Claim, d.Resource, id)
+			table.add(pod, d.Claim, d.Resource, id)
 		}
 	}
 }

@@ -188,9 +188,11 @@ func (h Holdings) writePod(p *page.Page, q Who) {
 
 // notesOnPod returns sentences about the pods that q asks about: why a container has only shared CPUs or memory, that a
 // pod's CPUs are not certain, or that there is no such pod. holders are the entries of those pods in the state files.
-// The result is nil if only the state files were read, and not the whole node.
 func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
-	if h.observed == nil {
+	if h.observed == nil { // only state files were read, not the whole node
+		if len(holders) == 0 {
+			return []string{"No pod " + q.Pod + " was found. Most state files name pods only by UID." + h.suggestPods(q.Pod)}
+		}
 		return nil
 	}
 	uids := map[string]bool{}
@@ -203,12 +205,40 @@ func (h Holdings) notesOnPod(q Who, holders []*Holder) (notes []string) {
 		}
 	}
 	if len(uids) == 0 {
-		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs."}
+		return []string{"No pod " + q.Pod + " was found in the state files or the pod logs." + h.suggestPods(q.Pod)}
 	}
 	for _, uid := range sorted.Keys(uids) {
 		notes = append(notes, h.observed.WhyShared(uid)...)
 	}
 	return notes
+}
+
+// suggestPods returns a sentence that names the pods whose name contains part, or whose UID starts with it. The sentence
+// starts with a space, and is empty if there is no such pod.
+func (h Holdings) suggestPods(part string) string {
+	const most = 5
+	found := map[string]bool{}
+	consider := func(uid, name string) {
+		if strings.HasPrefix(uid, part) || (name != uid && strings.Contains(name, part)) {
+			found[name] = true
+		}
+	}
+	for _, c := range h.Holders {
+		consider(c.UID, c.Pod)
+	}
+	if h.observed != nil {
+		for uid, pod := range h.observed.Snapshot.Pods {
+			consider(uid, pod.String())
+		}
+	}
+	names := sorted.Keys(found)
+	if len(names) == 0 {
+		return ""
+	}
+	if len(names) > most {
+		return fmt.Sprintf(" %d pods have a similar name, such as %s.", len(names), page.And(names[:most]...))
+	}
+	return " Did you mean " + strings.Join(names, " or ") + "?"
 }
 
 // localCPUs returns which CPUs of a list are on the node.
