@@ -1,36 +1,41 @@
-package kubelet
+package kubelet_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
 
-// TestCompatibilityDocument keeps the tables of docs/compatibility.md. For each, every
-// kubelet writes a file that uses all it knows, and every other judges it.
+// TestCompatibilityDocument generates the tables of docs/compatibility.md from the answers of ckpt verify.
 func TestCompatibilityDocument(t *testing.T) {
 	const file = "../../docs/compatibility.md"
 	old, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, _, _ := strings.Cut(string(old), "\n## ")
-	for _, k := range kinds {
-		text += "\n" + k.(tested).compatibility(t)
+	text, _, _ := strings.Cut(string(old), "\n## cpu")
+	for _, kind := range []kubelet.Kind{kubelet.CPU, kubelet.Memory, kubelet.Device, kubelet.DRA, kubelet.Allocated} {
+		readers, rows := compatibilityRows(t, kind)
+		text += "\n" + compatibilityTable(kind, readers, rows)
 	}
 	var versions []string
 	for _, r := range release.All() {
 		versions = append(versions, r.Patch)
 	}
-	text += "\n## Releases\n\nckpt models these kubelet releases: " + strings.Join(versions, ", ") + ".\n"
-	if *update {
+	text += "\n## Releases\n\nckpt models these kubelet releases:\n" + strings.Join(versions, ", ") + ".\n"
+	if *kubelet.UpdateGoldens {
 		err = os.WriteFile(file, []byte(text), 0o644)
 	} else if d := cmp.Diff(string(old), text); d != "" {
 		t.Errorf("%s differs (-update if it should):\n%s", file, d)
@@ -40,59 +45,145 @@ func TestCompatibilityDocument(t *testing.T) {
 	}
 }
 
-func (k typed[S]) compatibility(t *testing.T) string {
-	type row struct {
-		writers []release.Kubelet
-		format  string
-		cells   []string // one for each kubelet
+// reading is what ckpt verify says that one kubelet does with one file.
+type reading struct {
+	format  string
+	refuses bool
+	lost    []string
+	good    bool // the exit code is 0
+}
+
+// verifyFor runs ckpt verify --kubelet on a file. containers is the file for --containers.
+func verifyFor(t *testing.T, reader release.Kubelet, kind kubelet.Kind, file, containers string) reading {
+	args := []string{"verify", file, "-o", "json", "--kind", string(kind), "--containers", containers, "--kubelet", reader.Release.String()}
+	for gate, on := range reader.Changed() {
+		args = append(args, "--gates", fmt.Sprintf("%s=%t", gate, on))
 	}
-	kubelets, running := k.kubelets(), map[string]ContainerRef{format.ExampleContainer: {format.ExamplePod, "app"}}
-	var rows []row
-	var notes, ignored []string
-	for _, w := range kubelets {
-		blob := k.write(t, k.Example(w), w, running)
-		r := row{[]release.Kubelet{w}, k.Name() + "/" + format.WrittenBy(k.Kind, w).Name, nil}
-		for i, a := range Judge(blob, Options{Kind: Kind(k.Name()), Containers: running}).Kubelets {
-			cell := map[Outcome]string{Accepted: "yes", Refused: "no"}[a.Verdict]
-			if a.Verdict == Lossy {
-				what := "`" + strings.Join(lastNames(a.Lost), "` and `") + "`"
-				if !slices.Contains(ignored, what) {
-					ignored = append(ignored, what)
-					notes = append(notes, fmt.Sprintf("- **%c**: ignores the data in %s\n", 'a'+len(notes), what))
-				}
-				cell = string(rune('a' + slices.Index(ignored, what)))
-			}
-			if r.cells = append(r.cells, cell); kubelets[i] == w && cell != "yes" {
-				t.Errorf("kubelet %s does not read its own %s file: %+v", w.Label(), k.Name(), a)
+	var out, errs bytes.Buffer
+	code := command.Run(command.Env{Stdout: &out, Stderr: &errs, Getenv: func(string) string { return "" }}, args)
+	var files []struct {
+		Format   string
+		Kubelets []kubelet.Answer
+	}
+	if err := json.Unmarshal(out.Bytes(), &files); err != nil || len(files) != 1 {
+		t.Fatalf("ckpt %v: %v\n%s%s", args, err, &out, &errs)
+	}
+	for _, a := range files[0].Kubelets {
+		if fmt.Sprint(a.Gates) == fmt.Sprint(reader.Changed()) {
+			return reading{format: files[0].Format, refuses: a.Verdict == kubelet.Refused || a.Stops != "", lost: a.Lost, good: code == 0}
+		}
+	}
+	t.Fatalf("ckpt %v has no answer for kubelet %s:\n%s", args, reader.Label(), &out)
+	return reading{}
+}
+
+type compatibilityRow struct {
+	writers []release.Kubelet
+	format  string
+	cells   []string // one for each reader
+}
+
+// compatibilityRows finds the worst result for each writer and reader. One example is not enough, because the result
+// depends on the content: ignoring a pod's memory stops a kubelet only if the containers do not use all of it. So a
+// writer also gets every recorded file in its format that it reads completely.
+func compatibilityRows(t *testing.T, kind kubelet.Kind) (readers []release.Kubelet, rows []compatibilityRow) {
+	dir := t.TempDir()
+	save := func(name string, blob []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, blob, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	containers := save("containers.json", fmt.Appendf(nil,
+		`{"containers": [{"id": %q, "metadata": {"name": "app"}, "labels": {"io.kubernetes.pod.uid": %q, "io.kubernetes.container.name": "app"}}]}`,
+		format.ExampleContainer, format.ExamplePod))
+	examples := kubelet.FilesOfAllWriters(t, kind)
+	for _, example := range examples {
+		readers = append(readers, example.Writer)
+	}
+	askAll := func(file string) (readings []reading) {
+		for _, reader := range readers {
+			readings = append(readings, verifyFor(t, reader, kind, file, containers))
+		}
+		return readings
+	}
+
+	paths, err := filepath.Glob("../../testdata/kubelets/" + string(kind) + "/*/*.json")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("no recorded %s files: %v", kind, err)
+	}
+	var recorded [][]reading
+	for _, path := range paths {
+		if !strings.HasPrefix(filepath.Base(path), "derived-") { // no kubelet wrote those
+			recorded = append(recorded, askAll(path))
+		}
+	}
+
+	for writer, example := range examples {
+		files := [][]reading{askAll(save("example.json", example.Blob))}
+		for _, readings := range recorded {
+			if own := readings[writer]; own.format == example.Format && own.good && len(own.lost) == 0 {
+				files = append(files, readings)
 			}
 		}
-		same := slices.IndexFunc(rows, func(o row) bool { return o.format == r.format && slices.Equal(o.cells, r.cells) })
+		row := compatibilityRow{writers: []release.Kubelet{example.Writer}, format: example.Format}
+		for reader := range readers {
+			row.cells = append(row.cells, worstResult(files, reader))
+		}
+		if row.cells[writer] != "reads" {
+			t.Errorf("kubelet %s and its own %s file: %s", example.Writer.Label(), kind, row.cells[writer])
+		}
+		same := slices.IndexFunc(rows, func(r compatibilityRow) bool { return r.format == row.format && slices.Equal(r.cells, row.cells) })
 		if same < 0 {
-			rows = append(rows, r)
+			rows = append(rows, row)
 		} else {
-			rows[same].writers = append(rows[same].writers, w)
+			rows[same].writers = append(rows[same].writers, example.Writer)
 		}
 	}
+	return readers, rows
+}
+
+// worstResult returns the cell for one reader. It is "reads" only if ckpt verify exits 0 for every file.
+func worstResult(files [][]reading, reader int) string {
+	var lost []string
+	for _, readings := range files {
+		r := readings[reader]
+		if r.refuses || !r.good && len(r.lost) == 0 {
+			return "refuses"
+		}
+		lost = append(lost, r.lost...)
+	}
+	if len(lost) > 0 {
+		return "loses `" + strings.Join(lastNames(lost), "`, `") + "`"
+	}
+	return "reads"
+}
+
+func compatibilityTable(kind kubelet.Kind, readers []release.Kubelet, rows []compatibilityRow) string {
 	var columns [][]release.Kubelet // successive releases that answer alike with the same gates
-	var first []int
-	latest := map[string]int{} // the last column for each set of gates
-	for i, kubelet := range kubelets {
-		gates := fmt.Sprint(kubelet.Changed())
+	var first []int                 // the first reader of each column
+	latest := map[string]int{}      // the last column for each set of gates
+	for i, reader := range readers {
+		gates := fmt.Sprint(reader.Changed())
 		c, ok := latest[gates]
-		if !ok || slices.ContainsFunc(rows, func(r row) bool { return r.cells[i] != r.cells[first[c]] }) {
+		if !ok || slices.ContainsFunc(rows, func(r compatibilityRow) bool { return r.cells[i] != r.cells[first[c]] }) {
 			c, latest[gates] = len(columns), len(columns)
 			columns, first = append(columns, nil), append(first, i)
 		}
-		columns[c] = append(columns[c], kubelet)
+		columns[c] = append(columns[c], reader)
 	}
 	var names, head []string
-	for _, f := range k.Files() {
-		names = append(names, f.Name)
+	for _, f := range kubelet.Files() {
+		if f.Kind == kind {
+			names = append(names, f.Name)
+		}
 	}
 	for _, c := range columns {
 		head = append(head, inRanges(c))
 	}
-	text := fmt.Sprintf("## %s: %s\n\n| written by | format | %s |\n%s|\n", k.Name(), strings.Join(names, ", "), strings.Join(head, " | "), strings.Repeat("|---", len(head)+2))
+	text := fmt.Sprintf("## %s: %s\n\n| written by | format | %s |\n%s|\n",
+		kind, strings.Join(names, ", "), strings.Join(head, " | "), strings.Repeat("|---", len(head)+2))
 	for _, r := range rows {
 		text += "| " + inRanges(r.writers) + " | " + r.format
 		for _, i := range first {
@@ -100,10 +191,7 @@ func (k typed[S]) compatibility(t *testing.T) string {
 		}
 		text += " |\n"
 	}
-	if k.Dispensable() {
-		notes = append(notes, "- **no**: the kubelet refuses the file, logs the error, and starts without device assignments\n")
-	}
-	return text + "\n" + strings.Join(notes, "")
+	return text
 }
 
 // lastNames are the last names of paths, each once.

@@ -34,7 +34,7 @@ type tested interface {
 	checkRows(t *testing.T)
 	Gates() release.Gates
 	kubelets() []release.Kubelet
-	compatibility(t *testing.T) string
+	examples(t *testing.T) []ExampleFile
 }
 
 func testedKind(name Kind) tested { return kindNamed(name).(tested) }
