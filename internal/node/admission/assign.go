@@ -216,12 +216,10 @@ func (a *attempt) findMissingEntries(c container, waiting waitingContainer) (tak
 // If memory is assigned already, it adds a hint that keeps the new assignment on the NUMA nodes of that memory. The
 // hint is needed because the kubelet itself gives no memory hint if the assigned memory differs from the request.
 func (a *attempt) hintsNearMemory(w *WaitingPod, i int) []hints {
-	containerHints := a.containerHints(a.pod.containers[i])
 	if a.podScope {
-		// The container's hints are not used, but gathering them counts as effort and can make the simulation give up.
 		return withMemoryNodesHint(a.podHints(), a.memoryNodesOf(w.containers...))
 	}
-	return withMemoryNodesHint(containerHints, a.memoryNodesOf(w.containers[i]))
+	return withMemoryNodesHint(a.containerHints(a.pod.containers[i]), a.memoryNodesOf(w.containers[i]))
 }
 
 // memoryNodesOf returns the NUMA nodes on which any of the containers has memory, or 0 if none is known.
