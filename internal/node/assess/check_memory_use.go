@@ -13,17 +13,16 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
-// evictionRule says when a kubelet evicts pods for lack of memory. It applies one threshold twice: to what is available
-// on the node, and to what is left below the limit of all pods. All amounts are in bytes.
+// evictionRule says when a kubelet evicts pods for lack of memory. All amounts are in bytes.
 type evictionRule struct {
-	// threshold is the higher of the hard and the soft eviction threshold for memory. thresholdField is the configuration
-	// field that has it, such as evictionHard.memory.available.
+	// threshold applies to the available memory of the whole node. It is the higher of the hard and the soft threshold.
+	// thresholdField is the configuration field that has it, such as evictionHard.memory.available.
 	threshold      uint64
 	thresholdField string
 	// limitsPods is set if the cgroup of all pods is limited to the machine's memory minus reserved, which is the memory
-	// in kubeReserved and systemReserved.
-	limitsPods bool
-	reserved   uint64
+	// in kubeReserved and systemReserved. Only hardThreshold applies to what is left below that limit.
+	limitsPods              bool
+	reserved, hardThreshold uint64
 	// availableHugepages are those that the kubelet mistakes for available memory, as it does up to 1.36.
 	availableHugepages uint64
 }
@@ -33,19 +32,19 @@ type evictionRule struct {
 func evictionRuleOf(n *node.Snapshot, c config.Effective) evictionRule {
 	rule := evictionRule{limitsPods: c.LimitsPodsCgroup(), reserved: c.ReservedMemoryBytes()}
 	rule.thresholdField, rule.threshold = c.MemoryThreshold(n.Machine.MemoryCapacity)
+	rule.hardThreshold = c.HardMemoryThreshold(n.Machine.MemoryCapacity)
 	if !c.GateOn(config.GateHugepageEviction) { // without the gate, the kubelet counts hugepages as available memory
 		rule.availableHugepages = hugepageBytes(n)
 	}
 	return rule
 }
 
-// heldBack returns how much of the machine's memory pods cannot use without being evicted. That is the eviction
-// threshold, plus the reserved memory if the kubelet enforces the reservation as a limit on the cgroup of all pods.
+// heldBack returns how much of the machine's memory pods cannot use without being evicted.
 func (rule evictionRule) heldBack() uint64 {
 	if !rule.limitsPods {
 		return rule.threshold
 	}
-	return rule.reserved + rule.threshold
+	return max(rule.threshold, rule.reserved+rule.hardThreshold)
 }
 
 func hugepageBytes(n *node.Snapshot) (total uint64) {

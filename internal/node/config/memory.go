@@ -3,6 +3,7 @@ package config
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/internal/quantity"
 )
@@ -28,6 +29,17 @@ func (e Effective) MemoryThreshold(capacity uint64) (field string, bytes uint64)
 		return "evictionSoft." + memorySignal, soft
 	}
 	return "evictionHard." + memorySignal, hard
+}
+
+// HardMemoryThreshold returns the threshold that the kubelet also applies to the memory that is left below the limit of
+// all pods. The kubelet counts a soft threshold as hard if its grace period is zero.
+func (e Effective) HardMemoryThreshold(capacity uint64) uint64 {
+	gracePeriod, err := time.ParseDuration(e.setting("evictionSoftGracePeriod").member(memorySignal))
+	if err == nil && gracePeriod == 0 {
+		_, higher := e.MemoryThreshold(capacity)
+		return higher
+	}
+	return thresholdBytes(e.EvictionHard[memorySignal], capacity)
 }
 
 // thresholdBytes converts an amount, or a percentage of capacity. It returns 0 for a threshold that is off or invalid.
