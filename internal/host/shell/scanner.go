@@ -19,7 +19,8 @@ type scanner struct {
 	inWord           bool   // there is a word, though it may be empty
 	isRedirectTarget bool   // the word is the target of a redirection
 
-	hereDelimiters []string // the words that end the here-documents that begin after this line
+	assigned       map[string]bool // the variables that the words in argv may assign
+	hereDelimiters []string        // the words that end the here-documents that begin after this line
 }
 
 var (
@@ -35,7 +36,7 @@ var (
 // with quotes removed and variables expanded, and that operator. end is "" if the script or the limit on the shell's work ends
 // first. An unclosed quote or a parenthesis marks the script as unsupported.
 func (s *scanner) scanStatement() (argv []Word, end string) {
-	s.argv = nil
+	s.argv, s.assigned = nil, map[string]bool{}
 	inDoubleQuotes := false
 	for s.rest != "" && end == "" && s.budget >= 0 {
 		switch c := s.rest[0]; {
@@ -84,16 +85,8 @@ func (s *scanner) atEmptyArgs() bool {
 	if s.inWord || len(s.args) > 0 {
 		return false
 	}
-	argsAreKnown := !s.unsupported && !s.mayRunLater()
+	argsAreKnown := !s.unsupported && !s.inBody
 	return argsAreKnown && (strings.HasPrefix(s.rest, `"$@"`) || strings.HasPrefix(s.rest, `"${@}"`))
-}
-
-// mayRunLater reports whether the current statement may be in the body of a function or a trap. Such code runs later, so
-// the arguments and variables that it will see are not known yet.
-func (s *scanner) mayRunLater() bool {
-	opensGroup := len(s.argv) > 0 && s.argv[0].Text == "{"
-	// The end of a function is not tracked, so once the script has a function or a trap, any nested code may be its body.
-	return s.hasFunctionOrTrap && (s.depth > 0 || opensGroup)
 }
 
 // scanUnquoted consumes one token of a shell script outside double quotes. If that token ends the statement, it returns the
@@ -151,11 +144,13 @@ func (s *scanner) scanRedirection() {
 	}
 }
 
-// beginFunction is called at the "()" of a function definition. It discards the words scanned so far, because the function's
-// name is not a command. The body then follows as an ordinary group in braces.
+// beginFunction is called at the "()" of a function definition. It discards the function's name, which is not a command.
+// The body then follows as an ordinary group in braces.
 func (s *scanner) beginFunction() {
-	s.argv, s.word, s.inWord = nil, nil, false
-	s.hasFunctionOrTrap = true
+	s.endWord()
+	beforeName := s.argv[:max(0, len(s.argv)-1)] // such as the "{" of an enclosing group
+	s.argv = slices.DeleteFunc(beforeName, func(w Word) bool { return w.Text == "function" })
+	s.beginBody()
 }
 
 // take consumes and returns the next n bytes of the script.
@@ -249,6 +244,9 @@ func (s *scanner) endWord() {
 			s.isRedirectTarget = false
 		} else if s.spendBudget(minCharge) { // each word counts against the limit on the shell's work
 			s.argv = append(s.argv, Word{Text: string(s.word), File: cmp.Or(s.variableFile, s.file)})
+			if start := assignment.Find(s.word); start != nil {
+				s.assigned[strings.TrimRight(string(start), "+=")] = true
+			}
 		}
 	}
 	s.word, s.variableFile, s.inWord = s.word[:0], "", false
@@ -327,9 +325,12 @@ func (s *scanner) skipUnknownExpansion() {
 // lookUp returns the value of the shell variable name, or of the argument $1 to $9, as a list of one word. For the name "@" it
 // returns all arguments.
 //
-// In a function or a trap, a variable or argument that is not set yet is Unknown, because it may be set by the time that code
-// runs. After an unsupported construct, such as shift, all arguments are Unknown.
+// In a function or a trap, all values except paths from mktemp are Unknown. So is the A in "A=1 B=$A", because a statement is
+// expanded before it is evaluated. After an unsupported construct, such as shift, all arguments are Unknown.
 func (s *scanner) lookUp(name string) []Word {
+	if s.assigned[name] || (s.inBody && !isTemporary(s.env[name].Text)) {
+		return []Word{{Text: Unknown}}
+	}
 	argsAreKnown := !s.unsupported
 	if argsAreKnown && name == "@" {
 		return s.allArgs()
@@ -340,20 +341,12 @@ func (s *scanner) lookUp(name string) []Word {
 		}
 	}
 	// An argument that is missing or cannot be trusted is treated like an unset variable from here on.
-	if _, isSet := s.env[name]; !isSet && s.mayRunLater() {
-		return []Word{{Text: Unknown}}
-	}
 	return []Word{s.Var(name)}
 }
 
 // allArgs returns the value of $@, with one word for each argument of the script. In an assignment such as A="$@", a shell
 // joins the arguments into one word. The scanner cannot do that, so it then marks the script as unsupported.
 func (s *scanner) allArgs() []Word {
-	// In a function, $@ has the function's own arguments, which the scanner does not track. If the script has arguments, it
-	// assumes that they are passed on, as in: main "$@". If the script has none, there is nothing to assume.
-	if len(s.args) == 0 && s.mayRunLater() {
-		return []Word{{Text: Unknown}}
-	}
 	if s.inAssignment() {
 		s.unsupported = true
 	}

@@ -5,14 +5,18 @@
 //
 //   - Quotes, variables, "$@", assignments and sourced files are evaluated as sh does.
 //   - A value that only running the script would show contains [Unknown]. So does every
-//     variable after a construct that is not supported.
+//     variable after a construct that is not supported, every variable and argument inside a
+//     function or trap, and every variable that a function or trap assigns.
 //   - Text that may run as code, and is not listed as a command, is listed as skipped.
 //   - It does no I/O of its own, and its work is bounded.
 //
 // # Limits
 //
 //   - Conditions are not evaluated: a command that may not run is marked Conditional.
-//   - Wildcards and braces are not expanded, and redirections are dropped.
+//   - Wildcards and braces are not expanded, and redirections are dropped. So a file that the script
+//     overwrites or truncates is taken to be unchanged, even if the script then sources it.
+//   - All variables count as exported, and an assignment at the start of a pipeline counts as lasting.
+//   - printf -v assigns nothing, and the assignments after a return in a sourced file still apply.
 package shell
 
 import (
@@ -51,14 +55,18 @@ type Shell struct {
 	// substitutions, the values of variables, and unsupported statements.
 	Skipped []Word
 
-	env               map[string]Word
-	args              []Word
-	source            func(path string) (text string, ok bool)
-	depth             int  // of open conditions, loops and groups
-	mayHaveExited     bool // an exit, return or exec came earlier, so later commands may not run
-	hasFunctionOrTrap bool // a function or a trap was defined
-	unsupported       bool // a construct that this shell cannot follow came earlier
-	budget            int  // bytes that may still be read or produced
+	env           map[string]Word
+	args          []Word
+	source        func(path string) (text string, ok bool)
+	depth         int  // of open conditions, loops and groups
+	mayHaveExited bool // an exit, return or exec came earlier, so later commands may not run
+	unsupported   bool // a construct that this shell cannot follow came earlier
+	budget        int  // bytes that may still be read or produced
+
+	// The body of a function or trap runs at an unknown time, so the values that it reads and assigns are unknown.
+	inBody           bool
+	depthOutsideBody int
+	assignedInBody   map[string]bool // by the name of the variable
 }
 
 // The budget of a shell, and what is charged against it, in bytes.
@@ -71,7 +79,7 @@ const (
 // New returns a shell with the variables in env and the positional arguments $1, $2 and so on in args. The shell calls source
 // to read a file for the "." builtin; ok says whether the file's content is known.
 func New(env map[string]Word, args []Word, source func(path string) (text string, ok bool)) *Shell {
-	s := &Shell{env: map[string]Word{}, args: args, source: source, budget: maxBytes}
+	s := &Shell{env: map[string]Word{}, assignedInBody: map[string]bool{}, args: args, source: source, budget: maxBytes}
 	maps.Copy(s.env, env)
 	return s
 }
@@ -149,7 +157,7 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 			s.depth++
 			continue
 		case "fi", "done", "}":
-			s.depth--
+			s.endBlock()
 			continue
 		case "then", "elif", "else", "do", "!", "exec":
 			continue
@@ -172,6 +180,28 @@ func (s *Shell) evaluateStatement(argv []Word, chained bool) {
 	}
 }
 
+// beginBody notes that the next block is the body of a function or trap.
+func (s *Shell) beginBody() {
+	if !s.inBody {
+		s.inBody, s.depthOutsideBody = true, s.depth
+	}
+}
+
+// endBlock closes the innermost condition, loop or group.
+func (s *Shell) endBlock() {
+	s.depth--
+	if s.depth <= s.depthOutsideBody {
+		s.inBody = false
+	}
+}
+
+func (s *Shell) setVar(name string, value Word) {
+	s.env[name] = value
+	if s.inBody {
+		s.assignedInBody[name] = true
+	}
+}
+
 // tryBuiltin evaluates the statement "name args…" if name is one of the builtins or keywords that affect the rest of the script,
 // and reports whether it is. chained is set if the statement follows &&, || or |. A builtin whose effect ckpt cannot follow
 // marks the script as unsupported.
@@ -182,7 +212,7 @@ func (s *Shell) tryBuiltin(name Word, args []Word, chained bool) bool {
 		s.Skipped = append(s.Skipped, args...)
 		if len(args) > 0 {
 			loopVariable := args[0].Text
-			s.env[loopVariable] = Word{Text: Unknown, File: name.File}
+			s.setVar(loopVariable, Word{Text: Unknown, File: name.File})
 		}
 	case "exit", "return":
 		s.mayHaveExited = true
@@ -219,10 +249,10 @@ func (s *Shell) listTrap(args []Word) {
 	}
 	code := args[0] // the other arguments are signals
 	exitedBefore := s.mayHaveExited
-	s.hasFunctionOrTrap = true
+	s.beginBody()
 	s.depth++ // nested commands count as conditional
 	s.Run(code.Text, code.File)
-	s.depth--
+	s.endBlock()
 	s.mayHaveExited = exitedBefore
 }
 
@@ -271,11 +301,11 @@ func (s *Shell) tryAssign(w Word, mayNotApply bool) bool {
 	// file. But tmp can only be empty or a temporary path, so it gets the new value as if the assignment always ran.
 	old := s.env[name].Text
 	onlyHoldsTemporaryPath := isTemporary(value) && (old == "" || isTemporary(old))
-	isUncertain := mayNotApply && !onlyHoldsTemporaryPath
+	isUncertain := (mayNotApply || s.assignedInBody[name]) && !onlyHoldsTemporaryPath
 	if isUncertain || !s.spendBudget(len(value)) {
 		value = Unknown
 	}
-	s.env[name] = Word{Text: value, File: w.File}
+	s.setVar(name, Word{Text: value, File: w.File})
 	if name == "IFS" {
 		s.unsupported = true
 	}
