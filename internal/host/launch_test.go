@@ -317,6 +317,16 @@ func TestDeletedByScript(t *testing.T) {
 	}
 }
 
+func TestStandardToolThatNamesAStateFile(t *testing.T) {
+	for file, want := range map[string]int{"/var/lib/kubelet/cpu_manager_state": 1, "/run/setup.lock": 0} {
+		hook := layer{units + "kubelet.service.d/1.conf": "[Service]\nExecStartPre=/usr/bin/prepare",
+			"usr/bin/prepare": "#!/usr/bin/python3\nimport os\nos.remove('" + file + "')\n"}
+		if got := readLayers(t, plainUnit, hook).Deleted; len(got) != want {
+			t.Errorf("a hook that removes %s has the deletions %v, want %d", file, got, want)
+		}
+	}
+}
+
 func deletionsOf(n *node.Snapshot) string {
 	var all []string
 	for _, d := range n.Deleted {

@@ -69,8 +69,11 @@ var notAboutFiles = []string{"crictl", "ctr", "docker", "nerdctl", "podman", "rk
 // delete something, and file is the unit or script in which a word such as "rm" was found.
 //
 // That holds if file is one of the system's standard tools, or a sourced library, most of whose functions never run. It
-// also holds for a command such as "docker rm", which does not remove files.
+// also holds for a command such as "docker rm", which does not remove files. It never holds for a script that names a state file.
 func (l *launch) isUnrelatedDeletion(c command, file string) bool {
+	if stateFileName.MatchString(l.unfollowedScript(c).Text) {
+		return false
+	}
 	if standardTool.MatchString(file) || slices.Contains(l.sourced, file) {
 		return true
 	}
