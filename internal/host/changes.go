@@ -60,33 +60,32 @@ func (r *reader) knowsLastStart() bool {
 	return r.snap.Live && r.opts.Archive == nil && !lastStart(r.files).IsZero()
 }
 
-// changedFiles returns which of the kubelet's binary and configuration files were modified after its last start. The binary also
-// counts if it has an older modification time, but was installed after that start. Call it only if knowsLastStart is true.
+// changedFiles returns which of the kubelet's binary and configuration files were modified or replaced after its last
+// start. Call it only if knowsLastStart is true.
 func (r *reader) changedFiles() (since startup.Changes) {
-	started := lastStart(r.files)
 	for _, path := range r.configPaths() {
-		if r.files.modTime(path).After(started) {
+		if r.isChangedSinceStart(path) {
 			since.Config = append(since.Config, path)
 		}
 	}
-	if r.snap.Kubelet.Binary == "" {
-		return since
-	}
-	// If the binary is a link, an upgrade may have replaced either its target or the link itself.
-	for _, stat := range []func(string) (fs.FileInfo, error){r.files.root.Stat, r.files.root.Lstat} {
-		info, err := stat(r.snap.Kubelet.Binary)
-		if err != nil {
-			continue
-		}
-		if info.ModTime().After(started) || r.isInstalledSinceStart(info) {
-			since.Binary = true
-		}
-	}
+	since.Binary = r.snap.Kubelet.Binary != "" && r.isChangedSinceStart(r.snap.Kubelet.Binary)
 	return since
 }
 
+func (r *reader) isChangedSinceStart(path string) bool {
+	started := lastStart(r.files)
+	// If path is a link, either its target or the link itself may have been replaced.
+	for _, stat := range []func(string) (fs.FileInfo, error){r.files.stat, r.files.root.Lstat} {
+		info, err := stat(path)
+		if err == nil && (info.ModTime().After(started) || r.isInstalledSinceStart(info)) {
+			return true
+		}
+	}
+	return false
+}
+
 // isInstalledSinceStart reports whether a file was put in its place after the kubelet created its socket. It compares the
-// change times of their inodes, because package managers set a file's modification time to when the package was built.
+// change times of their inodes, because package managers, mv and cp -p keep an older modification time.
 func (r *reader) isInstalledSinceStart(file fs.FileInfo) bool {
 	socket, err := r.files.stat(kubeletSocket)
 	return err == nil && input.ChangeTime(file).After(input.ChangeTime(socket))

@@ -65,6 +65,17 @@ func TestAnswerNamesItsBasis(t *testing.T) {
 	}
 }
 
+// mv, cp -p and rsync -a keep the modification time of a file.
+func TestReplacedConfigWithAnOldTimeIsNotTakenForTried(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	n.StartContainers()
+	n.Write(dir)
+	openKubeletSocket(t, dir)
+	time.Sleep(20 * time.Millisecond) // the times of files advance only with the kernel's tick
+	setModTime(t, "var/lib/kubelet/config.yaml", time.Now().Add(-time.Hour))
+	wantVerify(t, dir, exitGood, "judging by")
+}
+
 func TestFailureInLogQualifiesTheAnswer(t *testing.T) {
 	n, dir := newFakeNode(t), t.TempDir()
 	n.StartContainers()
