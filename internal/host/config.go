@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -368,10 +369,7 @@ func listDropIns(files nodeFiles, dir string) (names []string, err error) {
 
 // unreadableError returns an error that says why the file name cannot be read, without repeating the path in err.
 func unreadableError(name string, err error) error {
-	if e, ok := errors.AsType[*fs.PathError](err); ok {
-		err = e.Err
-	}
-	return fmt.Errorf("%q cannot be read: %w", name, err)
+	return fmt.Errorf("%q cannot be read: %w", name, input.Cause(err))
 }
 
 // foreignGates returns the configured feature gates that no upstream release has.

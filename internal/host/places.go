@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"iter"
 	"path"
 	"path/filepath"
@@ -64,12 +65,14 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 			return nil
 		}
 	}
-	foundNodeOrArchive := slices.ContainsFunc(p.matches, func(m match) bool { return m.err == nil })
-	if !foundNodeOrArchive {
+	if !slices.ContainsFunc(p.matches, match.mayHaveNode) {
 		return nil
 	}
 	return p
 }
+
+// mayHaveNode reports whether m is a node, an archive, or a directory that the user may not read.
+func (m match) mayHaveNode() bool { return m.err == nil || errors.Is(m.err, fs.ErrPermission) }
 
 // addDir handles a path argument that is a directory. If the directory is a node, it adds that node to p.matches. Otherwise it
 // adds the nodes and archives below the directory, or an error if there are none.
@@ -99,9 +102,10 @@ func (p *Places) addDir(dir string) (added bool) {
 		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
 			return false
 		}
-		// The user gets this one error for the directory, and none of the errors of the search below it.
-		p.matches = append(p.matches, match{err: notCheckedError(dir)})
-		return true
+		if hasUnreadableFolder := len(entries) > 0 && slices.ContainsFunc(found, match.mayHaveNode); !hasUnreadableFolder {
+			// The user gets this one error for the directory, and none of the errors of the search below it.
+			found = []match{{err: notCheckedError(dir)}}
+		}
 	}
 	for _, m := range found {
 		if m.isArchive() {

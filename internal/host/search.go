@@ -225,7 +225,7 @@ func errorsOfDirWithoutNodes(dir string, entryCount, systemDirCount int, errorsB
 		return []match{{err: notCheckedError(dir)}}
 	}
 	mayBeFailedCopyOfNode := entryCount == 0 || systemDirCount == 1
-	if mayBeFailedCopyOfNode {
+	if mayBeFailedCopyOfNode && !slices.ContainsFunc(errorsBelow, match.mayHaveNode) {
 		return []match{{err: notCheckedError(dir), doubtful: true}}
 	}
 	// The subdirectories of dir have no node beside them, so the doubtful errors about them are dropped.

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -34,6 +35,27 @@ func TestUnreadable(t *testing.T) {
 	}
 	if len(n.Input.Files) != 1 {
 		t.Errorf("%d state files were read, want only memory_manager_state", len(n.Input.Files))
+	}
+}
+
+func TestUnreadableNodeFolderIsNamed(t *testing.T) {
+	for _, folder := range []string{"node-1", "node-1/var/lib"} {
+		t.Run(folder, func(t *testing.T) {
+			root := plant(t, map[string]string{"node-1/var/lib/kubelet/cpu_manager_state": ""})
+			dropRoot(t)
+			locked := filepath.Join(root, folder)
+			if err := os.Chmod(locked, 0); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { os.Chmod(locked, 0o755) })
+			places := FindPlaces(Options{}, nil, []string{root})
+			if places == nil {
+				t.Fatal("the directory was taken for one of single files")
+			}
+			if _, err := places.Only(t.Context()); !errors.Is(err, fs.ErrPermission) {
+				t.Errorf("got %v, want a denied permission", err)
+			}
+		})
 	}
 }
 
