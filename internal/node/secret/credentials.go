@@ -43,10 +43,32 @@ var (
 	credentialKey = lazyregexp.New(`(?i)` + credentialName + `$`)
 )
 
-// maskCredentials masks the user and password of each URL in text, and each value that follows an announcement. An announcement is
+var (
+	// login matches a connection string without a scheme, up to the start of its host: user:password@tcp(host)/db, or
+	// Oracle's user/password@host. The groups are the text before the password, the password, and the text after it.
+	login = regexp.MustCompile(`(:|(?:^|[\s"'=])\w+/)([^\s"'\\]+)(@[\w.:-]*)`)
+	// revision matches what follows the name of an image or a Go module. Such a name looks like a login.
+	revision = regexp.MustCompile(`^@(sha\d+:|v\d+\.\d)`)
+)
+
+// maskLogins masks the user and password of each URL in text, and the password of each connection string without a scheme.
+func maskLogins(text string) string {
+	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
+	return login.ReplaceAllStringFunc(text, func(match string) string {
+		groups := login.FindStringSubmatch(match)
+		before, password, after := groups[1], groups[2], groups[3]
+		isMaskedURL := strings.HasSuffix(password, "//"+Hidden) && !strings.Contains(password, "@")
+		if isMaskedURL || revision.MatchString(after) {
+			return match
+		}
+		return before + Hidden + after
+	})
+}
+
+// maskCredentials masks the logins in text, and each value that follows an announcement. An announcement is
 // text that suggests that a secret comes next, such as "token=" or "Bearer ".
 func maskCredentials(text string) string {
-	text = urlUser.ReplaceAllString(text, "://"+Hidden+"@")
+	text = maskLogins(text)
 	var out strings.Builder
 	doneUpTo := 0 // text[:doneUpTo] has been copied or masked
 	// A value may itself announce another one, as in "token: Bearer abc", so all announcements are found first.

@@ -24,6 +24,11 @@ func TestText(t *testing.T) {
 		"'t' in -token=swordfish, --agent-token swordfish":                                                                       "'t' in -token=******** --agent-token ********",
 		`{"password": "swordfish"} apiKey=\"swordfish\"`:                                                                         `{"password": "********"} apiKey=\"********\"`,
 		"Authorization: Basic abc and Bearer def":                                                                                "Authorization: Basic ******** and Bearer ********",
+		"dial app:swordfish@tcp(db:3306)/shop failed":                                                                            "dial app:********@tcp(db:3306)/shop failed",
+		`dsn="app:sword@fish/x@db:5432"`:                                                                                         `dsn="app:********@db:5432"`,
+		"open :swordfish@cache and app:swordfish@/shop":                                                                          "open :********@cache and app:********@/shop",
+		"connect scott/swordfish@db:1521/shop":                                                                                   "connect scott/********@db:1521/shop",
+		"image shop/web:1.2@sha256:abc, k8s.io/utils@v0.1.0/a.go:12, /etc/systemd/getty@.service and root@node-a:~":              "",
 		"code 739201846655": "code ********",
 	} {
 		want = cmp.Or(want, text)
