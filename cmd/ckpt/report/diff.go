@@ -168,8 +168,9 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	}
 	old := HoldingsOf([]any{d.old}, podName, nil /* machine */, "" /* reserved */)
 	now := HoldingsOf([]any{d.now}, podName, nil /* machine */, "" /* reserved */)
+	ambiguous := ambiguousPodNames(old, now)
 	lines := slices.Concat(
-		diffFacts(old.containerFacts(), now.containerFacts()),
+		diffFacts(old.containerFacts(ambiguous), now.containerFacts(ambiguous)),
 		describeChangedUIDs(old, now),
 		diffFacts(old.nodeFacts(), now.nodeFacts()))
 	var policyChanges []kubelet.Change // the lines above do not cover the policy
@@ -236,6 +237,19 @@ func listUIDs(adjective string, uids []string) string {
 	return adjective + words.Plural(len(uids), " UID ", " UIDs ") + page.And(uids...)
 }
 
+// ambiguousPodNames returns the names that several pods have within one of the files.
+func ambiguousPodNames(files ...Holdings) map[string]bool {
+	ambiguous := map[string]bool{}
+	for _, h := range files {
+		for name, uids := range h.uidsByPodName() {
+			if len(uids) > 1 {
+				ambiguous[name] = true
+			}
+		}
+	}
+	return ambiguous
+}
+
 func (h Holdings) uidsByPodName() map[string][]string {
 	uids := map[string][]string{}
 	for _, c := range h.Holders {
@@ -277,9 +291,13 @@ type fact struct {
 }
 
 // containerFacts returns the CPUs, memory, devices and requests of each container as labelled values for a diff.
-func (h Holdings) containerFacts() (all []fact) {
+// A pod with an ambiguous name is labelled with its UID too.
+func (h Holdings) containerFacts(ambiguous map[string]bool) (all []fact) {
 	for _, c := range h.Holders {
 		who := "pod " + c.Pod
+		if ambiguous[c.Pod] {
+			who += " (UID " + c.UID + ")"
+		}
 		if c.Container != "" {
 			who += ", container " + c.Container
 		}

@@ -18,14 +18,19 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 		}
 		return kubelet.Verdict{Kind: kubelet.CPU, Content: state}
 	}
+	gains := func(uid string) string { return "pod prod/db-0 (UID " + uid + "), container main: CPUs none → 2-3\n" }
+	const firstLoses = "pod prod/db-0 (UID uid-1), container main: CPUs 2-3 → none\n"
 	for _, tt := range []struct {
 		old, now []string
 		want     string
 	}{
 		{[]string{"uid-1"}, []string{"uid-2"}, "pod prod/db-0 was recreated (old UID uid-1; new UID uid-2)"},
-		{[]string{"uid-1"}, []string{"uid-2", "uid-3"}, "pod prod/db-0 was recreated more than once (old UID uid-1; new UIDs uid-2 and uid-3)"},
-		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, "pod prod/db-0 had entries under more than one UID, and now has fewer (removed UID uid-1)"},
-		{[]string{"uid-1"}, []string{"uid-1", "uid-2"}, "pod prod/db-0 was recreated (new UID uid-2); the file still has the old pod's entry too"},
+		{[]string{"uid-1"}, []string{"uid-2", "uid-3"}, firstLoses + gains("uid-2") + gains("uid-3") +
+			"pod prod/db-0 was recreated more than once (old UID uid-1; new UIDs uid-2 and uid-3)"},
+		{[]string{"uid-1", "uid-2"}, []string{"uid-2"}, firstLoses +
+			"pod prod/db-0 had entries under more than one UID, and now has fewer (removed UID uid-1)"},
+		{[]string{"uid-1"}, []string{"uid-1", "uid-2"}, gains("uid-2") +
+			"pod prod/db-0 was recreated (new UID uid-2); the file still has the old pod's entry too"},
 	} {
 		diffs := []Diff{
 			DiffOf("a/cpu_manager_state", "b/cpu_manager_state", cpuFile(tt.old...), cpuFile(tt.now...), false),
@@ -46,7 +51,7 @@ func TestDiffOfNodesGroupsChangesByFile(t *testing.T) {
 			"Changes in dra_manager_state:",
 			"only the first node has this file: b/dra_manager_state does not exist",
 		}
-		if diff := cmp.Diff(want, strings.Split(strings.TrimSpace(out.String()), "\n")); diff != "" {
+		if diff := cmp.Diff(strings.Join(want, "\n"), strings.TrimSpace(out.String())); diff != "" {
 			t.Errorf("from %v to %v (-want +got):\n%s", tt.old, tt.now, diff)
 		}
 	}
