@@ -29,7 +29,7 @@ func (ed editor) set(field, value string) Action {
 func (ed editor) setAt(place config.Place, field, value string) Action {
 	// a.Value is the value as --set takes it, without YAML's quotes. Only an instruction for a YAML field keeps the quotes.
 	a, where := editAction(ed.Node, SetConfig, place, field, strings.Trim(value, `"`))
-	group, key, nested := strings.Cut(field, ".")
+	group, key, nested := place.Split(field)
 	isFlag := a.Flag != ""
 	// k3s and RKE2 list the kubelet's flags in a YAML file, without their dashes.
 	isInFlagList := isFlag && ed.Node.FlagList != "" && path.Ext(a.File) == ".yaml"
@@ -65,8 +65,9 @@ func (ed editor) setText(field, value string) Action {
 // sets it.
 func (ed editor) remove(field string) Action {
 	const removal = "null" // as in --set FIELD=null
-	a, where := editAction(ed.Node, RemoveConfig, placeOf(ed.Node, field), field, removal)
-	switch group, key, nested := strings.Cut(field, "."); {
+	place := placeOf(ed.Node, field)
+	a, where := editAction(ed.Node, RemoveConfig, place, field, removal)
+	switch group, key, nested := place.Split(field); {
 	case isBottlerocketSetting(ed.Node, a):
 		a.Text = ed.bottlerocketInstruction(a)
 		a.Flag = "" // the operator changes the setting, not a flag that is generated from it

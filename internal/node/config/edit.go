@@ -102,7 +102,7 @@ func (f File) tree() (tree map[string]any) {
 func (l Line) edited(e Edit) Line {
 	flag := e.Place.Flag
 	removes := e.Value == "null"
-	_, key, isKey := strings.Cut(e.Field, ".")
+	_, key, isKey := e.Place.Split(e.Field)
 	var values []string
 	switch {
 	case isKey && removes:

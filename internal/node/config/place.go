@@ -15,6 +15,15 @@ type Place struct {
 	Flag string // with its dashes, such as "--cpu-manager-policy"
 }
 
+// Split cuts a field such as kubeReserved.cpu into a group and a key within it. A field is not cut if the place is a flag
+// for that field alone, as --logging-format is for logging.format.
+func (p Place) Split(field string) (group, key string, nested bool) {
+	if p.Flag != "" && flagTable().find(strings.TrimPrefix(p.Flag, "--")).field == field {
+		return field, "", false
+	}
+	return strings.Cut(field, ".")
+}
+
 // Place returns the flag or file that decides the value of a field. If nothing sets the field, it returns the main
 // configuration file, if there is one. field is a name such as cpuManagerPolicy, or a key such as
 // featureGates.NodeSwap.

@@ -9,23 +9,25 @@ import (
 const escapedInQuotes = "\"\\$`"
 
 // SplitShellWords splits a line as a shell does: at white space, but not within quotes
-// or after a backslash. Nothing is expanded.
+// or after a backslash. A backslash before a line break continues the line. Nothing is expanded.
 func SplitShellWords(line string) ([]string, error) {
 	var words []string
 	var word strings.Builder
 	inWord := false  // a word has begun, although it may be empty, as in ""
 	quote := rune(0) // the quote that is open, or 0
 	escaped := false // the previous character is a backslash that escapes this one
-	for _, c := range line {
+	for _, c := range strings.ReplaceAll(line, "\r\n", "\n") {
 		switch {
+		case escaped && c == '\n':
+			escaped = false
 		case escaped:
 			if quote == '"' && !strings.ContainsRune(escapedInQuotes, c) { // here the backslash stands for itself
 				word.WriteByte('\\')
 			}
 			word.WriteRune(c)
-			escaped = false
+			escaped, inWord = false, true
 		case c == '\\' && quote != '\'': // within single quotes, a backslash is an ordinary character
-			escaped, inWord = true, true
+			escaped = true
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote != 0:

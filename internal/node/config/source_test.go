@@ -14,6 +14,8 @@ const head = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfigurat
 func TestWords(t *testing.T) {
 	for line, want := range map[string][]string{
 		"":                       nil,
+		"a \\\n b\\\nc \\\r\n":   {"a", "bc"},
+		"\"a\\\nb\" 'c\\\nd'":    {"ab", "c\\\nd"},
 		" a  b\tc\n":             {"a", "b", "c"},
 		`a"b c"d 'e f' ""`:       {"ab cd", "e f", ""},
 		`a\ b "\"\x\\" '\'`:      {"a b", `"\x\`, `\`},
