@@ -98,6 +98,22 @@ func TestVendorsReservedCPUs(t *testing.T) {
 	}
 }
 
+func TestWorkloadPinningNamesTheReservedCPUs(t *testing.T) {
+	for _, shared := range []string{"0-1,9,11,13-15", "1,9,11,13-15"} {
+		n, dir := launched(t, map[string]string{"etc/kubernetes/openshift-workload-pinning": ""}), t.TempDir()
+		setSharedPool(n, shared)
+		n.Write(dir)
+		wantVerify(t, dir, exitBad, "CPUs 0-1 are now strictly reserved")
+	}
+}
+
+func TestAdviceForFlagOfNestedField(t *testing.T) {
+	const unit = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --logging-format=text\n"
+	n, dir := launched(t, map[string]string{kubeletUnit: unit}), t.TempDir()
+	n.Write(dir)
+	wantVerify(t, dir, exitGood, "set --logging-format=json", "--set", "logging.format=json")
+}
+
 func listenAsKubelet(t *testing.T, dir string) {
 	t.Helper()
 	l, err := net.Listen("unix", dir+"/device-plugins/kubelet.sock")

@@ -32,6 +32,11 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 			notInFile.cause = "reservedSystemCPUs includes " + list
 			return notInFile
 		}
+		if ch.Node.Running.HasRunningPods() { // most machines get new CPUs only with a reboot
+			notInFile.cause = "either the machine has new CPUs (" + list + "), or the file has lost an entry"
+			notInFile.causeIsGeneral = true
+			return notInFile
+		}
 		return Problem{headline: "the machine has new CPUs (" + list + ")"}
 	case problem.CPUsOffline:
 		d := Problem{headline: words.CPUsAre(list) + " offline"}

@@ -92,6 +92,13 @@ func (f *finder) addReservedCPUDetails(p *Problem, shared, reserved cpulist.List
 	}
 	p.CPUs = reserved.Minus(shared)
 	p.Pods = holdersOfCPUs(f.holdersIn(startup.CPUManagerState), p.CPUs)
+	if !f.input.Settings().SharesReserved() { // the pool is meant to lack them, so only those that pods have are at fault
+		var assigned []int
+		for _, pod := range p.Pods {
+			assigned = append(assigned, cpulist.Of(pod.CPUs)...)
+		}
+		p.CPUs = cpulist.New(assigned)
+	}
 }
 
 // addConfigDetails sets the Cause and the details of p, a fault in this release's configuration. It distinguishes an

@@ -254,13 +254,13 @@ func (s *start) checkCPUTotal(st *kubelet.CPUState, expected cpulist.List) {
 	if total.String() == expected.String() {
 		return
 	}
-	cause := finding.CPUsChanged
+	fault := Step{cause: finding.CPUsChanged, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
+		Error: message.CPUsDiffer.With(expected, total)}
 	listsReserved := len(total.Intersect(s.reservedCPUs)) > 0
 	if listsReserved && s.config.Reserved == config.ReservedExcluded { // this kubelet refuses a file that lists them
-		cause = finding.ReservedCPUs
+		fault.cause, fault.File, fault.Machine = finding.ReservedCPUs, st.DefaultCPUSet, s.reservedCPUs.String()
 	}
-	s.fail(StageCPUStart, Step{cause: cause, Path: "defaultCpuSet", File: total.String(), Machine: expected.String(),
-		Error: message.CPUsDiffer.With(expected, total)})
+	s.fail(StageCPUStart, fault)
 }
 
 // checkEmptyDefaultCPUSet reports whether the kubelet refuses st, a CPU state whose default cpuset is empty. The kubelet
