@@ -47,6 +47,7 @@ var (
 	InitMemory          = Row{"init-memory-taken", Warning, "the kubelet reserves memory for completed init containers again, and too little is free: %s", "run ckpt fix"}
 	MemoryInUse         = Row{"memory-in-use", Warning, "pods use %s, but the reservations and the eviction threshold leave them only %s", "reserve less memory, or move pods to other nodes"}
 	ReservedCgroup      = Row{"reserved-cgroup-unusable", Error, "%s", "create the cgroup with all controllers, or stop enforcing the reservation"}
+	ReservationEmpty    = Row{"enforced-reservation-empty", Error, "enforceNodeAllocatable includes %s, but %s is empty", "reserve an amount, or stop enforcing the reservation"}
 	Announced           = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
 	PlainEnv            = Row{"env-in-plain-text", Info, "%s contains %s in plain text; %s", ""}
 	ExposedEnv          = Row{"env-exposed", Warning, "%s contains %s in plain text, and every user can read the file; run: sudo chmod 600 %s*", ""}

@@ -93,6 +93,7 @@ func (an answerer) qualifyBySettings(a *Answer) {
 // manualChecks say how an operator can rule out a risk.
 var manualChecks = map[config.Class]string{
 	config.RiskEviction: "check that the node has more available than the threshold: kubectl get --raw /api/v1/nodes/NODE/proxy/stats/summary",
+	config.RiskLimit:    "on the node, check that the cgroup uses well below the new amount: systemd-cgtop -n 1",
 	config.RiskStorage:  "check that the ephemeral-storage that no pod requests covers the increase: kubectl describe node NODE",
 }
 

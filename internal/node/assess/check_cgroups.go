@@ -149,19 +149,27 @@ func (ch reservedCgroupCheck) describe(p problem.Problem) Problem {
 // candidates returns two solutions for an unusable reserved cgroup: take it out of enforceNodeAllocatable, or repair the
 // cgroup. The first is preferred, because it is certain to work and survives a reboot. The reservation itself stays.
 func (ch reservedCgroupCheck) candidates(p problem.Problem) []candidate {
-	kept := ch.settings().Enforcements()
-	for _, c := range ch.unusableCgroups() {
-		kept = slices.DeleteFunc(kept, func(item string) bool { return slices.Contains(c.Enforcements, item) })
+	repair := ch.cgroupOf(p).repair(ch.Node.Machine.CgroupV1)
+	return []candidate{
+		changing(ch.stopEnforcing()).noting("to keep enforcing the reservation instead, " + repair),
+		changing(Action{Kind: Manual, Text: repair}),
 	}
+}
+
+// stopEnforcing returns the edit that removes from enforceNodeAllocatable all items that the kubelet cannot enforce.
+func (ch reservedCgroupCheck) stopEnforcing() Action {
+	var failing []string
+	for _, c := range ch.unusableCgroups() {
+		failing = append(failing, c.Enforcements...)
+	}
+	for _, c := range emptyReservations(ch.settings()) {
+		failing = append(failing, c.Enforcements...)
+	}
+	kept := slices.DeleteFunc(ch.settings().Enforcements(), func(item string) bool { return slices.Contains(failing, item) })
 	if len(kept) == 0 {
 		kept = []string{"none"}
 	}
-	stopEnforcing := ch.edit.set("enforceNodeAllocatable", "["+strings.Join(kept, ", ")+"]")
-	repair := ch.cgroupOf(p).repair(ch.Node.Machine.CgroupV1)
-	return []candidate{
-		changing(stopEnforcing).noting("to keep enforcing the reservation instead, " + repair),
-		changing(Action{Kind: Manual, Text: repair}),
-	}
+	return ch.edit.set("enforceNodeAllocatable", "["+strings.Join(kept, ", ")+"]")
 }
 
 // repair returns the instruction that tells an operator how to make the cgroup usable. isV1 says that the node has
@@ -177,4 +185,32 @@ func (c unusableCgroup) repair(isV1 bool) string {
 		return "create " + c.path + " below " + words.And(c.Controllers...) + " in /sys/fs/cgroup" + when
 	}
 	return "enable " + words.And(c.Controllers...) + " in cgroup.subtree_control of each parent of /sys/fs/cgroup" + c.path + when
+}
+
+// emptyReservationCheck is for a kubelet that exits because it has to enforce a reservation that has no amounts.
+type emptyReservationCheck struct{ baseCheck }
+
+func emptyReservations(settings config.Effective) []config.ReservedCgroup {
+	return filter(settings.ReservedCgroups(), func(c config.ReservedCgroup) bool { return len(c.Enforcements) > 0 && len(c.Amounts) == 0 })
+}
+
+func (ch emptyReservationCheck) find() (all []problem.Problem) {
+	settings := ch.settings()
+	if ch.Node.Only != "" || ch.Node.FilesOnlyGap() != nil || len(settings.Refusals) > 0 {
+		return nil
+	}
+	for _, c := range emptyReservations(settings) {
+		found := finding.ReservationEmpty.At(c.Reservation, words.And(c.Enforcements...), c.Reservation)
+		all = append(all, problem.Problem{Stops: true, Field: c.Reservation, Finding: found})
+	}
+	return all
+}
+
+// candidates proposes no amounts, because they become limits, and ckpt does not know how much the cgroup needs.
+func (ch emptyReservationCheck) candidates(p problem.Problem) []candidate {
+	reserve := "set " + p.Field + " to the CPU and memory that its cgroup needs"
+	return []candidate{
+		changing(reservedCgroupCheck(ch).stopEnforcing()).noting("to keep enforcing the reservation instead, " + reserve),
+		changing(Action{Kind: Manual, Text: reserve}),
+	}
 }

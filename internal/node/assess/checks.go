@@ -82,6 +82,7 @@ func (ch checker) checks() []checkRow {
 		{check: policyTurnedOffCheck{base}, findings: rows{finding.PolicyTurnedOff}},
 		{check: maskedUnitCheck{base}, findings: rows{finding.ServiceMasked}},
 		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
+		{check: emptyReservationCheck{base}, findings: rows{finding.ReservationEmpty}},
 		{check: deletedFileCheck{base}, findings: rows{finding.FileDeleted}},
 	}
 }

@@ -1,6 +1,9 @@
 package config
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // A ReservedCgroup is a cgroup on which a kubelet can enforce a reservation.
 type ReservedCgroup struct {
@@ -8,24 +11,40 @@ type ReservedCgroup struct {
 	Field, Name string
 	// Enforcements are the items of enforceNodeAllocatable that make the kubelet use the cgroup.
 	Enforcements []string
+	// Reservation is the field kubeReserved or systemReserved, and Amounts is its value.
+	Reservation string
+	Amounts     map[string]string
 }
+
+// limit returns the limit for memory or PIDs that the kubelet sets on the cgroup, or "" if it sets none.
+func (c ReservedCgroup) limit(resource string) string {
+	for _, item := range c.Enforcements {
+		if !strings.HasSuffix(item, compressible) {
+			return c.Amounts[resource]
+		}
+	}
+	return ""
+}
+
+// compressible ends the items of enforceNodeAllocatable that enforce only the reserved CPU.
+const compressible = "-compressible"
 
 // ReservedCgroups returns the reserved cgroups that the configuration names, whether or not it enforces them.
 func (e Effective) ReservedCgroups() (all []ReservedCgroup) {
-	add := func(field, name, enforcement string) {
+	add := func(reservation, name, enforcement string, amounts map[string]string) {
 		if name == "" {
 			return
 		}
-		cgroup := ReservedCgroup{Field: field, Name: name}
+		cgroup := ReservedCgroup{Field: reservation + "Cgroup", Name: name, Reservation: reservation, Amounts: amounts}
 		for _, item := range e.Enforcements() {
-			if item == enforcement || item == enforcement+"-compressible" {
+			if item == enforcement || item == enforcement+compressible {
 				cgroup.Enforcements = append(cgroup.Enforcements, item)
 			}
 		}
 		all = append(all, cgroup)
 	}
-	add("systemReservedCgroup", e.SystemReservedCgroup, "system-reserved")
-	add("kubeReservedCgroup", e.KubeReservedCgroup, "kube-reserved")
+	add("systemReserved", e.SystemReservedCgroup, "system-reserved", e.SystemReserved)
+	add("kubeReserved", e.KubeReservedCgroup, "kube-reserved", e.KubeReserved)
 	return all
 }
 
@@ -47,3 +66,6 @@ func (e Effective) CgroupDriver() (driver string, isFinal bool) {
 	driver = cmp.Or(e.setting("cgroupDriver").text(), "cgroupfs")
 	return driver, !asksRuntime
 }
+
+// HasPodCgroups reports whether the kubelet gives each pod a cgroup, which it does unless cgroupsPerQOS is off.
+func (e Effective) HasPodCgroups() bool { return isSet(e.setting("cgroupsPerQOS")) }

@@ -22,10 +22,11 @@ const (
 	Unrelated Class = "unrelated"
 )
 
-// The classes of a rising eviction threshold, and of more reserved storage.
+// The classes of a rising eviction threshold, of more reserved storage, and of a lower limit on a reserved cgroup.
 const (
 	RiskEviction Class = "risk:eviction"
 	RiskStorage  Class = "risk:storage"
+	RiskLimit    Class = "risk:limit"
 )
 
 // risks describes the other classes. For these, a valid value can stop the kubelet or pods in a way that ckpt does not
@@ -38,6 +39,7 @@ var risks = map[Class]string{
 	"risk:static-pods": "stop static pods",
 	"risk:admission":   "make the kubelet reject running pods",
 	RiskStorage:        "exceed the disk, or leave too little for the requests of pods",
+	RiskLimit:          "limit a reserved cgroup to less than its processes use",
 	RiskEviction:       "make the kubelet evict pods",
 	"risk:pods":        "change how the kubelet runs pods",
 }
@@ -54,7 +56,8 @@ type Unchecked struct {
 
 // UncheckedChanges returns the changed settings that may do harm in a way that ckpt does not simulate. Each of settings
 // is FIELD=VALUE, and before and after are the configurations without and with them. For fields that are maps, it
-// compares the two, and lists only the gates that are switched and the thresholds or storage reservations that rise.
+// compares the two, and lists only the gates that are switched, the thresholds or storage reservations that rise,
+// and the enforced reservations that fall.
 func UncheckedChanges(settings []string, before, after Effective) (all []Unchecked) {
 	for _, setting := range settings {
 		name, _, _ := strings.Cut(setting, "=")
@@ -73,6 +76,7 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 			if reservedStorage(after).Cmp(reservedStorage(before)) > 0 {
 				found = []Unchecked{{field + "." + storage, RiskStorage}}
 			}
+			found = append(found, fallingLimits(before, after)...)
 		default:
 			found = []Unchecked{{name, class}}
 		}
@@ -141,6 +145,24 @@ func risingThresholds(before, after Effective) (all []Unchecked) {
 	for signal, threshold := range sorted.All(after.EvictionHard) {
 		if signal != memorySignal && !IsThresholdOff(threshold) && !isAtMost(threshold, before.EvictionHard[signal]) {
 			all = append(all, Unchecked{"evictionHard." + signal, RiskEviction})
+		}
+	}
+	return all
+}
+
+// fallingLimits returns the reserved amounts that become a new or lower limit of a reserved cgroup. ckpt does not know
+// how much the processes in that cgroup need.
+func fallingLimits(before, after Effective) (all []Unchecked) {
+	previous := map[string]ReservedCgroup{}
+	for _, cgroup := range before.ReservedCgroups() {
+		previous[cgroup.Field] = cgroup
+	}
+	for _, cgroup := range after.ReservedCgroups() {
+		for _, resource := range []string{"memory", "pid"} {
+			limit := cgroup.limit(resource)
+			if limit != "" && !isAtMost(previous[cgroup.Field].limit(resource), limit) {
+				all = append(all, Unchecked{cgroup.Reservation + "." + resource, RiskLimit})
+			}
 		}
 	}
 	return all
