@@ -26,9 +26,16 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 	return chosen
 }
 
-// mostInformativeFirst orders matches by the rank of their messages. Within a rank, the longer message comes first.
+// mostInformativeFirst orders matches by the rank of their messages. Within a rank, the longer message comes first. A
+// status comes last however long it is, because it never has an error.
 func mostInformativeFirst(a, b match) int {
-	return cmp.Or(cmp.Compare(a.entry.Rank, b.entry.Rank), cmp.Compare(b.length, a.length))
+	weight := func(m match) int {
+		if isStatus(m.text) {
+			return 0
+		}
+		return m.length
+	}
+	return cmp.Or(cmp.Compare(a.entry.Rank, b.entry.Rank), cmp.Compare(weight(b), weight(a)), cmp.Compare(b.length, a.length))
 }
 
 // isGenuine reports whether the match m really has the meaning that the catalogue gives to its message. all are the

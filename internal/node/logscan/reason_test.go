@@ -83,6 +83,8 @@ func TestCauseFitsTheValues(t *testing.T) {
 	for _, c := range []struct{ text, want, never string }{
 		{"Node didn't have enough resource: pods, requested: 1, used: 30, capacity: 30", "maxPods", "reservation"},
 		{"Node didn't have enough resource: hugepages-2Mi, requested: 2097152, used: 0, capacity: 0", "restart", "plugin"},
+		{`Warning  UnexpectedAdmissionError  20s  kubelet  Allocate failed due to no carrier, which is unexpected`, "the error can come", "events"},
+		{`Allocate failed due to failed to write checkpoint file "kubelet_internal_checkpoint": no space left on device`, "disk", "plugin"},
 		{"0/2 nodes are available: 2 Insufficient example.com/nic.", "device plugin", "restart"},
 		{`unprepare dynamic resources: pod "lab/a": ResourceClaim not created yet`, "kubelet's own", "returned"},
 		{"unprepare dynamic resources: checkpoint ResourceClaim state: no space left on device", "may be the kubelet's own", "returned"},
@@ -94,6 +96,21 @@ func TestCauseFitsTheValues(t *testing.T) {
 		}
 		if cause := found[0].Entry.CauseFor(found[0].Values); !strings.Contains(cause, c.want) || strings.Contains(cause, c.never) {
 			t.Errorf("the cause of %q is %q, want it with %q and without %q", c.text, cause, c.want, c.never)
+		}
+	}
+}
+
+func TestFallingBackToAnOlderFormatIsHarmless(t *testing.T) {
+	for text, want := range map[string]int{
+		"V2 checkpoint for memory manager is corrupt, falling back to V1":     1,
+		"V3 checkpoint is corrupt, falling back to V2":                        1,
+		"could not load v4 checkpoint, falling back to v3":                    1,
+		"could not load V2 checkpoint for memory manager, falling back to V1": 1,
+		"not falling back to previous versions":                               0,
+	} {
+		report := scan(t, klog("E", 0, `"`+text+`" err="checkpoint is corrupted"`))
+		if len(report.Harmless) != want || len(report.Findings) != 0 {
+			t.Errorf("%q has %d harmless messages and %d failures, want %d and 0", text, len(report.Harmless), len(report.Findings), want)
 		}
 	}
 }

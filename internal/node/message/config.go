@@ -92,7 +92,7 @@ var reservedCgroupEntries = []Entry{{
 	Texts: []Text{enforcing + "{error}"},
 	Says:  "it cannot set the limits of the reserved cgroup {cgroup}: {error}",
 	Cause: "possibly kubeReserved or systemReserved is not set, or the cgroup already uses more memory than is reserved for it",
-	Codes: codes(finding.ReservedCgroup, finding.ConfigRefused, finding.ConfigUnfit),
+	Codes: codes(finding.ReservedCgroup, finding.ReservationEmpty, finding.ConfigRefused, finding.ConfigUnfit),
 	Rank:  Wrapper,
 }}
 

@@ -205,6 +205,12 @@ var harmless = Topic{Title: "Nothing is wrong", Effect: Harmless, Entries: []Ent
 	Says:  "the file kubelet_internal_checkpoint does not exist yet, which is normal",
 	Cause: "the kubelet creates the file when the first device plugin registers; a missing file matters only if pods had devices",
 }, {
+	ID: "older-format-tried",
+	Texts: []Text{"checkpoint is corrupt, falling back to V{}", "checkpoint for memory manager is corrupt, falling back to V{}",
+		"could not load {} checkpoint, falling back to v{}", "could not load {} checkpoint for memory manager, falling back to v{}"},
+	Says:  "the kubelet tries an older format for a state file, which is normal unless a fatal error follows",
+	Cause: "the kubelet tries the newest format first, so it also logs this line for an intact file that has an older format",
+}, {
 	ID:    "claim-not-yet-prepared",
 	Texts: []Text{"Unable to get container claim info state {} unable to get"},
 	Says:  "the kubelet has no record of a claim that it was asked about, which is normal",

@@ -120,11 +120,12 @@ var rejectedForDevices = []Entry{{
 const describe = "kubectl describe pod {pod}"
 
 var rejectedWithoutDetail = []Entry{{
-	ID:    "allocation-failed",
-	Texts: []Text{"Allocate failed due to {error}", "Update plugin resources failed due to {error}"},
-	Says:  "the pod could not get its CPUs, memory or devices: {error}",
-	Cause: "the error can come from the kubelet's CPU, memory or device manager, or from a device plugin",
-	Rank:  Wrapper,
+	ID:     "allocation-failed",
+	Texts:  []Text{"Allocate failed due to {error}", "Update plugin resources failed due to {error}"},
+	Says:   "the pod could not get its CPUs, memory or devices: {error}",
+	Cause:  "the error can come from the kubelet's CPU, memory or device manager, or from a device plugin",
+	Narrow: narrowAllocationError,
+	Rank:   Wrapper,
 }, {
 	ID:    "status-topology-affinity",
 	Texts: []Text{"TopologyAffinityError"},
