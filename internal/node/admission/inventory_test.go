@@ -202,6 +202,29 @@ func TestTotals(t *testing.T) {
 	n.expect("may a OutOfcpu", "may b OutOfcpu", "may c OutOfcpu")
 }
 
+func TestOrderOfAdmissionFrom138(t *testing.T) {
+	for _, c := range []struct {
+		release, allocated string
+		created            []int64
+		want               []string
+	}{
+		{"1.37", "b", []int64{1, 2}, []string{"may b OutOfcpu"}},
+		{"1.38", "b", []int64{1, 2}, []string{"may a OutOfcpu"}},
+		{"1.37", "gone", []int64{1, 1}, []string{"may a OutOfcpu", "may b OutOfcpu"}},
+		{"1.38", "gone", []int64{1, 1}, []string{"may b OutOfcpu"}},
+	} {
+		n := newTestNode(t, "1.37")
+		for i, uid := range []string{"a", "b"} {
+			n.Running.Shared = append(n.Running.Shared, running.Pod{UID: uid})
+			n.addSpec(uid, "containers: [{name: c, resources: {requests: {cpu: 4}}}]").Created = time.Unix(c.created[i], 0)
+		}
+		entry := kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"c": n.Specs.ByUID["a"].Containers[0].Resources}}
+		n.write(startup.AllocatedPods, &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{c.allocated: entry}})
+		n.Releases = []string{c.release}
+		n.expect(c.want...)
+	}
+}
+
 func TestPodLimit(t *testing.T) {
 	spec, err := inventory.ParseRequests("cpu=100m,memory=1Mi")
 	if err != nil {

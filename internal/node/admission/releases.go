@@ -23,6 +23,8 @@ type rules struct {
 	findsRunningAttempt bool
 	// narrowsDeviceHints: hints name only NUMA nodes that have such devices.
 	narrowsDeviceHints bool
+	// resizesStaticPods: a static pod is resized like any other if actuated_pods_state does not list it.
+	resizesStaticPods bool
 	// keepsPartialCores: full-pcpus-only is not checked for a container that has its CPUs.
 	keepsPartialCores bool
 	// skipsSharedMemory: the memory manager skips a container that gets no exclusive memory.
@@ -37,6 +39,9 @@ type rules struct {
 	exactPodHints bool
 	// spreadsOverHint: distribute-cpus-across-numa uses as many NUMA nodes as the hint has.
 	spreadsOverHint bool
+	// admitsAllocatedFirst: the pods in allocated_pods_state are admitted before all others, and pods of the same age
+	// in the order of their UIDs.
+	admitsAllocatedFirst bool
 	// namesResource: the managers report OutOfcpu and OutOfmemory, not UnexpectedAdmissionError.
 	namesResource bool
 }
@@ -58,20 +63,22 @@ func rulesOf(minor, version string) rules {
 	patch, _ := release.PatchOf(version)
 	firstPatch, backported := runningAttemptBackports[minor]
 	return rules{
-		checksGroups:        from("1.32"),
-		skipsPodLevel:       from("1.34"),
-		checksPodLevelGate:  from("1.34"),
-		readsStatus:         !from("1.35"),
-		readsSidecarStatus:  from("1.33"),
-		findsRunningAttempt: from("1.36") || (backported && patch >= firstPatch),
-		narrowsDeviceHints:  from("1.36"),
-		keepsPartialCores:   from("1.37"),
-		skipsSharedMemory:   from("1.37"),
-		fillsActuated:       from("1.37"),
-		restoresPodLevel:    from("1.38"),
-		exactPodHints:       from("1.38"),
-		spreadsOverHint:     from("1.38"),
-		namesResource:       from("1.38"),
+		checksGroups:         from("1.32"),
+		skipsPodLevel:        from("1.34"),
+		checksPodLevelGate:   from("1.34"),
+		readsStatus:          !from("1.35"),
+		readsSidecarStatus:   from("1.33"),
+		findsRunningAttempt:  from("1.36") || (backported && patch >= firstPatch),
+		narrowsDeviceHints:   from("1.36"),
+		resizesStaticPods:    from("1.36"),
+		keepsPartialCores:    from("1.37"),
+		skipsSharedMemory:    from("1.37"),
+		fillsActuated:        from("1.37"),
+		restoresPodLevel:     from("1.38"),
+		exactPodHints:        from("1.38"),
+		spreadsOverHint:      from("1.38"),
+		admitsAllocatedFirst: from("1.38"),
+		namesResource:        from("1.38"),
 	}
 }
 

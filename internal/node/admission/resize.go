@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Restarts are the running containers that a kubelet restarts after it has admitted their pods. They keep their
@@ -38,31 +39,64 @@ func (k *Kubelet) FindRestarts() (restarts Restarts) {
 	return restarts
 }
 
+// CrashesOnUnlistedPods reports whether the kubelet panics right after its start if a container with requests is running,
+// and actuated_pods_state does not list its pod. The kubelet resizes such a container, and its doPodResizeAction reads
+// the settings of the pod's cgroup, which are nil if cgroupsPerQOS is false. in must select one release.
+func CrashesOnUnlistedPods(in *startup.Input) bool {
+	return !in.Settings().HasPodCgroups() && in.UsesAllocatedPods() && !rulesOf(in.Releases[0], "").fillsActuated
+}
+
+// MayResizeUnlistedPod reports whether the kubelet may resize a known pod because actuated_pods_state does not list it.
+func (k *Kubelet) MayResizeUnlistedPod() bool {
+	mayBeResized := func(c inventory.Container) bool { return !c.State.IsStopped() && mayRequestCPUOrMemory(c) }
+	for _, r := range k.residents {
+		if k.appliesRequestsAgain(r) && slices.ContainsFunc(r.Containers, mayBeResized) {
+			return true
+		}
+	}
+	return false
+}
+
 // policiesOfResizedContainers returns the resize policies of the running containers that the kubelet will resize because
 // actuated_pods_state does not list their pod. An unknown policy is "".
-//
-// That file records which resources the kubelet has applied to each container. If the record is missing, for example
-// because the file was deleted, the kubelet sees a difference from the requests and applies them again as a resize.
 func (k *Kubelet) policiesOfResizedContainers(r *resident) (policies []inventory.ResizePolicy) {
-	resizesUnlistedPods := k.usesAllocations && !k.fillsActuated // from 1.37 on, the kubelet fills in the missing record instead
-	isListed := r.Actuated.ContainerResources != nil
-	if !resizesUnlistedPods || isListed || !r.mayBeResized() {
+	if !k.appliesRequestsAgain(r) {
 		return nil
 	}
 	for _, c := range r.Containers {
 		switch {
-		case c.State != inventory.Running: // only a running container is resized
+		case c.State != inventory.Running || !mayRequestCPUOrMemory(c):
 		case r.Spec == nil:
 			policies = append(policies, "")
-		case len(c.Resources.Requests) > 0:
+		default:
 			policies = append(policies, r.Spec.Container(c.Name).ResizePolicy)
 		}
 	}
 	return policies
 }
 
-// mayBeResized reports whether the pod is of a kind that can be resized in place: neither static nor BestEffort. A
-// container whose resources are not recorded may have requests, so its pod is not taken for BestEffort.
+// appliesRequestsAgain reports whether the kubelet resizes the running containers of a pod to the size that they have.
+//
+// actuated_pods_state records which resources the kubelet has applied to each container. If the record is missing, for
+// example because the file was deleted, the kubelet sees a difference from the requests.
+func (k *Kubelet) appliesRequestsAgain(r *resident) bool {
+	resizesUnlistedPods := k.usesAllocations && !k.fillsActuated
+	isListed := r.Actuated.ContainerResources != nil
+	if !resizesUnlistedPods || isListed || r.AwaitsStart || !r.MayExist() {
+		return false
+	}
+	if r.IsStatic() {
+		return k.resizesStaticPods && !k.replaces(r) && !r.LacksManifest
+	}
+	return true
+}
+
+func mayRequestCPUOrMemory(c inventory.Container) bool {
+	return c.Resources == nil || c.Resources.Requests[cpu].Sign() > 0 || c.Resources.Requests[memory].Sign() > 0
+}
+
+// mayBeResized reports whether a user can resize the pod in place, which needs a pod that is neither static nor BestEffort.
+// A container whose resources are not recorded may have requests, so its pod is not taken for BestEffort.
 func (r *resident) mayBeResized() bool {
 	mayRequest := func(c inventory.Container) bool { return c.Resources == nil || len(c.Resources.Requests) > 0 }
 	return !r.IsStatic() && slices.ContainsFunc(r.Containers, mayRequest)

@@ -46,6 +46,17 @@ func TestNoRestartsWithoutActuatedStateFrom137(t *testing.T) {
 	}
 }
 
+func TestOnly136ResizesUnlistedStaticPods(t *testing.T) {
+	for release, want := range map[string]Restarts{"1.35": {}, "1.36": {Resized: []string{"db"}}, "1.37": {}} {
+		n, _ := nodeWithDB(t, release)
+		const policy = "resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]"
+		n.addSpec("db", "containers: [{name: main, "+policy+", resources: {limits: {cpu: 2, memory: 1Gi}}}]").Static = true
+		if diff := cmp.Diff(want, started(t, n.Input).FindRestarts()); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", release, diff)
+		}
+	}
+}
+
 func TestAllContainersRestartAcross131(t *testing.T) {
 	for releases, want := range map[[2]string]bool{{"1.29", "1.30"}: false, {"1.30", "1.31"}: true, {"1.32", "1.30"}: true, {"1.31", "1.32"}: false} {
 		n, _ := nodeWithDB(t, releases[1])

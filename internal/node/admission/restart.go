@@ -118,6 +118,11 @@ func (p *podResult) toLoss(moreMayBeFree bool) Loss {
 	}
 }
 
+// replaces reports whether r is a static pod that certainly gets a new UID, and so starts anew.
+func (k *Kubelet) replaces(r *resident) bool {
+	return running.IsStaticUID(r.UID) && (k.releaseChanged || r.ManifestState() == inventory.Edited)
+}
+
 // podsToAdmit returns the pods that the starting kubelet has to admit: all that may still exist.
 //
 // The UID of a static pod is a hash of the kubelet's internal pod structure. So the pod comes back under a new UID if its
@@ -131,7 +136,7 @@ func (k *Kubelet) podsToAdmit() (pods []*resident) {
 		}
 		switch {
 		case !running.IsStaticUID(r.UID): // the UID is not a hash, so it stays
-		case k.releaseChanged || r.ManifestState() == inventory.Edited:
+		case k.replaces(r):
 			r = r.asReplaced()
 		case k.binaryReplaced || r.ManifestState() == inventory.Rewritten: // the release or the spec may have changed
 			r = r.asReplaced()

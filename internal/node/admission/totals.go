@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -287,7 +288,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 		return
 	}
 	used := amounts{}
-	for _, batch := range admissionBatches(admitted) {
+	for _, batch := range k.admissionBatches(admitted) {
 		used = check.admitBatch(batch, used)
 	}
 }
@@ -340,31 +341,37 @@ func (c *overcommitCheck) firstLackingResource(p *podResult, used amounts) (kube
 }
 
 // admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is
-// not known. Static pods come first, because they preempt others. The rest are ordered by creation time, or form one
-// batch if any creation time is missing.
-func admissionBatches(results []*podResult) (batches [][]*podResult) {
-	var static, others []*podResult
+// not known. Static pods come first, because they preempt others.
+func (k *Kubelet) admissionBatches(results []*podResult) [][]*podResult {
+	var static, allocated, others []*podResult
 	for _, p := range results {
-		if p.IsStatic() {
+		switch {
+		case p.IsStatic():
 			static = append(static, p)
-		} else {
+		case k.admitsAllocatedFirst && p.IsAllocated():
+			allocated = append(allocated, p)
+		default:
 			others = append(others, p)
 		}
 	}
+	return slices.Concat([][]*podResult{static}, k.batchesByAge(allocated), k.batchesByAge(others))
+}
+
+// batchesByAge orders pods by their creation time. They form one batch if any creation time is missing.
+func (k *Kubelet) batchesByAge(pods []*podResult) (batches [][]*podResult) {
 	created := func(p *podResult) time.Time {
 		if p.Spec == nil {
 			return time.Time{}
 		}
 		return p.Spec.Created
 	}
-	if slices.ContainsFunc(others, func(p *podResult) bool { return created(p).IsZero() }) {
-		return [][]*podResult{static, others}
+	if slices.ContainsFunc(pods, func(p *podResult) bool { return created(p).IsZero() }) {
+		return [][]*podResult{pods}
 	}
-	slices.SortStableFunc(others, func(a, b *podResult) int { return created(a).Compare(created(b)) })
-	batches = [][]*podResult{static}
-	for i, p := range others {
-		createdWithPrevious := i > 0 && created(p).Equal(created(others[i-1]))
-		if createdWithPrevious {
+	slices.SortFunc(pods, func(a, b *podResult) int { return cmp.Or(created(a).Compare(created(b)), cmp.Compare(a.UID, b.UID)) })
+	for i, p := range pods {
+		createdWithPrevious := i > 0 && created(p).Equal(created(pods[i-1]))
+		if createdWithPrevious && !k.admitsAllocatedFirst {
 			last := len(batches) - 1
 			batches[last] = append(batches[last], p)
 		} else {

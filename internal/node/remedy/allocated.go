@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/quantity"
@@ -152,4 +153,26 @@ func withDevices(r kubelet.Requirements, devices inventory.Amounts) kubelet.Requ
 		return all
 	}
 	return kubelet.Requirements{Requests: addDevices(r.Requests), Limits: addDevices(r.Limits)}
+}
+
+// rebuildActuated proposes to replace a damaged actuated_pods_state by the entries of allocated_pods_state, as kubelets
+// from 1.37 on do for a pod without an entry. That would hide a resize that is in progress, so it is done only for a
+// kubelet that cannot resize pods, and that would crash with an empty file. Otherwise it returns nil.
+func (p *planner) rebuildActuated() *Step {
+	const file = startup.ActuatedPods
+	isDamaged := !p.input.IsMissing(file) && p.input.IntactContent(file) == nil
+	if !isDamaged || p.input.Running.Idle() || !admission.CrashesOnUnlistedPods(&p.input) {
+		return nil
+	}
+	allocated, _ := p.input.IntactContent(startup.AllocatedPods).(*kubelet.AllocatedState)
+	if allocated == nil || len(allocated.Pods) == 0 {
+		return nil
+	}
+	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
+	for uid, pod := range sorted.All(allocated.Pods) {
+		for _, container := range sorted.Keys(pod.ContainerResources) {
+			step.Evidence = append(step.Evidence, Evidence{uid, container, byAllocated})
+		}
+	}
+	return p.proposeWithEvidence(step, &kubelet.AllocatedState{Pods: allocated.Pods})
 }

@@ -25,7 +25,7 @@ type Evidence struct {
 }
 
 // rebuild proposes a replacement for a file that is lost or lacks pods, made from what the running containers have.
-// Only cpu_manager_state, memory_manager_state and allocated_pods_state can be rebuilt, the first two only under a
+// The device and DRA files cannot be rebuilt, and the CPU and memory files only under a
 // static policy. rebuild returns nil if no replacement is needed or possible.
 func (p *planner) rebuild(file string) *Step {
 	switch {
@@ -35,6 +35,8 @@ func (p *planner) rebuild(file string) *Step {
 		return p.rebuildMemory()
 	case file == startup.AllocatedPods:
 		return p.rebuildAllocated()
+	case file == startup.ActuatedPods:
+		return p.rebuildActuated()
 	}
 	return nil
 }
@@ -291,6 +293,7 @@ const (
 	bySamePod   = "container of the same pod"
 	byAdmission = "simulated admission"
 	byActuated  = "entry of " + startup.ActuatedPods
+	byAllocated = "entry of " + startup.AllocatedPods
 )
 
 // evidenceSources are all sources of entries, in the order in which a basis lists them. by is the value of Evidence.By,
@@ -302,6 +305,7 @@ var evidenceSources = []struct{ by, phrase string }{
 	{bySamePod, "added with 0 bytes, so that completed init containers get no new memory"},
 	{byAdmission, "new, and made as the kubelet would make it"},
 	{byActuated, "read from " + startup.ActuatedPods},
+	{byAllocated, "read from " + startup.AllocatedPods},
 }
 
 // proposeWithEvidence returns the step s with content encoded as its new file, or nil if content cannot be encoded. It sets
