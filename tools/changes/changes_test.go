@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"testing/fstest"
 )
 
 const source38 = `package features
@@ -146,5 +147,25 @@ Timestamp
 `
 	if got := c.messages(message{"v1", "PodList"}); got != want {
 		t.Errorf("%s", got)
+	}
+}
+
+func TestChangedFunctions(t *testing.T) {
+	tree := func(functions string) string {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{"pkg/kubelet/kubelet.go": {Data: []byte("package kubelet\n" + functions)}}); err != nil {
+			t.Fatal(err)
+		}
+		return dir
+	}
+	was := tree("func (k *K) HandlePodAdditions() { a() }; func isPodInactive() { a() }; func filterOutInactivePods() {}; func other() {}")
+	is := tree("func (k *K) HandlePodAdditions() { b() }; func isPodInactive() {\n// why\na()\n}; func sortPodsForAdmission() {}")
+	want := []string{
+		"pkg/kubelet: HandlePodAdditions has changed",
+		"pkg/kubelet: sortPodsForAdmission is new",
+		"pkg/kubelet: filterOutInactivePods is gone; add its successor to followedFunctions",
+	}
+	if got, err := changedFunctions(was, is); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q (%v), want %q", got, err, want)
 	}
 }
