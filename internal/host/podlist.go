@@ -37,6 +37,8 @@ const (
 
 var errTooManyPods = fmt.Errorf("too many pods: the limit for their names is %d MiB", maxPodNames>>20)
 
+var errSeveralLists = errors.New("the input has several lists or pods in a row, but --pods takes one list: kubectl get pods -A -o json")
+
 // podList holds the names and resource specs from the output of kubectl get pods. It does not change once it is
 // read.
 type podList struct {
@@ -175,7 +177,7 @@ func (p *podParser) parseJSON(text io.Reader) error {
 	p.src = io.LimitedReader{R: text, N: maxPodSize}
 	p.Decoder = json.NewDecoder(&p.src)
 	switch err := p.parseDocument(); {
-	case err == nil || err == errTooManyPods:
+	case err == nil || err == errTooManyPods || err == errSeveralLists:
 		return err
 	case p.src.N == 0: // the reader has reached its limit within one pod
 		return fmt.Errorf("a pod is too large: the limit is %d MiB", maxPodSize>>20)
@@ -203,7 +205,10 @@ func (p *podParser) parseDocument() error {
 	if err := p.forEachChild('{', p.parseMember); err != nil {
 		return err
 	}
-	if _, err := p.Token(); err != io.EOF {
+	switch next, err := p.Token(); {
+	case next == json.Delim('{'):
+		return errSeveralLists
+	case err != io.EOF:
 		return errors.New("there is more text after the list")
 	}
 	// Treat the top-level members as one more pod. For a list, that pod has no UID, and is ignored.

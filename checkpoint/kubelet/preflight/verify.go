@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -39,7 +40,8 @@ type Options struct {
 func Releases() []string { return startup.Releases() }
 
 // Verify checks the node at path. The path is "/" for this machine, a mount or a copy of a node's root directory, or an archive such
-// as one from ckpt collect. Reading a live node requires root.
+// as one from ckpt collect. Reading a live node requires root. If the kubelet of this machine is down, Verify runs
+// systemctl show, to find out whether its unit has failed.
 //
 // Verify returns an error if path does not contain exactly one readable node, if an option is invalid or names an unknown release,
 // or if ctx has ended. The outcome is then unknown. A node that can be read only in part, or that has an unknown kubelet, is not an
@@ -75,11 +77,11 @@ func verify(ctx context.Context, path string, o Options) (Result, error) {
 	if known {
 		w.Releases, w.Versions = []string{release}, []string{o.Release}
 	}
-	snap, err := host.ReadKubelet(ctx, w)
+	snap, err := host.ReadKubelet(ctx, setup.Reading(w))
 	if err != nil {
 		return Result{}, err
 	}
-	how := assess.Options{Settings: o.Settings, Copied: w.IsCopy(snap, "")}
+	how := setup.Assessing(w, snap, "")
 	if w.Archive == nil && w.Root != "" {
 		how.Flags = " --root " + termtext.ShellWord(w.Root)
 	}

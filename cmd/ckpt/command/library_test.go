@@ -57,6 +57,12 @@ func TestLibraryAgrees(t *testing.T) {
 	}
 }
 
+func TestLibraryAgreesOnPatchRelease(t *testing.T) {
+	root := fakenode.Situation{Make: func(n *fakenode.Node) { n.MemoryKiB[1] -= 4 }}.Tree(t, runCkpt)
+	wantVerify(t, root, exitBad, "--kubelet 1.36.2", "--kubelet", "1.36.2")
+	libraryAgrees(t, root, preflight.Options{Release: "1.36.2"})
+}
+
 func libraryAgrees(t *testing.T, path string, o preflight.Options) {
 	args := []string{"verify", "-o", "json", path, "--kubelet=" + o.Release}
 	for _, s := range o.Settings {

@@ -13,7 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
-	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -55,8 +55,25 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 }
 
 func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.pods, "pods", "",
+	cmd.Flags().Var(podListFlag{cmd, &o.pods}, "pods",
 		"read the names, specs and statuses of pods from `FILE`, the output of \"kubectl get pods -A -o json\" (or yaml); - for standard input")
+}
+
+// podListFlag is the value of --pods. The last value counts, as for any flag, but a user may expect the lists to be merged.
+type podListFlag struct {
+	cmd  *cobra.Command
+	path *string
+}
+
+func (f podListFlag) Type() string   { return "string" }
+func (f podListFlag) String() string { return *f.path }
+
+func (f podListFlag) Set(path string) error {
+	if *f.path != "" && *f.path != path {
+		printNote(f.cmd, fmt.Sprintf("--pods takes one list, so %q is not read", *f.path))
+	}
+	*f.path = path
+	return nil
 }
 
 // hostOptions validates the flags, and converts them to the options with which package host reads the node. settings
@@ -66,17 +83,15 @@ func (o *nodeFlags) addPodsFlag(cmd *cobra.Command) {
 // --kubelet-flags "" that it has no flags. ckpt then does not look for them on the node. hostOptions records this in
 // o.noConfig and o.noFlags, so that suggested commands repeat the empty value.
 func (o *nodeFlags) hostOptions(cmd *cobra.Command, settings []string) (opts host.Options, err error) {
-	opts = host.Options{
+	opts = setup.Reading(host.Options{
 		Root: o.root, Stdin: cmd.InOrStdin(),
 		Config: o.config, ConfigDir: o.configDir, Settings: settings,
 		Machine: o.description, Sysfs: o.sysDir, Procfs: o.procDir,
 		Containers: o.containers, Pods: o.pods,
 		Only: kubelet.Kind(o.only), Whole: o.readAllFiles,
 		Versions:    o.releases, // as they were typed, which may include a patch version
-		AskService:  repair.AskService,
 		ShowSecrets: showsSecrets(cmd),
-		Cache:       new(host.Cache),
-	}
+	})
 	if o.pods == input.Stdin && isTerminal(opts.Stdin) {
 		command := commandWithSudo(cmd, cmd.Flags().Args()...)
 		return opts, errors.New("--pods - needs a pipe, as in: " + assess.WithPodList(command, nil /* node */, false /* runsOnNode */))

@@ -15,6 +15,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/setup"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -237,17 +238,12 @@ func (o *verifyOptions) assessInTime(cmd *cobra.Command, snap *node.Snapshot, ho
 // assessOptions returns the options for assessing snap, the node that was read from where. Suggested commands repeat
 // the flags that locate the node, unless it is one of several or in an archive.
 func (o *verifyOptions) assessOptions(where host.Options, snap *node.Snapshot, oneOfSeveral bool) assess.Options {
-	how := assess.Options{
-		Settings:      o.set,
-		Strict:        o.strict,
-		Several:       oneOfSeveral,
-		Brief:         oneOfSeveral && o.output == string(report.Text), // the node gets only a line in a table
-		Copied:        where.IsCopy(snap, o.root),
-		LastResort:    o.asPreflight, // the deprecated preflight also advises deleting a refused file as a last resort
-		PortableFlags: o.portableArgs(),
-		PodList:       o.pods,
-		Versions:      o.releases,
-	}
+	how := setup.Assessing(where, snap, o.root)
+	how.Strict = o.strict
+	how.Several = oneOfSeveral
+	how.Brief = oneOfSeveral && o.output == string(report.Text) // the node gets only a line in a table
+	how.LastResort = o.asPreflight                              // the deprecated preflight also advises deleting a refused file as a last resort
+	how.PortableFlags = o.portableArgs()
 	if !oneOfSeveral && where.Archive == nil {
 		flags := o.nodeFlags
 		flags.root = where.Root // differs from --root if the node was given as a PATH
