@@ -57,6 +57,79 @@ func TestMemoryIsComparedWithItsUse(t *testing.T) {
 	}
 }
 
+func TestSoftThresholdDoesNotApplyToTheLimitOfPods(t *testing.T) {
+	for gracePeriod, want := range map[string]int{"1m": exitGood, "0s": exitBad} {
+		root := busyNode(t, func(n *fakenode.Node) {
+			n.Config["systemReserved"] = map[string]string{"memory": "25Gi"}
+			n.Config["evictionSoft"] = map[string]string{"memory.available": "1500Mi"}
+			n.Config["evictionSoftGracePeriod"] = map[string]string{"memory.available": gracePeriod}
+		})
+		wantVerify(t, root, want, " start")
+	}
+}
+
+func TestAmountsOfEnforcedReservation(t *testing.T) {
+	enforcing := func(item string) string {
+		return busyNode(t, func(n *fakenode.Node) {
+			n.EnforceKubeReserved("/kube.slice")
+			n.AddCgroup("/kube.slice", "cpuset", "cpu", "memory")
+			n.Config["enforceNodeAllocatable"] = []string{"pods", item}
+		})
+	}
+	all, onlyCPU := enforcing("kube-reserved"), enforcing("kube-reserved-compressible")
+	wantVerify(t, all, exitGood, "will start", "--set", "kubeReserved.memory=3Gi")
+	wantVerify(t, all, exitUndecided, "limit a reserved cgroup", "--set", "kubeReserved.memory=500Mi")
+	wantVerify(t, all, exitUndecided, "limit a reserved cgroup", "--set", "kubeReserved.pid=100")
+	wantVerify(t, onlyCPU, exitGood, "will start", "--set", "kubeReserved.memory=500Mi")
+	for _, root := range []string{all, onlyCPU} {
+		wantVerify(t, root, exitBad, "set enforceNodeAllocatable: [pods]", "--set", "kubeReserved=null", "--set", "systemReserved.cpu=2")
+	}
+}
+
+// nodeWithoutPodCgroups returns a node with cgroupsPerQOS false, whose pods are all in actuated_pods_state.
+func nodeWithoutPodCgroups(t *testing.T, change func(files map[string][]byte)) (root string) {
+	return fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.Config["cgroupsPerQOS"], n.Config["enforceNodeAllocatable"] = false, []string{"none"}
+		n.Config["cpuManagerPolicy"] = "none"
+		n.TurnOffMemoryManager()
+		n.Files[fakenode.AllocatedFile], n.Files[fakenode.ActuatedFile] = n.AllocatedState(), n.AllocatedState()
+		delete(n.Files, fakenode.CPUFile)
+		change(n.Files)
+	}}.Tree(t, runCkpt)
+}
+
+func TestResizeWithoutPodCgroups(t *testing.T) {
+	wantVerify(t, nodeWithoutPodCgroups(t, func(map[string][]byte) {}), exitGood, "will start")
+	wantVerify(t, nodeWithoutPodCgroups(t, func(files map[string][]byte) { clear(files) }), exitUndecided, "crictl stop")
+
+	missing := nodeWithoutPodCgroups(t, func(files map[string][]byte) { delete(files, fakenode.ActuatedFile) })
+	wantVerify(t, missing, exitUndecided, "sudo cp ")
+	wantVerify(t, missing, exitGood, "will start", "--kubelet", "1.37")
+
+	damaged := nodeWithoutPodCgroups(t, func(files map[string][]byte) { files[fakenode.ActuatedFile] = []byte{} })
+	if code, out, errs := runCkpt("fix", "--yes", "--root", damaged); code != exitGood {
+		t.Errorf("fix: exit code %d, want 0:\n%s%s", code, out, errs)
+	}
+	wantVerify(t, damaged, exitGood, "will start")
+}
+
+func TestHighestCPUsMayBeLostWhilePodsRun(t *testing.T) {
+	root := busyNode(t, func(n *fakenode.Node) { n.CPUs[1] = append(n.CPUs[1], 16) })
+	wantVerify(t, root, exitBad, "or the file has lost an entry")
+}
+
+func TestSeveralPodLists(t *testing.T) {
+	const list = `{"kind": "List", "items": []}` + "\n"
+	root := busyNode(t, func(*fakenode.Node) {})
+	if _, out := runWithInput(list+list, "verify", "--root", root, "--pods", "-"); !strings.Contains(out, "several lists") {
+		t.Errorf("two lists in a row are not named as such:\n%s", out)
+	}
+	if _, out := runWithInput(list, "verify", "--root", root, "--pods", "a.json", "--pods", "-"); !strings.Contains(out, `"a.json" is not read`) {
+		t.Errorf("the ignored list is not named:\n%s", out)
+	}
+}
+
 func TestReservationThatIsNotEnforcedEvictsNothing(t *testing.T) {
 	root := busyNode(t, func(n *fakenode.Node) { n.Config["enforceNodeAllocatable"] = []string{"none"} })
 	wantVerify(t, root, exitGood, "will start", "--set", "systemReserved.memory=27Gi")
