@@ -46,9 +46,9 @@ var (
 var (
 	// login matches a connection string without a scheme, up to the start of its host: user:password@tcp(host)/db, or
 	// Oracle's user/password@host. The groups are the text before the password, the password, and the text after it.
-	login = regexp.MustCompile(`(:|(?:^|[\s"'=])\w+/)([^\s"'\\]+)(@[\w.:-]*)`)
+	login = lazyregexp.New(`(:|(?:^|[\s"'=])\w+/)([^\s"'\\]+)(@[\w.:-]*)`)
 	// revision matches what follows the name of an image or a Go module. Such a name looks like a login.
-	revision = regexp.MustCompile(`^@(sha\d+:|v\d+\.\d)`)
+	revision = lazyregexp.New(`^@(sha\d+:|v\d+\.\d)`)
 )
 
 // maskLogins masks the user and password of each URL in text, and the password of each connection string without a scheme.
