@@ -271,7 +271,8 @@ func TestUndoLeavesKubeletStopped(t *testing.T) {
 	fakeUnit(t, "active running")
 	code, out, errs := run(0, nil, "fix", "--undo", "--yes", "--root", "host")
 	log, _ := os.ReadFile("log")
-	if code == exitGood || string(log) != "stop kubelet.service good\n" || !strings.Contains(errs, "left stopped") {
+	if code == exitGood || string(log) != "stop kubelet.service good\n" || !strings.Contains(errs, "left stopped") ||
+		!strings.Contains(errs, "sudo ckpt fix --root host\n") {
 		t.Errorf("code %d, systemctl was told %q: %s%s", code, log, out, errs)
 	}
 }

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"context"
 	"errors"
 	"reflect"
 	"slices"
@@ -60,6 +61,13 @@ type Plan struct {
 	// Booted is when the node was booted, or the zero time if that is unknown.
 	Booted time.Time
 
+	// onceStopped plans for the same snapshot as if the kubelet had been stopped. It is nil if no kubelet runs.
+	onceStopped func(context.Context) (Plan, error)
+	// unsettled is set if the kubelet may be in the middle of admitting or removing a pod.
+	unsettled bool
+	// recovery are the steps that ckpt verify advises for the installed kubelet and the current files.
+	recovery []string
+
 	// The remaining fields are for the report. Assessment is nil unless the Scope is WholeNode.
 	Assessment *assess.Fix
 	Items      []Item
@@ -96,6 +104,13 @@ func (p *Plan) isConfirmedBy(newer Plan) bool {
 	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
 	})
+}
+
+// mayGiveWayTo reports whether a job may carry out newer in place of p without asking the user again. A plan that differs
+// from p must be for the same directory, take nothing from any pod, and expect no worse start of the kubelet.
+func (p *Plan) mayGiveWayTo(newer Plan) bool {
+	mayHarm := newer.Refused() || newer.isLossy() || newer.Outlook.isWorseThan(p.Outlook)
+	return p.isConfirmedBy(newer) || (!mayHarm && newer.Dir == p.Dir)
 }
 
 // isLossy reports whether pods may lose something by any of the planned files.

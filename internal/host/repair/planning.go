@@ -31,6 +31,12 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	if err != nil {
 		return plan, err
 	}
+	if snap.Kubelet.Running && plan.Live {
+		plan.unsettled = snap.Running.MayBeChanging()
+		plan.onceStopped = func(ctx context.Context) (Plan, error) {
+			return planForNode(ctx, root, withKubeletStopped(withoutOutage), o)
+		}
+	}
 	if len(plan.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {
 		// There is nothing to fix, but the kubelet is down. Assess the node with its outage, so that the report agrees with ckpt verify.
 		plan.Assessment.Before, err = assess.Node(ctx, snap, plan.Assessment.Before.Options)
@@ -94,6 +100,7 @@ func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOpt
 			return err
 		}
 	}
+	p.recovery = installed.Main.Fix
 	// A kubelet that fails to start leaves the running pods alone too.
 	podsAreSafe := installed.Main.Stops || installed.SparesRunningPods()
 	// --allow-loss accepts the losses of the plan. Those are the losses of this start only if the plan consists of just this start.

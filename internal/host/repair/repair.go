@@ -7,6 +7,7 @@
 //     can be started again. After a conversion for another release, it stays stopped on purpose.
 //   - A running kubelet is restarted only if that is known to be safe for its pods, unless the operator
 //     allows a loss or asks for an undo.
+//   - A running kubelet is stopped only if a simulation shows that the plan still holds without it.
 //   - Once the stop has begun, canceling the context does not end the procedure. The caller uses
 //     [HoldSignals] so that signals do not end it either.
 //   - After any failure, the kubelet is started again. The exception is a start by which pods might lose
@@ -138,6 +139,9 @@ func (j *Job) Apply(ctx context.Context) error {
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
 		if err := j.openDir().Rehearse(j.Plan.Files); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
+		}
+		if err := j.checkPlanSurvivesStop(ctx); err != nil {
+			return err
 		}
 	}
 	return j.runSteps(ctx)
@@ -272,8 +276,7 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 // the new plan in j.Plan.
 //
 // The new plan may differ from the one that the user agreed to. It is still accepted if it is harmless and for the same directory,
-// and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged. A plan is harmless if it is not refused, takes
-// nothing from any pod, and expects no worse start of the kubelet.
+// and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged.
 func (j *Job) refreshPlan(ctx context.Context) error {
 	newPlan, err := j.replanGuarded(ctx)
 	if err != nil {
@@ -285,13 +288,10 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	if runtimeStopped && slices.Equal(newPlan.Containers, j.Plan.Containers) {
 		return nil
 	}
-	if !j.Plan.isConfirmedBy(newPlan) {
-		mayHarm := newPlan.Refused() || newPlan.isLossy() || newPlan.Outlook.isWorseThan(j.Plan.Outlook)
-		if mayHarm || newPlan.Dir != j.Plan.Dir {
-			return ErrChanged
-		}
-		j.Applied.Replanned = true
+	if !j.Plan.mayGiveWayTo(newPlan) {
+		return ErrChanged
 	}
+	j.Applied.Replanned = !j.Plan.isConfirmedBy(newPlan)
 	j.Plan = newPlan
 	return nil
 }
@@ -324,9 +324,11 @@ func recoverTo(err *error) {
 // again. If pods might lose something, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
+	var recovery []string
 	if !filesWereAssessed {
-		if err := j.checkStartIsHarmless(ctx); err != nil {
-			return err
+		var harm error
+		if recovery, harm = j.currentHarm(ctx); harm != nil {
+			return j.leftStoppedError(ctx, harm, recovery)
 		}
 	}
 	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
@@ -336,36 +338,33 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	j.Applied.Seen, err = j.waitUntilUp(ctx)
 	if err == nil {
 		j.clearPending()
+	} else if len(recovery) > 0 {
+		return fmt.Errorf("%w\n%s", err, j.recoveryAdvice(recovery))
 	}
 	return err
 }
 
-// checkStartIsHarmless reads the node again, and returns an error if pods might lose something when the kubelet starts with
-// the files that are now on disk. If the node cannot be read, it relies on what the job's plan says.
-func (j *Job) checkStartIsHarmless(ctx context.Context) error {
-	harm := j.currentHarm(ctx)
-	if harm == nil {
-		return nil
-	}
+// leftStoppedError says that the job does not start the kubelet because of harm to pods, and which steps bring it back.
+func (j *Job) leftStoppedError(ctx context.Context, harm error, recovery []string) error {
 	// The error must not say that the kubelet was left stopped if something else has started it meanwhile.
 	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
 		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
 	}
-	return fmt.Errorf("the kubelet was left stopped: %w\nrun ckpt verify and follow its advice, then start the kubelet with: %s",
-		harm, j.StartCommand())
+	return fmt.Errorf("the kubelet was left stopped: %w\n%s", harm, j.recoveryAdvice(recovery))
 }
 
 // currentHarm plans again, and returns the new plan's Harm: what pods may lose if the kubelet starts with the files that are
 // now on disk. If planning fails, it falls back on the Harm of the job's own plan. nil means that the start is acceptable.
-func (j *Job) currentHarm(ctx context.Context) error {
+// recovery are the steps that lead to a good start, if any are needed and known.
+func (j *Job) currentHarm(ctx context.Context) (recovery []string, harm error) {
 	newPlan, err := j.replanGuarded(ctx)
 	if err == nil {
-		return newPlan.Harm
+		return newPlan.recovery, newPlan.Harm
 	}
 	if j.Plan.Harm == nil {
-		return nil // the failure to plan is not enough to keep the kubelet down
+		return nil, nil // the failure to plan is not enough to keep the kubelet down
 	}
-	return fmt.Errorf("%w (%v)", j.Plan.Harm, err)
+	return nil, fmt.Errorf("%w (%v)", j.Plan.Harm, err)
 }
 
 // Backup returns the path of the backup that the job has made of the file at path, or "" if it has made none.

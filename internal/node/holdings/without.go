@@ -23,3 +23,11 @@ func (o *Observed) Without(isStopped func(uid string) bool) *Observed {
 	after.inferred = nil // the cache is for the old set of pods
 	return &after
 }
+
+// WithoutKubelet returns a copy of o that shows the node after its kubelet has been stopped.
+func (o *Observed) WithoutKubelet() *Observed {
+	after := *o
+	after.KubeletRuns = false
+	after.inferred = nil
+	return &after
+}

@@ -1,0 +1,87 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+const (
+	// settleTimeout is a little longer than a node counts as changing after a pod has started, by default.
+	settleTimeout  = 40 * time.Second
+	settleInterval = 2 * time.Second
+)
+
+// checkPlanSurvivesStop returns an error if the job would have to give up its plan once it has stopped a working kubelet.
+//
+// While a kubelet runs, ckpt excuses some differences between the files and the containers, such as those of a pod that has
+// just started. After the stop they count, and the kubelet may be unable to start again with its old files. If the
+// differences may still pass, the check waits for that.
+func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
+	if j.Plan.onceStopped == nil {
+		return nil
+	}
+	deadline := time.Now().Add(settleTimeout)
+	for {
+		now, err := j.Replan(ctx)
+		if err != nil || now.onceStopped == nil {
+			return err
+		}
+		if !j.Plan.mayGiveWayTo(now) {
+			return ErrChanged
+		}
+		stopped, err := now.onceStopped(ctx)
+		if err != nil {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
+		if j.Plan.mayGiveWayTo(stopped) {
+			return ctx.Err()
+		}
+		if !now.unsettled || time.Now().After(deadline) {
+			j.Plan.Refusal = RiskyRestart
+			return j.riskyStopError(now, stopped)
+		}
+		j.Progress("pods to finish starting or stopping")
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(settleInterval):
+		}
+	}
+}
+
+// riskyStopError refuses to stop the kubelet. now and stopped are the plans with and without a running kubelet.
+func (j *Job) riskyStopError(now, stopped Plan) error {
+	text := "nothing was changed: the kubelet is running, and this plan would no longer be safe once it is stopped"
+	if fix := stopped.Assessment; fix != nil && len(fix.After.Main.Clauses) > 0 {
+		text += "\ncause: " + strings.Join(fix.After.Main.Clauses, ", and ")
+	}
+	if now.unsettled {
+		return errors.New(text + "\npods are starting or stopping; wait until they have finished, and run ckpt fix again")
+	}
+	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then ckpt fix again",
+		text, Systemctl("stop", j.Service.Name()))
+}
+
+// withKubeletStopped returns the snapshot without the evidence that only a running kubelet gives.
+func withKubeletStopped(snap node.Snapshot) *node.Snapshot {
+	snap.Kubelet.Running, snap.Kubelet.StartedAsConfigured = false, false
+	snap.Process = nil
+	snap.Running = snap.Running.WithoutKubelet()
+	snap.Cache = new(startup.Cache)
+	return &snap
+}
+
+// recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.
+func (j *Job) recoveryAdvice(steps []string) string {
+	if len(steps) == 0 {
+		return "run ckpt verify and follow its advice, then start the kubelet with: " + j.StartCommand()
+	}
+	return "to bring the kubelet back, take these steps:\n  " + strings.Join(steps, "\n  ") +
+		"\nif the kubelet is then still down, start it with: " + j.StartCommand()
+}

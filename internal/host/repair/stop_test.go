@@ -1,0 +1,101 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/utils/cpuset"
+
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+func TestWorkingKubeletIsNotStranded(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		unsettled  bool
+		refusedFor time.Duration // how long the plan for a stopped kubelet is refused
+		err        string
+	}{
+		{"the plan holds", true, 0, ""},
+		{"a pod finishes starting", true, 9 * time.Second, ""},
+		{"pods keep starting", true, time.Hour, "wait until they have finished"},
+		{"waiting cannot help", false, time.Hour, "sudo systemctl stop kubelet"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, begin := newFakeNode(t, Running, "bad"), time.Now()
+				onceStopped := func(context.Context) (Plan, error) {
+					p := n.plan()
+					if time.Since(begin) < c.refusedFor {
+						p.Refusal = Loss
+					}
+					return p, nil
+				}
+				j := n.job()
+				j.Plan.onceStopped, j.Plan.unsettled = onceStopped, c.unsettled
+				j.Replan = func(ctx context.Context) (Plan, error) {
+					if n.phase == Running {
+						return j.Plan, nil
+					}
+					return onceStopped(ctx)
+				}
+				err := fix(t.Context(), j)
+				goesAhead := c.err == ""
+				if n.now() != Running || j.Applied.Begun != goesAhead || j.Applied.Written != goesAhead || !strings.Contains(fmt.Sprint(err), c.err) {
+					t.Errorf("phase %d, %+v, %v; want a running kubelet and the error %q", n.now(), j.Applied, err, c.err)
+				}
+			})
+		})
+	}
+}
+
+// A container on other CPUs than its entry changes the plan only once no kubelet runs.
+func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
+	n, root := fakenode.New(t, nil), t.TempDir()
+	n.StartContainers()
+	n.Files[fakenode.MemoryFile] = []byte{}
+	n.Write(root)
+	plan := func(kubeletRuns bool) Plan {
+		snap, err := host.Read(t.Context(), host.Options{Root: root})
+		if err != nil {
+			t.Fatal(err)
+		}
+		snap.Kubelet.Running, snap.Running.KubeletRuns = kubeletRuns, kubeletRuns
+		for _, pod := range snap.Running.Pods {
+			for i, c := range pod.Containers {
+				if c.Name == "sidecar" {
+					pod.Containers[i].CPUs = cpuset.New(15)
+				}
+			}
+		}
+		p, err := ForNode(t.Context(), root, snap, assess.FixOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	before, after := plan(true), plan(false)
+	predicted, err := before.onceStopped(t.Context())
+	if err != nil || before.isConfirmedBy(after) || !predicted.isConfirmedBy(after) {
+		t.Errorf("%d files are planned before the stop, %d are predicted (%v), and %d are planned after it; want a predicted change",
+			len(before.Files), len(predicted.Files), err, len(after.Files))
+	}
+}
+
+func TestFailedStartWithOldFilesPrintsSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newFakeNode(t, Running, "bad").job()
+		j.Replan = func(context.Context) (Plan, error) {
+			return Plan{Refusal: OtherAdvice, recovery: []string{"set the policy back"}}, nil
+		}
+		if err := fix(t.Context(), j); !strings.Contains(fmt.Sprint(err), "take these steps:\n  set the policy back\n") {
+			t.Errorf("got %v, want the steps that bring the kubelet back", err)
+		}
+	})
+}
