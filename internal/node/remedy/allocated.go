@@ -32,13 +32,14 @@ func (p *planner) rebuildAllocated() *Step {
 	step := &Step{Does: Rebuild, Evidence: []Evidence{}}
 	rebuilt := &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{}}
 	for _, pod := range withoutFile.Inventory().Pods {
-		if pod.Presence != inventory.Exists {
+		if !pod.MayExist() {
 			continue
 		}
 		if why := p.whyAllocationUnknown(pod); why != "" {
 			// The pod gets no entry, so the kubelet admits it with the requests in its spec. That harms the pod only if
 			// a resize is pending, because only then do those requests differ from what it has.
-			if startup.MayAwaitResize(pod) {
+			hasRun := pod.Observed != nil || len(pod.Actuated.ContainerResources) > 0
+			if hasRun && startup.MayDifferFromActuated(pod) {
 				step.losers = append(step.losers, startup.Holder{Pod: pod.UID, Why: why})
 			}
 			continue
@@ -54,11 +55,11 @@ func (p *planner) rebuildAllocated() *Step {
 }
 
 // mayRebuildAllocated reports whether allocated_pods_state is missing or damaged, and can be rebuilt from
-// actuated_pods_state. That file must be intact, and pods must be running. The release must also store only requests and
+// actuated_pods_state. That file must be intact, and the pods must be known. The release must also store only requests and
 // limits in allocated_pods_state. Later releases store whole pod specs there, which actuated_pods_state cannot supply.
 func (p *planner) mayRebuildAllocated() bool {
 	const file = startup.AllocatedPods
-	hasEvidence := p.input.Running.HasRunningPods() && p.input.IntactContent(startup.ActuatedPods) != nil
+	hasEvidence := p.input.Running.ListsAllPods() && p.input.IntactContent(startup.ActuatedPods) != nil
 	if !hasEvidence || !p.input.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.input.Releases[0]) {
 		return false
 	}

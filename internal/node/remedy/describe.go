@@ -23,6 +23,9 @@ func (s *Step) describe(file string, releases []string) string {
 	case Convert:
 		return "convert it to the format of kubelet " + releases[0]
 	case Rebuild:
+		if kubelet.KindOfName(file) == kubelet.Allocated {
+			return "rebuild it from the resources that the containers were last given"
+		}
 		return "rebuild it from the running containers"
 	case Assign:
 		return "add entries for containers that are not running"

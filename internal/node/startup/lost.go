@@ -81,7 +81,12 @@ func (in *Input) PodsAwaitingResize() (pods []Holder) {
 // MayAwaitResize reports whether a pod that is observed on the node may have a pending resize: its spec is unknown, or
 // requests other CPU or memory than was actuated. Static pods cannot be resized.
 func MayAwaitResize(p *inventory.Pod) bool {
-	if p.Presence != inventory.Exists || p.Observed == nil || p.IsStatic() {
+	return p.Presence == inventory.Exists && p.Observed != nil && MayDifferFromActuated(p)
+}
+
+// MayDifferFromActuated is like [MayAwaitResize], but also for a pod that waits to start again, as after a reboot.
+func MayDifferFromActuated(p *inventory.Pod) bool {
+	if p.IsStatic() {
 		return false
 	}
 	if p.Spec == nil {
