@@ -191,6 +191,10 @@ func (o *operator) take(a assess.Action, said advice) {
 		o.evict(func(uid string) bool { return !o.survivesDrain(uid) })
 	case assess.StopPods, assess.RestartPods:
 		o.evict(func(uid string) bool { return a.Pods == nil || hasUID(a.Pods, uid) })
+	case assess.StartService, assess.RestartService:
+		for _, pod := range a.Pods {
+			o.announced[pod.UID] = true
+		}
 	case assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig:
 		o.edit(a)
 	case assess.OnlineCPUs:

@@ -71,7 +71,7 @@ func toldOf(a *assess.Answer) Told {
 	}
 	rows.Add("next", a.Next)
 	if a.WithSpecs != "" {
-		rows.Add("next", "to get a definite answer, give ckpt the specs of the pods: "+a.WithSpecs)
+		rows.Add("next", "to narrow this down, give ckpt the specs of the pods: "+a.WithSpecs)
 	}
 	notes.Add("note", a.Notes...)
 	machineIsUnknown := a.Gap != nil && a.Gap.Part == gap.Machine

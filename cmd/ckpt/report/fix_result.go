@@ -56,8 +56,14 @@ func WriteFixed(w io.Writer, f Fix, o Options) error {
 	default: // the answer for the repaired node follows
 		p.Answer(page.Plain, done, backups...)
 		after := decidingGroupOf(node.After)
+		if f.Active && node.After.Outcome == assess.Bad {
+			after.Rows = toldOf(node.After.Main.OnceStarted()).Rows
+		}
 		if f.Running { // the kubelet has started, so the sentence must not say that it will
 			after.Sentence = node.After.Main.SentenceAfterStart
+		}
+		if node.After.DoubtsOnlyPendingPods() && f.Obstacle == "" {
+			kubeletRows.Add("note", "only pods that are not running yet are in doubt, so the repair counts as a success")
 		}
 		writeGroup(p, after, append(after.Rows, kubeletRows...))
 	}

@@ -162,13 +162,13 @@ func (j *Job) Outcome(err error) assess.Outcome {
 	if j.Plan.Assessment == nil { // the plan is not for a whole node
 		return assess.Good
 	}
-	outcome := j.Plan.Assessment.After.Outcome
-	if outcome == assess.Unknown && j.Applied.Written && j.Plan.Outlook == WillRun {
+	after := j.Plan.Assessment.After
+	if j.Applied.Written && after.DoubtsOnlyPendingPods() {
 		// The fix is written, and the running pods are safe. Only pods that may not come back are in doubt, which should not
 		// keep a script from going on to start the kubelet.
 		return assess.Good
 	}
-	return outcome
+	return after.Outcome
 }
 
 // kubeletFailedToStart reports whether err, the error that ended the job, says that the kubelet failed although all planned

@@ -274,3 +274,11 @@ func instructionTexts(actions []Action) (texts []string) {
 
 // inOneLine joins the instructions of some actions.
 func inOneLine(actions []Action) string { return strings.Join(instructionTexts(actions), "; then ") }
+
+// introduced returns the instructions of some actions after a purpose, such as "to accept the impact".
+func introduced(purpose string, actions ...Action) string {
+	if actions[0].where != "" {
+		return purpose + ", run " + inOneLine(actions) // the text begins with where, which has its own colon
+	}
+	return purpose + ": " + inOneLine(actions)
+}

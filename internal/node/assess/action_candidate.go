@@ -8,7 +8,7 @@ type candidate struct {
 	actions []Action
 	// note is printed if the candidate is the advised one.
 	note string
-	// alternativeIntro, such as "to avoid the drain, do this instead: ", introduces the candidate as an alternative to the advised one.
+	// alternativeIntro, such as "to avoid the drain, do this instead", introduces the candidate as an alternative to the advised one.
 	// A candidate is printed as an alternative only if it has this text, and works too.
 	alternativeIntro string
 

@@ -12,11 +12,30 @@ func (ev evictor) closingActions(actions []Action) []Action {
 	if !movesPods || slices.ContainsFunc(actions, ev.startsKubelet) {
 		return closing
 	}
-	restart := Action{Kind: RestartService, Text: "restart the kubelet"}
+	return append([]Action{ev.restartKubeletAction()}, closing...)
+}
+
+// restartKubeletAction returns the instruction to restart the kubelet with the release that the user asks about.
+func (ev evictor) restartKubeletAction() Action {
 	if isOtherRelease(ev.Node, ev.Start.Release) {
-		restart.Text = "install kubelet " + ev.Start.Release + " and restart it"
+		return Action{Kind: RestartService, Text: "install kubelet " + ev.Start.Release + " and restart it"}
 	}
-	return append([]Action{restart}, closing...)
+	return Action{Kind: RestartService, Text: "restart the kubelet"}
+}
+
+// withoutNeedlessRestart revises a restart that puts pods at risk. It drops the restart if another action starts the
+// kubelet anyway. If no action prepares the restart, the operator is told that it can wait.
+func (ev evictor) withoutNeedlessRestart(actions []Action) []Action {
+	isRestart := func(a Action) bool { return a.Kind == RestartService && !a.Instead }
+	others := slices.DeleteFunc(slices.Clone(actions), isRestart)
+	if len(others) == len(actions) || slices.ContainsFunc(others, ev.startsKubelet) {
+		return others
+	}
+	restart := *findFirst(actions, isRestart)
+	if !ev.Planned && !slices.ContainsFunc(others, func(a Action) bool { return a.phase() < starting }) {
+		restart.Text += " only when you have to; the pods are safe until then"
+	}
+	return append(others, restart)
 }
 
 // startsKubelet reports whether an action itself starts the kubelet that the user asks about, so that the plan needs no
@@ -28,7 +47,7 @@ func (ev evictor) startsKubelet(a Action) bool {
 	switch a.Kind {
 	case RunFix: // ckpt fix leaves the kubelet stopped if the files are for another release
 		return !isOtherRelease(ev.Node, ev.Start.Release)
-	case StartService, DeleteFile: // the instruction to delete a file ends with starting the kubelet
+	case StartService, RestartService, DeleteFile: // the instruction to delete a file ends with starting the kubelet
 		return true
 	}
 	return false

@@ -31,18 +31,51 @@ func (ev evictor) candidates(pods []startup.Holder) []candidate {
 	if unfit := ev.daemonsThatNeverFit(remaining); len(unfit) > 0 {
 		return []candidate{{actions: []Action{ev.changeRequests(unfit)}, needsKubelet: true, concedes: true}}
 	}
-	drainMayEvict := func(h startup.Holder) bool {
-		effect := ev.drainEffect(h.Pod)
-		return effect == inventory.Evicts || effect == inventory.MayLeave
-	}
-	drainMayHelp := len(pods) == 0 || slices.ContainsFunc(remaining, drainMayEvict)
-	if drainMayHelp && !ev.drained {
+	if ev.drainMayHelp(pods) {
 		return []candidate{{actions: []Action{ev.drain()}, needsKubelet: true}}
 	}
 	if stop := ev.stop(remaining); stop != nil {
 		return []candidate{{actions: stop, needsKubelet: true}}
 	}
 	return nil
+}
+
+// drainMayHelp reports whether a drain may take any of the pods off the node. If pods is empty, any pod counts.
+func (ev evictor) drainMayHelp(pods []startup.Holder) bool {
+	if ev.drained || ev.looksDrained() {
+		return false
+	}
+	return len(pods) == 0 || slices.ContainsFunc(pods, func(h startup.Holder) bool {
+		effect := ev.drainEffect(h.Pod)
+		return ev.mayRun(h) && (effect == inventory.Evicts || effect == inventory.MayLeave)
+	})
+}
+
+// looksDrained reports whether the node has only static pods, and pods that belong to a DaemonSet or are named as if they did.
+func (ev evictor) looksDrained() bool {
+	inv := ev.original().pods()
+	return inv.Complete && !slices.ContainsFunc(inv.Pods, func(p *inventory.Pod) bool {
+		effect := ev.drainEffect(p.UID)
+		nothingIsKnown := effect == inventory.MayLeave && ev.Node.Pods[p.UID].Name == ""
+		return p.MayExist() && (effect == inventory.Evicts || nothingIsKnown)
+	})
+}
+
+// howToVacate returns a clause for a note, which says how to take pods off the node before a change.
+func (ev evictor) howToVacate(pods []startup.Holder) string {
+	mayStay := filter(pods, func(h startup.Holder) bool { return ev.mayRun(h) && ev.drainEffect(h.Pod) != inventory.Evicts })
+	byHand := ev.stop(mayStay)
+	switch drains := ev.drainMayHelp(pods); {
+	case drains && len(mayStay) > maxNamedPods:
+		return "drain the node first, and stop the affected pods that the drain leaves running"
+	case drains && byHand != nil:
+		return "drain the node first; then " + inOneLine(byHand)
+	case drains:
+		return "drain the node first"
+	case byHand != nil:
+		return "first " + inOneLine(byHand)
+	}
+	return "first stop any remaining pods that have assignments"
 }
 
 // startKubeletAction returns the instruction to start the kubelet. It has no effect in a simulation.
@@ -124,6 +157,10 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 		return "keep " + daemonSets + " off this node", "let " + daemonSets + " run on this node again"
 	}
 	stop = "if the drain leaves " + names + " running, keep " + words.Plural(count, "its DaemonSet", "their DaemonSets") + " off this node"
+	if ev.looksDrained() {
+		stop = "keep " + words.Plural(count, "the DaemonSet or other controller of ", "the DaemonSets or other controllers of ") +
+			names + " off this node"
+	}
 	return stop, "if you kept a DaemonSet off this node, let it run there again"
 }
 

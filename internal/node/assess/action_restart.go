@@ -15,26 +15,40 @@ import (
 
 // startDespite returns the actions with which the operator starts the kubelet although p harms pods, and then cleans up.
 func (ch checker) startDespite(p problem.Problem) []Action {
-	return append([]Action{startKubeletAction()}, ch.cleanUpAfter(p)...)
+	start := startKubeletAction()
+	if ch.Node.Kubelet.Running || isOtherRelease(ch.Node, ch.Start.Release) {
+		start = ch.evict.restartKubeletAction()
+	}
+	cleanUp := ch.cleanUpAfter(p)
+	if cleanUp == nil { // no other action names the pods that lose something
+		start.Pods = ch.evict.podsOf(filter(p.Pods, ch.mayRun))
+	}
+	return append([]Action{start}, cleanUp...)
 }
 
 // cleanUpAfter returns the actions that make up for the problem p once the kubelet has started. A pod that goes on
 // running is recreated only if that is the one way for it to get valid assignments.
 func (ch checker) cleanUpAfter(p problem.Problem) []Action {
-	pods := ch.withoutEvicted(p.Pods)
+	pods := filter(p.Pods, ch.mayRun) // a pod that has left may now run elsewhere under the same name
 	switch {
+	case len(p.Pods) > 0 && len(pods) == 0:
+		return nil
+	case isOneOf(p, finding.ManagerDisabled, finding.PolicyTurnedOff):
+		return nil // a new pod would get no assignments either
+	case p.File == startup.DRAManagerState:
+		return ch.evict.prepareClaimsAgain(pods)
 	case p.Code == finding.PodLevelMoved.Code, p.Cause == replacedAndMoved, p.File == startup.ActuatedPods:
 		return nil // the kubelet itself moves or restarts the containers
 	case p.Cause == unpinned && p.Uncertain:
 		return ch.evict.recreateIfUnpinned(pods)
 	case p.Cause == unpinned:
 		return ch.evict.recreateEach(pods)
-	case isReadmission(p), p.File == startup.AllocatedPods, p.Code == finding.MemoryInUse.Code:
+	case isReadmission(p), p.File == startup.AllocatedPods:
 		return ch.evict.removeRejected(pods)
 	case p.File == startup.CPUManagerState && startsWithoutAssignments(p):
 		// The kubelet moves running containers to their new CPUs. It cannot do the same with memory or devices.
-		waiting := ch.withoutEvicted(holdersOf(p.Waiting))
-		return append(ch.evict.removeRejected(pods), ch.evict.recreateIfUnpinned(waiting)...)
+		waiting := filter(holdersOf(p.Waiting), ch.mayRun)
+		return append([]Action{ch.evict.lookForRejected(pods)}, ch.evict.recreateIfUnpinned(waiting)...)
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
 		return []Action{{Kind: RestartPods, Text: "recreate the pods that have " + assignments}}
@@ -78,8 +92,7 @@ func (ev evictor) removeRejected(pods []startup.Holder) (actions []Action) {
 		}
 	}
 	if groups.unnamed != nil || len(pods) == 0 {
-		text := "if the kubelet rejects pods, recreate them. To list them: " + listFailedPods(ev.Node)
-		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(groups.unnamed), IfRejected: true})
+		actions = append(actions, ev.lookForRejected(groups.unnamed))
 	}
 	for _, h := range groups.static {
 		text := "if the kubelet rejects " + podName(ev.Node, h.Pod) + ", move its manifest out of " + ev.manifestDir() +
@@ -93,9 +106,15 @@ func (ev evictor) removeRejected(pods []startup.Holder) (actions []Action) {
 func (ev evictor) deleteFailed(namespace, selector string, atRisk []startup.Holder) Action {
 	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" --field-selector status.phase=Failed,"+selector, nil)
 	a.Pods, a.IfRejected = ev.podsOf(atRisk), true
-	a.note = "status.phase=Failed selects only pods that have failed, so wait until the node is Ready. " +
+	a.note = "kubectl deletes only the pods that have failed, so first wait until the node is Ready. " +
 		"A failed pod is replaced only if it has a controller"
 	return a
+}
+
+// lookForRejected returns the instruction in words, for pods that have no known name or will probably be admitted.
+func (ev evictor) lookForRejected(atRisk []startup.Holder) Action {
+	text := "if the kubelet rejects pods, recreate only those; to list them: " + listFailedPods(ev.Node)
+	return Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(atRisk), IfRejected: true}
 }
 
 func listFailedPods(n *node.Snapshot) string {
@@ -107,7 +126,7 @@ func (ev evictor) recreateIfUnpinned(pods []startup.Holder) []Action {
 	if len(pods) == 0 {
 		return nil
 	}
-	text := "run ckpt verify again, and recreate " + namedPods(ev.Node, pods) + " only if it reports a container without an entry"
+	text := "if ckpt verify then warns that a container of " + namedPods(ev.Node, pods) + " has no entry, recreate its pod"
 	return []Action{{Kind: RestartPods, Text: text, Pods: ev.podsOf(pods)}}
 }
 

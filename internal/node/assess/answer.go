@@ -106,6 +106,16 @@ func (a *Answer) wordingWithoutActions() Wording {
 	return w
 }
 
+// OnceStarted returns a copy of the answer for a kubelet that has just been started. If the advice begins with that
+// start, the copy has only the instructions that follow it.
+func (a *Answer) OnceStarted() *Answer {
+	started := *a
+	if len(a.Actions) > 0 && a.Actions[0].phase() == starting {
+		started.Fix = instructionTexts(a.Actions[1:])
+	}
+	return &started
+}
+
 // hasFound reports whether the checks found a problem or warning with the code of the given finding.
 func (a *Answer) hasFound(row finding.Row) bool {
 	return slices.ContainsFunc(a.found, func(p problem.Problem) bool { return p.Code == row.Code })

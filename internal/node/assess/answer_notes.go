@@ -41,6 +41,26 @@ func (an answerer) kubeadmNote(a *Answer) string {
 	return ""
 }
 
+// noteOnOtherFailure returns a note for the answer about one file, if something other than that file stops the kubelet.
+func (an answerer) noteOnOtherFailure(a *Answer) string {
+	if an.File == "" || a.Stops || !an.Start.Checked(an.File) { // in the last two cases, the answer names a failure already
+		return ""
+	}
+	wholeNode := newChecker(an.derived(an.Node))
+	wholeNode.File = ""
+	wholeNode.Find = nil // a headline does not need the slow search for a repair
+	check := "check the whole node: " + an.command.verify()
+	for _, p := range decisiveProblems(wholeNode.problems()) {
+		if p.Stops {
+			return "the kubelet will not start, because " + wholeNode.describe(p).headline + "; " + check
+		}
+	}
+	if an.Node.Kubelet.Outage == node.Failed && !an.Planned {
+		return an.Node.Service + " has failed for another reason; " + check
+	}
+	return ""
+}
+
 // PodListNote returns a note that says why the list of pods from --pods could be used only in part. It returns "" if
 // the whole list was used, or if none was given.
 func PodListNote(n *node.Snapshot) string {
@@ -161,7 +181,14 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 		w.Notes = slices.Insert(w.Notes, 0, "kubectl needs the API server. If that is down, give --pods a list of the pods that you saved earlier")
 		// The command with the list of pods (WithSpecs) replaces any general advice on how to get evidence (Next).
 		w.Next, w.WithSpecs = "", an.command.questionWithPodList()
+		if slices.ContainsFunc(an.simulateAdmission().Unknown, dependsOnPlugin) {
+			w.Notes = append(w.Notes, "the list shows which pods are still on the node, but not whether a device plugin registers in time")
+		}
 	}
+}
+
+func dependsOnPlugin(doubt admission.UnknownOutcome) bool {
+	return doubt.Rejection != nil && doubt.Rejection.Cause == admission.PluginLate
 }
 
 // adviseOnAdmissionDoubt gives an answer a next step if it is unknown because pods may be rejected, and no evidence that
@@ -172,7 +199,7 @@ func (an answerer) adviseOnAdmissionDoubt(w *Wording, a *Answer) {
 		return
 	}
 	w.Next = "after the kubelet's next start, look for rejected pods: " + listFailedPods(an.Node)
-	if isPlannedChange := an.Planned || len(an.Settings) > 0; isPlannedChange {
+	if isPlannedChange := an.Planned || len(an.Settings) > 0; isPlannedChange && !an.evict.looksDrained() {
 		w.Notes = slices.Insert(w.Notes, 0, "to lower the risk, drain the node before the change, and uncordon it afterwards")
 	}
 }

@@ -48,6 +48,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w.Notes = append(an.notesOnPlannedChange(), an.notesOnEditedConfig()...)
 	}
 	w.FirstLine = an.firstLine(a)
+	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
 	if a.Outcome != Bad { // a bad answer has this advice among its actions
 		w.Notes = addOnce(w.Notes, an.evict.pinningNotes()...)
@@ -97,7 +98,9 @@ func wordBad(a *Answer) Wording {
 	if slices.ContainsFunc(a.Actions, func(action Action) bool { return action.AllowLoss }) {
 		w.Notes = addOnce(w.Notes, a.NoteBeforeLoss())
 	}
-	if a.Gap != nil {
+	// Once the impact says which pods are in doubt after the fix, a second set of figures would only confuse.
+	isSuperseded := a.Gap != nil && isDoubtAboutPods(a.Gap) && a.advice.doubtAfterFix != nil && isDoubtAboutPods(a.advice.doubtAfterFix)
+	if a.Gap != nil && !isSuperseded {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w

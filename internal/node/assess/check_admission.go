@@ -181,9 +181,8 @@ func (ch readmissionCheck) rejectionHeadline(p problem.Problem) string {
 			rejected = append(rejected, startup.Holder{Pod: loss.Pod})
 		}
 	}
-	hasStarted := func(h startup.Holder) bool { return !ch.pods().Pod(h.Pod).AwaitsStart }
 	verb := " reject "
-	if slices.ContainsFunc(rejected, hasStarted) {
+	if slices.ContainsFunc(rejected, ch.hasStarted) {
 		verb = " stop "
 	}
 	return willOrMay(p) + verb + podsPhrase(ch.Node, rejected)
@@ -211,7 +210,29 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 	case admission.PodLevelOff:
 		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "true"))
 	}
+	if admission.Cause(p.Cause) == admission.PluginLate || !slices.ContainsFunc(p.Pods, ch.hasStarted) {
+		return []candidate{ch.takeTheRisk(p)}
+	}
 	return ch.standardCandidates(p)
+}
+
+func (ch readmissionCheck) hasStarted(h startup.Holder) bool {
+	return !ch.pods().Pod(h.Pod).IsPending()
+}
+
+// takeTheRisk returns the candidate for pods that do not run yet, or that are rejected only if their device plugin is
+// late. A drain would stop these pods for certain, and all others too. So the candidate does not count as a loss, which
+// the search would avoid with a drain.
+func (ch readmissionCheck) takeTheRisk(p problem.Problem) candidate {
+	c := candidate{actions: ch.startDespite(p), letsLossHappen: true}
+	switch {
+	case !ch.Node.Kubelet.Running: // without a kubelet, pods can neither start nor leave
+	case slices.ContainsFunc(p.Pods, ch.hasStarted):
+		c.note = "to make a restart safe, " + ch.evict.howToVacate(p.Pods)
+	default:
+		c.note = "to make a restart safe, first wait until " + podsHave(ch.Node, p.Pods, "started")
+	}
+	return c
 }
 
 // candidatesForFullNode returns the possible solutions for pods that are rejected because the node lacks room. In
@@ -233,6 +254,6 @@ func (ch readmissionCheck) candidatesForFullNode(p problem.Problem) []candidate 
 // they are: evict the pods, relax the setting with the given edit, or accept the loss.
 func (ch readmissionCheck) candidatesForStrictSetting(p problem.Problem, edit Action) []candidate {
 	relax := givingUp(edit)
-	relax.alternativeIntro = "to avoid the drain, do this instead: "
+	relax.alternativeIntro = "to avoid the drain, do this instead"
 	return slices.Concat(ch.evict.candidates(p.Pods), []candidate{relax}, ch.lossCandidates(p))
 }

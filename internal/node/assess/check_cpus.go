@@ -92,7 +92,7 @@ func (ch changedCPUsCheck) candidates(p problem.Problem) []candidate {
 	case p.Cause == problem.CPUsOffline:
 		undoCause = changing(onlineAction(ch.Node, p.CPUs))
 	case p.Cause == problem.CPUsIgnored && ch.gateTurnedOff(gate):
-		undoCause = changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, drain the node first")
+		undoCause = changing(ch.edit.enableGates(gate)...).noting("to turn the feature gate off, " + ch.evict.howToVacate(ch.podsAtRisk(p)))
 	default:
 		return standard
 	}

@@ -137,6 +137,6 @@ func (ch changedMemoryCheck) candidates(p problem.Problem) []candidate {
 	if p.Code != finding.ReservedMemory.Code || len(before) == 0 {
 		return ch.standardCandidates(p)
 	}
-	restore := changing(ch.edit.set("reservedMemory", before.yaml())).noting("to change reservedMemory, drain the node first")
+	restore := changing(ch.edit.set("reservedMemory", before.yaml())).noting("to change reservedMemory, " + ch.evict.howToVacate(ch.podsAtRisk(p)))
 	return ch.standardCandidates(p, restore)
 }

@@ -71,9 +71,9 @@ func (ch policyTurnedOffCheck) candidates(p problem.Problem) []candidate {
 	_, isDamaged := ch.Node.Files[p.File]
 	turnOn := changing(ch.edit.set(p.Field, p.Was))
 	if isDamaged {
-		turnOn.note = "to keep the policy off and accept that the kubelet no longer pins these pods: " + ch.fixAction(p).allowingLoss().Text
+		turnOn.note = introduced("to keep the policy off and accept that the kubelet no longer pins these pods", ch.fixAction(p).allowingLoss())
 	} else {
-		turnOn.note = drainToKeepPolicy(p)
+		turnOn.note = ch.howToKeepPolicy(p)
 	}
 	return slices.Concat([]candidate{turnOn}, ch.evict.candidates(p.Pods), ch.lossCandidates(p))
 }
@@ -88,8 +88,8 @@ func (ch policyChangeCheck) describe(p problem.Problem) Problem {
 		return Problem{headline: fmt.Sprintf("%s was written for policy %q", p.File, p.Was)}
 	case ch.asksAbout(p.Field): // the user only plans the change with --set, so the setting has not changed yet
 		d := Problem{headline: fmt.Sprintf("%s was written for policy %s", p.File, p.Was)}
-		if len(p.Pods) > 0 {
-			d.cause = "the policy cannot be changed safely while " + podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
+		if pods := filter(p.Pods, ch.mayRun); len(pods) > 0 {
+			d.cause = "the policy cannot be changed safely while " + podsHave(ch.Node, pods, pinningPolicies[p.File].holds)
 		}
 		return d
 	}
@@ -106,14 +106,14 @@ func (ch policyChangeCheck) candidates(p problem.Problem) []candidate {
 	if !mayCostPods || !slices.Contains(fieldValues[p.Field], p.Was) {
 		return ch.standardCandidates(p)
 	}
-	note := drainToKeepPolicy(p)
-	if len(p.Pods) > 0 {
-		note += ": " + podsHave(ch.Node, p.Pods, pinningPolicies[p.File].holds)
+	note := ch.howToKeepPolicy(p)
+	if pods := filter(p.Pods, ch.mayRun); len(pods) > 0 {
+		note = podsHave(ch.Node, pods, pinningPolicies[p.File].holds) + "; " + note
 	}
 	return ch.standardCandidates(p, changing(ch.edit.set(p.Field, p.Was)).noting(note))
 }
 
-// drainToKeepPolicy returns the note for an operator who wants the configured policy, and not the old one back.
-func drainToKeepPolicy(p problem.Problem) string {
-	return "if you do want " + p.Field + " " + p.Is + ", drain the node first"
+// howToKeepPolicy returns the note for an operator who wants the configured policy, and not the old one back.
+func (ch checker) howToKeepPolicy(p problem.Problem) string {
+	return "if you do want " + p.Field + " " + p.Is + ", " + ch.evict.howToVacate(ch.podsAtRisk(p))
 }

@@ -112,10 +112,6 @@ func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidat
 	if restart == nil {
 		return candidate{note: "no further step is needed once the kubelet runs", letsLossHappen: true}
 	}
-	if p.File == startup.DRAManagerState { // the kubelet prepares claims only for a new sandbox
-		restart = []Action{{Kind: RestartPods, Pods: ch.evict.podsOf(p.Pods),
-			Text: "stop their sandboxes with crictl stopp, or reboot; deleting them first would leave their devices prepared"}}
-	}
 	note := "once the kubelet runs: " + inOneLine(restart)
 	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
 }
@@ -124,13 +120,13 @@ func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidat
 // copy back. The alternative without a copy is a drain if the kubelet still runs, and otherwise a restart of the pods.
 func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	withoutCopy := ch.startDespite(p)
-	if ch.Node.Kubelet.Running {
+	if ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods) {
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = append(drain, ch.evict.closingActions(drain)...)
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
-	return candidate{actions: actions, note: "if there is no copy, do this instead: " + inOneLine(withoutCopy)}
+	return candidate{actions: actions, note: "if there is no copy of " + p.File + ", do this instead: " + inOneLine(withoutCopy)}
 }
 
 // restoreAction returns the command that copies the named backup over a state file. If ckpt reads a copy of a single
@@ -147,11 +143,11 @@ func (ch unlistedPodsCheck) restoreAction(backup, file string) Action {
 
 // adviceWithoutBackup returns the instruction for the pods of a missing file of which there is no copy. If the kubelet
 // still runs, it can drain the node; otherwise the pods have to be restarted afterwards.
-func adviceWithoutBackup(n *node.Snapshot) string {
-	if n.Kubelet.Running {
+func (ch checker) adviceWithoutBackup() string {
+	if ch.Node.Kubelet.Running && !ch.evict.looksDrained() {
 		return "drain the node before the kubelet is restarted, and uncordon it afterwards"
 	}
-	return "start the kubelet, and then recreate the pods that had exclusive CPUs, guaranteed memory or devices"
+	return "recreate the pods that had guaranteed memory or devices, and any that are rejected, after the kubelet's next start"
 }
 
 // newestCompleteBackup looks for backups of the missing file p.File that list all of the problem's pods. It returns the

@@ -91,11 +91,14 @@ func claimFinding(snap *node.Snapshot, f dradriver.Fault, uid string) kubelet.Fi
 		if len(f.Devices) > 0 {
 			devices = words.And(f.Devices...) + words.Plural(len(f.Devices), " is", " are")
 		}
-		return finding.ClaimDropped.At(at, f.Driver, cmp.Or(f.Name, f.UID), startup.DRAManagerState, devices)
+		hint := droppedClaimHint(driverCheckpointPath(snap, f.Status))
+		return finding.ClaimDropped.Hinting(hint).At(at, f.Driver, cmp.Or(f.Name, f.UID), startup.DRAManagerState, devices)
 	case dradriver.Forgotten:
 		return finding.ClaimForgotten.At(at, pod, f.Name, f.Driver)
 	case dradriver.CheckpointCorrupt:
-		return finding.DriverCheckpointCorrupt.At(at, pod, f.Name, f.Driver)
+		corrupt := finding.DriverCheckpointCorrupt.At(at, pod, f.Name, f.Driver)
+		corrupt.Hint = "the corrupt file is " + driverCheckpointPath(snap, f.Status) + "; " + corrupt.Hint
+		return corrupt
 	}
 	// The remaining kind is CDIUnresolvable, which has at least one such device.
 	devices := f.Unresolvable()

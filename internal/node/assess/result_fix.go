@@ -181,6 +181,12 @@ func (r *Result) SparesRunningPods() bool {
 	return !lacksEvidence && !r.Main.Stops && r.mainChecker().evidence().sparesRunningPods()
 }
 
+// DoubtsOnlyPendingPods reports whether the outcome is not good only because pods that do not run yet may be rejected.
+func (r *Result) DoubtsOnlyPendingPods() bool {
+	isCertain := func(p problem.Problem) bool { return !p.Uncertain }
+	return r.Outcome != Good && r.SparesRunningPods() && !slices.ContainsFunc(decisiveProblems(r.Main.found), isCertain)
+}
+
 // Undecided returns an error that names the missing evidence if the start cannot be simulated, so that no fix can
 // be planned; otherwise nil.
 func (f *Fix) Undecided() error {
@@ -224,7 +230,7 @@ func (f *Fix) NotesOnRefusal() (notes []string) {
 	}
 	var noParticularProblem problem.Problem
 	lossyFix := f.Before.mainChecker().fixAction(noParticularProblem).allowingLoss()
-	return append(notes, "to skip the other steps, and accept the harm to pods: "+lossyFix.Text)
+	return append(notes, introduced("to skip the other steps, and accept the harm to pods", lossyFix))
 }
 
 // OfflineCPUNotes returns notes on what pods lose if only ckpt fix is run. It is the earlier name of

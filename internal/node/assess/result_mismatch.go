@@ -46,6 +46,11 @@ func findMismatches(snap *node.Snapshot, file string) (all []Mismatch) {
 		if lacksEntry && hasPodLevelResources {
 			continue
 		}
+		// After a switch from the policy none, the starting kubelet pins such a container, so its pod need not be recreated.
+		awaitsFirstAssignment := m.Kind == holdings.NoCPUEntry && len(recorded.CPU.Entries) == 0 && m.Observed.Equals(online)
+		if awaitsFirstAssignment && !snap.Kubelet.Running {
+			continue
+		}
 		if worded := wordMismatch(snap, m); file == "" || worded.File == file {
 			all = append(all, worded)
 		}

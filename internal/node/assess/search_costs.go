@@ -68,7 +68,8 @@ func (out *solution) addDoubtAboutStart(t *trial, needsConsent bool) {
 		return
 	}
 	if needsConsent || doubt.Part == gap.Admission { // a doubt about admission is worth naming even if it needs no consent
-		out.costs = append(out.costs, possibleImpact(doubt))
+		out.costs = append(out.costs, "after the fix, "+possibleImpact(doubt))
+		out.doubtAfterFix = doubt
 	}
 }
 
@@ -92,7 +93,7 @@ func (t *trial) fixRisksRunningPods() bool {
 // avoid. The first is ckpt fix with that list and without --allow-loss. The second is lossyFix, as an alternative. It
 // also adds a note that quotes lossyFix.
 func (out *solution) suggestPodListFirst(lossyFix Action, n *node.Snapshot) []Action {
-	note := "the list of pods may avoid this impact; to accept the impact instead: " + lossyFix.Text
+	note := "the list of pods may avoid this impact; " + introduced("to accept the impact instead", lossyFix)
 	out.notes = append(out.notes, note)
 	out.notesOnActions = append(out.notesOnActions, note)
 	out.simulated = false // the impact is known only once ckpt fix has the list

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 )
 
@@ -18,6 +19,8 @@ type solution struct {
 	// notesOnActions are those notes of the solution and of its problems that only quote actions. An answer that is worded
 	// without its instructions leaves these notes out too.
 	notesOnActions []string
+	// doubtAfterFix is what stays unknown after ckpt fix, if the costs name it.
+	doubtAfterFix *gap.Gap
 	// simulated is set if the simulation has shown that the actions solve all problems, with only these costs.
 	simulated bool
 }
@@ -32,6 +35,7 @@ func (x *search) solve() solution {
 	if out, blamed := x.adviceOnBadSettings(best); blamed {
 		return out
 	}
+	best.steps = slices.DeleteFunc(slices.Clone(best.steps), best.isPreemptedByEviction)
 	out := solution{simulated: best.isProven()}
 	fixActions := out.adviseFix(best)
 	closingActions := out.addActions(best, fixActions)
@@ -42,6 +46,11 @@ func (x *search) solve() solution {
 	out.costs = append(out.costs, best.costsOnReturn...)
 	out.addNoteOnAvoidingDrain(best)
 	return out
+}
+
+// isPreemptedByEviction reports whether a step accepts a risk to pods that another step of the plan takes off the node.
+func (t *trial) isPreemptedByEviction(st step) bool {
+	return st.letsLossHappen && isReadmission(st.Problem) && len(t.prepared.withoutEvicted(st.Pods)) == 0
 }
 
 // isProven reports whether the simulation shows all that the complete plan t does: every step is verified, nothing is
@@ -90,6 +99,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
 	out.addPinningAdvice(t)
+	out.actions = unchangedNode.evict.withoutNeedlessRestart(out.actions)
 	closing = unchangedNode.evict.closingActions(out.actions)
 	out.actions = append(out.actions, closing...)
 	return closing
@@ -141,17 +151,17 @@ func (out *solution) addAlternatives(best *trial, i int, described *Problem) {
 		}
 	}
 	if slices.ContainsFunc(advised.actions, Action.bringsCPUsOnline) {
-		out.offer(described, "to leave the CPUs offline, do only this: ", best.search.alternativeWithCPUsOffline(best))
+		out.offer(described, "to leave the CPUs offline and skip the steps above", best.search.alternativeWithCPUsOffline(best))
 	}
 }
 
 // offer adds the actions to the solution as an alternative. It also gives the problem d a note, which consists of
 // the text introduction and the instructions of those actions. It does nothing if actions is nil.
 func (out *solution) offer(d *Problem, introduction string, actions []Action) {
-	if actions == nil {
+	if len(actions) == 0 {
 		return
 	}
-	d.note = introduction + inOneLine(actions)
+	d.note = introduced(introduction, actions...)
 	out.notesOnActions = append(out.notesOnActions, d.note)
 	out.actions = append(out.actions, asAlternatives(actions...)...)
 }

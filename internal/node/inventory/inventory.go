@@ -120,6 +120,14 @@ func (p *Pod) HasRunningContainer() bool {
 	return slices.ContainsFunc(p.Containers, func(c Container) bool { return c.State == Running })
 }
 
+// IsPending reports whether the pod is known not to run yet. Either it has no cgroup, or it waits to start a container
+// for the first time, as during an image pull, and any earlier containers have completed.
+func (p *Pod) IsPending() bool {
+	waits := func(c Container) bool { return c.State == NotStarted }
+	mayBeActive := func(c Container) bool { return c.State != NotStarted && c.State != Completed }
+	return p.AwaitsStart || (p.hasContainer(waits) && !p.hasContainer(mayBeActive))
+}
+
 // IsStatic reports whether the pod comes from a manifest on the node. Without a spec, the form of its UID decides.
 func (p *Pod) IsStatic() bool {
 	if p.Spec != nil {
