@@ -114,8 +114,13 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, canonical *S, 
 	}
 	result.Lost = j.kind.Lost(canonical, restored)
 	if len(result.Lost) == 0 {
-		// The kubelet restores everything, so its state has the same faults as the file.
-		result.Stops = whatStopsKubelet(j.kind, j.faults)
+		// The kubelet restores everything, so its state has the same faults as the file. But an older kubelet reads its own
+		// copy of the state, which may have further entries.
+		faults := j.faults
+		if len(j.differing) > 0 {
+			faults = Faults(j.kind, restored)
+		}
+		result.Stops = whatStopsKubelet(j.kind, faults)
 		return
 	}
 	// The kubelet ignores a part of the file. The rest may contradict itself, or leave resources unassigned.

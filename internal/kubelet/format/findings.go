@@ -158,7 +158,7 @@ func (j *judging[S]) reportLegacyHalf(legacy Checksum) {
 	case !legacy.OK:
 		j.report(finding.LegacyMismatch.At(legacy.Field, legacy.Stored, legacy.Computed))
 	}
-	for _, path := range j.differingMembers() {
+	for _, path := range j.differing {
 		j.report(finding.HalvesDiffer.At(path))
 	}
 }
@@ -230,16 +230,21 @@ func (j *judging[S]) reportOutcomes() {
 	}
 }
 
-// reportIgnored adds a finding if a kubelet accepts the file, but ignores some of its data. It does so only if the user
-// has named releases, because it is normal that some old release does not know a newer field.
+// reportIgnored adds a finding if a kubelet accepts the file, but ignores some of its data. It is normal that some old
+// release does not know a newer field. So the finding needs named releases, or a file that no kubelet reads without harm.
 //
 // Without that data, the kubelet may fail to start, or may give the resources of running pods to other pods. The
 // finding then says so, and names a feature gate that would avoid it if there is one.
 func (j *judging[S]) reportIgnored() {
 	const maxListed = 3
 	kubelet := j.worstLossyKubelet()
-	releasesWereNamed := len(j.Releases) > 0
-	if kubelet == nil || !releasesWereNamed {
+	if kubelet == nil {
+		return
+	}
+	works := func(a Answer[S]) bool { return a.Outcome != Refused && a.harmless() }
+	isOnlyFault := j.State == OK && whatStopsKubelet(j.kind, j.faults) == ""
+	harmsAll := isOnlyFault && !slices.ContainsFunc(j.Kubelets, works)
+	if len(j.Releases) == 0 && !harmsAll {
 		return
 	}
 	path := kubelet.Lost[0]
@@ -322,15 +327,27 @@ func (j *judging[S]) anyRefused() bool {
 // ancientRelease is release 1.13. It is so old that its refusal of a file matters only if no other kubelet is selected.
 const ancientRelease = 13
 
-// reportRefusals adds one finding if kubelets refuse the file. If the user has named releases, a single refusal is
-// enough. Otherwise all kubelets must refuse the file, because it is normal that some releases cannot read a format.
-func (j *judging[S]) reportRefusals() {
-	quoted := refusalToQuote(j.Kubelets)
-	if quoted == nil {
-		return
-	}
+// decidingKubelets returns the kubelets that must accept a good file: those that the user has named, or else those that
+// write the file's version. It is normal that other releases cannot read a format, so they count only if all refuse it.
+func (j *judging[S]) decidingKubelets() []Answer[S] {
 	anyAccepts := slices.ContainsFunc(j.Kubelets, func(a Answer[S]) bool { return a.Outcome != Refused })
-	if releasesWereNamed := len(j.Releases) > 0; anyAccepts && !releasesWereNamed {
+	if len(j.Releases) > 0 || !anyAccepts {
+		return j.Kubelets
+	}
+	writesOtherVersion := func(a Answer[S]) bool { return WrittenBy(j.kind, a.Kubelet).Name != j.Version.Name }
+	return slices.DeleteFunc(slices.Clone(j.Kubelets), writesOtherVersion)
+}
+
+// reportRefusals adds one finding if a deciding kubelet refuses the file.
+func (j *judging[S]) reportRefusals() {
+	deciding := j.decidingKubelets()
+	quoted := refusalToQuote(deciding)
+	if quoted == nil {
+		// A fault that only the copy for older kubelets has is not among j.faults.
+		i := slices.IndexFunc(deciding, func(a Answer[S]) bool { return a.Outcome == Accepted && a.Stops != "" })
+		if i >= 0 && whatStopsKubelet(j.kind, j.faults) == "" {
+			j.report(finding.Refused.Hinting(finding.HalvesDiffer.Hint).At("", deciding[i].Release, deciding[i].Stops))
+		}
 		return
 	}
 	row := finding.Refused

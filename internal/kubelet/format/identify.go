@@ -58,9 +58,13 @@ func (f *File[S]) searchIdentity() identity[S] {
 		if f.hasWriter(v) {
 			decodable = append(decodable, r)
 		}
-		if r.hasValidChecksum() {
-			withValidChecksum = append(withValidChecksum, r)
+		if !r.hasValidChecksum() {
+			continue
 		}
+		if v.storesStateTwice() { // its older copy is valid too, and may leave fewer members unknown
+			return identity[S]{identified: r, typeName: r.validTypeName(), sumMatches: true}
+		}
+		withValidChecksum = append(withValidChecksum, r)
 	}
 	valid := f.bestFit(withValidChecksum)
 	for _, v := range f.kind.Versions() {
@@ -89,10 +93,11 @@ func (r *reading[S]) identityWithoutChecksum() identity[S] {
 // an older version if only its newer copy is damaged. The first of these rules that applies decides:
 //
 //  1. claimed wins if no checksum matches, so that valid is nil.
-//  2. valid wins if it is also a version that can be recognised by its members (selfIdentifying).
-//  3. claimed wins only if it leaves fewer members of the file unknown.
+//  2. claimed wins if valid is only its copy for older kubelets. Newer kubelets never fall back to that copy.
+//  3. valid wins if it is also a version that can be recognised by its members (selfIdentifying).
+//  4. claimed wins only if it leaves fewer members of the file unknown.
 func (f *File[S]) claimOutweighs(claimed, valid *reading[S]) bool {
-	if valid == nil {
+	if valid == nil || valid.version == claimed.version.legacyVersion {
 		return true
 	}
 	if valid.version.selfIdentifying {

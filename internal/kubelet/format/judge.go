@@ -72,6 +72,7 @@ type judging[S any] struct {
 	*Question
 	Verdict[S]
 	identity[S]
+	differing []string // the members in which the file's two copies of the state differ
 }
 
 // Judge returns the verdict on the file: its version and state, what each kubelet that q selects does with it, and the
@@ -122,6 +123,9 @@ func (j *judging[S]) findVersion() {
 		if j.Content != nil {
 			j.Policy = j.kind.Policy(j.Content)
 		}
+		if j.Version.storesStateTwice() {
+			j.differing = j.differingMembers()
+		}
 	}
 	j.Checksums = j.checksums(j.identified, j.typeName)
 }
@@ -165,6 +169,8 @@ func (j *judging[S]) state() State {
 		return Other
 	case j.sumMatches:
 		return OK
+	case j.Version.storesStateTwice() && (triesVersion || j.identified.storedSum != 0):
+		return Corrupt // a kubelet that skips the older copy's checksum does not excuse the newer copy
 	case unsigned:
 		return Unsigned
 	}
