@@ -27,7 +27,7 @@ func Convert(blob []byte, version string, gates map[string]bool, o Options) ([]b
 	}
 	c, err := kindNamed(v.Kind).convert(&v, conversionGoal{release: version, gates: gates}, &o)
 	if err == nil && len(c.lost) > 0 {
-		err = fmt.Errorf("kubelet %s would lose %s", c.answer.Release, strings.Join(c.lost, ", "))
+		err = &format.LossError{Text: "kubelet " + c.answer.Release + " would lose " + strings.Join(c.lost, ", "), Paths: c.lost}
 	}
 	return c.blob, err
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -225,15 +224,4 @@ func reseal(blob []byte, before Verdict, o Options) (Repaired, error) {
 	return Repaired{}, cmp.Or[error](refused, &RepairError{Reason: RepairUndecodable})
 }
 
-func withChecksum(blob []byte, t Text) []byte {
-	top, sum := jsontree.Parse(blob, nil).Top(), strconv.FormatUint(t.Sum, 10)
-	for _, n := range slices.Backward(top.Parts) {
-		if strings.EqualFold(n.Name, t.Field) {
-			return slices.Concat(blob[:n.From], []byte(sum), blob[n.To:])
-		}
-	}
-	if len(top.Parts) == 0 {
-		return blob
-	}
-	return slices.Concat(blob[:top.To-1], []byte(","+jsontree.Quote(t.Field)+":"+sum), blob[top.To-1:])
-}
+func withChecksum(blob []byte, t Text) []byte { return jsontree.WithNumber(blob, t.Field, t.Sum) }

@@ -110,6 +110,9 @@ func NewFileReader(root string, stdin io.Reader) *input.Reader {
 	r := &input.Reader{Root: root, Stdin: stdin, BackupMark: rewrite.BackupMark, BackupLog: rewrite.Log}
 	for _, f := range kubelet.Files() {
 		r.Known = append(r.Known, f.Name)
+		if flat := path.Base(f.Name); flat != f.Name { // people often copy all state files into one directory
+			r.Known = append(r.Known, flat)
+		}
 	}
 	readOnlineCPUs := func() string {
 		c, _ := r.ReadFile("/sys/devices/system/cpu/online", nil)

@@ -28,6 +28,18 @@ func (r *reader) readPodsAndContainers() error {
 	// A log directory shows that a pod was on this node. Keep these pods apart, before names from other sources are added.
 	r.loggedPods = maps.Clone(r.snap.Pods)
 	r.snap.HadPods = len(r.snap.Pods) > 0
+	return r.readUserLists()
+}
+
+// PodNames returns the names in the files opts.Containers and opts.Pods, by UID. It reads no node.
+func PodNames(opts Options) (map[string]node.Pod, error) {
+	r := readerThrough(NewFileReader(opts.Root, opts.Stdin), opts)
+	r.snap.Pods = map[string]node.Pod{}
+	err := r.readUserLists()
+	return r.snap.Pods, err
+}
+
+func (r *reader) readUserLists() error {
 	if r.opts.Containers != "" {
 		blob, err := r.readUserFile(r.opts.Containers)
 		if err != nil {

@@ -66,7 +66,7 @@ func TestWidth(t *testing.T) {
 	for _, columns := range []int{60, 80, 200} {
 		_, out, _ := run(columns, map[string]string{"TERM": "dumb"}, "verify", goodFile, badFile)
 		for line := range strings.Lines(out) {
-			hasCommand := strings.HasPrefix(line, "  fix ") // which is never wrapped
+			hasCommand := strings.HasPrefix(line, "  fix ") || strings.HasPrefix(line, "  or ") // which is never wrapped
 			if n := len([]rune(strings.TrimRight(line, "\n"))); n > columns && !hasCommand {
 				t.Errorf("%d columns: a line has %d: %s", columns, n, line)
 			}

@@ -76,11 +76,11 @@ func (o *repairOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !o.fix.Reseal { // resealing only computes a new checksum, so it needs no diagnosis
-		diagnose, err := o.newDiagnoser(cmd, o.patience(), source.newReader(cmd), opts)
+		search, err := o.newSearch(cmd, o.patience(), source.newReader(cmd))
 		if err != nil {
 			return err
 		}
-		o.fix.Explanations = diagnose(path, blob)
+		o.fix.Explanations = search(blob, opts)
 	}
 	if err := cmd.Context().Err(); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 )
 
 // destination holds the flags that say where the deprecated repair, migrate and adopt write their result, and how they
@@ -170,6 +171,6 @@ func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 // optionsFor returns opts adjusted to the file at path, whose content is blob. It sets the file name, and spells the
 // policy as that kind of file does: "static" for CPUs, "Static" for memory.
 func optionsFor(path string, blob []byte, opts kubelet.Options) kubelet.Options {
-	opts.Policy = policyAsSpelledBy(opts.Policy, judgeBytes(path, blob, opts).Kind)
+	opts.Policy = judgement.PolicyAsSpelledBy(opts.Policy, judgeBytes(path, blob, opts).Kind)
 	return withFileName(opts, path)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -25,13 +26,9 @@ func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.with, "with", "", "use the other state files in the kubelet's `DIR` to identify pods in a damaged file")
 }
 
-// diagnoser searches for what damaged blob, the content of the named file.
-type diagnoser func(name string, blob []byte) []kubelet.Explanation
-
-// newDiagnoser returns a function that searches for what has damaged a file, such as a flipped bit or an edit by hand.
-// limit is the time that each search may take; with --deep there is no limit. With --with, r reads the node's other
-// state files from that directory, and the search uses them to recognise pods.
-func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, limit time.Duration, r *input.Reader, opts kubelet.Options) (diagnoser, error) {
+// newSearch returns the search for damage that the flags ask for. limit is the time for each file, except with --deep.
+// With --with, r reads the node's other state files, which help the search to recognise pods.
+func (o *diagnosisFlags) newSearch(cmd *cobra.Command, limit time.Duration, r *input.Reader) (judgement.Search, error) {
 	var otherFiles []any
 	if o.with != "" {
 		for item := range r.Expand([]string{o.with}) {
@@ -39,18 +36,25 @@ func (o *diagnosisFlags) newDiagnoser(cmd *cobra.Command, limit time.Duration, r
 			if err != nil {
 				return nil, asUndecided(err)
 			}
-			otherFiles = append(otherFiles, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name, Releases: opts.Releases}).Content)
+			otherFiles = append(otherFiles, kubelet.Judge(c.Bytes, kubelet.Options{FileName: item.Name}).Content)
 		}
 	}
 	hints := kubelet.HintsOf(otherFiles...)
-	return func(name string, blob []byte) []kubelet.Explanation {
-		search := kubelet.DiagnoseOptions{Options: withFileName(opts, name), Hints: hints}
-		if o.deep {
-			enableDeepSearch(cmd, &search)
-			return kubelet.Diagnose(cmd.Context(), blob, search)
-		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), limit)
-		defer cancel()
-		return kubelet.Diagnose(ctx, blob, search)
+	if !o.deep {
+		return searchWithin(cmd.Context(), limit, hints), nil
+	}
+	return func(blob []byte, opts kubelet.Options) []kubelet.Explanation {
+		search := kubelet.DiagnoseOptions{Options: opts, Hints: hints}
+		enableDeepSearch(cmd, &search)
+		return kubelet.Diagnose(cmd.Context(), blob, search)
 	}, nil
+}
+
+// searchWithin returns a search for damage that takes at most limit for each file.
+func searchWithin(ctx context.Context, limit time.Duration, hints kubelet.Hints) judgement.Search {
+	return func(blob []byte, opts kubelet.Options) []kubelet.Explanation {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return kubelet.Diagnose(ctx, blob, kubelet.DiagnoseOptions{Options: opts, Hints: hints})
+	}
 }

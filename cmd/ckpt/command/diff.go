@@ -322,6 +322,9 @@ func hasMatchingChecksum(v kubelet.Verdict) bool {
 func decodeForDiff(f namedBlob, opts kubelet.Options) (kubelet.Verdict, error) {
 	v := judgeBytes(f.name, f.blob, opts)
 	why := "the file cannot be decoded"
+	if v.Kind == kubelet.Unknown {
+		why = "it is not a state file of the kubelet"
+	}
 	if len(v.Findings) > 0 {
 		why = v.Findings[0].Message
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -168,12 +169,12 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 	var contents []any
 	for _, f := range kubelet.Files() {
 		if blob, ok := n.Input.Files[path.Base(f.Name)]; ok {
-			v := judgeBytes(f.Name, blob, kubelet.Options{})
+			judged := judgement.Of(blob, judgement.Question{Name: f.Name})
 			// A file that was copied from a terminal can have other text around it, such as a prompt. Use what is inside.
-			if files := pastedIn(v, blob); len(files) == 1 {
-				v = judgeBytes(f.Name, files[0], kubelet.Options{})
+			if len(judged.Pasted) == 1 {
+				judged = judged.Pasted[0]
 			}
-			contents = append(contents, v.Content)
+			contents = append(contents, judged.Verdict.Content)
 		}
 	}
 	return report.HoldingsOf(contents, podNames(n), machine, reserved)
@@ -182,35 +183,25 @@ func nodeHoldings(n *node.Snapshot, starts []startup.Result) report.Holdings {
 // explainFiles runs ckpt explain for single files. It prints a page or a JSON object for each file at paths. With
 // --cpu, --numa or --pod, it answers only that question from all files together.
 func (o *explainOptions) explainFiles(cmd *cobra.Command, paths []string) error {
-	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd}
+	nodes := &fileNodes{o: &o.verifyOptions, cmd: cmd, cache: new(host.Cache)}
 	flags, err := nodes.flagsForFiles(paths)
 	if err != nil {
 		return err
 	}
 	defer nodes.noteWhatWasNotChecked()
 	reader := o.newReader(cmd)
-	opts, err := flags.kubeletOptions(reader)
+	question, err := nodes.question(flags, reader, paths[0])
 	if err != nil {
 		return err
 	}
-	diagnose, err := o.newDiagnoser(cmd, o.patience(), reader, opts)
+	search, err := o.newSearch(cmd, o.patience(), reader)
 	if err != nil {
 		return err
 	}
-
-	show := o.fileOptions(cmd, opts.Releases)
+	show := o.fileOptions(cmd, question)
 	show.Content = true
-	if nodes.snap != nil { // the first file lies on a node, which has the names of its pods
-		show.Pod = podNames(nodes.snap)
-	} else {
-		sources := host.Options{Root: o.root, Stdin: cmd.InOrStdin(), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
-		show.Pod, err = podNamesForFile(cmd.Context(), sources, paths[0])
-		if err != nil {
-			return asUndecided(err)
-		}
-	}
 
-	how := judgeOptions{opts: opts, settings: nodes.settings, diagnose: diagnose, findPasted: true}
+	how := judgeOptions{question: question, search: search, explains: true}
 	if o.who.Asked() { // the question is only about the content, so the files' nodes are not assessed
 		return o.judgeAll(cmd, reader, paths, &whoPrinter{w: cmd.OutOrStdout(), who: o.who, show: show}, how)
 	}
@@ -236,15 +227,14 @@ func (o *explainOptions) newPrinter(out io.Writer, show report.Options) (printer
 // from the files of --pods and --containers, which are where.Pods and where.Containers.
 func podNamesForFile(ctx context.Context, where host.Options, file string) (func(uid string) string, error) {
 	nodeRoot, _, inKubeletDir := strings.Cut(file, node.StateDir+"/")
-	if !inKubeletDir && where.Pods == "" && where.Containers == "" {
-		return podNames(), nil // there is no source of names
+	if !inKubeletDir {
+		pods, err := host.PodNames(where)
+		return podNames(&node.Snapshot{Pods: pods}), err
 	}
-	// If file is not in a kubelet's directory, nodeRoot is the path of file itself. host.Read finds no node there, and
-	// so takes names only from --pods and --containers.
 	where.Root = path.Join(where.Root, nodeRoot)
 	n, err := host.Read(ctx, where)
 	if err != nil {
-		return nil, err
+		return podNames(), err
 	}
 	return podNames(n), nil
 }

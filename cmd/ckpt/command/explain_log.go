@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/host/unpack"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -136,8 +137,8 @@ func isLogWithoutStateFile(path string, start []byte) bool {
 		}
 		text, _ = io.ReadAll(io.LimitReader(unpacked, input.HeadSize)) // a truncated archive still yields its start
 	}
-	hasStateFile := judgeBytes(path, text, kubelet.Options{}).Kind != kubelet.Unknown
-	if hasStateFile || readablePart(text) != nil {
+	judged := judgement.Of(text, judgement.Question{Name: path})
+	if judged.Verdict.Kind != kubelet.Unknown || judged.Readable != nil {
 		return false
 	}
 	// Most logs are recognised by their first lines, which saves scanning all of the text.
@@ -224,7 +225,7 @@ func (o *explainOptions) printLogs(
 	if hasNode { // the node's answer is printed once, after the last log
 		logs[len(logs)-1].LogNode = explained
 	}
-	show := o.fileOptions(cmd, nil /* releases */)
+	show := o.fileOptions(cmd, judgement.Question{})
 	show.Content = true
 	out, err := o.newPrinter(cmd.OutOrStdout(), show)
 	if err != nil {

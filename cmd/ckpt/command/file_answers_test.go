@@ -67,7 +67,7 @@ func checkFileAnswer(t *testing.T, about, answer string, code int) {
 	}
 }
 
-// The files are checked many at a time, and so without a diagnosis.
+// The files are checked many at a time, so most get no diagnosis.
 func TestEveryFileAnswerHasCauseAndNextStep(t *testing.T) {
 	dir := t.TempDir()
 	for path, blob := range recordedStateFiles(t) {
@@ -196,17 +196,6 @@ func TestAnswerNamesWhatWasAsked(t *testing.T) {
 		_, answer, errs := run(0, nil, strings.Fields("verify "+question)...)
 		if !strings.Contains(answer, want) {
 			t.Errorf("verify %s: want %q in:\n%s%s", question, want, answer, errs)
-		}
-	}
-}
-
-func TestUnpackCommand(t *testing.T) {
-	for name, want := range map[string]string{
-		"cpu_manager_state": "mkdir unpacked && gzip -dc < cpu_manager_state > unpacked/cpu_manager_state",
-		"a/my state.gz":     "mkdir unpacked && gzip -dc < 'a/my state.gz' > 'unpacked/my state'",
-	} {
-		if got := unpackCommand("gzip", name); got != want {
-			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,8 +19,8 @@ import (
 type fixOptions struct {
 	nodeFlags
 	console
-	yes, allowLoss, dryRun, undo, boot bool
-	output                             string
+	yes, allowLoss, dryRun, undo, boot, reseal bool
+	output                                     string
 	// paths are the PATH arguments. If PATH is the directory of a node, resolvePaths moves it to --root and clears paths.
 	paths []string
 }
@@ -43,6 +44,8 @@ and devices unless you add --allow-loss.
 Without PATH, fix repairs this node. If PATH is the directory of one node, fix
 repairs that node. If PATH is a state file or a directory of state files, fix
 repairs only those files; add --kubelet to convert them for another release.
+If you have edited a file on purpose, --reseal keeps the edit and computes new
+checksums.
 
 --boot is meant to run before each start of the kubelet. With it, fix does not
 ask, changes files only if no pod has run since the machine booted, and always
@@ -56,7 +59,8 @@ restored.`,
 		Example: `  sudo ckpt fix --dry-run
   sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36
-  sudo ckpt fix --undo`,
+  sudo ckpt fix --undo
+  ckpt fix --reseal cpu_manager_state`,
 		RunE: o.run,
 	}
 	o.nodeFlags.addFlags(cmd)
@@ -68,7 +72,9 @@ restored.`,
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the plan, but change nothing")
 	f.BoolVar(&o.undo, "undo", false, "restore the files that the last fix changed")
 	f.BoolVar(&o.boot, "boot", false, "repair without asking, but only if no pod has run since the machine booted")
+	f.BoolVar(&o.reseal, "reseal", false, "keep your edit of the named file, and compute new checksums")
 	cmd.MarkFlagsMutuallyExclusive("boot", "undo")
+	cmd.MarkFlagsMutuallyExclusive("reseal", "undo")
 	cmd.MarkFlagsMutuallyExclusive("boot", "allow-loss")
 	outputFlag(cmd, &o.output, textOrJSON...)
 	o.addColorFlag(cmd)
@@ -89,6 +95,10 @@ func (o *fixOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	if o.undo && len(args) > 1 {
 		return fmt.Errorf("--undo takes one PATH, but got %d", len(args))
+	}
+	isDirectory := func(path string) bool { return o.isDirectory(cmd, path) }
+	if o.reseal && (len(args) == 0 || slices.ContainsFunc(args, isDirectory)) {
+		return errors.New("--reseal would also keep damage, so name the file that you have edited")
 	}
 	o.paths = args
 	if !o.boot {
@@ -125,7 +135,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 		Replan:   o.newPlanner(where),
 		Progress: func(string) {}, // showWaiting replaces it on a terminal
 	}
-	job.Plan, err = o.makePlan(cmd, where, files)
+	job.Plan, err = o.makePlan(cmd, job, where, files)
 	if err != nil {
 		return err
 	}
@@ -148,7 +158,7 @@ func (o *fixOptions) planAndApply(cmd *cobra.Command) error {
 
 // makePlan plans a repair, or an undo with --undo. The plan covers the given files. If there are none, it covers the whole
 // node that where describes. The caller must have checked that an undo has at most one file.
-func (o *fixOptions) makePlan(cmd *cobra.Command, where host.Options, files []string) (repair.Plan, error) {
+func (o *fixOptions) makePlan(cmd *cobra.Command, job *repair.Job, where host.Options, files []string) (repair.Plan, error) {
 	if o.undo {
 		onlyFile := "" // undo the last fix for all its files
 		if len(files) > 0 {
@@ -158,10 +168,9 @@ func (o *fixOptions) makePlan(cmd *cobra.Command, where host.Options, files []st
 		return plan, asUndecided(err)
 	}
 	if len(files) > 0 {
-		return o.planFiles(cmd, files)
+		return o.planFiles(cmd, where.Cache, files)
 	}
-	planNode := o.newPlanner(where)
-	plan, err := planNode(cmd.Context())
+	plan, err := job.Replan(cmd.Context())
 	if err != nil {
 		return plan, err
 	}
@@ -198,36 +207,4 @@ func (o *fixOptions) newPlanner(where host.Options) func(context.Context) (repai
 		plan, err := repair.ForNode(ctx, o.root, snap, opts)
 		return plan, asUndecided(err)
 	}
-}
-
-// planFiles plans the repair of the files at paths, each by itself and without its node. With --kubelet, the plan also
-// converts them for that release. It refuses archives and standard input.
-//
-// A file may be intact and still not fit its node. So if the plan does not change a file in a kubelet's directory,
-// a note says how to check that file against the node.
-func (o *fixOptions) planFiles(cmd *cobra.Command, paths []string) (repair.Plan, error) {
-	plan := repair.ForFiles()
-	releases, err := parseSimulatedReleases(o.releases)
-	if err != nil {
-		return plan, err
-	}
-	for _, path := range paths {
-		if err := o.checkIsPlainFile(cmd, path); err != nil {
-			return plan, err
-		}
-		blob, err := o.readBytes(cmd, path)
-		if err == nil {
-			err = plan.AddFile(cmd.Context(), o.root, path, blob, releases)
-		}
-		if err != nil {
-			return plan, asUndecided(err)
-		}
-		_, _, onNode := host.NodeOfFile(host.Options{Root: o.root}, path)
-		added := plan.Items[len(plan.Items)-1]
-		staysUnchanged := added.Steps == nil
-		if onNode && staysUnchanged {
-			printNote(cmd, path+" was checked without its node; to adapt it to the node too, run fix without PATH")
-		}
-	}
-	return plan, nil
 }

@@ -112,12 +112,12 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 func TestRestoreIsWorded(t *testing.T) {
 	for _, test := range []struct{ file, old, damaged, want string }{
 		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName changed from static to statid\n"},
-		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo this damage: the name "` + fakenode.UPFPod + `" in entries was changed to "4` + fakenode.UPFPod[1:]},
-		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "the free hugepages-1Gi of NUMA node 0 changed from 6442450944 bytes to 7442450944 bytes\n"},
-		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "the memory size of container main in pod prod/upf-0 back from 4294967297 bytes to 4294967296 bytes\n"},
+		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo this damage: the UID of a pod changed from "` + fakenode.UPFPod + `" to "4` + fakenode.UPFPod[1:]},
+		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "the free hugepages-1Gi of NUMA node 0 changed from 6 GiB to 6.93 GiB\n"},
+		{fakenode.MemoryFile, `"size":4294967296`, `"size":4294967297`, "the memory of container main in pod prod/upf-0 back from 4294967297 to 4294967296 bytes\n"},
 		{fakenode.MemoryFile, `"cells"`, `"dells"`, `undo this damage: the name "cells" in machineState["0"] was changed to "dells"`},
 		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName changed from claim-1 to claim-7\n"},
-		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName was changed from "nvidia.com/gpu" to "nvidib.com/gpu"`},
+		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName changed from nvidia.com/gpu to nvidib.com/gpu`},
 		{fakenode.DeviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
 	} {
 		var response string

@@ -37,7 +37,7 @@ func TestHintsAskTheSame(t *testing.T) {
 	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
 	n.Others = map[string]string{"cut": string(n.Files[fakenode.CPUFile][:80])}
 	n.Write("n")
-	says(t, "fix n/cut --kubelet 1.36", exitBad, "to repair or replace the file (ckpt shows its plan and asks first), run on the node: sudo ckpt fix --kubelet 1.36\n")
+	says(t, "fix n/cut --kubelet 1.36", exitBad, "to repair the file, run on the node: sudo ckpt fix --kubelet 1.36\n")
 	says(t, "verify --root n --kubelet-flags=", exitBad, "ckpt fix --root n --kubelet-flags ''")
 }
 

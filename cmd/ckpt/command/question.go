@@ -13,6 +13,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 )
 
@@ -105,23 +106,9 @@ func (q *fileFlags) kubeletOptions(r *input.Reader) (kubelet.Options, error) {
 	return opts, nil
 }
 
-// judgeBytes returns the verdict on blob, the content of the file called name. The policy in opts may be in upper or
-// lower case, and is ignored if that kind of file has no such policy. If blob is something else altogether, such as an
-// archive, the verdict says what it is.
+// judgeBytes returns only the verdict from the judgement of blob, the content of the file called name.
 func judgeBytes(name string, blob []byte, opts kubelet.Options) kubelet.Verdict {
-	judgeWithPolicy := func(policy string) kubelet.Verdict {
-		fileOpts := withFileName(opts, name)
-		fileOpts.Policy = policy
-		return kubelet.Judge(blob, fileOpts)
-	}
-	// The CPU manager writes "static", and the memory manager "Static". So a verdict without a policy has to find the
-	// file's kind first. If that kind has the policy, the file is judged again with the right spelling.
-	v := judgeWithPolicy("")
-	if policy := policyAsSpelledBy(opts.Policy, v.Kind); policy != "" {
-		v = judgeWithPolicy(policy)
-	}
-	relabelForeignFile(&v, blob)
-	return v
+	return judgement.Of(blob, judgement.Question{Name: name, Options: opts}).Verdict
 }
 
 // withFileName returns opts with FileName set to path. If path is "-", for standard input, it returns opts unchanged.
@@ -130,24 +117,6 @@ func withFileName(opts kubelet.Options, path string) kubelet.Options {
 		opts.FileName = path
 	}
 	return opts
-}
-
-// policiesOf lists the policies of the CPU manager and the memory manager, as their state files spell them. Other kinds
-// of files have no policy.
-var policiesOf = map[kubelet.Kind][]string{
-	kubelet.CPU:    {config.CPUPolicyNone, config.CPUPolicyStatic},
-	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic, config.MemoryPolicyBestEffort},
-}
-
-// policyAsSpelledBy returns policy in the spelling that files of this kind use, such as "static" for the CPU manager and
-// "Static" for the memory manager. It returns "" if that kind has no such policy.
-func policyAsSpelledBy(policy string, kind kubelet.Kind) string {
-	for _, p := range policiesOf[kind] {
-		if strings.EqualFold(p, policy) {
-			return p
-		}
-	}
-	return ""
 }
 
 // policyNames returns the values of --policy.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 )
 
 func TestParseRelease(t *testing.T) {
@@ -72,7 +73,7 @@ func TestSpelled(t *testing.T) {
 		{"", kubelet.CPU, ""},
 	}
 	for _, tt := range tests {
-		if got := policyAsSpelledBy(tt.policy, tt.kind); got != tt.want {
+		if got := judgement.PolicyAsSpelledBy(tt.policy, tt.kind); got != tt.want {
 			t.Errorf("spelled(%q, %q) = %q, want %q", tt.policy, tt.kind, got, tt.want)
 		}
 	}

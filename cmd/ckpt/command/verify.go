@@ -1,12 +1,18 @@
 package command
 
 import (
+	"slices"
+	"strconv"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // verifyOptions are the flags of ckpt verify. Explain and the deprecated preflight use them too.
@@ -113,98 +119,29 @@ func (o *verifyOptions) run(cmd *cobra.Command, paths []string) error {
 // hasSingleFileFlags reports whether --kind or --policy is given. These flags apply only to files without their node.
 func (o *verifyOptions) hasSingleFileFlags() bool { return o.kind != "" || o.policy != "" }
 
-// verifyFiles prints a verdict for each file at paths. A file in a node's kubelet directory is judged as part of that
-// node. The error carries the worst exit code.
-func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format report.Format) (err error) {
-	nodes := &fileNodes{o: o, cmd: cmd}
-	flags, err := nodes.flagsForFiles(paths)
-	if err != nil {
-		return err
-	}
-	defer nodes.noteWhatWasNotChecked()
-	// The answer for one file on its node reads like the node's own, without the file's name before it.
-	if isPlainText := format == report.Text && o.table == nil; isPlainText && len(paths) == 1 {
-		result, err := nodes.assessFile(paths[0])
-		if err != nil {
-			return err
-		}
-		if result != nil {
-			err = report.WriteNode(cmd.OutOrStdout(), format, o.nodeAnswer(cmd, result), o.reportOptions())
-			return exitAfterWrite(result.Outcome, err)
-		}
-	}
-	reader := o.newReader(cmd)
-	opts, err := flags.kubeletOptions(reader)
-	if err != nil {
-		return err
-	}
-	show := o.fileOptions(cmd, opts.Releases)
-	show.Strict = o.strict
-	out := cmd.OutOrStdout()
-	if o.env.Columns == 0 { // a pipe or a file is faster with a few large writes than with one for each verdict
-		buffered := newDelayed(out)
-		defer func() {
-			if writeErr := buffered.close(); writeErr != nil {
-				err = asUndecided(writeErr)
-			}
-		}()
-		out = buffered
-	}
-	verdicts, err := report.NewPrinter(out, format, show)
-	if err != nil {
-		return err
-	}
-	how := judgeOptions{opts: opts, strict: o.strict, settings: nodes.settings, onNode: nodes.assessFile}
-	if o.table != nil { // the deprecated -o table or -o wide
-		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
-	}
-	// The search for what has damaged a file may take seconds, so it runs only for people, and only for a few files.
-	if format == report.Text && areFewFiles(reader, paths) {
-		how.diagnose, err = new(diagnosisFlags).newDiagnoser(cmd, o.patience(), reader, opts)
-		if err != nil {
-			return err
-		}
-	}
-	return o.judgeAll(cmd, reader, paths, verdicts, how)
-}
-
-// fileOptions returns the options for printing the answers for single files. An answer may suggest a command, which
-// must repeat some of the user's flags, and those are put into the field Asked. releases are the kubelet releases that
-// the user asked about.
-func (o *verifyOptions) fileOptions(cmd *cobra.Command, releases []string) report.Options {
+// fileOptions returns the options for printing the answers to q. An answer may suggest a command, which must repeat some
+// of the user's flags, and those are put into the field Asked.
+func (o *verifyOptions) fileOptions(cmd *cobra.Command, q judgement.Question) report.Options {
 	show := o.reportOptions()
-	show.Root = o.root
+	show.Root, show.Pod = o.root, q.PodName
 	// For a file that the user may not read, the answer suggests the same command with sudo.
 	show.Asked.Sudo = assess.RepeatPodList(commandWithSudo(cmd), o.pods, nil /* node */, false /* runsOnNode */)
-	show.Asked.Flags = o.flagsForSuggestedFix()
-	// ckpt fix accepts --kubelet only with one release, whose start ckpt can simulate. The error only means that some
-	// release cannot be simulated. known is then empty, and the suggested command gets no --kubelet.
-	if known, _ := parseSimulatedReleases(releases); len(known) == 1 {
-		show.Asked.Release = known[0]
-	}
+	show.Asked.Flags = o.flagsForSuggestedFix(q.Gates)
+	show.Asked.Release = judgement.FixRelease(q.Releases)
 	return show
 }
 
 // flagsForSuggestedFix returns the user's flags that a suggested ckpt fix must repeat to see the same node and pods. It
-// leaves out --root, which package report adds itself.
-func (o *verifyOptions) flagsForSuggestedFix() string {
+// leaves out --root, which package report adds itself. gates may include those of --set, which ckpt fix does not have.
+func (o *verifyOptions) flagsForSuggestedFix(gates map[string]bool) string {
 	withoutRoot := o.nodeFlags
 	withoutRoot.root = ""
+	for name, on := range sorted.All(gates) {
+		withoutRoot.gates = collections.AppendUnique(slices.Clip(withoutRoot.gates), name+"="+strconv.FormatBool(on))
+	}
 	flags := withoutRoot.sameNodeArgs()
 	if o.pods == input.Stdin { // --pods - is not repeated, because it would need a pipe before the command
 		return flags
 	}
 	return assess.RepeatPodList(flags, o.pods, nil /* node */, false /* runsOnNode */)
-}
-
-// areFewFiles reports whether paths stand for at most ten files, so that there is time to diagnose each.
-func areFewFiles(r *input.Reader, paths []string) bool {
-	n := 0
-	for range r.Expand(paths) {
-		n++
-		if n > 10 {
-			return false
-		}
-	}
-	return true
 }

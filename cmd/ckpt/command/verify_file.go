@@ -1,156 +1,211 @@
 package command
 
 import (
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
+	"errors"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// fileNodes assesses state files as part of the nodes in whose directories they lie.
-type fileNodes struct {
-	o   *verifyOptions
-	cmd *cobra.Command
-
-	mu sync.Mutex
-	// where and snap are the node that was read last. One is enough, since the files of a node come one after another.
-	where host.Options
-	snap  *node.Snapshot
-	// skippedNode is set once a flag has kept a file from being judged with its node.
-	skippedNode bool
-	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
-	settings fileSettings
-}
-
-// flagsRuleOutNode reports whether the flags force ckpt to judge files alone, even if they lie on a node. --kind and
-// --policy do, because they apply only to single files. So does a --kubelet release whose start ckpt cannot simulate.
-func (o *verifyOptions) flagsRuleOutNode() bool {
-	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, func(name string) bool {
-		release, err := parseRelease(name)
-		return err == nil && !slices.Contains(startup.Releases(), release)
-	})
-}
-
-// readNodeOf reads the node that a state file belongs to. For example, /host/var/lib/kubelet/cpu_manager_state belongs
-// to the node below /host. The snapshot is kept in n.snap, because the next file is usually from the same node. snap is
-// nil if the file is not in a kubelet's directory, or if the flags say to judge files alone.
-//
-// judgeOnNode is true if the file can be judged as part of that node. It is false, for example, if the kubelet does not
-// use the file, or if the node's configuration and release are both unknown.
-func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
-	at, file, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, name)
-	if !inKubeletDir {
-		return nil, false, nil
+// verifyFiles prints a verdict for each file at paths. A file in a node's kubelet directory is judged as part of that
+// node. The error carries the worst exit code.
+func (o *verifyOptions) verifyFiles(cmd *cobra.Command, paths []string, format report.Format) (err error) {
+	nodes := &fileNodes{o: o, cmd: cmd, cache: new(host.Cache)}
+	flags, err := nodes.flagsForFiles(paths)
+	if err != nil {
+		return err
 	}
-	if n.o.flagsRuleOutNode() {
-		n.skippedNode = true // the user gets a note about this at the end
-		return nil, false, nil
-	}
-	if err := n.loadNode(at.Root); err != nil {
-		return nil, false, err
-	}
-	return n.snap, assess.Covers(n.snap, file), nil
-}
-
-// loadNode makes n.where and n.snap describe the node below root. It does not read the same node twice in a row.
-func (n *fileNodes) loadNode(root string) (err error) {
-	if n.snap != nil && n.where.Root == root {
-		return nil
-	}
-	if n.snap == nil { // parse the flags for the first node; later nodes differ only in their root
-		n.where, err = n.o.nodeOptions(n.cmd)
+	defer nodes.noteWhatWasNotChecked()
+	// The answer for one file on its node reads like the node's own, without the file's name before it.
+	if isPlainText := format == report.Text && o.table == nil; isPlainText && len(paths) == 1 {
+		result, err := nodes.assessFile(paths[0])
 		if err != nil {
 			return err
 		}
-	}
-	n.where.Root = root
-	n.snap, err = host.Read(n.cmd.Context(), n.where)
-	if err != nil {
-		return readError(err)
-	}
-	return nil
-}
-
-// assessFile assesses a state file as part of the node that it lies in. It returns nil for a file that has to be
-// judged alone, and is safe for concurrent use.
-func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	snap, judgeOnNode, err := n.readNodeOf(name)
-	if err != nil {
-		return nil, err
-	}
-	if !judgeOnNode {
-		return nil, nil
-	}
-	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
-	how.File = filepath.Base(name)
-	return n.o.assessInTime(n.cmd, snap, how)
-}
-
-// flagsForFiles returns the flags with which the bytes of each file at paths are judged. Normally these are the user's
-// flags, plus the feature gates of --set.
-//
-// If all files are judged as part of one node, the kubelet releases come from that node. The flags then have only those
-// gates of --gates that affect a state file, because the assessment of the node covers the other gates and --set.
-//
-// As side effects, it reads the node of the first file into n.snap, and sets n.settings.
-func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
-	o := n.o
-	flags := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
-	snap, judgeOnNode, err := n.readNodeOf(paths[0])
-	if err != nil {
-		return nil, err
-	}
-	n.settings, err = o.fileSettings(n.cmd)
-	if err != nil {
-		return nil, err
-	}
-	if judgeOnNode && n.allOnOneNode(paths) {
-		flags.releases = snap.Releases // the snapshot has resolved keywords such as "next" to releases
-		flags.gates = onlyFileGates(o.gates)
-	} else {
-		flags.gates = slices.Concat(o.gates, n.settings.gates)
-	}
-	return flags, nil
-}
-
-// allOnOneNode reports whether all of paths lie in the kubelet's directory of the same node. paths must not be empty.
-func (n *fileNodes) allOnOneNode(paths []string) bool {
-	opts := host.Options{Root: n.o.root}
-	first, _, _ := host.NodeOfFile(opts, paths[0])
-	for _, path := range paths {
-		location, _, inKubeletDir := host.NodeOfFile(opts, path)
-		if !inKubeletDir || location.Root != first.Root {
-			return false
+		if result != nil {
+			err = report.WriteNode(cmd.OutOrStdout(), format, o.nodeAnswer(cmd, result), o.reportOptions())
+			return exitAfterWrite(result.Outcome, err)
 		}
 	}
-	return true
+	reader := o.newReader(cmd)
+	question, err := nodes.question(flags, reader, paths[0])
+	if err != nil {
+		return err
+	}
+	show := o.fileOptions(cmd, question)
+	show.Strict = o.strict
+	out := cmd.OutOrStdout()
+	if o.env.Columns == 0 { // a pipe or a file is faster with a few large writes than with one for each verdict
+		buffered := newDelayed(out)
+		defer func() {
+			if writeErr := buffered.close(); writeErr != nil {
+				err = asUndecided(writeErr)
+			}
+		}()
+		out = buffered
+	}
+	verdicts, err := report.NewPrinter(out, format, show)
+	if err != nil {
+		return err
+	}
+	how := judgeOptions{question: question, strict: o.strict, onNode: nodes.assessFile}
+	if o.table != nil { // the deprecated -o table or -o wide
+		return o.judgeAll(cmd, reader, paths, o.table.withHeader(out), how)
+	}
+	if format != report.Prom && format != report.NPD { // these show neither a cause nor a fix
+		how.search = searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
+	}
+	return o.judgeAll(cmd, reader, paths, verdicts, how)
 }
 
-// onlyFileGates returns those values of --gates, such as Name=true, whose feature gate affects a state file.
-func onlyFileGates(gates []string) (kept []string) {
-	for _, gate := range gates {
-		name, _, _ := strings.Cut(gate, "=")
-		if slices.Contains(gateNames(), name) {
-			kept = append(kept, gate)
+// judgeOptions say how files are judged.
+type judgeOptions struct {
+	question judgement.Question // without a name and a search
+	// search looks for the cause of a file's damage. It may be nil.
+	search judgement.Search
+	strict bool // a warning makes a file bad
+	// explains is set by ckpt explain. Every damaged file is then searched, and a log is scanned in full.
+	explains bool
+	// judgeLogs gives exit code 1 to a log that shows a fault.
+	judgeLogs bool
+	// onNode assesses a file as part of its node. If it is nil, every file is judged alone.
+	onNode func(name string) (*assess.Result, error)
+}
+
+// maxSearches is the number of damaged files that one ckpt verify searches, because each search may take seconds.
+const maxSearches = 20
+
+// judgeAll judges the files at paths, including those within directories, and prints each with p as soon as it is
+// judged. Its error carries the worst exit code of any file.
+func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, p printer, how judgeOptions) error {
+	code := assess.Good
+	status := newProgress(o.env, "files", fractionDone(r.Expand(paths)))
+	searches := 0
+	var interrupted error
+	for item, err := range inOrder(cmd.Context(), r.Expand(paths), workerCount(), how.judgeItem) {
+		f := item.file
+		// The searches run one by one. That bounds their memory, and makes it predictable which files are searched.
+		if err == nil && item.toSearch != nil && (searches < maxSearches || how.explains) {
+			f = how.judgeContent(f.Name, item.toSearch, f.OnNode, how.search)
+			if len(f.Explanations) > 0 {
+				searches++
+			}
+			err = cmd.Context().Err()
+		}
+		if err != nil {
+			interrupted = err // returned only after p is closed, so that JSON output stays valid
+			break
+		}
+		code = assess.Worse(code, f.Outcome(how.strict))
+		logShowsFault := f.Log != nil && report.LogOutcome(f.Log) == assess.Bad
+		if how.judgeLogs && logShowsFault {
+			code = exitBad
+		}
+		status.clearLine()
+		if err := p.File(f); err != nil {
+			return asUndecided(err)
+		}
+		status.advance()
+	}
+	status.clearLine()
+	if err := p.Close(); err != nil {
+		return asUndecided(err)
+	}
+	if interrupted != nil {
+		return interrupted
+	}
+	return exitWith(code)
+}
+
+// judgedItem is a file that was judged without a search. toSearch has its bytes if a search may find out more.
+type judgedItem struct {
+	file     report.File
+	toSearch []byte
+}
+
+// judgeItem reads one file and judges it, on its node if it has one. A read error is recorded in the result.
+func (how judgeOptions) judgeItem(w *worker, item input.Item) judgedItem {
+	content, err := item.Load(w.buf)
+	w.buf = content.Bytes // the worker reuses the buffer for its next file
+	var onNode *assess.Result
+	if err == nil && how.onNode != nil {
+		onNode, err = how.onNode(item.Name)
+	}
+	if err != nil {
+		f := report.File{Name: item.Name}
+		f.Verdict, f.Failure = unreadableVerdict(item.Name, err, how.question.Options)
+		// If the file is too large, content still has its start. That is enough to say that the file is a log, but not to
+		// draw conclusions from the log.
+		if !how.judgeLogs {
+			f.Log = scanLog(content.Bytes)
+		}
+		return judgedItem{file: f}
+	}
+	result := judgedItem{file: how.judgeContent(item.Name, content.Bytes, onNode, nil /* search */)}
+	if result.file.Details.NeedsSearch && how.search != nil && (onNode == nil || how.explains) {
+		result.toSearch, w.buf = orEmpty(content.Bytes), nil
+	}
+	return result
+}
+
+// judgeContent judges the bytes of the named file. onNode is the answer of the file's node, or nil.
+func (how judgeOptions) judgeContent(name string, blob []byte, onNode *assess.Result, search judgement.Search) report.File {
+	q := how.question
+	q.Name, q.Search = name, search
+	if onNode != nil { // the node's answer covers --set and the other flags
+		q.Policies, q.Unchecked = nil, nil
+	}
+	judged := judgement.Of(blob, q)
+	f := reportOfFile(judged, blob)
+	f.OnNode = onNode
+
+	// Text that is no state file may be a log, and a pasted file may come with lines of a log.
+	isUnrecognised := f.Verdict.Kind == kubelet.Unknown && f.Driver == nil && f.StateFile == nil
+	switch {
+	case how.explains && (isUnrecognised || f.Pasted != nil || f.Readable != nil):
+		f.Log = scanLog(blob)
+	case isUnrecognised: // the start is enough to recognise a log
+		f.Log = scanLog(blob[:min(len(blob), input.HeadSize)])
+	}
+	if isUnrecognised && f.Log != nil && len(f.Verdict.Findings) > 0 {
+		f.Verdict.Findings[0].Hint = "the file is a log or a list of events; run ckpt explain"
+	}
+	return f
+}
+
+// reportOfFile converts the judgement of blob to the form that package report prints.
+func reportOfFile(judged judgement.File, blob []byte) report.File {
+	f := report.File{Name: judged.Name, Driver: judged.Driver, Explanations: judged.Explanations, Readable: judged.Readable}
+	if judged.IsProgramState {
+		f.CheckState(blob) // lists the file's versions
+	}
+	f.Verdict, f.Details = judged.Verdict, judged.Details
+	for _, inner := range judged.Pasted {
+		f.Pasted = append(f.Pasted, reportOfFile(inner, nil))
+	}
+	return f
+}
+
+// unreadableVerdict returns the verdict of a file that could not be read, and the reason.
+func unreadableVerdict(name string, err error, opts kubelet.Options) (kubelet.Verdict, *report.Failure) {
+	v := kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateUnreadable}
+	fail := &report.Failure{Reason: string(input.IO), Message: err.Error()}
+	if e, ok := errors.AsType[*input.Error](err); ok {
+		fail.Reason, fail.Message = string(e.Reason), e.Message
+		switch e.Reason {
+		case input.Missing, input.DanglingLink:
+			v.State = kubelet.StateMissing
+		case input.Directory, input.NoFiles:
+			// A directory may have taken the place of a state file. Its name then shows which kind of file the kubelet expects.
+			opts.FileName = name
+			v = kubelet.JudgeDirectory(opts)
 		}
 	}
-	return kept
-}
-
-// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.
-func (n *fileNodes) noteWhatWasNotChecked() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.skippedNode {
-		printNote(n.cmd, "the files were not checked against their node, because of --kind, --policy or a release that ckpt does not simulate")
-	}
+	return v, fail
 }

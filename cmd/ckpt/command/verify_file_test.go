@@ -58,7 +58,8 @@ func TestLooseFileIgnoresNoFlag(t *testing.T) {
 		{"--set noSuchField=1", exitUsage, "noSuchField"},
 		{"--set policy", exitUsage, "FIELD=VALUE"},
 		{"--policy BestEffort", exitUndecided, "--policy BestEffort cannot be checked"},
-		{"--machine m.json --pods p.json", exitUndecided, "--machine and --pods cannot be checked"},
+		{"--machine m.json --pods p.json", exitUndecided, "but --machine cannot be checked"},
+		{"--pods p.json", exitGood, "pods are shown by UID"},
 	} {
 		code, out, errs := run(0, nil, append([]string{"verify", file}, strings.Fields(test.flags)...)...)
 		if code != test.code || !strings.Contains(out+errs, test.says) {

@@ -9,13 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/sorted"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // fileSettings says what the flags about a node mean for a file that is checked without one. A flag either changes how
@@ -54,11 +52,7 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 		}
 		s.add(name, value)
 	}
-	nodeOnly := []string{"config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"}
-	if cmd.Name() == "verify" { // explain can use --pods without a node, for the names of pods
-		nodeOnly = append(nodeOnly, "pods")
-	}
-	for _, name := range nodeOnly {
+	for _, name := range []string{"config", "config-dir", "kubelet-flags", "machine", "sysfs", "procfs"} {
 		if cmd.Flags().Changed(name) {
 			s.needNode = append(s.needNode, "--"+name)
 		}
@@ -70,14 +64,14 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 // files of its manager, unless it contradicts --policy. A feature gate applies if it affects a state file. Any other
 // setting can be checked only on a node, and goes into s.needNode.
 func (s *fileSettings) add(name, value string) {
-	// kind is the kind of state file whose policy this setting chooses. For any other setting, policiesOf[kind] is empty.
+	// kind is the kind of state file whose policy this setting chooses. For any other setting, judgement.PoliciesOf[kind] is empty.
 	kind := policySettings[name]
 	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)
 	gate, isGate := strings.CutPrefix(name, "featureGates.")
 	_, parseErr := strconv.ParseBool(value)
 	isBool := parseErr == nil
 	switch {
-	case slices.Contains(policiesOf[kind], value) && agreesWithPolicyFlag:
+	case slices.Contains(judgement.PoliciesOf[kind], value) && agreesWithPolicyFlag:
 		s.policies[kind], s.policyFlags[kind] = value, "--set "+name
 	case isGate && checkFileGate(gate) == nil && isBool:
 		s.gates = append(s.gates, gate+"="+value)
@@ -86,29 +80,19 @@ func (s *fileSettings) add(name, value string) {
 	}
 }
 
-// reportUnchecked adds a finding to f that names the flags that had no effect on its verdict. For example, --machine
-// means nothing for a file without its node, and a memory manager policy means nothing for a CPU state file. Without
-// the finding, the user would think that those flags had been checked.
-//
-// It does nothing for a file that was judged on its node, where all flags apply, or for a file that was not recognised.
-func (s *fileSettings) reportUnchecked(f *report.File) {
-	kind := f.Verdict.Kind
-	isRecognised := kind != kubelet.Unknown || f.Driver != nil || f.StateFile != nil
-	if f.OnNode != nil || !isRecognised {
-		return
-	}
+// unchecked returns the flags that have no effect on the verdict of a file of this kind. For example, --machine means
+// nothing for a file without its node, and a memory manager policy means nothing for a CPU state file.
+func (s *fileSettings) unchecked(kind kubelet.Kind) []string {
 	unchecked := slices.Clone(s.needNode)
 	for kindOfFlag, flag := range sorted.All(s.policyFlags) { // the policies that were given with --set
 		if kindOfFlag != kind {
 			unchecked = append(unchecked, flag)
 		}
 	}
-	kindHasPolicies := policiesOf[kind] != nil
-	isPolicyOfOtherKind := s.policy != "" && kindHasPolicies && policyAsSpelledBy(s.policy, kind) == ""
+	kindHasPolicies := judgement.PoliciesOf[kind] != nil
+	isPolicyOfOtherKind := s.policy != "" && kindHasPolicies && judgement.PolicyAsSpelledBy(s.policy, kind) == ""
 	if isPolicyOfOtherKind {
 		unchecked = append(unchecked, "--policy "+s.policy)
 	}
-	if len(unchecked) > 0 {
-		f.Verdict.Findings = append(f.Verdict.Findings, finding.NeedsNode.At("" /* path */, words.And(unchecked...)))
-	}
+	return unchecked
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -190,7 +190,7 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 func describeFieldChanges(changes []kubelet.Change, showSecrets bool) (lines []string) {
 	for _, c := range output.MaskChanges(changes, showSecrets) {
 		if isOfNUMANode := strings.HasPrefix(c.Path, "machineState["); isOfNUMANode {
-			lines = append(lines, fileanswer.FieldChange(c.Path, c.Old, c.New))
+			lines = append(lines, edits.File{Kind: kubelet.Memory}.Change(c))
 		} else {
 			lines = append(lines, formatChange(c.Path, c.Old, c.New))
 		}

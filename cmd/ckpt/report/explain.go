@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -116,7 +117,7 @@ func (f File) intactEntries(o Options) string {
 	var pods []string
 	// The first explanation is the best one.
 	for _, path := range f.Explanations[0].Whole { // the paths of the entries that end before the cut
-		if uid := fileanswer.PodOf(path); uid != "" {
+		if uid := edits.PodOf(path); uid != "" {
 			pods = collections.AppendUnique(pods, o.podName(uid))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -36,7 +37,12 @@ type File struct {
 	LogNode *Explained
 	// OnNode is set if the file was checked as part of its node. That result then decides the outcome.
 	OnNode *assess.Result
+
+	fromCommand
 }
+
+// fromCommand lets package command pass on the rest of a file's judgement. It is not for other programs.
+type fromCommand struct{ Details judgement.Details }
 
 // Failure is why a file could not be judged.
 type Failure struct {

@@ -8,6 +8,8 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -20,7 +22,7 @@ func (f File) Sentence() (page.Style, string) {
 // Cause puts the explanation e of a broken file of this kind into words, such as "the CPUs of container worker in pod
 // prod/dpdk-7x changed from 8,10,12 to 8,10,13". pod gives the name of a pod by its UID, or "".
 func Cause(e kubelet.Explanation, kind kubelet.Kind, pod func(uid string) string) string {
-	return fileanswer.Cause(e, kind, pod)
+	return edits.File{Kind: kind, PodName: pod}.Cause(e)
 }
 
 // detail says how much an answer shows: verify is brief, and explain is detailed.
@@ -30,13 +32,16 @@ const brief, detailed detail = false, true
 
 // facts returns what package fileanswer needs to know about the file, except for the explanations.
 func (f File) facts() *fileanswer.File {
-	facts := &fileanswer.File{Name: f.Name, Verdict: f.Verdict, Driver: f.Driver, State: f.StateFile.summary(), IsLog: f.isOnlyALog()}
+	facts := &fileanswer.File{State: f.StateFile.summary(), IsLog: f.isOnlyALog(), OnNode: f.OnNode != nil}
+	facts.File = judgement.File{
+		Name: f.Name, Verdict: f.Verdict, Driver: f.Driver, IsProgramState: f.StateFile != nil, Readable: f.Readable, Details: f.Details,
+	}
 	facts.FitsNode = f.OnNode != nil && f.OnNode.Outcome == assess.Good
 	if f.Failure != nil {
 		facts.ReadError, facts.ReadReason = f.Failure.Message, f.Failure.Reason
 	}
-	if f.Readable != nil {
-		facts.PartOf = f.Readable.Kind
+	for _, inner := range f.Pasted {
+		facts.Pasted = append(facts.Pasted, inner.facts().File)
 	}
 	return facts
 }
@@ -87,6 +92,9 @@ func answerRows(a *fileanswer.Answer) (rows output.Rows) {
 		} else {
 			rows = append(rows, row)
 		}
+		if row.Label == "fix" {
+			rows.Add("or", a.KeepEdit)
+		}
 	}
 	return rows
 }
@@ -112,6 +120,8 @@ type textPrinter struct {
 	o Options
 	// generalSteps are the next steps that apply to many files, and have already been printed.
 	generalSteps map[string]bool
+	// lastSentence is the previous file's sentence.
+	lastSentence string
 }
 
 // addFile writes the answer for the file, or its node's answer if it was checked on a node. A next step that is the
@@ -119,6 +129,7 @@ type textPrinter struct {
 func (t *textPrinter) addFile(f File) error {
 	p := t.o.newPage()
 	if f.OnNode != nil {
+		t.lastSentence = ""
 		f.writeNodeAnswer(p)
 		return writePage(t.w, p)
 	}
@@ -128,6 +139,11 @@ func (t *textPrinter) addFile(f File) error {
 		a.Next = ""
 	case a.NextIsGeneral:
 		t.generalSteps[a.Next] = true
+	}
+	isRepeated := a.Valid && a.Sentence == t.lastSentence
+	t.lastSentence = a.Sentence
+	if isRepeated && t.o.Width > 0 && f.Verdict.Kind != kubelet.Unknown { // without a terminal, each line must stand alone
+		a.Sentence = " is valid too, for the same kubelets."
 	}
 	p.Answer(styleOf(&a), f.firstLine(&a), answerRows(&a)...)
 	return writePage(t.w, p)

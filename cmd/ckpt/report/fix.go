@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
@@ -154,13 +153,9 @@ func (f *Fix) writeWithoutPlan(w io.Writer, node *assess.Fix, o Options) error {
 // plan. Any other file gets a sentence of its own on p. node is nil for a fix of single files.
 func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o Options) {
 	for _, c := range f.Files {
-		cannotBeFixed := c.Left != "" // Left says what is wrong with the file
 		switch {
-		case cannotBeFixed && c.Foreign: // it is not a state file, so a fix on the node would not help either
-			p.Answer(page.Bad, c.File+" is "+c.Left+".")
-		case cannotBeFixed:
-			next := "to repair or replace the file" + fileanswer.AsksFirst + ", run on the node: sudo ckpt fix" + o.kubeletFlag()
-			p.Answer(page.Bad, c.File+" is "+c.Left+".", page.Row{Label: "next", Text: next})
+		case c.Left != "":
+			c.writeRefusal(p, o)
 		case f.Undo && c.New == nil:
 			rows.Add("change", c.File+": delete the file, because it did not exist before the last fix")
 		case f.Undo:
@@ -176,6 +171,21 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 	if f.Undo && len(f.Files) > 0 {
 		rows.Add("note", "the problems that the last fix repaired will return, so the kubelet may not start")
 	}
+}
+
+// writeRefusal says why a single file cannot be fixed, and what to do instead.
+func (c *Fixed) writeRefusal(p *page.Page, o Options) {
+	refusal := cmp.Or(c.Refusal, &remedy.Refusal{Condition: c.Left})
+	var rows output.Rows
+	rows.Add("cause", refusal.Cause)
+	if len(refusal.WayOut) > 0 {
+		rows.Add("next", refusal.WayOut[0])
+		rows.Add("then", refusal.WayOut[1:]...)
+	} else if !c.Foreign { // a fix on the node repairs only the kubelet's files
+		rows.Add("next", "to repair the file, run on the node: sudo ckpt fix"+o.kubeletFlag())
+	}
+	rows.Add("or", refusal.Alternative)
+	p.Answer(page.Bad, c.File+" is "+refusal.Condition+".", rows...)
 }
 
 // addChangeRows adds the rows for the change to one of a node's files: what changes, and what that is based on. If the
@@ -213,6 +223,8 @@ func (c *Fixed) stepRows(prefix string) (rows output.Rows) {
 // no pod is called safe.
 func (c *Fixed) basisLabel(step remedy.Step) string {
 	switch {
+	case step.Does == remedy.Reseal:
+		return "note"
 	case !c.Lossy():
 		return "safe"
 	case step.Evidence != nil: // the row counts where the step's assignments come from

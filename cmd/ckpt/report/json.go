@@ -71,6 +71,7 @@ func fileObjectOf(f File, o Options) fileObject {
 	} else {
 		// Even ckpt explain gets the brief answer here. Its JSON has the details, such as the checksums, in other fields.
 		ofFile := f.answer(o, brief)
+		ofFile.Next = cmp.Or(ofFile.Next, ofFile.KeepEdit)
 		obj.Answer, advice = f.firstLine(&ofFile), &ofFile.Answer
 	}
 	obj.Outcome = f.Outcome(o.Strict).String()

@@ -47,6 +47,8 @@ type Plan struct {
 	// has accepted the loss.
 	Harm    error
 	Outlook Outlook
+	// FilesOutcome is what ckpt verify says about named files after the fix.
+	FilesOutcome assess.Outcome
 	// OtherRelease is set if the files are for a kubelet that is not installed yet.
 	OtherRelease bool
 	// Live is set if pods were running when the plan was made. Their containers may change, so writeFiles plans again,

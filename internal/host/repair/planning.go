@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -171,51 +168,22 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 // the node, ckpt cannot check what a start of the kubelet would do to pods, and the plan's Harm says so.
 func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 
-// AddFile adds the fix of one state file to the plan. blob is the file's content, and path is its path on the node at root.
-// The fix undoes damage, and converts the file for releases if any are given.
-//
-// If there is no fix, the file is still listed in p.Items. The item's field Left then says what remains wrong with it, if
-// anything.
-func (p *Plan) AddFile(ctx context.Context, root, path string, blob []byte, releases []string) error {
-	change := remedy.FindForFile(ctx, filepath.Base(path), blob, releases)
-	if change == nil {
-		p.Items = append(p.Items, unchangedItem(path, blob, releases))
+// AddFile adds the change of one file to the plan. change.File is the file's path on the node at root. A change without
+// steps is only listed. foreign says that the file is not a state file of the kubelet.
+func (p *Plan) AddFile(root string, change remedy.Change, foreign bool) error {
+	if change.Steps == nil {
+		item := Item{Change: change, Foreign: foreign}
+		if r := change.Refusal; r != nil {
+			item.Left = strings.TrimSuffix(r.Condition+": "+r.Cause, ": ")
+		}
+		p.Items = append(p.Items, item)
 		return nil
 	}
-	change.File = path
-	if err := p.addChange(root, path, *change); err != nil {
+	if err := p.addChange(root, change.File, change); err != nil {
 		return err
 	}
 	p.Dir = filepath.Dir(p.Files[0].Path) // the log is kept beside the first file
 	return nil
-}
-
-// unchangedItem returns the line of a plan for a file that has no fix. blob is the file's content, and releases are the
-// kubelet releases that it was to be converted for, if any. The item's field Left says what remains wrong with the file, and
-// is empty if nothing does.
-func unchangedItem(path string, blob []byte, releases []string) Item {
-	item := Item{Change: remedy.Change{File: path}}
-	report := kubelet.Judge(blob, kubelet.Options{FileName: path, Releases: releases})
-	// A foreign file is not a kubelet's state file at all.
-	item.Foreign = slices.ContainsFunc(report.Findings, func(f kubelet.Finding) bool { return f.Code == finding.NotACheckpoint.Code })
-	if format.IsCorruptOrDamaged(report.State) {
-		item.Left = string(report.State) + ", and could not be restored"
-		return item
-	}
-	if len(releases) > 0 {
-		notAccepted := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted }
-		if i := slices.IndexFunc(report.Kubelets, notAccepted); i >= 0 {
-			item.Left = "from another release, and contains data that kubelet " + report.Kubelets[i].Release + " does not support"
-		}
-		return item
-	}
-	for _, f := range report.Findings {
-		if f.Severity == kubelet.SeverityError {
-			item.Left = "left as it is: " + f.Message
-			break
-		}
-	}
-	return item
 }
 
 // Undo returns a plan that takes back the last fix on the node that opts describes. If onlyPath is "", the plan covers all

@@ -144,8 +144,8 @@ func riskyRestartAdvice(after *assess.Result) string {
 // Outcome returns the job's result, from which the exit code is derived; err is the error that ended the job, if any. Bad
 // means that something is known to be wrong or still to be done, and Unknown that ckpt could not find out.
 //
-// If the job itself has left no problem, the result is normally the assessment of the node with the new files. A plan
-// without such an assessment, as for single files or an undo, then counts as Good.
+// If the job itself has left no problem, the result is normally the assessment of the node with the new files. A plan for
+// single files has the outcome of those files, and an undo counts as Good.
 func (j *Job) Outcome(err error) assess.Outcome {
 	dryRunFoundWork := j.DryRun && j.Needed()
 	// A dry run applies nothing, so its error comes from Prepare. It shows that a real fix would not go ahead.
@@ -160,7 +160,7 @@ func (j *Job) Outcome(err error) assess.Outcome {
 		return assess.Bad
 	}
 	if j.Plan.Assessment == nil { // the plan is not for a whole node
-		return assess.Good
+		return j.Plan.FilesOutcome
 	}
 	after := j.Plan.Assessment.After
 	if j.Applied.Written && after.DoubtsOnlyPendingPods() {

@@ -248,7 +248,7 @@ func (Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node) (
 	case len(s.Pods) > 0 && to.Name == "v2":
 		return &State{Containers: collections.MapValues(s.Pods, containerResources)}, nil
 	case !isEmpty: // only conversions from or to v1 are left
-		return nil, fmt.Errorf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)
+		return nil, &format.LossError{Text: fmt.Sprintf("allocated/%s and allocated/%s record different facts about a container", to.Name, from.Name)}
 	}
 	return &State{}, nil
 }

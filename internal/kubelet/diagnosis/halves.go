@@ -125,23 +125,45 @@ func (e *explainer) explainByOtherHalf(versions []Version) {
 }
 
 // proposeDataFromLegacy assumes that the copy of the state for older kubelets is intact. It tests whether the copy for
-// newer kubelets, or its checksum, was damaged. It reports whether it has recorded an explanation.
+// newer kubelets was damaged. It reports whether it has recorded an explanation.
 func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
 	const evidence = "the copy for older kubelets is intact and still has the original content"
 	// The newer copy repeats the members of the older one, and may have more. Rebuild it with those extra members and
 	// without them, because they may be the result of the damage.
 	withExtraMembers := "{" + joinMembers(h.legacyMembers, h.dataOnlyMembers) + "}"
 	sameAsLegacy := "{" + h.legacyMembers + "}"
+	propose := e.proposeIfAllSumsMatch
+	if h.legacySum == "0" { // the newer checksum alone can confirm the content
+		propose = e.proposeOriginal
+	}
 	for _, data := range []string{withExtraMembers, sameAsLegacy} {
 		rebuilt := h
 		rebuilt.data = data
 		// The rebuilt file can be tested only if the stored checksum of the newer copy was found.
-		if h.dataSum != "" && e.proposeIfAllSumsMatch(rebuilt.file(), evidence) {
+		if h.dataSum != "" && propose(rebuilt.file(), evidence) {
 			return true
 		}
 	}
-	// If the copies agree, only the stored checksum can be damaged.
-	return h.data == sameAsLegacy && e.proposeResealed(h, decidingSumIndex, "both copies of the state have the same content")
+	return false
+}
+
+// explainAgreeingHalves suspects the stored checksum of the newer copy, if that copy only repeats the intact older one.
+// That is no proof: the file looks the same after the members that only the newer copy has were removed. It reports
+// whether it has recorded an explanation. e.found must be empty.
+func (e *explainer) explainAgreeingHalves(versions []Version) bool {
+	for _, v := range versions {
+		h, ok := halvesOf(e.blob, v)
+		if !ok || h.data != "{"+h.legacyMembers+"}" {
+			continue
+		}
+		if e.proposeResealed(h, decidingSumIndex, "both copies of the state have the same content") {
+			x := &e.found[0]
+			x.Kind, x.Path, x.Confidence = KindValue, v.Fields[decidingSumIndex], Possible
+			x.Text = "the stored checksum was changed, or data that only newer kubelets read was removed"
+			return true
+		}
+	}
+	return false
 }
 
 // proposeLegacyFromData assumes that the copy of the state for newer kubelets is intact. It tests whether the copy for
@@ -211,6 +233,12 @@ func (e *explainer) proposeIfAllSumsMatch(original []byte, evidence string) bool
 // proposeResealed recomputes one of the two checksums in h, the one at sumIndex. If both checksums of the resulting file
 // match, it records that file as the original and returns true. evidence tells the user why that is credible.
 func (e *explainer) proposeResealed(h twoHalves, sumIndex int, evidence string) bool {
+	resealed := e.resealed(h, sumIndex)
+	return resealed != nil && e.proposeIfAllSumsMatch(resealed, evidence)
+}
+
+// resealed returns the file h with a computed checksum at sumIndex, or nil if h does not decode.
+func (e *explainer) resealed(h twoHalves, sumIndex int) []byte {
 	for _, v := range e.core.Read(h.file()) {
 		if v.Type != h.version.Type || sumIndex >= len(v.Sums) {
 			continue
@@ -221,19 +249,20 @@ func (e *explainer) proposeResealed(h twoHalves, sumIndex int, evidence string) 
 		} else {
 			h.legacySum = sum
 		}
-		return e.proposeIfAllSumsMatch(h.file(), evidence)
+		return h.file()
 	}
-	return false
+	return nil
 }
 
-// repairLegacyHalf rebuilds a file's copy of the state for older kubelets from its intact copy for newer ones. If both
-// stored checksums then match, it returns the rebuilt file and true. Otherwise it returns blob and false.
+// repairLegacyHalf rebuilds a file's copy of the state for older kubelets, and its checksum, from the intact copy for
+// newer ones. The newer copy's checksum covers all of that content. If this fails, it returns blob and false.
 func (e *explainer) repairLegacyHalf(blob []byte) (repaired []byte, ok bool) {
 	for _, v := range e.core.Read(blob) {
 		if h, ok := halvesOf(blob, v); ok && h.dataParses {
-			h.legacyMembers = h.sharedMembers
-			if _, allSumsMatch := e.core.Good(h.file()); allSumsMatch {
-				return h.file(), true
+			h.legacyMembers, h.legacySum = h.sharedMembers, "0"
+			repaired = e.resealed(h, legacySumIndex)
+			if _, allSumsMatch := e.core.Good(repaired); allSumsMatch {
+				return repaired, true
 			}
 		}
 	}

@@ -23,6 +23,9 @@ import (
 // explainUnknown describes the damage of a file for which no rule has found a cause. e.found must be empty.
 func (e *explainer) explainUnknown(versions []Version) {
 	const notReconstructed = "could not reconstruct a valid file"
+	if e.explainAgreeingHalves(versions) {
+		return
+	}
 	if fault := jsonfault.Find(e.blob); fault != nil {
 		e.explainTruncation(versions, fault)
 		if len(e.found) == 0 {

@@ -15,7 +15,7 @@ func (k Kind) Convert(s *State, from, to *format.Version[State], _ *format.Node)
 		return s, nil
 	}
 	if len(s.Claims)+len(s.ClaimInfoStateList) > 0 {
-		return nil, fmt.Errorf("dra/%s and dra/%s record different facts about a claim", to.Name, from.Name)
+		return nil, &format.LossError{Text: fmt.Sprintf("dra/%s and dra/%s record different facts about a claim", to.Name, from.Name)}
 	}
 	empty, _ := k.Approximate(s, from, to) // a state without claims has no gaps
 	return empty, nil

@@ -2,7 +2,10 @@
 // containers: one row for each, with its code, severity, message and hint.
 package finding
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Severity says how serious a finding is. Only Error makes a file bad.
 type Severity string
@@ -62,4 +65,24 @@ func (r Row) Hinting(hint string) Row {
 func (r Row) As(s Severity) Row {
 	r.Severity = s
 	return r
+}
+
+// First returns the first of the findings that has the code of one of the rows, or nil.
+func First(findings []Finding, rows ...Row) *Finding {
+	for i, f := range findings {
+		if slices.ContainsFunc(rows, func(r Row) bool { return r.Code == f.Code }) {
+			return &findings[i]
+		}
+	}
+	return nil
+}
+
+// FirstOfSeverity returns the first of the findings that has this severity, or nil.
+func FirstOfSeverity(findings []Finding, severity Severity) *Finding {
+	for i, f := range findings {
+		if f.Severity == severity {
+			return &findings[i]
+		}
+	}
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checksum"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -113,6 +114,11 @@ func (j *judging[S]) restore(g *Generation[S], k release.Kubelet, canonical *S, 
 		return
 	}
 	result.Lost = j.kind.Lost(canonical, restored)
+	if !j.sumMatches { // a kubelet that reads the older copy loses nothing by missing the damage in the newer one
+		for _, member := range j.differing {
+			result.Lost = slices.DeleteFunc(result.Lost, func(path string) bool { return strings.HasPrefix(path, member) })
+		}
+	}
 	if len(result.Lost) == 0 {
 		// The kubelet restores everything, so its state has the same faults as the file. But an older kubelet reads its own
 		// copy of the state, which may have further entries.

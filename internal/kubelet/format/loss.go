@@ -105,3 +105,11 @@ func Contradiction(path, legacy, data string) Loss {
 		"the copy for kubelets 1.36 and earlier has %s here, but the converted file uses the copy for newer kubelets, which has %s",
 		short(legacy), short(data))}
 }
+
+// LossError is the error of a conversion that would lose data.
+type LossError struct {
+	Text  string
+	Paths []string // where the data is; nil if no entry can be converted
+}
+
+func (e *LossError) Error() string { return e.Text }

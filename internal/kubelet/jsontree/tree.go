@@ -328,3 +328,18 @@ func Quote(s string) string {
 	b, _ := json.Marshal(s) // encoding a string cannot fail
 	return string(b)
 }
+
+// WithNumber returns a JSON object in which the named member has this value. The rest of the text stays as it is. A
+// missing member is added at the end, unless the object is empty.
+func WithNumber(object []byte, name string, value uint64) []byte {
+	top, digits := Parse(object, nil).Top(), strconv.FormatUint(value, 10)
+	for _, n := range slices.Backward(top.Parts) {
+		if strings.EqualFold(n.Name, name) {
+			return slices.Concat(object[:n.From], []byte(digits), object[n.To:])
+		}
+	}
+	if len(top.Parts) == 0 {
+		return object
+	}
+	return slices.Concat(object[:top.To-1], []byte(","+Quote(name)+":"+digits), object[top.To-1:])
+}

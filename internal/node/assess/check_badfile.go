@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
@@ -54,12 +55,11 @@ func (ch badFileCheck) describeFault(p problem.Problem) (headline, cause string)
 // describeDamage is for a state file that looks damaged. The wording is cautious if a field that ckpt does not know may
 // explain the wrong checksum.
 func (ch badFileCheck) describeDamage(p problem.Problem) (headline, cause string) {
-	damage := ch.damageCause(p)
 	if field := ch.unverifiableField(p.File); field != "" {
 		return p.File + " cannot be verified",
 			"the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
 	}
-	return p.File + " is " + string(p.Cause), damage
+	return p.File + " is " + string(p.Cause), ch.damageCause(p)
 }
 
 // candidates returns the possible solutions for a state file that the kubelet refuses or ignores. They are normally the
@@ -140,11 +140,9 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	// step.Undone is the diagnosis of the damage that the step undoes.
 	case step.Undone.Kind == kubelet.KindTrailing:
 		return "the file has extra data at its end, possibly left from an older version after a power loss"
-	case len(step.Changes) == 1 && step.Edits() != nil: // only one value was damaged, and it can be shown
-		edit := step.Edits()[0]
-		return "in the file, " + withPodNames(ch.Node, edit.Subject) + " changed from " + edit.Original + " to " + edit.Damaged
 	}
-	return step.Undone.Text
+	file := edits.File{Kind: kubelet.KindOfName(p.File), PodName: ch.Node.PodName}
+	return edits.Place(*step.Undone) + file.Cause(*step.Undone)
 }
 
 // unverifiableField returns the name of a field in the file that ckpt does not know, and that may be why its checksum

@@ -1,12 +1,16 @@
 package remedy
 
 import (
+	"slices"
 	"strings"
 
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -19,7 +23,7 @@ func (s *Step) describe(file string, releases []string) string {
 	}
 	switch s.Does {
 	case Restore:
-		return s.describeRestore()
+		return s.describeRestore(edits.File{Kind: kubelet.KindOfName(file)})
 	case Convert:
 		return "convert it to the format of kubelet " + releases[0]
 	case Rebuild:
@@ -42,21 +46,30 @@ func (s *Step) describe(file string, releases []string) string {
 }
 
 // describeRestore lists the values that are set back, or says in words what is undone.
-func (s *Step) describeRestore() string {
-	switch s.Undone.Kind {
+func (s *Step) describeRestore(file edits.File) string {
+	damage := s.Undone
+	switch damage.Kind {
 	case kubelet.KindTrailing:
 		return "remove the extra data after the end of the JSON"
 	case kubelet.KindTruncated:
 		return "recreate the end that was cut off"
 	}
-	var edits []string
-	for _, e := range s.Edits() {
-		edits = append(edits, "set "+e.Subject+" back from "+e.Damaged+" to "+e.Original)
+	changes := s.Changes
+	if damage.Kind == kubelet.KindValue && len(changes) == 0 {
+		// s.Changes covers neither the checksums nor the copy for older kubelets, so take the value from the diagnosis.
+		changes = []kubelet.Change{{Path: damage.Path, Old: damage.New, New: damage.Old}}
 	}
-	if len(edits) == 0 { // a list of values cannot show this damage
-		return "undo this damage: " + s.Undone.Text
+	if len(changes) == 0 || damage.Kind == kubelet.KindKey || slices.ContainsFunc(changes, cannotBeListed) {
+		return "undo this damage: " + file.Cause(*damage)
 	}
-	return strings.Join(edits, "; ")
+	return strings.Join(collections.MapSlice(changes, file.SetBack), "; ")
+}
+
+// cannotBeListed reports whether the two values of a change would tell a reader nothing.
+func cannotBeListed(c kubelet.Change) bool {
+	isWholeEntry := strings.Contains(c.Old+c.New, "{")
+	isSecret := strings.Contains(c.Old+c.New, secret.Hidden)
+	return isWholeEntry || isSecret || c.Old == c.New // binary data is shown only as its length
 }
 
 // describeCPUAdaptation says which CPUs pods lose by the step, and which CPUs enter or leave the shared pool.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -102,11 +101,8 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 }
 
 // isFaulty reports whether a state file with the content blob would stop the kubelet or cost pods something. It
-// simulates a start with that content, unless nothing of the node is known but this file.
+// simulates a start with that content.
 func (p *planner) isFaulty(file string, blob []byte) bool {
-	if p.fileOnly {
-		return p.isFaultyByItself(file, blob)
-	}
 	files := maps.Clone(p.input.Files)
 	files[file] = blob
 	start, err := p.simulateWith(files)
@@ -114,16 +110,4 @@ func (p *planner) isFaulty(file string, blob []byte) bool {
 		return true
 	}
 	return slices.ContainsFunc(problemSteps(start), func(step startup.Step) bool { return isAboutFile(step, file) })
-}
-
-// isFaultyByItself reports whether a state file with the content blob is faulty, judging by the file alone. It is faulty if it
-// has an error, or if a release that the user has selected does not accept it.
-//
-// The user need not select a release for a single file. A refusal does not count then, since few formats suit every release.
-func (p *planner) isFaultyByItself(file string, blob []byte) bool {
-	verdict := p.verdictOf(file, blob)
-	hasError := slices.ContainsFunc(verdict.Findings, func(f kubelet.Finding) bool { return f.Severity == kubelet.SeverityError })
-	isRefused := slices.ContainsFunc(verdict.Kubelets, func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted })
-	hasSelectedRelease := len(p.input.Releases) > 0
-	return hasError || (hasSelectedRelease && isRefused)
 }

@@ -17,6 +17,7 @@ import (
 // What a remedy does.
 const (
 	Restore = "restore" // undo the damage to the file
+	Reseal  = "reseal"  // keep an edit, and compute new checksums
 	Convert = "convert" // write the file in the format of the selected release
 	Rebuild = "rebuild" // record what the running containers have
 	Adapt   = "adapt"   // adapt the file to the machine or the policy, or complete an interrupted write
@@ -56,6 +57,8 @@ type Change struct {
 	Idle   bool             `json:"idle,omitempty"`
 	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
 	Waiting []string `json:"-"`
+	// Refusal is set instead of Steps for a single file that cannot be fixed.
+	Refusal *Refusal `json:"-"`
 }
 
 // Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has
@@ -245,13 +248,12 @@ var mattersWhenIdle = []string{startup.PodStatusManager, startup.AllocatedPods, 
 type planner struct {
 	ctx         context.Context
 	input       startup.Input
-	fileOnly    bool // input has a single state file, and nothing else of its node
 	restoreOnly bool // the planner may only undo damage
 	// last caches the latest start that simulateWith has simulated, and lastFiles are the state files of that start.
 	last      startup.Result
 	lastFiles startup.Files
 	// restored collects the files of Plan.Restored: each with its damage undone as far as possible, and not adapted to the
-	// node. It is nil if the planner works on a single file.
+	// node.
 	restored startup.Files
 	// mayAdapt is set if files may be adapted to the configuration. That requires a configuration that the kubelet
 	// accepts.
@@ -311,12 +313,8 @@ func isAboutFile(step startup.Step, file string) bool {
 	return !readsSeveralFiles || step.Path == file
 }
 
-// formatGates returns the values of the feature gates that change the format of state files; nil if only a file is
-// known.
+// formatGates returns the values of the feature gates that change the format of state files.
 func (p *planner) formatGates() map[string]bool {
-	if p.fileOnly {
-		return nil
-	}
 	return p.input.Settings().FormatGates()
 }
 

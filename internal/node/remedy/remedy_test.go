@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -309,4 +310,13 @@ func TestFindNeverWrong(t *testing.T) {
 	if t.Logf("%d of %d without a loss", safe, all); safe < all/3 {
 		t.Errorf("only %d of %d without a loss", safe, all)
 	}
+}
+
+func written(t *testing.T, name string) []byte {
+	t.Helper()
+	blob, err := os.ReadFile(filepath.Join("../../../testdata/kubelets", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return blob
 }

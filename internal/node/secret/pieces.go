@@ -33,6 +33,7 @@ var (
 // piece is a part of a state file between two quotes: either the content of a JSON string, or what separates two strings.
 type piece struct {
 	text         []byte
+	start        int    // the offset of text in the file
 	kept         int    // text[:kept] is what a kubelet can have written at this place, and needs no mask
 	messageField string // if text is a protobuf message in base64, the key that it belongs to, such as podList
 }
@@ -74,10 +75,10 @@ func splitAtQuotes(blob []byte) (pieces []piece) {
 	start := 0
 	for _, match := range quote.FindAllIndex(blob, -1) {
 		quoteStart, quoteEnd := match[0], match[1]
-		pieces = append(pieces, piece{text: blob[start:quoteStart]})
+		pieces = append(pieces, piece{text: blob[start:quoteStart], start: start})
 		start = quoteEnd
 	}
-	return append(pieces, piece{text: blob[start:]})
+	return append(pieces, piece{text: blob[start:], start: start})
 }
 
 // position says what a string is in a JSON text, judging by the punctuation around it. In a damaged text, several can apply.

@@ -13,7 +13,7 @@ var groups = [][]string{
 	{"internal/state", "migrate", "checkpoint"},
 	{"internal/kubelet", "checkpoint/kubelet"},
 	{"internal/node"},
-	{"internal/host"},
+	{"internal/host", "internal/judgement"},
 	{"checkpoint/kubelet/preflight", "cmd"},
 	{"internal/testkit", "checkpoint/checkpointtest"},
 }
@@ -21,7 +21,7 @@ var groups = [][]string{
 // Pure packages turn values into values. They import no package that touches the machine.
 var pure = []string{
 	"checksum", "migrate", "internal/collections", "internal/quantity", "internal/recent", "internal/sorted", "internal/text",
-	"internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node",
+	"internal/state", "internal/kubelet", "checkpoint/kubelet", "internal/node", "internal/judgement",
 	"internal/host/launch", "internal/host/shell", "internal/host/sniff", "internal/host/systemd",
 	"cmd/ckpt/page", "cmd/ckpt/report", "cmd/ckpt/internal/output", "cmd/ckpt/internal/fileanswer",
 }

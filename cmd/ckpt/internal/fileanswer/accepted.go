@@ -38,6 +38,9 @@ func (b *builder) describeAccepted() {
 		b.say("is valid: " + MatchingChecksums(&b.Verdict) + ", and " + r.whoCanReadWithoutGates() + b.scopeSuffix())
 	}
 	b.answer.Notes = append(b.answer.Notes, r.notesOnGates()...)
+	if refusal := b.Fix.Refusal; refusal != nil { // the named release loses something, and a conversion cannot prevent that
+		b.addNote(refusal.Cause + "; to avoid the loss, drain the node first")
+	}
 	if r.askedAllReleases {
 		b.adviseOnOtherReleases()
 	}
@@ -84,6 +87,9 @@ func (b *builder) scopeSuffix() string {
 func (b *builder) addImportantWarnings() {
 	if listsAllWarnings := b.Strict || b.Detailed; listsAllWarnings {
 		return
+	}
+	if unknown := b.finding(finding.UnknownField); unknown != nil { // a newer kubelet may keep assignments there
+		b.answer.Warnings = append(b.answer.Warnings, unknown.Message)
 	}
 	for _, x := range b.Verdict.Findings {
 		if x.Severity != kubelet.SeverityWarning {

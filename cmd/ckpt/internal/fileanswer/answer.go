@@ -1,6 +1,5 @@
-// Package fileanswer builds the answer for a single file that is checked without its node: whether the file is
-// intact, which kubelets can read it, and what to do next. The answer is data of the same type as a node's answer.
-// Package report prints both.
+// Package fileanswer puts the judgement of a single file into words: whether the file is intact, which kubelets can read
+// it, and what to do next. The answer is data of the same type as a node's answer. Package report prints both.
 package fileanswer
 
 import (
@@ -8,31 +7,22 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 )
 
-// File is what is known about one file.
+// File is the judgement of a file, with what else the command knows about it. Secrets in its explanations must be masked.
 type File struct {
-	// Name is the path as the user gave it, or "-" for standard input.
-	Name    string
-	Verdict kubelet.Verdict
-	// Explanations say what may have damaged the file, the best first. Secrets in them are already masked. The list is
-	// empty if no diagnosis has run.
-	Explanations []kubelet.Explanation
+	judgement.File
 	// ReadError says why the file could not be read. ReadReason is the input.Reason for that, such as "permission".
 	ReadError, ReadReason string
-	// Driver is set for the checkpoint of a DRA driver.
-	Driver *dradriver.Checkpoint
 	// State is set for a file that a checkpoint.State has written.
 	State *ProgramState
 	// IsLog is set for a log or a list of events that has no state file in it.
 	IsLog bool
-	// FitsNode is set if the file was also checked on its node, with a good outcome.
-	FitsNode bool
-	// PartOf is the kind of state file of which only the start was found. It is empty for any other file.
-	PartOf kubelet.Kind
+	// OnNode is set if the file was also checked on its node, and FitsNode if the outcome there is good.
+	OnNode, FitsNode bool
 }
 
 // ProgramState describes a file that a checkpoint.State has written.
@@ -74,24 +64,10 @@ type Answer struct {
 	Warnings []string
 	// Choices are set if there are two ways to solve the problem. Fix then has both in one step.
 	Choices []string
+	// KeepEdit is the advice for a user who has edited the file on purpose. It is an alternative to Fix.
+	KeepEdit string
 	// NextIsGeneral is set if the next step says nothing about this file, so that one mention is enough for many files.
 	NextIsGeneral bool
-}
-
-// Outcome returns the outcome for the file, which is also its exit code. With strict, a warning makes the file bad.
-func (f *File) Outcome(strict bool) assess.Outcome {
-	driverIsCorrupt := f.Driver != nil && f.Driver.Corrupt
-	switch {
-	case f.Verdict.Kind == kubelet.Unknown && f.State == nil && f.Driver == nil: // no kind of file that ckpt can check
-		return assess.Unknown
-	case driverIsCorrupt, f.hasSeverity(kubelet.SeverityError):
-		return assess.Bad
-	case strict && f.hasSeverity(kubelet.SeverityWarning):
-		return assess.Bad
-	case f.finding(finding.NeedsNode) != nil: // some of the user's flags can be checked only on a node
-		return assess.Unknown
-	}
-	return assess.Good
 }
 
 // Answer says in words whether the file is good, what is wrong with it, and what to do. q has the user's options.
@@ -111,6 +87,10 @@ func (f *File) Answer(q Question) Answer {
 		b.describeForeign()
 	default:
 		b.describeStateFile()
+	}
+	if len(b.answer.Fix) == 0 && b.canBeFixedHere() {
+		b.advise(b.fixHere())
+		b.answer.Next, b.answer.NextIsGeneral = "", false
 	}
 	b.addUncheckedFlags()
 	return b.answer
@@ -158,12 +138,7 @@ func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, 
 
 // finding returns the file's first finding that is of one of the given kinds, or nil.
 func (f *File) finding(kinds ...finding.Row) *kubelet.Finding {
-	for i, x := range f.Verdict.Findings {
-		if hasCode(x, kinds...) {
-			return &f.Verdict.Findings[i]
-		}
-	}
-	return nil
+	return finding.First(f.Verdict.Findings, kinds...)
 }
 
 // hasCode reports whether the finding x is of one of the given kinds. Each kind of finding has its own code.
@@ -173,12 +148,7 @@ func hasCode(x kubelet.Finding, kinds ...finding.Row) bool {
 
 // firstFinding returns the file's first finding of this severity, or nil.
 func (f *File) firstFinding(severity kubelet.Severity) *kubelet.Finding {
-	for i, x := range f.Verdict.Findings {
-		if x.Severity == severity {
-			return &f.Verdict.Findings[i]
-		}
-	}
-	return nil
+	return finding.FirstOfSeverity(f.Verdict.Findings, severity)
 }
 
 // hasSeverity reports whether the file has a finding of this severity.

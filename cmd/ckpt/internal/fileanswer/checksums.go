@@ -36,7 +36,9 @@ const notChecked = "not checked, because the file cannot be decoded"
 func (b *builder) addChecksums() {
 	v := &b.Verdict
 	isUndecodable := v.Damage != nil
-	if isUndecodable && v.Damage.Reason != kubelet.DamageEmpty { // an empty file has no checksum that could go unchecked
+	if len(b.Pasted) > 0 {
+		b.addEmbeddedChecksums()
+	} else if isUndecodable && v.Damage.Reason != kubelet.DamageEmpty { // an empty file has no checksum that could go unchecked
 		b.answer.Checksums = []string{notChecked}
 	}
 	for _, c := range v.Checksums {
@@ -56,6 +58,23 @@ func (b *builder) addChecksums() {
 		if oldName := b.describeOldTypeName(c); b.Detailed && oldName != "" {
 			b.answer.OldTypeNames = append(b.answer.OldTypeNames, oldName)
 		}
+	}
+}
+
+// addEmbeddedChecksums says whether the checksums of the state files within pasted text match.
+func (b *builder) addEmbeddedChecksums() {
+	const maxListed = 5
+	for _, inner := range b.Pasted[:min(len(b.Pasted), maxListed)] {
+		text := "matches in " + inner.Name
+		switch {
+		case inner.Verdict.Content == nil:
+			text = "not checked, because " + inner.Name + " cannot be decoded"
+		case inner.Verdict.State == kubelet.StateUnsigned:
+			text = "none stored in " + inner.Name
+		case MatchingChecksums(&inner.Verdict) == "":
+			text = "does not match in " + inner.Name
+		}
+		b.answer.Checksums = append(b.answer.Checksums, text)
 	}
 }
 

@@ -35,16 +35,16 @@ func (b *builder) describeUnreadable() {
 	default:
 		b.say(b.ReadError)
 	}
-	adviseOnUnreadable(b)
+	b.adviseOnUnreadable()
 }
 
 // adviseOnUnreadable adds the fix or the next step for a file that is missing or cannot be read.
-func adviseOnUnreadable(b *builder) {
+func (b *builder) adviseOnUnreadable() {
 	switch {
 	case b.finding(finding.Directory) != nil: // there is a directory at the file's path
 		b.addCause("a container runtime creates such a directory when a pod mounts the file before it exists")
 		b.adviseManual("on the node, stop the kubelet and move the directory away")
-		b.adviseFixOnNode("to replace the missing file", b.Release)
+		b.adviseFix("to replace the missing file", b.Release)
 	case b.ReadReason == "permission": // suggest the same command with sudo
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
 	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
@@ -115,8 +115,8 @@ func (b *builder) describeProgramState() {
 func (b *builder) describeForeign() {
 	fault := b.firstFinding(kubelet.SeverityError)
 	switch {
-	case b.PartOf != "": // PartOf is the kind of state file whose start was recognised
-		b.say("has only the start of a state file (" + assess.KindName(b.PartOf) + "), so its checksum cannot be checked")
+	case b.Readable != nil:
+		b.say("has only the start of a state file (" + assess.KindName(b.Readable.Kind) + "), so its checksum cannot be checked")
 		b.answer.Next = "copy the whole file again; if it is also truncated on the node, run there: sudo ckpt fix"
 	case b.finding(finding.Compressed) != nil:
 		b.say("is compressed, so ckpt cannot check it")
@@ -127,6 +127,7 @@ func (b *builder) describeForeign() {
 	case b.Verdict.Damage != nil && fault != nil:
 		b.say("is not valid JSON, and its name does not show which state file it is")
 		b.addCause(fault.Message)
+		b.addExcerpt()
 		b.answer.Next = "if it is a damaged state file, name its kind with --kind, such as --kind cpu"
 		b.answer.NextIsGeneral = true
 	default:

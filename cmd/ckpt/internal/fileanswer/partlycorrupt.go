@@ -2,6 +2,7 @@ package fileanswer
 
 import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
@@ -36,6 +37,10 @@ func (b *builder) describeMissingOlderChecksum() {
 	r := b.readers
 	if allKubeletsStart := len(r.notStarting) == 0; allKubeletsStart { // so there is nothing to repair
 		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
+		if differ := b.finding(finding.HalvesDiffer); differ != nil {
+			b.answer.Warnings = append(b.answer.Warnings, differ.Message)
+			b.answer.Next = b.stepToKeepEdit()
+		}
 		return
 	}
 	if someStopAtTheChecksum := len(r.cannotDecode) > 0; someStopAtTheChecksum {
@@ -72,17 +77,11 @@ func (b *builder) adviseOnOlderCopy() {
 		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so you do not need to act until then"}
 	}
 	release := newestFixable(b.readers.cannotDecode)
-	switch {
-	case release == "": // no release that was asked about fails at the broken copy, or ckpt fix cannot write for it
+	if release == "" && !b.canBeFixedHere() { // no release that was asked about fails at the broken copy
 		b.answer.Next = beforeRollback
-	case b.readers.askedAllReleases && b.canBeRestoredHere():
-		// ckpt fix FILE restores both copies, so it needs no --kubelet.
-		b.adviseRepair("" /* release */)
-	default:
-		// The command gets --kubelet, either because the user has named releases, or because it runs on a node. There
-		// ckpt fix repairs only the copy that the named release reads.
-		b.adviseRepair(release)
+		return
 	}
+	b.adviseRepair(release) // on a node, ckpt fix repairs only the copy that the named release reads
 }
 
 const beforeRollback = "before you roll the kubelet back, run sudo ckpt fix on the node, with --kubelet and the older release"

@@ -20,6 +20,9 @@ type Readers struct {
 	// notStarting has the releases in refuse that fail with an error. The others start, but lose assignments. The error
 	// stops the kubelet, except for the device manager's file: the kubelet then logs it and starts without the file.
 	notStarting []string
+	// lose has the releases that start with the file, but lose something. They are in refuse if that frees the resources of
+	// running pods, and otherwise in accept. loseAll has those of them that lose all entries.
+	lose, loseAll []string
 	// acceptWithGates has the releases that accept the file only with other gates. The key is a phrase from [gateNames],
 	// such as "the feature gate A".
 	acceptWithGates map[string][]string
@@ -52,7 +55,8 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 			continue
 		}
 		worksByDefault := slices.Contains(r.accept, a.Release)
-		if worksByDefault || !r.canUse(a) {
+		stopsALoss := slices.Contains(r.lose, a.Release) && a.Verdict == kubelet.Accepted
+		if (worksByDefault && !stopsALoss) || !canUse(a) {
 			continue
 		}
 		// Only the smallest sets of gates are worth naming. The first usable answer of a release has such a set.
@@ -73,12 +77,18 @@ func ReadersOf(answers []kubelet.Answer) Readers {
 func (r *Readers) addDefaultAnswer(a kubelet.Answer) {
 	r.newest = a
 	r.addIgnored(a)
-	if r.canUse(a) {
-		r.accept = append(r.accept, a.Release)
+	isVeryOld := !slices.Contains(startup.Releases(), a.Release) // ckpt does not simulate its start
+	if isVeryOld && r.askedAllReleases && (a.Verdict != kubelet.Accepted || !canUse(a)) {
 		return
 	}
-	isVeryOld := !slices.Contains(startup.Releases(), a.Release) // ckpt does not simulate its start
-	if isVeryOld && r.askedAllReleases {
+	if a.Verdict == kubelet.Lossy && !failsToStart(a) {
+		r.lose = append(r.lose, a.Release)
+		if slices.ContainsFunc(a.Lost, isAllEntries) {
+			r.loseAll = append(r.loseAll, a.Release)
+		}
+	}
+	if canUse(a) {
+		r.accept = append(r.accept, a.Release)
 		return
 	}
 	r.refuse = append(r.refuse, a.Release)
@@ -118,20 +128,8 @@ func coversAll(answers []kubelet.Answer, releases []string) bool {
 // failsToStart reports whether the kubelet of answer a refuses the file, or reads it and then stops for another reason.
 func failsToStart(a kubelet.Answer) bool { return a.Verdict == kubelet.Refused || a.Stops != "" }
 
-// canUse reports whether the kubelet of answer a starts with the file and keeps its assignments.
-func (r *Readers) canUse(a kubelet.Answer) bool {
-	freesAssignments := a.Frees != "" // the kubelet may give them to other pods
-	if failsToStart(a) || freesAssignments {
-		return false
-	}
-	// A kubelet may start, but ignore all entries. If the user asked about that release, the answer has a warning for
-	// this. In a list of all releases it would go unnoticed, so there the release counts as unable to use the file.
-	dropsAllEntries := slices.ContainsFunc(a.Lost, isAllEntries)
-	if dropsAllEntries && r.askedAllReleases {
-		return false
-	}
-	return true
-}
+// canUse reports whether the kubelet of answer a starts with the file, and gives nothing of running pods to other pods.
+func canUse(a kubelet.Answer) bool { return !failsToStart(a) && a.Frees == "" }
 
 // addIgnored records the parts of the file that the kubelet of answer a ignores when it reads the file.
 func (r *Readers) addIgnored(a kubelet.Answer) {
@@ -152,28 +150,66 @@ func newestFixable(releases []string) string {
 	return ""
 }
 
-// whoCanRead returns a clause such as "kubelets 1.31–1.38 can read it, but 1.29–1.30 cannot".
+// whoCanRead returns a clause that says which releases read the file, which read it and lose something, and which refuse
+// it. An example is "kubelets 1.31–1.38 can read it, but 1.29–1.30 cannot".
 func (r *Readers) whoCanRead() string {
+	var exceptions []string
+	if len(r.notStarting) > 0 {
+		exceptions = append(exceptions, ranges(r.notStarting)+" cannot")
+	}
+	if len(r.lose) > 0 {
+		exceptions = append(exceptions, ranges(r.lose)+" would lose "+r.lostPart())
+	}
+	readAll := r.readAll()
 	switch {
-	case len(r.accept) > 0 && len(r.refuse) > 0:
-		return Kubelets(r.accept) + " can read it, but " + ranges(r.refuse) + " cannot"
-	case len(r.accept) > 0:
-		return Kubelets(r.accept) + " can read it"
-	case len(r.acceptWithGates) == 0:
+	case len(readAll) > 0 && exceptions == nil:
+		return Kubelets(readAll) + " can read it"
+	case len(readAll) > 0:
+		return Kubelets(readAll) + " can read it, but " + strings.Join(exceptions, ", and ")
+	case len(r.acceptWithGates) > 0:
+		var groups []string
+		for gates, releases := range sorted.All(r.acceptWithGates) {
+			groups = append(groups, Kubelets(releases)+" with "+gates)
+		}
+		return "only " + words.And(groups...) + " can read " + r.itOrAllOfIt()
+	case len(r.lose) == 0:
 		return "no kubelet can read it"
 	}
-	var groups []string
-	for gates, releases := range sorted.All(r.acceptWithGates) {
-		groups = append(groups, Kubelets(releases)+" with "+gates)
+	clause := Kubelets(r.lose) + " would read it but lose " + r.lostPart()
+	if len(r.notStarting) > 0 {
+		clause += ", and " + ranges(r.notStarting) + " cannot read it"
 	}
-	return "only " + words.And(groups...) + " can read it"
+	return clause
+}
+
+// readAll returns the releases that read the file and lose nothing.
+func (r *Readers) readAll() []string {
+	return slices.DeleteFunc(slices.Clone(r.accept), func(release string) bool { return slices.Contains(r.lose, release) })
+}
+
+func (r *Readers) lostPart() string {
+	switch len(r.loseAll) {
+	case 0:
+		return "a part of it"
+	case len(r.lose):
+		return "all its entries"
+	}
+	return "some or all of its entries"
+}
+
+// itOrAllOfIt returns the object for "can read", which must not suggest that a release with a loss refuses the file.
+func (r *Readers) itOrAllOfIt() string {
+	if len(r.lose) > 0 {
+		return "all of it"
+	}
+	return "it"
 }
 
 // whoCanReadWithoutGates returns the clause of whoCanRead, but leaves out the releases that can read the file only with
 // other feature gates. The caller names those releases with notesOnGates.
 func (r *Readers) whoCanReadWithoutGates() string {
 	others := *r
-	others.refuse = slices.DeleteFunc(slices.Clone(r.refuse), r.needsGates)
+	others.notStarting = slices.DeleteFunc(slices.Clone(r.notStarting), r.needsGates)
 	return others.whoCanRead()
 }
 
@@ -190,11 +226,11 @@ func (r *Readers) needsGates(release string) bool {
 // notesOnGates returns notes such as "kubelet 1.36 can read it only with the feature gate A". They are for the releases
 // that cannot use the file by default, but can with other feature gates.
 func (r *Readers) notesOnGates() (notes []string) {
-	if len(r.accept) == 0 { // whoCanRead then names the gates itself
+	if len(r.readAll()) == 0 { // whoCanRead then names the gates itself
 		return nil
 	}
 	for gates, releases := range sorted.All(r.acceptWithGates) {
-		notes = append(notes, Kubelets(releases)+" can read it only with "+gates)
+		notes = append(notes, Kubelets(releases)+" can read "+r.itOrAllOfIt()+" only with "+gates)
 	}
 	return notes
 }

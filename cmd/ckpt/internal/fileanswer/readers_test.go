@@ -28,7 +28,7 @@ func TestReaders(t *testing.T) {
 		{"a gap", []kubelet.Answer{answer("1.29", "accepted"), answer("1.30", "refused"), answer("1.31", "accepted"), answer("1.32", "accepted")},
 			"kubelets 1.29 and 1.31–1.32 can read it, but 1.30 cannot"},
 		{"in part", []kubelet.Answer{answer("1.34", "accepted"), lossy},
-			"kubelets 1.34–1.35 can read it; kubelet 1.35 ignores podEntries in this file"},
+			"kubelet 1.34 can read it, but 1.35 would lose a part of it; kubelet 1.35 ignores podEntries in this file"},
 		{"read, but not started with", []kubelet.Answer{answer("1.35", "accepted"), stops}, "kubelet 1.35 can read it, but 1.36 cannot"},
 		{"a gate that changes nothing", []kubelet.Answer{answer("1.37", "accepted"), answer("1.37", "accepted", "P")},
 			"kubelet 1.37 can read it"},

@@ -22,6 +22,7 @@ func (b *builder) describeStateFile() {
 	anyChecksumFails := !hasNoChecksum && slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
 	// The first checksum is the one that the newest kubelet checks.
 	newestChecksumFails := anyChecksumFails && !v.Checksums[0].OK
+	hasIntactOlderCopy := len(v.Checksums) > 1 && v.Checksums[1].OK
 	refusedOnlyForContent := len(b.readers.refuse) > 0 && len(b.readers.cannotDecode) == 0 // and not for its format or checksum
 	hasError := b.hasSeverity(kubelet.SeverityError)
 	failsOnlyByStrict := b.answer.Outcome == assess.Bad && !hasError
@@ -38,7 +39,7 @@ func (b *builder) describeStateFile() {
 		b.describePartlyDecoded()
 	case b.kubeletBug() != nil:
 		b.describeKubeletBug()
-	case newestChecksumFails && !b.readers.anyAccepts():
+	case newestChecksumFails && (!b.readers.anyAccepts() || !hasIntactOlderCopy):
 		b.describeCorrupt()
 	case !newestChecksumFails && b.contentFault() != nil:
 		b.describeInconsistent()
@@ -64,7 +65,7 @@ func (b *builder) describeWrongKind() {
 	b.say("is a state file of another kind than expected")
 	b.addCause(b.finding(finding.WrongKind).Message)
 	b.adviseManual("give the file the name of its own kind")
-	b.adviseFixOnNode("to replace the missing file", b.Release)
+	b.adviseFix("to replace the missing file", b.Release)
 }
 
 // describeDamaged answers for a state file that cannot be decoded. The sentence names the kind of damage. The cause comes
@@ -82,6 +83,7 @@ func (b *builder) describeDamaged() {
 	if !b.addDiagnosis() {
 		b.addCause(cause)
 	}
+	b.addExcerpt()
 	b.adviseRepair(b.Release)
 }
 
@@ -158,7 +160,7 @@ func (b *builder) kubeletBug() *kubelet.Finding {
 func (b *builder) describeKubeletBug() {
 	b.say("is unchanged, but a bug in the kubelet makes its checksum fail" + b.consequence())
 	b.addCause(b.kubeletBug().Message)
-	b.adviseFixOnNode(toRepair, b.Release)
+	b.adviseFix(toRepair, b.Release)
 }
 
 // describeCorrupt answers for a file that every kubelet refuses because of its checksum. A file with an unknown field
@@ -168,7 +170,7 @@ func (b *builder) describeCorrupt() {
 	if unknownField := b.finding(finding.Unverifiable); unknownField != nil && !b.causeIsCertain() {
 		b.say("cannot be verified: it has an unknown field, and known kubelets refuse its checksum")
 		b.addCause("the checksum may cover the unknown field " + unknownField.Path)
-		b.adviseChoice("if a newer or patched kubelet wrote the file, use that kubelet", b.fixOnNode(toRepair, b.Release))
+		b.adviseChoice("if a newer or patched kubelet wrote the file, use that kubelet", b.fixAction(toRepair, b.Release))
 		return
 	}
 	if b.Verdict.Checksums[0].Stored == 0 { // the checksum that the newest kubelet checks is absent or zero
@@ -222,7 +224,7 @@ func (b *builder) describeInconsistent() {
 	case hasCode(*fault, finding.ClaimTwice):
 		b.adviseManual("recreate the pods that use the claim")
 	default:
-		b.adviseFixOnNode(toRepair, b.Release)
+		b.adviseFix(toRepair, b.Release)
 	}
 }
 
@@ -253,13 +255,13 @@ func (b *builder) describeOtherPolicy() {
 	if !slices.Contains(policiesByKind[b.Verdict.Kind], policy) {
 		b.say(b.intactPrefix() + "it names a policy that no Linux kubelet has")
 		b.addCause("the file was written under the policy " + strconv.Quote(policy) + ", and you asked about " + b.askedPolicy())
-		b.adviseFixOnNode(toRepair, b.Release)
+		b.adviseFix(toRepair, b.Release)
 		return
 	}
 	b.say(b.intactPrefix() + "a kubelet does not start with it unless its policy is " + policy)
 	b.addCause("the file was written under the policy " + policy + ", and you asked about " + b.askedPolicy())
 	b.adviseChoice("keep the policy "+policy+" in the kubelet's configuration",
-		b.fixOnNode("change the policy in the configuration; then, to replace the file", b.Release))
+		b.fixAction("change the policy in the configuration; then, to replace the file", b.Release))
 }
 
 // policiesByKind are the manager policies that a Linux kubelet can be configured with, for each state file that names one.
@@ -298,11 +300,13 @@ func (b *builder) describeOtherKubelet() {
 	gates := r.gatesThatHelpAll()
 	switch {
 	case gates != "":
-		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read it only with " + gates)
-	case r.askedAllReleases && !r.anyAccepts():
+		b.say(b.intactPrefix() + Kubelets(r.refuse) + " can read " + r.itOrAllOfIt() + " only with " + gates)
+	case r.askedAllReleases && !r.anyAccepts() && len(r.lose) == 0:
 		b.say(b.intactPrefix() + "no kubelet can read it")
-	case len(r.refuse) > 0:
-		b.say(b.intactPrefix() + Kubelets(r.refuse) + " cannot read it")
+	case len(r.notStarting) > 0:
+		b.say(b.intactPrefix() + Kubelets(r.notStarting) + " cannot read it")
+	case len(r.lose) > 0:
+		b.say(b.intactPrefix() + Kubelets(r.lose) + " would lose " + r.lostPart())
 	default:
 		b.say(b.intactPrefix() + "some kubelets cannot read it")
 	}
@@ -322,8 +326,12 @@ func (b *builder) describeOtherKubelet() {
 
 // noteOtherReaders names the kubelets that can read a file which others refuse.
 func (b *builder) noteOtherReaders() {
-	if len(b.readers.accept) > 0 {
-		b.addNote(Kubelets(b.readers.accept) + " can read it")
+	r := b.readers
+	if readAll := r.readAll(); len(readAll) > 0 {
+		b.addNote(Kubelets(readAll) + " can read it")
+	}
+	if len(r.lose) > 0 && len(r.notStarting) > 0 {
+		b.addNote(Kubelets(r.lose) + " would read it but lose " + r.lostPart())
 	}
 }
 
@@ -337,15 +345,25 @@ func (b *builder) adviseConversion(gates string) {
 	refusing := b.readers.refuse
 	release := newestFixable(refusing)
 	allAreTooOldForFix := len(refusing) > 0 && release == ""
+	refusal := b.Fix.Refusal
+	conversionLoses := refusal != nil && refusal.WayOut != nil
 	switch {
+	case conversionLoses && gates != "":
+		b.adviseManual("start the kubelet with " + gates)
+		b.addNote(refusal.Cause)
+	case conversionLoses:
+		b.addCause(refusal.Cause)
+		for _, step := range refusal.WayOut {
+			b.adviseManual(step)
+		}
 	case b.readers.askedAllReleases: // the user named no release, so ckpt fix uses the node's own
-		b.adviseFixOnNode(toConvert, "" /* release */)
+		b.adviseFix(toConvert, "" /* release */)
 	case allAreTooOldForFix:
 		b.adviseManual("use a kubelet that can read the file; without --kubelet, ckpt verify lists them")
 	case gates == "":
-		b.adviseFixOnNode(toConvert, release)
+		b.adviseFix(toConvert, release)
 	default:
-		b.adviseChoice("start the kubelet with "+gates, b.fixOnNode(toConvert, release))
+		b.adviseChoice("start the kubelet with "+gates, b.fixAction(toConvert, release))
 	}
 }
 

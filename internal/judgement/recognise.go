@@ -1,15 +1,19 @@
-package command
+package judgement
 
 import (
-	"path/filepath"
+	"bytes"
+	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/sniff"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
+	"github.com/kubeckpt/ckpt/internal/state/statefile"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -52,13 +56,14 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 	}
 	if program := unpackers[sniff.Guess(blob)]; program != "" {
 		hint := "unpack the file with " + program + " -dc, and check the result"
-		if name != input.Stdin {
+		if name != stdin {
 			hint = "to unpack it into a new directory, run: " + unpackCommand(program, name)
 		}
 		v.Findings = append(v.Findings, finding.Compressed.Hinting(hint).At("" /* path */, program))
 		return
 	}
-	head := blob[:min(len(blob), input.HeadSize)]
+	const headSize = 64 << 10
+	head := blob[:min(len(blob), headSize)]
 	if v.Kind == kubelet.Unknown && configKind().Match(head) { // it says "kind: KubeletConfiguration"
 		v.Findings = append(v.Findings, finding.KubeletConfig.At("" /* path */))
 	}
@@ -68,8 +73,8 @@ func recogniseMistake(v *kubelet.Verdict, name string, blob []byte) {
 // The command overwrites nothing, because mkdir fails if the directory exists. The unpacked file keeps its name without
 // the extension, because ckpt recognises the kind of a state file by its name.
 func unpackCommand(program, name string) string {
-	base := filepath.Base(name)
-	switch ext := filepath.Ext(base); ext {
+	base := path.Base(name)
+	switch ext := path.Ext(base); ext {
 	case ".gz", ".xz", ".zst", ".bz2":
 		base = strings.TrimSuffix(base, ext)
 	}
@@ -80,3 +85,64 @@ func unpackCommand(program, name string) string {
 var configKind = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?m)(^kind|"kind")\s*:\s*["']?KubeletConfiguration\b`)
 })
+
+// recogniseOtherPrograms checks whether blob is the checkpoint of a DRA driver, or was written with the library type
+// checkpoint.State. A file can be both. If it is either, the findings from reading it as a kubelet's file are dropped.
+func (f *File) recogniseOtherPrograms(blob []byte, q Question) {
+	v := &f.Verdict
+	if v.Kind == kubelet.Unknown {
+		f.Driver = dradriver.Read(blob)
+	}
+	if f.Driver != nil {
+		v.Findings = nil
+		if !q.ShowSecrets {
+			*f.Driver = f.Driver.Masked()
+		}
+	}
+	// A State can have the same JSON fields as a kubelet's file, and then looks like a broken one.
+	mayBeMistaken := q.Kind == "" && kubelet.KindOfName(q.Name) == "" && len(v.Findings) > 0
+	if v.Kind != kubelet.Unknown && !mayBeMistaken {
+		return
+	}
+	state := statefile.Parse(blob)
+	if state.Format == statefile.Foreign {
+		return
+	}
+	if v.Kind != kubelet.Unknown {
+		*v = kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateOther}
+	}
+	f.IsProgramState, v.Findings = true, nil
+	if err := state.Check(); err != nil {
+		v.Findings = []kubelet.Finding{finding.StateCorrupt.At("", err)}
+	}
+}
+
+// findEmbedded looks for state files within blob, which does not decode. Users often copy a file from a terminal or a
+// ticket, together with a prompt or lines of a log, and sometimes without its end.
+func (f *File) findEmbedded(blob []byte, q Question) {
+	if finding.First(f.Verdict.Findings, finding.Pasted) == nil {
+		if part := paste.Readable(blob); part != nil {
+			if v := kubelet.Judge(part, kubelet.Options{}); v.Content != nil {
+				f.Readable = &v
+			}
+		}
+		return
+	}
+	found := paste.Find(bytes.Clone(blob)) // the finding guarantees at least one file
+	files := found.Files
+	if !found.Ambiguous() {
+		files = files[:1]
+	}
+	q.Name = stdin // an embedded file has no name that shows its kind
+	for i, file := range files {
+		inner := File{Name: "the embedded state file", Verdict: q.verdictOn(file)}
+		if len(files) > 1 {
+			inner.Name = fmt.Sprintf("embedded state file %d of %d", i+1, len(files))
+		}
+		const maxSearched = 5 // each search may take seconds
+		if q.Search != nil && i < maxSearched {
+			inner.Explanations = q.Search(file, q.KubeletOptions(inner.Verdict.Kind))
+		}
+		f.Pasted = append(f.Pasted, inner)
+	}
+}

@@ -1,9 +1,10 @@
-package remedy_test
+package judgement
 
 import (
 	"bytes"
 	"math/rand/v2"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 
 func written(t *testing.T, name string) []byte {
 	t.Helper()
-	blob, err := os.ReadFile(filepath.Join("../../../testdata/kubelets", name))
+	blob, err := os.ReadFile(filepath.Join("../../testdata/kubelets", name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +29,7 @@ func replacing(old, new string) func([]byte) []byte {
 }
 
 // Each sort of damage is undone byte for byte, of a file of which nothing else is known.
-func TestFindAlone(t *testing.T) {
+func TestFixRestores(t *testing.T) {
 	const uid = "922acc1f-d886-5cc8-b44f-9ca08bae216a"
 	for _, tt := range []struct {
 		name, golden string
@@ -43,7 +44,7 @@ func TestFindAlone(t *testing.T) {
 		{"container added", "cpu/1.29/static-1pod-1ctr.json", replacing(`"app":"2-3"`, `"app":"2-3","b":"4"`)},
 		{"added, data half", "cpu/1.37/static-3pods.json", replacing(`\"entries\":{`, `\"entries\":{\"11111111-d886-5cc8-b44f-9ca08bae216a\":{\"x\":\"4\"},`)},
 		{"both halves", "cpu/1.37/static-3pods.json", func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("8,10,12"), []byte("8,10,14")) }},
-		{"data half", "memory/1.37/static-2numa-hugepages.json", replacing(`\"Static\"`, `\"None\"`)},
+		{"data half", "memory/1.37/static-1numa-1pod.json", replacing(`\"Static\"`, `\"None\"`)},
 		{"null", "memory/1.29/static-1numa-1pod.json", replacing(`"numaAffinity":[0]`, `"numaAffinity":null`)},
 		{"quantity", "allocated/1.29/1pod.json", replacing(`"500m"`, `"600m"`)},
 		{"tail", "cpu/1.29/static-1pod-1ctr.json", func(b []byte) []byte { return append(b, b[len(b)-30:]...) }},
@@ -59,14 +60,14 @@ func TestFindAlone(t *testing.T) {
 		{"last bracket", "cpu/1.29/static-3pods.json", func(b []byte) []byte { return b[:len(b)-1] }},
 	} {
 		old := written(t, tt.golden)
-		if c := remedy.FindForFile(t.Context(), "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
+		if c := fixOf(t, "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
 			t.Errorf("%s: got %+v, want the original file back", tt.name, c)
 		}
 	}
 }
 
 // What is not known for certain is left alone.
-func TestFindAloneRefuses(t *testing.T) {
+func TestFixRefuses(t *testing.T) {
 	const one, pods = "cpu/1.29/static-1pod-1ctr.json", "cpu/1.37/static-pod-level+PLRM.json"
 	for _, tt := range []struct {
 		name, golden string
@@ -80,9 +81,10 @@ func TestFindAloneRefuses(t *testing.T) {
 			return replacing("app", "xyzzyplugh")(replacing("922acc1f-d886", "11111111-2222")(b))
 		}, nil},
 		{"the half with pod-level CPUs truncated", pods, func(b []byte) []byte { return b[:490] }, nil},
+		{"an original whose totals are wrong", "memory/1.37/static-2numa-hugepages.json", replacing(`\"Static\"`, `\"None\"`), nil},
 		{"pod-level CPUs that 1.35 does not know", pods, bytes.Clone, []string{"1.35"}},
 	} {
-		if c := remedy.FindForFile(t.Context(), "cpu_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
+		if c := fixOf(t, path.Dir(path.Dir(tt.golden))+"_manager_state", tt.damage(written(t, tt.golden)), tt.releases); c != nil {
 			t.Errorf("%s: got %q, want no change", tt.name, c.What())
 		}
 	}
@@ -90,7 +92,7 @@ func TestFindAloneRefuses(t *testing.T) {
 
 // Single bytes are changed anywhere in files. What is undone means what it meant.
 func TestNeverWrong(t *testing.T) {
-	names := []string{"cpu/1.29/static-3pods.json", "cpu/1.37/static-pod-level+PLRM.json", "memory/1.37/static-2numa-hugepages.json",
+	names := []string{"cpu/1.29/static-3pods.json", "cpu/1.37/static-pod-level+PLRM.json", "memory/1.37/static-cross-numa.json",
 		"device/1.29/2resources-numa.json", "dra/1.37/skip-node-ops.json", "allocated/1.37/2pods.json"}
 	all, undone := 0, 0
 	for _, name := range names {
@@ -106,7 +108,7 @@ func TestNeverWrong(t *testing.T) {
 				continue
 			}
 			all++
-			c := remedy.FindForFile(t.Context(), filepath.Base(file), blob, nil)
+			c := fixOf(t, filepath.Base(file), blob, nil)
 			if c == nil {
 				continue
 			}
@@ -119,4 +121,16 @@ func TestNeverWrong(t *testing.T) {
 	if t.Logf("%d of %d bytes undone", undone, all); undone < all/2 {
 		t.Errorf("only %d of %d bytes undone", undone, all)
 	}
+}
+
+// fixOf returns what ckpt fix writes for a file, or nil.
+func fixOf(t *testing.T, name string, blob []byte, releases []string) *remedy.Change {
+	search := func(blob []byte, o kubelet.Options) []kubelet.Explanation {
+		return kubelet.Diagnose(t.Context(), blob, kubelet.DiagnoseOptions{Options: o})
+	}
+	f := Of(blob, Question{Name: name, Options: kubelet.Options{Releases: releases}, Search: search})
+	if f.Fix.Steps == nil {
+		return nil
+	}
+	return &f.Fix
 }

@@ -1,0 +1,214 @@
+package command
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// fileNodes assesses state files as part of the nodes in whose directories they lie.
+type fileNodes struct {
+	o   *verifyOptions
+	cmd *cobra.Command
+
+	// cache keeps the list of --pods, which a pipe supplies only once.
+	cache *host.Cache
+
+	mu sync.Mutex
+	// where and snap are the node that was read last. One is enough, since the files of a node come one after another.
+	where host.Options
+	snap  *node.Snapshot
+	// skippedNode is set once a flag has kept a file from being judged with its node.
+	skippedNode bool
+	// settings say what flags such as --set mean for the files that are judged without a node. flagsForFiles sets them.
+	settings fileSettings
+}
+
+// flagsRuleOutNode reports whether the flags force ckpt to judge files alone, even if they lie on a node. --kind and
+// --policy do, because they apply only to single files. So does a --kubelet release whose start ckpt cannot simulate.
+func (o *verifyOptions) flagsRuleOutNode() bool {
+	return o.hasSingleFileFlags() || slices.ContainsFunc(o.releases, func(name string) bool {
+		release, err := parseRelease(name)
+		return err == nil && !slices.Contains(startup.Releases(), release)
+	})
+}
+
+// readNodeOf reads the node that a state file belongs to. For example, /host/var/lib/kubelet/cpu_manager_state belongs
+// to the node below /host. The snapshot is kept in n.snap, because the next file is usually from the same node. snap is
+// nil if the file is not in a kubelet's directory, or if the flags say to judge files alone.
+//
+// judgeOnNode is true if the file can be judged as part of that node. It is false, for example, if the kubelet does not
+// use the file, or if the node's configuration and release are both unknown.
+func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bool, err error) {
+	at, file, inKubeletDir := host.NodeOfFile(host.Options{Root: n.o.root}, name)
+	if !inKubeletDir {
+		return nil, false, nil
+	}
+	if n.o.flagsRuleOutNode() {
+		n.skippedNode = true // the user gets a note about this at the end
+		return nil, false, nil
+	}
+	if err := n.loadNode(at.Root); err != nil {
+		return nil, false, err
+	}
+	return n.snap, assess.Covers(n.snap, file), nil
+}
+
+// loadNode makes n.where and n.snap describe the node below root. It does not read the same node twice in a row.
+func (n *fileNodes) loadNode(root string) (err error) {
+	if n.snap != nil && n.where.Root == root {
+		return nil
+	}
+	if n.snap == nil { // parse the flags for the first node; later nodes differ only in their root
+		n.where, err = n.o.nodeOptions(n.cmd)
+		if err != nil {
+			return err
+		}
+	}
+	n.where.Root, n.where.Cache = root, n.cache
+	n.snap, err = host.Read(n.cmd.Context(), n.where)
+	if err != nil {
+		return readError(err)
+	}
+	return nil
+}
+
+// assessFile assesses a state file as part of the node that it lies in. It returns nil for a file that has to be
+// judged alone, and is safe for concurrent use.
+func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	snap, judgeOnNode, err := n.readNodeOf(name)
+	if err != nil {
+		return nil, err
+	}
+	if !judgeOnNode {
+		return nil, nil
+	}
+	result, err := n.assessWith(name, nil /* changed */)
+	if err != nil || result.Outcome != assess.Bad || result.Options.Copied || len(n.o.set) > 0 {
+		return result, err
+	}
+	// Mention --reseal only if the node is good with the edit.
+	base := filepath.Base(name)
+	resealed := remedy.NewSingleFile(snap.Files[base], kubelet.Options{FileName: name}, edits.File{})
+	if resealed.Reseal(true /* checkedOnNode */) != nil || resealed.Steps == nil {
+		return result, nil
+	}
+	after, err := n.assessWith(name, startup.Files{base: resealed.New})
+	if err == nil && after.Outcome == assess.Good {
+		result.Notes = append(result.Notes, fileanswer.ToKeepEdit+"sudo ckpt fix --reseal"+n.o.sameNodeArgs()+" "+termtext.ShellPath(name))
+	}
+	return result, err
+}
+
+// assessWith assesses the named file on the node n.snap, as if the files in changed had been written.
+func (n *fileNodes) assessWith(name string, changed startup.Files) (*assess.Result, error) {
+	snap := n.snap
+	if len(changed) > 0 {
+		snap = new(*snap)
+		snap.Files = maps.Clone(snap.Files)
+		maps.Copy(snap.Files, changed)
+	}
+	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
+	how.File = filepath.Base(name)
+	return n.o.assessInTime(n.cmd, snap, how)
+}
+
+// question returns the question that the flags from flagsForFiles ask about each file. The names of pods come from the
+// node of the file first, and from --pods and --containers.
+func (n *fileNodes) question(flags *fileFlags, r *input.Reader, first string) (q judgement.Question, err error) {
+	o := n.o
+	q = judgement.Question{Policies: n.settings.policies, Unchecked: n.settings.unchecked, ShowSecrets: o.showSecrets}
+	q.Options, err = flags.kubeletOptions(r)
+	if err != nil {
+		return q, err
+	}
+	if n.snap != nil {
+		q.PodName = podNames(n.snap)
+		return q, nil
+	}
+	sources := host.Options{Root: o.root, Stdin: n.cmd.InOrStdin(), Containers: o.containers, Pods: o.pods, ShowSecrets: o.showSecrets}
+	sources.Cache = n.cache
+	q.PodName, err = podNamesForFile(n.cmd.Context(), sources, first)
+	if err != nil { // the names do not change the answer
+		printNote(n.cmd, "pods are shown by UID: "+err.Error())
+	}
+	return q, nil
+}
+
+// flagsForFiles returns the flags with which the bytes of each file at paths are judged. Normally these are the user's
+// flags, plus the feature gates of --set.
+//
+// If all files are judged as part of one node, the kubelet releases come from that node. The flags then have only those
+// gates of --gates that affect a state file, because the assessment of the node covers the other gates and --set.
+//
+// As side effects, it reads the node of the first file into n.snap, and sets n.settings.
+func (n *fileNodes) flagsForFiles(paths []string) (*fileFlags, error) {
+	o := n.o
+	flags := &fileFlags{releases: o.releases, gates: o.gates, policy: o.policy, kind: o.kind, containers: o.containers}
+	snap, judgeOnNode, err := n.readNodeOf(paths[0])
+	if err != nil {
+		return nil, err
+	}
+	n.settings, err = o.fileSettings(n.cmd)
+	if err != nil {
+		return nil, err
+	}
+	if judgeOnNode && n.allOnOneNode(paths) {
+		flags.releases = snap.Releases // the snapshot has resolved keywords such as "next" to releases
+		flags.gates = onlyFileGates(o.gates)
+	} else {
+		flags.gates = slices.Concat(o.gates, n.settings.gates)
+	}
+	return flags, nil
+}
+
+// allOnOneNode reports whether all of paths lie in the kubelet's directory of the same node. paths must not be empty.
+func (n *fileNodes) allOnOneNode(paths []string) bool {
+	opts := host.Options{Root: n.o.root}
+	first, _, _ := host.NodeOfFile(opts, paths[0])
+	for _, path := range paths {
+		location, _, inKubeletDir := host.NodeOfFile(opts, path)
+		if !inKubeletDir || location.Root != first.Root {
+			return false
+		}
+	}
+	return true
+}
+
+// onlyFileGates returns those values of --gates, such as Name=true, whose feature gate affects a state file.
+func onlyFileGates(gates []string) (kept []string) {
+	for _, gate := range gates {
+		name, _, _ := strings.Cut(gate, "=")
+		if slices.Contains(gateNames(), name) {
+			kept = append(kept, gate)
+		}
+	}
+	return kept
+}
+
+// noteWhatWasNotChecked prints a note if a flag kept files from being checked against their node.
+func (n *fileNodes) noteWhatWasNotChecked() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.skippedNode {
+		printNote(n.cmd, "the files were not checked against their node, because of --kind, --policy or a release that ckpt does not simulate")
+	}
+}

@@ -1,0 +1,131 @@
+package command
+
+import (
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/judgement"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// planFiles plans the repair of the files at paths. It asks the same question about them as ckpt verify, and takes each
+// repair from that judgement. It refuses archives and standard input.
+func (o *fixOptions) planFiles(cmd *cobra.Command, cache *host.Cache, paths []string) (repair.Plan, error) {
+	plan := repair.ForFiles()
+	releases, err := parseSimulatedReleases(o.releases)
+	if err != nil {
+		return plan, err
+	}
+	nodes := &fileNodes{o: &verifyOptions{nodeFlags: o.nodeFlags, console: o.console}, cmd: cmd, cache: cache}
+	flags, err := nodes.flagsForFiles(paths)
+	if err != nil {
+		return plan, err
+	}
+	flags.releases, flags.gates = releases, onlyFileGates(o.gates) // a file is converted only if the user names a release
+	q, err := nodes.question(flags, o.newReader(cmd), paths[0])
+	if err != nil {
+		return plan, err
+	}
+	q.Search = searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
+	for _, path := range paths {
+		if err := o.checkIsPlainFile(cmd, path); err != nil {
+			return plan, err
+		}
+		q.Name = path
+		if err := o.planFile(&plan, nodes, q); err != nil {
+			return plan, asUndecided(err)
+		}
+	}
+	return plan, cmd.Context().Err()
+}
+
+// planFile adds the file that q names to the plan.
+func (o *fixOptions) planFile(plan *repair.Plan, nodes *fileNodes, q judgement.Question) error {
+	blob, err := o.readBytes(nodes.cmd, q.Name)
+	if err != nil {
+		return err
+	}
+	snap, onNode, err := nodes.readNodeOf(q.Name)
+	if err != nil {
+		return err
+	}
+	if onNode {
+		q.OnNode, q.Unchecked = true, nil
+		if len(q.Releases) > 0 {
+			q.Gates = snap.Settings().FormatGates()
+		}
+	}
+	judged := judgement.Of(blob, q)
+	change := judged.Fix
+	if o.reseal {
+		change = judged.Reseal
+	} else if change.Refusal != nil && judged.Reseal.Steps != nil && !onNode {
+		change.Refusal.Alternative = fileanswer.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
+	}
+	change.File = q.Name
+	if unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode); unchecked != nil {
+		printNote(nodes.cmd, q.Name+": "+unchecked.Message)
+		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, assess.Unknown)
+	}
+	if onNode && change.Refusal == nil {
+		outcome, err := o.checkOnNode(nodes, &change)
+		if err != nil {
+			return err
+		}
+		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, outcome)
+	}
+	isForeign := judged.Verdict.Kind == kubelet.Unknown && judged.Verdict.State != kubelet.StateDamaged
+	return plan.AddFile(o.root, change, isForeign)
+}
+
+// checkOnNode returns what ckpt verify says about a node's file after a change. It replaces the change by a refusal if
+// the file stays bad without any step, or if the node cannot take an edit.
+func (o *fixOptions) checkOnNode(nodes *fileNodes, change *remedy.Change) (assess.Outcome, error) {
+	changed := startup.Files{}
+	if change.Steps != nil {
+		changed[filepath.Base(change.File)] = change.New
+	}
+	after, err := nodes.assessWith(change.File, changed)
+	if err != nil {
+		return assess.Unknown, err
+	}
+	if after.Outcome == assess.Good {
+		return assess.Good, nil
+	}
+	answer := "the kubelet" + strings.TrimSuffix(after.Main.SentenceWithReasons, ".")
+	fixNode := "to repair the whole node, run: sudo ckpt fix" + after.Options.Flags
+	if len(o.releases) > 0 {
+		fixNode += " --kubelet " + termtext.ShellWord(o.releases[0])
+	}
+	editIsRisky := change.Steps != nil && change.Steps[0].Does == remedy.Reseal && !after.SparesRunningPods()
+	var refusal *remedy.Refusal
+	switch {
+	case change.Steps == nil && after.Outcome == assess.Bad:
+		refusal = &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: answer, WayOut: []string{fixNode}}
+	case editIsRisky && after.Main.Stops:
+		refusal = remedy.NotResealed("with the edit, " + answer)
+	case editIsRisky && !o.allowLoss:
+		refusal = remedy.NotResealed("with the edit, " + answer)
+		refusal.Alternative = "to accept the risk for running pods, add --allow-loss"
+	case editIsRisky:
+		change.Steps[0].Basis = "with the edit, " + answer
+	case after.Outcome == assess.Bad:
+		printNote(nodes.cmd, "after this fix, "+answer+"; "+fixNode)
+	default:
+		printNote(nodes.cmd, change.File+": "+answer)
+	}
+	if refusal != nil {
+		*change = remedy.Change{File: change.File, Refusal: refusal}
+	}
+	return after.Outcome, nil
+}

@@ -1,0 +1,144 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// editedCopy writes a real kubelet's file into a new directory, after replacing the first match of each old text by the
+// text that follows it in pairs.
+func editedCopy(t *testing.T, source string, pairs ...string) (file string) {
+	t.Helper()
+	text := contentOf(t, "../../../testdata/kubelets/"+source+".json")
+	for pair := range slices.Chunk(pairs, 2) {
+		if !strings.Contains(text, pair[0]) {
+			t.Fatalf("%s does not contain %s", source, pair[0])
+		}
+		text = strings.Replace(text, pair[0], pair[1], 1)
+	}
+	kind, _, _ := strings.Cut(source, "/")
+	i := slices.IndexFunc(kubelet.Files(), func(f kubelet.File) bool { return string(f.Kind) == kind })
+	file = filepath.Join(t.TempDir(), filepath.Base(kubelet.Files()[i].Name))
+	setContent(t, file, text)
+	return file
+}
+
+func contentOf(t *testing.T, file string) string {
+	t.Helper()
+	blob, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(blob)
+}
+
+func setContent(t *testing.T, file, text string) {
+	t.Helper()
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestResealKeepsTheEdit(t *testing.T) {
+	for _, test := range []struct {
+		source, old, edited string
+		copies              int
+	}{
+		{"cpu/1.29/static-3pods", "sidecar", "renamed", 1},
+		{"cpu/1.37/static-3pods", "sidecar", "renamed", 2},
+		{"cpu/1.37/static-3pods", `\"sidecar`, `\"renamed`, 2},
+		{"memory/1.37/static-1numa-1pod", `"app`, `"renamed`, 2},
+		{"memory/1.37/static-1numa-1pod", `\"app`, `\"renamed`, 2},
+		{"device/1.29/2resources-numa", `"ContainerName":"`, `"ContainerName":"renamed`, 1},
+		{"dra/1.35/2claims", "claim-1", "renamed", 1},
+		{"allocated/1.35/2pods", `\"app`, `\"renamed`, 1},
+	} {
+		file := editedCopy(t, test.source, test.old, test.edited)
+		edited := contentOf(t, file)
+		if _, answer, _ := run(0, nil, "verify", file); !strings.Contains(answer, "run: ckpt fix --reseal "+file+"\n") {
+			t.Errorf("%s: verify does not mention --reseal:\n%s", test.source, answer)
+		}
+		says(t, "fix --reseal --yes "+file, exitGood, "backup")
+		says(t, "verify "+file, exitGood, "is valid")
+		if got := strings.Count(contentOf(t, file), "renamed"); got != test.copies {
+			t.Errorf("%s: the file has the edit %d times, want %d", test.source, got, test.copies)
+		}
+		says(t, "fix --reseal --yes "+file, exitGood, "nothing to fix")
+		says(t, "fix --undo --yes "+file, exitGood)
+		if contentOf(t, file) != edited {
+			t.Errorf("%s: the undo did not bring back the edited file", test.source)
+		}
+	}
+}
+
+func TestResealKeepsWhatOnlyTheNewerHalfHas(t *testing.T) {
+	file := editedCopy(t, "cpu/1.37/static-pod-level-only+PLRM", "4-15", "4-11")
+	says(t, "fix --reseal --yes "+file, exitGood)
+	if text := contentOf(t, file); strings.Count(text, "4-11") != 2 || !strings.Contains(text, `\"2-3\"`) {
+		t.Errorf("want the edit in both halves, and the pod-level CPUs 2-3: %s", text)
+	}
+}
+
+func TestResealRefuses(t *testing.T) {
+	for why, file := range map[string]string{
+		"have different edits":     editedCopy(t, "cpu/1.37/static-3pods", "sidecar", "a", "sidecar", "b"),
+		"does not add up":          editedCopy(t, "memory/1.29/static-1numa-1pod", `"size":`, `"size":1`),
+		"assigned to both":         editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "2,8,10,12"),
+		"CPU 10 is unassigned":     editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,12"),
+		`knows the field "entrys"`: editedCopy(t, "cpu/1.29/static-3pods", "entries", "entrys"),
+		"has more data":            editedCopy(t, "cpu/1.37/static-pod-level+PLRM", `"app"`, `"renamed"`),
+		"is not JSON":              editedCopy(t, "cpu/1.29/static-3pods", `"4"`, `"4",`),
+	} {
+		before := contentOf(t, file)
+		says(t, "fix --reseal --yes --allow-loss "+file, exitBad, "cannot be resealed", why)
+		if contentOf(t, file) != before {
+			t.Errorf("%s: the file was changed", why)
+		}
+		if _, answer, _ := run(0, nil, "verify", file); strings.Contains(answer, "--reseal") {
+			t.Errorf("%s: verify mentions --reseal:\n%s", why, answer)
+		}
+	}
+	says(t, "fix --reseal --root "+t.TempDir(), exitUsage, "name the file")
+	says(t, "fix --reseal "+t.TempDir(), exitUsage, "name the file")
+}
+
+func TestResealProtectsTheNode(t *testing.T) {
+	const file = " --root n /var/lib/kubelet/cpu_manager_state"
+	spoilChecksums := func(n *fakenode.Node) {
+		n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":1`))
+		n.Write("n")
+	}
+	t.Run("a harmless edit", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		spoilChecksums(n)
+		says(t, "verify"+file, exitBad, "sudo ckpt fix --reseal"+file)
+		says(t, "fix --reseal --yes"+file, exitGood)
+		says(t, "verify --root n", exitGood)
+	})
+	t.Run("a running pod loses its CPUs", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		n.EditCPUState(func(s *kubelet.CPUState) {
+			s.DefaultCPUSet = cpulist.Set(s.DefaultCPUSet + "," + s.Entries[fakenode.UPFPod]["main"]).String()
+			delete(s.Entries, fakenode.UPFPod)
+		})
+		spoilChecksums(n)
+		says(t, "fix --reseal --yes"+file, exitBad, "prod/upf-0", "--allow-loss", nothingChanged)
+		says(t, "fix --reseal --yes --allow-loss"+file, exitBad, "prod/upf-0", "Done: wrote")
+	})
+	t.Run("the machine lacks a CPU", func(t *testing.T) {
+		n := madeHere(t)
+		n.EditCPUState(func(s *kubelet.CPUState) { s.DefaultCPUSet += ",99" })
+		spoilChecksums(n)
+		says(t, "fix --reseal --yes --allow-loss"+file, exitBad, "will not start", nothingChanged)
+	})
+}

@@ -1,0 +1,80 @@
+package judgement
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+)
+
+// planRepairs sets f.Fix and f.Reseal for the file blob.
+func (f *File) planRepairs(blob []byte, q Question) {
+	// ckpt fix has neither --kind nor --policy, so the remedies do without them.
+	o := Question{Name: q.Name, Options: kubelet.Options{Containers: q.Containers}}.KubeletOptions(kubelet.Unknown)
+	names := edits.File{Kind: f.Verdict.Kind, PodName: q.PodName}
+
+	restored := remedy.NewSingleFile(blob, o, names)
+	restored.Restore(f.Explanations)
+	f.Fix = f.complete(restored, q)
+
+	if f.Verdict.Kind == kubelet.Unknown {
+		f.Reseal.Refusal = f.refusal()
+		return
+	}
+	resealed := remedy.NewSingleFile(blob, o, names)
+	f.Reseal.Refusal = resealed.Reseal(q.OnNode)
+	if f.Reseal.Refusal == nil {
+		f.Reseal = f.complete(resealed, q)
+	}
+}
+
+// complete converts a restored or resealed file if the named release needs that. It then judges the bytes that would be
+// written, and returns the change only if they are good.
+func (f *File) complete(file *remedy.SingleFile, q Question) remedy.Change {
+	q.Search, q.Unchecked = nil, nil
+	judgeResult := func() *File {
+		if file.Steps == nil {
+			return f
+		}
+		return new(Of(file.New, q))
+	}
+	result := judgeResult()
+	hasTrouble := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted || a.Stops != "" }
+	if release := FixRelease(q.Releases); release != "" && slices.ContainsFunc(result.Verdict.Kubelets, hasTrouble) {
+		if refusal := file.Convert(release, q.Gates); refusal != nil {
+			return remedy.Change{Refusal: refusal}
+		}
+		result = judgeResult()
+	}
+	refusal := result.refusal()
+	switch {
+	case file.Steps == nil:
+		return remedy.Change{Refusal: refusal}
+	case refusal != nil:
+		refusal.Condition = "left as it is, because it would still be bad after the fix"
+		return remedy.Change{Refusal: refusal}
+	}
+	return file.Change
+}
+
+// refusal says what is wrong with a file that ckpt fix leaves as it is. It returns nil for a good file.
+func (f *File) refusal() *remedy.Refusal {
+	if f.Outcome(false /* strict */) == assess.Good {
+		return nil
+	}
+	r := &remedy.Refusal{Condition: "left as it is"}
+	if format.IsCorruptOrDamaged(f.Verdict.State) {
+		r.Condition = string(f.Verdict.State) + ", and could not be restored"
+	}
+	if fault := finding.FirstOfSeverity(f.Verdict.Findings, finding.Error); fault != nil {
+		r.Cause = fault.Message
+	}
+	if f.isOfOtherProgram() {
+		r.Condition = "corrupt, and ckpt repairs only the kubelet's files"
+	}
+	return r
+}

@@ -1,0 +1,142 @@
+package remedy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// maxResealSize bounds the memory for parsing a file. It is far above the size of a full node's files.
+const maxResealSize = 4 << 20
+
+const correctTheEdit = "correct the edit, and run the command again"
+
+// NotResealed returns the refusal of ckpt fix --reseal for an edit that has this fault.
+func NotResealed(fault string) *Refusal { return notResealed(fault, correctTheEdit) }
+
+func notResealed(cause string, wayOut ...string) *Refusal {
+	return &Refusal{Condition: "left as it is, because it cannot be resealed", Cause: cause, WayOut: wayOut}
+}
+
+// Reseal keeps the file's content and computes new checksums. If the file has two copies of its state and one was edited,
+// the other gets the same edit. It adds no step to a file that needs neither.
+//
+// Only the machine shows whether CPUs that the file leaves out are offline or reserved. So such a file is refused, unless
+// checkedOnNode says that the caller checks the result against its node.
+func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
+	v := f.judge(f.New)
+	halvesDiffer := finding.First(v.Findings, finding.HalvesDiffer) != nil
+	if allChecksumsMatch(v) && !halvesDiffer {
+		return nil
+	}
+	if len(f.New) > maxResealSize {
+		return notResealed("the file is larger than " + words.Size(maxResealSize))
+	}
+	if v.Content == nil || finding.First(v.Findings, finding.WrongKind) != nil {
+		return NotResealed(v.Findings[0].Message)
+	}
+	if ignored := finding.First(v.Findings, finding.UnknownField, finding.DuplicateKey, finding.InvalidUTF8); ignored != nil {
+		return NotResealed("the kubelet would lose a part of the file: " + ignored.Message)
+	}
+	step := &Step{
+		Does:     Reseal,
+		What:     "keep the content, and compute " + words.Plural(len(v.Checksums), "a new checksum", "new checksums"),
+		Basis:    "the content is consistent, but ckpt cannot tell your edit from damage",
+		newBytes: f.withComputedChecksums(v.Format),
+	}
+	if halvesDiffer {
+		if refusal := f.carryEdit(step, v); refusal != nil {
+			return refusal
+		}
+	}
+	result := f.judge(step.newBytes)
+	sharesCPUs := finding.First(result.Findings, finding.CPUHeldTwice, finding.CPUInDefault)
+	if fault := cmp.Or(finding.FirstOfSeverity(result.Findings, finding.Error), sharesCPUs); fault != nil {
+		if fault.Code == finding.Interrupted.Code { // its message blames the kubelet
+			fault.Message = finding.WrongTotals.Message
+		}
+		return NotResealed("the content does not add up: " + fault.Message)
+	}
+	if !allChecksumsMatch(result) {
+		return NotResealed("the file has none of the kubelet's fields")
+	}
+	if unassigned := finding.First(result.Findings, finding.CPUsUnassigned); unassigned != nil && !checkedOnNode {
+		return notResealed(unassigned.Message, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
+	}
+	f.apply(step)
+	return nil
+}
+
+// withComputedChecksums returns the file with the checksums that it needs in this format.
+func (f *SingleFile) withComputedChecksums(formatID string) []byte {
+	blob := f.New
+	texts, _ := kubelet.Texts(blob, formatID, f.options) // the file is known to decode
+	for _, t := range slices.Backward(texts) {           // the first text of each checksum has the type name that kubelets write
+		blob = jsontree.WithNumber(blob, t.Field, t.Sum)
+	}
+	return blob
+}
+
+// carryEdit changes step so that both copies of the state have the edit. The edited copy is the one whose checksum does
+// not match in v, the verdict on the edited file. step.newBytes must be that file with matching checksums.
+func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
+	const editBoth = "make the same edit at the top level of the file and in its field data"
+	newerIsEdited, olderIsEdited := !v.Checksums[0].OK, !v.Checksums[1].OK
+	switch {
+	case newerIsEdited && olderIsEdited:
+		return notResealed("the copies for older and for newer kubelets have different edits", editBoth)
+	case !newerIsEdited && !olderIsEdited:
+		return notResealed("the copies for older and for newer kubelets differ, and no checksum shows which was edited", editBoth)
+	}
+	answers := f.judge(step.newBytes).Kubelets
+	var older, newer kubelet.Answer // the last reader of the newer copy has all feature gates on, and so keeps everything
+	for _, a := range answers {
+		if a.Read == v.Format {
+			newer = a
+		} else {
+			older = a
+		}
+	}
+	content := v.Content
+	step.What = "make the same edit in the copy for older kubelets, and compute new checksums"
+	if olderIsEdited {
+		if older.Verdict == kubelet.Refused {
+			return NotResealed("kubelet " + older.Release + " would refuse the edit: " + older.Error)
+		}
+		var podsWithMore []string
+		content, podsWithMore = withNewerFields(older.State(), v.Content)
+		changes := kubelet.Changes(v.Content, content)
+		for _, uid := range podsWithMore {
+			isOfPod := func(c kubelet.Change) bool { return edits.PodOf(c.Path) == uid || c.Path == "entries" }
+			if slices.ContainsFunc(changes, isOfPod) {
+				return notResealed("the edit changes pod "+f.names.NameOf(uid)+", which has more data in the copy for newer kubelets", editBoth)
+			}
+		}
+		step.What = "make the same edit in the copy for newer kubelets, and compute new checksums"
+	}
+	blob, err := kubelet.Encode(content, newer.Release, newer.Gates)
+	if err != nil {
+		return NotResealed(err.Error())
+	}
+	step.newBytes = blob
+	return nil
+}
+
+// withNewerFields returns the content of a file's older copy, completed by the fields that only the newer copy has. It
+// also returns the pods in those fields.
+func withNewerFields(older, newer any) (content any, pods []string) {
+	if cpu, isCPU := newer.(*kubelet.CPUState); isCPU {
+		merged := *older.(*kubelet.CPUState)
+		merged.PodEntries, merged.Baselines = cpu.PodEntries, cpu.Baselines
+		return &merged, append(sorted.Keys(cpu.PodEntries), sorted.Keys(cpu.Baselines)...)
+	}
+	merged := *older.(*kubelet.MemoryState)
+	merged.PodEntries = newer.(*kubelet.MemoryState).PodEntries
+	return &merged, sorted.Keys(merged.PodEntries)
+}
