@@ -103,6 +103,9 @@ func (o *fixOptions) checkOnNode(nodes *fileNodes, change *remedy.Change) (asses
 		return assess.Good, nil
 	}
 	answer := "the kubelet" + strings.TrimSuffix(after.Main.SentenceWithReasons, ".")
+	if causes := after.Main.Causes; len(causes) > 0 {
+		answer += " (" + strings.Join(causes, "; ") + ")"
+	}
 	fixNode := "to repair the whole node, run: sudo ckpt fix" + after.Options.Flags
 	if len(o.releases) > 0 {
 		fixNode += " --kubelet " + termtext.ShellWord(o.releases[0])

@@ -128,7 +128,9 @@ func TestResealProtectsTheNode(t *testing.T) {
 		n := madeHere(t)
 		n.StartContainers()
 		n.EditCPUState(func(s *kubelet.CPUState) {
-			s.DefaultCPUSet = cpulist.Set(s.DefaultCPUSet + "," + s.Entries[fakenode.UPFPod]["main"]).String()
+			for _, cpus := range s.Entries[fakenode.UPFPod] {
+				s.DefaultCPUSet = cpulist.Set(s.DefaultCPUSet + "," + cpus).String()
+			}
 			delete(s.Entries, fakenode.UPFPod)
 		})
 		spoilChecksums(n)

@@ -2,24 +2,19 @@ package edits
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/text/lazyregexp"
 )
 
 var (
-	numaAmount = lazyPattern(`^(?:data\.)?machineState\["(\d+)"\]\.memoryMap\["([^"]+)"\]\.(\w+)$`)
-	numaField  = lazyPattern(`^(?:data\.)?machineState\["(\d+)"\]\.(.+)$`)
-	podField   = lazyPattern(`^(?:data\.)?(?:allocationEntries|podEntries|entries)\["([^"]+)"\]` +
+	numaAmount = lazyregexp.New(`^(?:data\.)?machineState\["(\d+)"\]\.memoryMap\["([^"]+)"\]\.(\w+)$`)
+	numaField  = lazyregexp.New(`^(?:data\.)?machineState\["(\d+)"\]\.(.+)$`)
+	podField   = lazyregexp.New(`^(?:data\.)?(?:allocationEntries|podEntries|entries)\["([^"]+)"\]` +
 		`(?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?\.?(.*)$`)
-	requestOrLimit = lazyPattern(`^(request|limit)s\["(.+)"\]$`)
+	requestOrLimit = lazyregexp.New(`^(request|limit)s\["(.+)"\]$`)
 )
-
-func lazyPattern(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
 
 // subject names the value at a path, such as "the free memory of NUMA node 1". A path that it has no words for only
 // loses its prefix "data.".
@@ -27,11 +22,11 @@ func (f File) subject(path string) string {
 	if at := splitPodPath(path); at != nil {
 		return "the " + f.fieldOfEntry(at.field) + " of " + f.owner(at)
 	}
-	if m := numaAmount().FindStringSubmatch(path); m != nil {
+	if m := numaAmount.FindStringSubmatch(path); m != nil {
 		numaNode, resource, amount := m[1], m[2], m[3]
 		return "the " + amount + " " + resource + " of NUMA node " + numaNode
 	}
-	if m := numaField().FindStringSubmatch(path); m != nil {
+	if m := numaField.FindStringSubmatch(path); m != nil {
 		numaNode, field := m[1], m[2]
 		return "the field " + field + " of NUMA node " + numaNode
 	}
@@ -43,7 +38,7 @@ func (f File) subject(path string) string {
 
 // fieldOfEntry names a field within the entry of a pod or container.
 func (f File) fieldOfEntry(field string) string {
-	if m := requestOrLimit().FindStringSubmatch(field); m != nil {
+	if m := requestOrLimit.FindStringSubmatch(field); m != nil {
 		return m[2] + " " + m[1] // such as "cpu request"
 	}
 	switch {
@@ -83,7 +78,7 @@ type podPath struct{ uid, container, field string }
 
 // splitPodPath parses a path such as entries["UID"]["worker"]. It returns nil if the path is not about a pod.
 func splitPodPath(path string) *podPath {
-	m := podField().FindStringSubmatch(path)
+	m := podField.FindStringSubmatch(path)
 	if m == nil {
 		return nil
 	}
