@@ -28,7 +28,8 @@ func collected(t *testing.T, dir string) string {
 // sameAnswer runs a command on a node and on its archive. They may differ in where a fix is run.
 func sameAnswer(t *testing.T, dir, archive string, args ...string) {
 	t.Helper()
-	anywhere := strings.NewReplacer(" --root "+dir, "", dir, "", archive, "", "on the node: ", "", "sudo ckpt verify", "ckpt verify", "sudo ckpt explain", "ckpt explain")
+	anywhere := strings.NewReplacer(" --root "+dir, "", dir, "", archive, "", ", run on the node: ", ": ", "on the node: ", "",
+		"sudo ckpt verify", "ckpt verify", "sudo ckpt explain", "ckpt explain")
 	wantCode, want, _ := run(0, nil, slices.Concat(args, []string{dir})...)
 	code, got, errs := run(0, nil, slices.Concat(args, []string{archive})...)
 	if code != wantCode || anywhere.Replace(got) != anywhere.Replace(want) {

@@ -73,14 +73,15 @@ func TestLostClaimsAreAdvisedWithCommands(t *testing.T) {
 		n.StartContainers()
 		n.Files["dra_manager_state"] = []byte{}
 		n.EditAllocated(func(pods map[string]kubelet.PodResources) {
-			app := pods[fakenode.CachePod].ContainerResources["app"]
-			decodeJSON(t, []byte(`[{"name":"gpu"}]`), &app.Claims)
-			pods[fakenode.CachePod].ContainerResources["app"] = app
+			for name, container := range pods[fakenode.DPDKPod].ContainerResources {
+				container.Claims = nil
+				pods[fakenode.DPDKPod].ContainerResources[name] = container
+			}
 		})
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
 	_, out, _ := runCkpt("verify", "--root", dir)
-	if !strings.Contains(out, "stop the sandbox of prod/cache-0 ") || strings.Count(out, "crictl stopp") != 1 {
-		t.Errorf("verify says\n%swant a command for prod/cache-0 only", out)
+	if !strings.Contains(out, "stop the sandbox of prod/cache-0 ") || strings.Contains(out, "dpdk") {
+		t.Errorf("verify says\n%swant a command for prod/cache-0, and none for the pod without claims", out)
 	}
 }
