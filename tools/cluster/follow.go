@@ -11,17 +11,18 @@ import (
 
 // action is one instruction of an answer, as data.
 type action struct {
-	Kind      string     `json:"kind"`
-	Text      string     `json:"text"`
-	Run       string     `json:"run,omitempty"`
-	Command   string     `json:"command,omitempty"`
-	File      string     `json:"file,omitempty"`
-	Field     string     `json:"field,omitempty"`
-	Flag      string     `json:"flag,omitempty"`
-	YAML      string     `json:"yaml,omitempty"`
-	Pods      []namedPod `json:"pods,omitempty"`
-	AllowLoss bool       `json:"allowLoss,omitempty"`
-	Instead   bool       `json:"instead,omitempty"`
+	Kind       string     `json:"kind"`
+	Text       string     `json:"text"`
+	Run        string     `json:"run,omitempty"`
+	Command    string     `json:"command,omitempty"`
+	File       string     `json:"file,omitempty"`
+	Field      string     `json:"field,omitempty"`
+	Flag       string     `json:"flag,omitempty"`
+	YAML       string     `json:"yaml,omitempty"`
+	Pods       []namedPod `json:"pods,omitempty"`
+	AllowLoss  bool       `json:"allowLoss,omitempty"`
+	Instead    bool       `json:"instead,omitempty"`
+	IfRejected bool       `json:"ifRejected,omitempty"`
 }
 
 type namedPod struct {
@@ -49,11 +50,12 @@ func (a action) needsPerson() bool {
 // removesPods reports whether the instruction takes pods off the node before the kubelet restarts.
 func (a action) removesPods() bool { return a.Kind == "drain" || a.Kind == "stop-pods" }
 
-// restartsByHand reports whether an instruction without a command tells the operator to restart a healthy pod. One that
-// begins with a condition applies only to pods that have failed.
+// restartsByHand reports whether an instruction without a command tells the operator to restart a healthy pod. An instruction
+// with a condition applies only to pods that have lost something.
 func (a action) restartsByHand(pod string) bool {
 	isNamed := slices.ContainsFunc(a.Pods, func(named namedPod) bool { return named.Name == pod })
-	return a.Run == "" && isNamed && !strings.HasPrefix(a.Text, "if ")
+	hasCondition := a.IfRejected || strings.Contains(a.Text, " only if ")
+	return a.Run == "" && isNamed && !hasCondition
 }
 
 func (a action) givesPods() bool { return strings.Contains(a.Text, podsFlag) }

@@ -67,10 +67,8 @@ func (op *operator) restartPods(step action) error {
 		}
 	}
 	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
-	isReplaced := func(named namedPod) bool {
-		return strings.Contains(step.Run, named.Name) && before[named.Name].Metadata.UID != named.UID
-	}
-	if slices.ContainsFunc(step.Pods, isReplaced) {
+	isReplaced := func(named namedPod) bool { return before[named.Name].Metadata.UID != named.UID }
+	if !step.IfRejected && slices.ContainsFunc(step.Pods, isReplaced) {
 		return nil
 	}
 	return failure

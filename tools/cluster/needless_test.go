@@ -82,3 +82,21 @@ func TestAnotherDeleteCommandIsAnotherPlan(t *testing.T) {
 		t.Error("what one command deleted says nothing about the other")
 	}
 }
+
+func TestRestartsByHand(t *testing.T) {
+	a := []namedPod{{Name: "a"}}
+	for _, c := range []struct {
+		step action
+		want bool
+	}{
+		{action{Text: "restart a", Pods: a}, true},
+		{action{Text: "restart b", Pods: []namedPod{{Name: "b"}}}, false},
+		{action{Text: "if the kubelet rejects a, restart it", Pods: a, IfRejected: true}, false},
+		{action{Text: "recreate a only if it has no entry", Pods: a}, false},
+		{action{Run: "kubectl delete pod a", Pods: a}, false},
+	} {
+		if got := c.step.restartsByHand("a"); got != c.want {
+			t.Errorf("%+v: got %t", c.step, got)
+		}
+	}
+}
