@@ -156,12 +156,12 @@ func (b *bench) try(t trialPlan, r *recording) (answers, error) {
 		return answers{}, err
 	}
 	r.Drift = !before.reconciled()
-	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}, keepsPods: t.keepsPods}
+	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}}
 	if err := op.work(); err != nil || op.gaveUp() {
 		return op.said, err
 	}
 	r.Outcome, err = b.observe(t, op.remaining)
-	if err == nil && r.Outcome.Started && !t.keepsPods {
+	if err == nil && r.Outcome.Started {
 		err = op.finish()
 	}
 	return op.said, err

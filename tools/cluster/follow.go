@@ -50,11 +50,19 @@ func (a action) needsPerson() bool {
 // removesPods reports whether the instruction takes pods off the node before the kubelet restarts.
 func (a action) removesPods() bool { return a.Kind == "drain" || a.Kind == "stop-pods" }
 
+// isPrecaution reports whether a step asks more of the operator than the change in the question and a repair: it takes
+// pods off the node, or changes another setting.
+func (q question) isPrecaution(step action) bool {
+	field, _, _ := strings.Cut(step.Field, ".")
+	_, isAskedFor := q.Set[field]
+	return step.removesPods() || (field != "" && !isAskedFor)
+}
+
 // restartsByHand reports whether an instruction without a command tells the operator to restart a healthy pod. An instruction
 // with a condition applies only to pods that have lost something.
 func (a action) restartsByHand(pod string) bool {
 	isNamed := slices.ContainsFunc(a.Pods, func(named namedPod) bool { return named.Name == pod })
-	hasCondition := a.IfRejected || strings.Contains(a.Text, " only if ")
+	hasCondition := a.IfRejected || strings.HasPrefix(a.Text, "if ")
 	return a.Run == "" && isNamed && !hasCondition
 }
 

@@ -48,7 +48,7 @@
 //	                 or after fix --boot, a static pod runs only once the state files are deleted
 //	bad advice       a step failed, did needless harm, or has --allow-loss where --pods makes that needless
 //	false all-clear  verify missed a loss or a failure, or fix found nothing to do about one
-//	false alarm      what verify was certain of did not happen
+//	false alarm      what verify was certain of did not happen, or a step changed a setting needlessly
 //	false warning    a warning that is no part of the answer, about a node that nobody has touched
 //	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced,
 //	                 or what it also loses in a plain restart
@@ -60,10 +60,10 @@
 //
 //   - A step deletes or restarts a pod that runs and has lost nothing. Turning on the Static
 //     memory policy is an exception, because Guaranteed pods must then be recreated.
-//   - A step drains the node or stops pods, although the other steps alone would hurt no pod.
+//   - A step drains the node or stops pods, although no pod loses anything without the advice.
 //   - "ckpt fix" finds the kubelet working, and leaves it failing.
 //
-// To see what happens without a drain, or in a plain restart, the judge repeats the trial that
+// To see what happens without the advice, or in a plain restart, the judge repeats the trial that
 // way on a twin: a new node with the same hardware, configuration and workloads.
 //
 // The judge also checks a law: the answer without --pods is the answer with it, or less certain.

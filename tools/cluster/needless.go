@@ -17,10 +17,15 @@ func (r *recording) needlessHarm() string {
 		return "fix found the kubelet working, and left it failing"
 	case r.Deleted != nil:
 		return "a step deleted or restarted healthy pods: " + strings.Join(r.Deleted, ", ")
-	case r.Undrained != nil && r.Undrained.Started && r.Undrained.onlyRestarts():
+	case r.neededNoAdvice() && slices.ContainsFunc(r.Steps, action.removesPods):
 		return "a step took pods off the node, but they keep running without that step"
 	}
 	return ""
+}
+
+// neededNoAdvice reports whether a twin of the node lost nothing, although the advice was ignored there.
+func (r *recording) neededNoAdvice() bool {
+	return r.Unheeded != nil && r.Unheeded.Started && r.Unheeded.unannounced(nil) == ""
 }
 
 // healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before has the pods
@@ -96,21 +101,20 @@ func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said an
 	if !r.Outcome.Started {
 		return nil
 	}
-	if slices.ContainsFunc(r.Steps, action.removesPods) {
-		undrained := t
-		undrained.keepsPods = true
-		control, err := b.tryOnTwin(before, undrained)
+	if slices.ContainsFunc(r.Steps, t.isPrecaution) {
+		t.Follow = false
+		control, saidOfTwin, err := b.tryOnTwin(before, t)
 		if err != nil {
-			return fmt.Errorf("the control without a drain: %w", err)
+			return fmt.Errorf("the control without the advice: %w", err)
 		}
-		// The twin's pods may have got other CPUs, so that ckpt sees no need to remove them there.
-		if slices.ContainsFunc(control.Steps, action.removesPods) {
-			r.Undrained = &control.Outcome
+		// The twin's pods may have got other CPUs, so that ckpt advises no precaution there.
+		if slices.ContainsFunc(saidOfTwin.chooseAdvice(control.files[podsFile]).steps(), t.isPrecaution) {
+			r.Unheeded = &control.Outcome
 		}
 	}
 	if v, _ := r.verdicts(said); v.class == harmfulFix && t.Kind != rebootTrial {
 		t.question = question{Kind: restartTrial, Release: t.Release, Plugin: t.Plugin}
-		control, err := b.tryOnTwin(before, t)
+		control, _, err := b.tryOnTwin(before, t)
 		if err != nil {
 			return fmt.Errorf("the control with intact files: %w", err)
 		}
@@ -119,15 +123,26 @@ func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said an
 	return nil
 }
 
-func (b *bench) tryOnTwin(plan *nodePlan, t trialPlan) (*recording, error) {
+func (b *bench) tryOnTwin(plan *nodePlan, t trialPlan) (*recording, answers, error) {
 	if err := b.close(); err != nil {
-		return nil, err
+		return nil, answers{}, err
 	}
 	b.plan = plan.clone(t.Release)
 	b.plan.name += "-twin"
 	control := &recording{Question: t.question, files: map[string]string{}}
-	_, err := b.try(t, control)
-	return control, err
+	said, err := b.try(t, control)
+	return control, said, err
+}
+
+// deleteFilesOfOldPolicies does what Kubernetes documents for a change of policy, except for the drain.
+func (b *bench) deleteFilesOfOldPolicies(set object) error {
+	var files []string
+	for field, file := range map[string]string{"cpuManagerPolicy": cpuFile, "memoryManagerPolicy": memoryFile} {
+		if set[field] != nil {
+			files = append(files, file)
+		}
+	}
+	return change(remove, files...)(b.cluster, b.node)
 }
 
 // unavoidable returns the pods that suffer the same harm after a plain restart with intact files.

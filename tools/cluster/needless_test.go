@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-func TestNeedlessHarmIsBadAdvice(t *testing.T) {
+func TestNeedlessStepsAreWrong(t *testing.T) {
 	const deletesBoth = `{"answers":[{"actions":[{"kind":"restart-pods","pods":[{"uid":"a"},{"uid":"b"}]}]}]}`
+	const setsGate = `{"answers":[{"actions":[{"kind":"set-config","file":"f","field":"featureGates.Gate"}]}]}`
 	for name, c := range map[string]struct {
 		advice string
 		fix    *repair
@@ -17,9 +18,11 @@ func TestNeedlessHarmIsBadAdvice(t *testing.T) {
 	}{
 		"only the rejected pod is deleted": {deletesBoth, nil, recording{Outcome: started(podStopped, "a")}, lossy},
 		"a healthy pod is deleted too":     {deletesBoth, nil, recording{Outcome: started(podStopped, "a"), Deleted: []string{"b"}}, badAdvice},
-		"the drain saves a pod":            {drainsForA, nil, recording{Outcome: started(""), Undrained: new(started(podStopped, "a"))}, right},
-		"the drain lets the kubelet start": {drainsForA, nil, recording{Outcome: started(""), Undrained: &outcome{}}, right},
-		"the drain saves nothing":          {drainsForA, nil, recording{Outcome: started(""), Undrained: new(started(""))}, badAdvice},
+		"the drain saves a pod":            {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(podStopped, "a"))}, right},
+		"the drain lets the kubelet start": {drainsForA, nil, recording{Outcome: started(""), Unheeded: &outcome{}}, right},
+		"the drain saves nothing":          {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, badAdvice},
+		"the setting saves a pod":          {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(podMoved, "a"))}, right},
+		"the setting saves nothing":        {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, falseAlarm},
 		"fix refuses before the stop":      {`{}`, &repair{exit: 1}, recording{}, uncertain},
 		"fix refuses after the stop":       {`{}`, &repair{exit: 1}, recording{Stranded: true}, badAdvice},
 	} {
@@ -92,7 +95,7 @@ func TestRestartsByHand(t *testing.T) {
 		{action{Text: "restart a", Pods: a}, true},
 		{action{Text: "restart b", Pods: []namedPod{{Name: "b"}}}, false},
 		{action{Text: "if the kubelet rejects a, restart it", Pods: a, IfRejected: true}, false},
-		{action{Text: "recreate a only if it has no entry", Pods: a}, false},
+		{action{Text: "if a has no entry, recreate it", Pods: a}, false},
 		{action{Run: "kubectl delete pod a", Pods: a}, false},
 	} {
 		if got := c.step.restartsByHand("a"); got != c.want {

@@ -30,8 +30,6 @@ type operator struct {
 	started bool
 	// resume brings back each pod that a step has stopped, by its name.
 	resume map[string]func() error
-	// keepsPods is set in a control, which skips the steps that take pods off the node.
-	keepsPods bool
 }
 
 // work does all that comes before the start of the kubelet that is judged.
@@ -54,6 +52,11 @@ func (op *operator) work() error {
 	}
 	if err != nil || op.gaveUp() {
 		return err
+	}
+	if q.Kind == policyTrial && !q.Follow {
+		if err := op.deleteFilesOfOldPolicies(q.Set); err != nil {
+			return err
+		}
 	}
 	return op.prepareLastStart(q)
 }
@@ -137,9 +140,6 @@ func (op *operator) follow() error {
 	for _, step := range op.record.Steps {
 		if op.gaveUp() {
 			break
-		}
-		if op.keepsPods && step.removesPods() {
-			continue
 		}
 		if err := op.noteFailure(step, op.do(step)); err != nil {
 			return err

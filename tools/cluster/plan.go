@@ -31,8 +31,6 @@ type trialPlan struct {
 	question
 	number   int
 	visitors []workload
-	// keepsPods makes the trial a control, in which no pod is taken off the node.
-	keepsPods bool
 }
 
 // allocatableMilliCPU is what pods can request of a new node: one CPU is reserved.

@@ -41,8 +41,8 @@ type recording struct {
 	Deleted []string `json:"deleted,omitempty"`
 	// Stranded says that ckpt fix found the kubelet working, and left it failing.
 	Stranded bool `json:"stranded,omitempty"`
-	// Undrained is the outcome on a twin of the node, without the steps that take pods off it.
-	Undrained *outcome `json:"undrained,omitempty"`
+	// Unheeded is the outcome on a twin of the node, where the advice was ignored.
+	Unheeded *outcome `json:"undrained,omitempty"`
 	// RestartHarms is what pods lost on a twin of the node, after a plain restart with intact files.
 	RestartHarms []harm `json:"restartHarms,omitempty"`
 	// Unsettled says why there is no outcome. Such a trial is not written.

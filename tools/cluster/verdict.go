@@ -51,6 +51,8 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 		alone = verdict{otherPlan, "the advice is now: " + describe(said.advised.steps())}
 	case r.needlessHarm() != "":
 		alone = verdict{badAdvice, r.needlessHarm()}
+	case r.neededNoAdvice():
+		alone = verdict{falseAlarm, "a step changed another setting, but no pod loses anything without that step"}
 	case fix != nil && fix.refused() && r.Steps == nil:
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():
