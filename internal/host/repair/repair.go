@@ -327,7 +327,8 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	var recovery []string
 	if !filesWereAssessed {
 		var harm error
-		if recovery, harm = j.currentHarm(ctx); harm != nil {
+		recovery, harm = j.currentHarm(ctx)
+		if harm != nil {
 			return j.leftStoppedError(ctx, harm, recovery)
 		}
 	}

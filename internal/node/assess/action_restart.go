@@ -4,57 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
-	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
-
-// startDespite returns the actions with which the operator starts the kubelet although p harms pods, and then cleans up.
-func (ch checker) startDespite(p problem.Problem) []Action {
-	start := startKubeletAction()
-	if ch.Node.Kubelet.Running || isOtherRelease(ch.Node, ch.Start.Release) {
-		start = ch.evict.restartKubeletAction()
-	}
-	cleanUp := ch.cleanUpAfter(p)
-	if cleanUp == nil { // no other action names the pods that lose something
-		start.Pods = ch.evict.podsOf(filter(p.Pods, ch.mayRun))
-	}
-	return append([]Action{start}, cleanUp...)
-}
-
-// cleanUpAfter returns the actions that make up for the problem p once the kubelet has started. A pod that goes on
-// running is recreated only if that is the one way for it to get valid assignments.
-func (ch checker) cleanUpAfter(p problem.Problem) []Action {
-	pods := filter(p.Pods, ch.mayRun) // a pod that has left may now run elsewhere under the same name
-	switch {
-	case len(p.Pods) > 0 && len(pods) == 0:
-		return nil
-	case isOneOf(p, finding.ManagerDisabled, finding.PolicyTurnedOff):
-		return nil // a new pod would get no assignments either
-	case p.File == startup.DRAManagerState:
-		return ch.evict.prepareClaimsAgain(pods)
-	case p.Code == finding.PodLevelMoved.Code, p.Cause == replacedAndMoved, p.File == startup.ActuatedPods:
-		return nil // the kubelet itself moves or restarts the containers
-	case p.Cause == unpinned && p.Uncertain:
-		return ch.evict.recreateIfUnpinned(pods)
-	case p.Cause == unpinned:
-		return ch.evict.recreateEach(pods)
-	case isReadmission(p), p.File == startup.AllocatedPods:
-		return ch.evict.removeRejected(pods)
-	case p.File == startup.CPUManagerState && startsWithoutAssignments(p):
-		// The kubelet moves running containers to their new CPUs. It cannot do the same with memory or devices.
-		waiting := filter(holdersOf(p.Waiting), ch.mayRun)
-		return append([]Action{ch.evict.lookForRejected(pods)}, ch.evict.recreateIfUnpinned(waiting)...)
-	case len(pods) == 0:
-		_, assignments := harmOfMissingEntries(p.File)
-		return []Action{{Kind: RestartPods, Text: "recreate the pods that have " + assignments}}
-	}
-	return ch.evict.recreateEach(pods)
-}
 
 // podsByAccess divides pods by how an operator can recreate them.
 type podsByAccess struct {
