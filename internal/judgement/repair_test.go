@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -133,4 +134,23 @@ func fixOf(t *testing.T, name string, blob []byte, releases []string) *remedy.Ch
 		return nil
 	}
 	return &f.Fix
+}
+
+// Kubelet 1.38 reads its pods from podList, so a pod that is removed from entries must leave podList too.
+func TestResealWithPodList(t *testing.T) {
+	original := written(t, "allocated/1.38/2pods.json")
+	findNothing := func([]byte, kubelet.Options) []kubelet.Explanation { return nil }
+	q := Question{Name: "allocated_pods_state", Options: kubelet.Options{Releases: []string{"1.38"}}, Search: findNothing}
+
+	withOnePod := regexp.MustCompile(`34d71b70.*922acc1f`).ReplaceAll(original, []byte("922acc1f"))
+	reseal := Of(withOnePod, q).Reseal
+	if reseal.Steps == nil {
+		t.Fatalf("the removal of a pod is refused: %+v", reseal.Refusal)
+	}
+	if pods := Of(reseal.New, q).Verdict.Kubelets[0].State().(*kubelet.AllocatedState).Pods; len(pods) != 1 {
+		t.Errorf("kubelet 1.38 reads %d pods, want 1", len(pods))
+	}
+	if reseal := Of(replacing("500m", "400m")(original), q).Reseal; reseal.Refusal == nil {
+		t.Errorf("a changed request is resealed, although podList has the old one")
+	}
 }

@@ -9,17 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
-	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
 // fileNodes assesses state files as part of the nodes in whose directories they lie.
@@ -94,28 +89,14 @@ func (n *fileNodes) loadNode(root string) (err error) {
 func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	snap, judgeOnNode, err := n.readNodeOf(name)
+	_, judgeOnNode, err := n.readNodeOf(name)
 	if err != nil {
 		return nil, err
 	}
 	if !judgeOnNode {
 		return nil, nil
 	}
-	result, err := n.assessWith(name, nil /* changed */)
-	if err != nil || result.Outcome != assess.Bad || result.Options.Copied || len(n.o.set) > 0 {
-		return result, err
-	}
-	// Mention --reseal only if the node is good with the edit.
-	base := filepath.Base(name)
-	resealed := remedy.NewSingleFile(snap.Files[base], kubelet.Options{FileName: name}, edits.File{})
-	if resealed.Reseal(true /* checkedOnNode */) != nil || resealed.Steps == nil {
-		return result, nil
-	}
-	after, err := n.assessWith(name, startup.Files{base: resealed.New})
-	if err == nil && after.Outcome == assess.Good {
-		result.Notes = append(result.Notes, fileanswer.ToKeepEdit+"sudo ckpt fix --reseal"+n.o.sameNodeArgs()+" "+termtext.ShellPath(name))
-	}
-	return result, err
+	return n.assessWith(name, nil /* changed */)
 }
 
 // assessWith assesses the named file on the node n.snap, as if the files in changed had been written.

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/judgement"
@@ -70,7 +69,7 @@ func (o *fixOptions) planFile(plan *repair.Plan, nodes *fileNodes, q judgement.Q
 	if o.reseal {
 		change = judged.Reseal
 	} else if change.Refusal != nil && judged.Reseal.Steps != nil && !onNode {
-		change.Refusal.Alternative = fileanswer.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
+		change.Refusal.Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
 	}
 	change.File = q.Name
 	if unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode); unchecked != nil {

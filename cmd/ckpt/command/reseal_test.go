@@ -121,6 +121,7 @@ func TestResealProtectsTheNode(t *testing.T) {
 		n.StartContainers()
 		spoilChecksums(n)
 		says(t, "verify"+file, exitBad, "sudo ckpt fix --reseal"+file)
+		says(t, "verify --root n", exitBad, "sudo ckpt fix --reseal"+file)
 		says(t, "fix --reseal --yes"+file, exitGood)
 		says(t, "verify --root n", exitGood)
 	})

@@ -51,7 +51,8 @@ Use --kubelet before an upgrade or a rollback, and --set before you change the
 kubelet's configuration. verify never changes the node.
 
 With -o json, a script needs three fields: "outcome" (good, bad or unknown),
-"answer" and "fix". For a node, the last two are in the list "answers":
+"answer" and "fix". For files, the output is an array with one object for each.
+For a node, "answer" and "fix" are in the list "answers":
   ckpt verify -o json | jq '.outcome, .answers[].answer, .answers[].fix'
 "actions" has the same steps as data. "drain" and "lost" are not steps: they say
 what would happen if you deleted a state file instead of repairing it.

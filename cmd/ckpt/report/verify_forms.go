@@ -86,6 +86,9 @@ func (a *NodeAnswer) writeText(p *page.Page) {
 		return
 	}
 	var nodeRows output.Rows
+	if a.result != nil {
+		nodeRows.Add("note", a.result.KeepEdit)
+	}
 	nodeRows.Add("warning", a.warningMessages()...)
 	nodeRows.Add("note", a.warningHints()...)
 	for _, f := range a.Notes {

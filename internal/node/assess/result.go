@@ -41,6 +41,8 @@ type Result struct {
 	Notes []string
 	// Unchanged are the simulated starts without the changes in Options.Settings.
 	Unchanged []startup.Result
+	// KeepEdit is the alternative advice for an operator who has edited a corrupt file on purpose. It may be empty.
+	KeepEdit string
 }
 
 // Patience is the time limit that callers should set on the search for what has damaged a state file.
@@ -92,6 +94,9 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	// Even a brief result needs the report for --strict, which depends on its warnings, and to show mismatches.
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
 		r.buildReport(in, starts)
+	}
+	if r.Outcome == Bad && !o.Brief && len(o.Settings) == 0 {
+		r.noteReseal()
 	}
 	// With --strict, warnings make the outcome bad. It stays unknown if ckpt was denied access to a file that it needs.
 	if o.Strict && len(r.Warnings) > 0 && r.Denied == "" {

@@ -15,10 +15,13 @@ import (
 // maxResealSize bounds the memory for parsing a file. It is far above the size of a full node's files.
 const maxResealSize = 4 << 20
 
-const correctTheEdit = "correct the edit, and run the command again"
+// ToKeepEdit starts the advice to run ckpt fix --reseal.
+const ToKeepEdit = "to keep your own edit, run: "
 
 // NotResealed returns the refusal of ckpt fix --reseal for an edit that has this fault.
-func NotResealed(fault string) *Refusal { return notResealed(fault, correctTheEdit) }
+func NotResealed(fault string) *Refusal {
+	return notResealed(fault, "correct the edit, and run the command again")
+}
 
 func notResealed(cause string, wayOut ...string) *Refusal {
 	return &Refusal{Condition: "left as it is, because it cannot be resealed", Cause: cause, WayOut: wayOut}
@@ -55,11 +58,17 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 			return refusal
 		}
 	}
+	if v.Kind == kubelet.Allocated {
+		if refusal := f.carryEditToPodList(step); refusal != nil {
+			return refusal
+		}
+	}
 	result := f.judge(step.newBytes)
 	sharesCPUs := finding.First(result.Findings, finding.CPUHeldTwice, finding.CPUInDefault)
 	if fault := cmp.Or(finding.FirstOfSeverity(result.Findings, finding.Error), sharesCPUs); fault != nil {
 		if fault.Code == finding.Interrupted.Code { // its message blames the kubelet
-			fault.Message = finding.WrongTotals.Message
+			return notResealed("the content does not add up: "+finding.WrongTotals.Message,
+				"in machineState, also correct free, reserved and numberOfAssignments for each block that you have added or removed")
 		}
 		return NotResealed("the content does not add up: " + fault.Message)
 	}
@@ -139,4 +148,34 @@ func withNewerFields(older, newer any) (content any, pods []string) {
 	merged := *older.(*kubelet.MemoryState)
 	merged.PodEntries = newer.(*kubelet.MemoryState).PodEntries
 	return &merged, sorted.Keys(merged.PodEntries)
+}
+
+// carryEditToPodList is for an allocation file that stores each pod twice: readable in entries, and as protobuf in podList.
+// If pods were removed from entries, it changes step so that they leave podList too. It refuses any other difference.
+func (f *SingleFile) carryEditToPodList(step *Step) *Refusal {
+	v := f.judge(step.newBytes)
+	whole, decodes := v.Content.(*kubelet.AllocatedState)
+	if !decodes || whole.Careful() == whole { // Careful leaves out podList
+		return nil
+	}
+	entries := whole.Careful().Pods
+	kept := *whole
+	kept.Pods = map[string]kubelet.PodResources{}
+	for uid := range entries {
+		kept.Pods[uid] = whole.Pods[uid]
+	}
+	newest := v.Kubelets[len(v.Kubelets)-1]
+	if newest.Verdict == kubelet.Lossy || len(kubelet.Changes(entries, kept.Pods)) > 0 {
+		return notResealed("kubelet "+newest.Release+" would ignore the edit, because it reads the pods from the binary field podList",
+			"undo the edit; in this format, ckpt can keep only the removal of whole pods")
+	}
+	if len(kept.Pods) == len(whole.Pods) {
+		return nil
+	}
+	blob, err := kubelet.Encode(&kept, newest.Release, newest.Gates)
+	if err != nil {
+		return NotResealed(err.Error())
+	}
+	step.What, step.newBytes = "remove the same pods from the field podList, and compute a new checksum", blob
+	return nil
 }

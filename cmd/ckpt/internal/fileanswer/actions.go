@@ -92,11 +92,8 @@ func (b *builder) stepToKeepEdit() string {
 	if b.Reseal.Steps == nil || bytes.Equal(b.Reseal.New, b.Fix.New) || b.Name == "-" || b.OnNode {
 		return ""
 	}
-	return ToKeepEdit + "ckpt fix --reseal" + b.fileArguments()
+	return remedy.ToKeepEdit + "ckpt fix --reseal" + b.fileArguments()
 }
-
-// ToKeepEdit starts the advice to run ckpt fix --reseal.
-const ToKeepEdit = "to keep your own edit, run: "
 
 // isInKubeletDir reports whether the file has the path at which a kubelet reads it by default.
 func (b *builder) isInKubeletDir() bool {

@@ -293,7 +293,7 @@ func isAllEntries(path string) bool { return path == "entries" || path == "alloc
 
 // ignoredPartName names, for a sentence, the part of a file that a kubelet ignores, given the path of the field. If the
 // path has a field that newer kubelets added, such as podEntries, it returns that. Otherwise it returns "all entries"
-// or "part of it".
+// or "some data".
 func ignoredPartName(path string) string {
 	fields := strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' })
 	for _, field := range fields {
@@ -305,5 +305,5 @@ func ignoredPartName(path string) string {
 	if isAllEntries(path) {
 		return "all entries"
 	}
-	return "part of it"
+	return "some data"
 }

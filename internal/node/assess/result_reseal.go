@@ -1,0 +1,42 @@
+package assess
+
+import (
+	"maps"
+	"path"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// noteReseal mentions ckpt fix --reseal for a corrupt file, if a new checksum alone would make the answer good. The
+// normal repair would discard a deliberate edit.
+func (r *Result) noteReseal() {
+	for _, f := range kubelet.Files() {
+		name := path.Base(f.Name)
+		blob, exists := r.Snapshot.Files[name]
+		if !exists || r.Snapshot.Verdict(name).State != kubelet.StateCorrupt {
+			continue
+		}
+		file := remedy.NewSingleFile(blob, kubelet.Options{FileName: name}, edits.File{Kind: f.Kind})
+		if refusal := file.Reseal(true /* checkedOnNode */); refusal != nil {
+			continue
+		}
+		resealed := *r.Snapshot
+		resealed.Files = maps.Clone(resealed.Files)
+		resealed.Files[name] = file.New
+		noPlan := func(startup.Input) *remedy.Plan { return nil }
+		after, err := evaluate(&resealed, Options{File: r.Options.File, Versions: r.Options.Versions, Brief: true}, noPlan)
+		if err != nil || after.Outcome != Good {
+			continue
+		}
+		advice, flags := remedy.ToKeepEdit, r.Options.Flags
+		if r.Options.isCopy() {
+			advice, flags = "to keep your own edit, run on the node: ", r.Options.PortableFlags
+		}
+		command := "sudo ckpt fix --reseal" + flags + " " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
+		r.KeepEdit = advice + command
+	}
+}
