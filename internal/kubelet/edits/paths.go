@@ -11,7 +11,7 @@ import (
 var (
 	numaAmount = lazyregexp.New(`^(?:data\.)?machineState\["(\d+)"\]\.memoryMap\["([^"]+)"\]\.(\w+)$`)
 	numaField  = lazyregexp.New(`^(?:data\.)?machineState\["(\d+)"\]\.(.+)$`)
-	podField   = lazyregexp.New(`^(?:data\.)?(?:allocationEntries|podEntries|entries)\["([^"]+)"\]` +
+	podField   = lazyregexp.New(`^(?:data\.)?(?:allocationEntries|podEntries|entries|Pods|Containers)\["([^"]+)"\]` +
 		`(?:\.ContainerResources|\.PodLevelResources)?(?:\["([^"]+)"\])?\.?(.*)$`)
 	requestOrLimit = lazyregexp.New(`^(request|limit)s\["(.+)"\]$`)
 )
