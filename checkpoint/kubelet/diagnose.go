@@ -94,7 +94,9 @@ const (
 // Diagnose returns what may have happened to a corrupt or damaged file, the best explanation first. It returns
 // nothing for a valid file, and one explanation of KindUnknown if it finds no cause.
 //
-// Like [Judge], it does no I/O. If ctx ends, it returns what it has found so far.
+// Like [Judge], it does no I/O. The search is limited to a fixed amount of work, which takes a few seconds, and it skips a file
+// that would need too much memory. At these limits, or if ctx ends, Diagnose returns what it has found so far. The explanations
+// then say that the search was stopped early.
 func Diagnose(ctx context.Context, blob []byte, o DiagnoseOptions) []Explanation {
 	v := Judge(blob, o.Options)
 	if x, sound := v.explainIntact(); sound {

@@ -1,6 +1,11 @@
 package kubelet
 
-import "github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/cpumanager"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
+)
 
 // knownFiles lists the kinds that a damaged file may be. It implements [diagnosis.Core].
 type knownFiles []kind
@@ -25,4 +30,12 @@ func (kinds knownFiles) Read(blob []byte) (all []diagnosis.Version) {
 		others = append(others, less...)
 	}
 	return append(all, others...)
+}
+
+// CountCPUs returns an upper bound for the number of CPUs that reading the file expands its cpusets into.
+func (kinds knownFiles) CountCPUs(blob []byte) int {
+	if !slices.Contains(kinds, kindNamed(CPU)) {
+		return 0
+	}
+	return cpumanager.DecodedCPUs(blob)
 }

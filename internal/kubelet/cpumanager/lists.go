@@ -63,6 +63,16 @@ func (Kind) TooLarge(blob []byte) string {
 	return fmt.Sprintf("the CPU sets list more than %d CPUs in total", maxCPUs)
 }
 
+// DecodedCPUs returns an upper bound for the number of CPUs that decoding the file expands its cpusets into. It returns 0 for
+// a file that [Kind.TooLarge] keeps from being decoded.
+func DecodedCPUs(blob []byte) int {
+	const searchEmbedded = true
+	if count := countCPUsInJSON(blob, searchEmbedded); count <= maxCPUs {
+		return count
+	}
+	return 0
+}
+
 // countCPUsInJSON counts the CPUs in the string values of a JSON text, as if each were a cpuset. It stops once the total is above
 // maxCPUs. If searchEmbedded is set, it also searches the strings that look like embedded JSON.
 func countCPUsInJSON(blob []byte, searchEmbedded bool) (total int) {

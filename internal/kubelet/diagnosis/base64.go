@@ -14,6 +14,7 @@ func (s *search) tryBase64Edits(p *place) {
 		for letter := range len(base64Kind.letters) {
 			candidate[i] = base64Kind.letters[letter]
 			s.tried++
+			s.spend(1, workPerCandidate)
 			n, err := base64.StdEncoding.Decode(decoded[:], candidate)
 			if err != nil || candidate[i] == current {
 				continue

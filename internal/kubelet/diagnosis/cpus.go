@@ -73,7 +73,16 @@ func (c *cpuSets) likelyCPUCounts() []int {
 }
 
 // tryOldSet tests whether the cpuset at p originally had the CPUs in old, and records a match if so.
-func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, formatCPUs(old)) }
+func (s *search) tryOldSet(p *place, old *big.Int) { s.tryOldValue(p, s.formatCPUs(old)) }
+
+// formatCPUs writes a candidate for a cpuset, and charges for computing it.
+func (s *search) formatCPUs(set *big.Int) string {
+	const workPerSet = 300
+	list := formatCPUs(set)
+	s.spend(1, workPerSet+set.BitLen()/8)
+	s.spend(len(list), workPerDecodedByte)
+	return list
+}
 
 // tryCPUBalance uses the fact that each CPU of a machine belongs to exactly one set. It tries the edits that put missing
 // CPUs back into a set, or remove CPUs that are in two sets or that the machine lacks. The file does not record how many
@@ -121,16 +130,17 @@ func (s *search) tryAddedCPUEntry(c *cpuSets) {
 			assigned := new(big.Int)
 			for j := i; j < len(c.places) && c.places[j].From < entry.To; j++ {
 				assigned.Or(assigned, c.sets[j])
+				s.spend(1, workPerCandidate)
 			}
 			oldDefault := union(c.sets[c.defaultIndex], assigned)
-			s.try(change{what: addedEntry, at: entry}, c.changeFrom(c.defaultIndex, oldDefault))
+			s.try(change{what: addedEntry, at: entry}, s.changeFrom(c.places[c.defaultIndex], oldDefault))
 		}
 	}
 }
 
-// changeFrom returns the suspected change that the i-th cpuset originally had the CPUs in old.
-func (c *cpuSets) changeFrom(i int, old *big.Int) change {
-	return change{what: changedValue, at: c.places[i].node, old: formatCPUs(old)}
+// changeFrom returns the suspected change that the cpuset at p originally had the CPUs in old.
+func (s *search) changeFrom(p *place, old *big.Int) change {
+	return change{what: changedValue, at: p.node, old: s.formatCPUs(old)}
 }
 
 // tryMovedCPUs tests whether CPUs were moved from a container to the default cpuset, or the other way. Such an edit
@@ -145,10 +155,13 @@ func (s *search) tryMovedCPUs() {
 	defaultSet := c.sets[c.defaultIndex]
 	// CPUs that are now in the default cpuset may have belonged to any other set.
 	for _, moved := range c.likelySubsets(defaultSet) {
-		tryWithOldDefault := s.tryWith(c.changeFrom(c.defaultIndex, subtract(defaultSet, moved)))
+		if s.stopped() {
+			return
+		}
+		tryWithOldDefault := s.tryWith(s.changeFrom(c.places[c.defaultIndex], subtract(defaultSet, moved)))
 		for i, set := range c.sets {
 			if i != c.defaultIndex && !s.stopped() {
-				tryWithOldDefault(c.changeFrom(i, union(set, moved)))
+				tryWithOldDefault(s.changeFrom(c.places[i], union(set, moved)))
 			}
 		}
 	}
@@ -158,10 +171,11 @@ func (s *search) tryMovedCPUs() {
 			continue
 		}
 		for _, moved := range c.likelySubsets(set) {
-			tryWithOldDefault := s.tryWith(c.changeFrom(c.defaultIndex, union(defaultSet, moved)))
-			if !s.stopped() {
-				tryWithOldDefault(c.changeFrom(i, subtract(set, moved)))
+			if s.stopped() {
+				return
 			}
+			tryWithOldDefault := s.tryWith(s.changeFrom(c.places[c.defaultIndex], union(defaultSet, moved)))
+			tryWithOldDefault(s.changeFrom(c.places[i], subtract(set, moved)))
 		}
 	}
 }
@@ -303,7 +317,7 @@ func (s *search) tryRanges(cpuCount int) {
 		for from := 0; from < cpuCount && !s.stopped(); from++ {
 			first := strconv.Itoa(from)
 			s.tryOldValue(p, first)
-			for to := from + 1; to < cpuCount; to++ {
+			for to := from + 1; to < cpuCount && !s.stopped(); to++ {
 				s.tryOldValue(p, first+"-"+strconv.Itoa(to))
 			}
 		}

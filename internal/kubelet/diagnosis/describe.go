@@ -130,17 +130,21 @@ func eachNameAndValue(blob []byte, v Version, yield func(located)) {
 	walk(file, func(i int) int { return i })
 	if data := dataString(v, file); data != nil && data.Whole {
 		contentStart, escaped := data.From+len(`"`), quotedOffsets(data.Value)
-		walk(innerDocument(v, data.Value).Tree, func(i int) int { return contentStart + escaped[i] })
+		walk(innerDocument(v, data.Value).Tree, func(i int) int { return contentStart + int(escaped[i]) })
 	}
 }
 
 // quotedOffsets maps the offset of each character of text, and of its end, to the offset that it has once text is
 // escaped as the content of a JSON string.
-func quotedOffsets(text string) []int {
-	offsets, escapedLength := make([]int, len(text)+1), 0
+func quotedOffsets(text string) []int32 {
+	offsets, escapedLength := make([]int32, len(text)+1), int32(0)
+	lengths := map[rune]int32{}
 	for i, r := range text {
 		offsets[i] = escapedLength
-		escapedLength += len(jsontree.Quote(string(r))) - len(`""`)
+		if lengths[r] == 0 {
+			lengths[r] = int32(len(jsontree.Quote(string(r))) - len(`""`))
+		}
+		escapedLength += lengths[r]
 	}
 	offsets[len(text)] = escapedLength
 	return offsets

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/text/jsonfault"
 )
 
 // Core knows how kubelets read files of one kind.
@@ -28,6 +29,8 @@ type Core interface {
 	Good(blob []byte) (decides, all bool)
 	// Read returns the versions that a file may be, the likeliest first. There is at least one.
 	Read(blob []byte) []Version
+	// CountCPUs returns an upper bound for the number of CPUs that reading a file expands its cpusets into.
+	CountCPUs(blob []byte) int
 }
 
 // Version is a file as one on-disk version reads it.
@@ -106,6 +109,13 @@ type Explanation struct {
 	Was []byte `json:"-"`
 	// BothHalves is set if the legacy half had the same damage. Was has both halves repaired.
 	BothHalves bool `json:"-"`
+
+	cutShort bool
+}
+
+// CutShort reports whether the search that found the explanations was cancelled, or has reached its limit of work or memory.
+func CutShort(found []Explanation) bool {
+	return slices.ContainsFunc(found, func(x Explanation) bool { return x.cutShort })
 }
 
 // Change is one value that differs.
@@ -117,7 +127,9 @@ type Change struct {
 
 // explainer is the state of one call of Explain.
 type explainer struct {
-	ctx   context.Context
+	// Each level of the search has its own budget, so that a match can be confirmed after the search for values has run out.
+	fileBudget, valueBudget *budget
+
 	core  Core
 	blob  []byte // the damaged file
 	hints Hints
@@ -130,7 +142,7 @@ type explainer struct {
 
 // Options tune a search.
 type Options struct {
-	// Deep tries all CPU ranges and amounts even in a large file.
+	// Deep tries all CPU ranges and amounts even in a large file, and allows more work.
 	Deep bool
 	// Progress is called before each stage, unless it is nil.
 	Progress func(stage string)
@@ -145,29 +157,30 @@ func (e *explainer) beginStage(stage string) {
 
 // tree returns the damaged file parsed as a value of type t. The results are cached.
 func (e *explainer) tree(t reflect.Type) *jsontree.Tree {
+	const maxCached = 2
 	if e.trees[t] == nil {
+		if len(e.trees) == maxCached {
+			clear(e.trees)
+		}
 		e.trees[t] = jsontree.Parse(e.blob, t)
 	}
 	return e.trees[t]
 }
 
 // Explain returns what may have happened to a file, the best explanation first. It returns one explanation of
-// KindUnknown if it finds no cause. If ctx ends, it returns what it has found so far.
+// KindUnknown if it finds no cause. If ctx ends or the search reaches its limits, it returns what it has found so far.
 //
 // Some files contain the state twice, with a checksum for each copy. The checksum for newer kubelets is the deciding one.
 // Explain returns nothing if all checksums match and the copies agree. It also returns nothing if the only mismatch is a
 // checksum of 0 for older kubelets, because 0 means that the checksum is absent.
 func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options) []Explanation {
-	e := &explainer{ctx: ctx, core: core, blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
-	decidingSumMatches, allSumsMatch := core.Good(blob)
-	versions := core.Read(blob) // the versions that the file may be, the likeliest first
-	switch {
-	case allSumsMatch: // the two copies can still differ in their content
-		e.explainDifferentHalves(versions, allSumsMatch)
-	case !decidingSumMatches:
-		e.explain(versions)
-	case versions[0].Sums[legacySumIndex].Stored != 0: // only the checksum for older kubelets is wrong
-		e.explainLegacyMismatch(versions)
+	e := &explainer{blob: blob, hints: hints, options: o, trees: map[reflect.Type]*jsontree.Tree{}}
+	e.fileBudget, e.valueBudget = newBudget(ctx, maxFileWork, o), newBudget(ctx, maxValueWork, o)
+	e.core = meteredCore{core, e.fileBudget}
+	if isTooLarge(blob) {
+		e.explainLargeFile()
+	} else {
+		e.explainByChecksums()
 	}
 	// Chance is the probability that an explanation matches the checksum by accident. It grows with each candidate that was tried.
 	const possibleChecksums = 1 << 32
@@ -178,6 +191,36 @@ func Explain(ctx context.Context, core Core, blob []byte, hints Hints, o Options
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Tried, b.Tried))
 	})
 	return e.found
+}
+
+// explainLargeFile handles a file that is too large to search. It tries only the rules that need no tree of the file.
+func (e *explainer) explainLargeFile() {
+	if jsonfault.Find(e.blob) != nil {
+		e.explainPasted(nil)
+		if !e.done() {
+			e.explainTrailingData(nil)
+		}
+	} else if _, allSumsMatch := e.core.Good(e.blob); allSumsMatch {
+		return
+	}
+	if len(e.found) == 0 {
+		e.valueBudget.exhaust()
+		e.recordUnknown("the file is too large to search for the damage", -1)
+	}
+}
+
+// explainByChecksums chooses the rules by which of the file's checksums match.
+func (e *explainer) explainByChecksums() {
+	decidingSumMatches, allSumsMatch := e.core.Good(e.blob)
+	versions := e.core.Read(e.blob) // the versions that the file may be, the likeliest first
+	switch {
+	case allSumsMatch: // the two copies can still differ in their content
+		e.explainDifferentHalves(versions, allSumsMatch)
+	case !decidingSumMatches:
+		e.explain(versions)
+	case versions[0].Sums[legacySumIndex].Stored != 0: // only the checksum for older kubelets is wrong
+		e.explainLegacyMismatch(versions)
+	}
 }
 
 // The positions of a file's checksums in Version.Sums and Version.Fields.
@@ -224,11 +267,14 @@ func (e *explainer) explain(versions []Version) {
 	}
 }
 
-// done reports whether the search is over, because it has found an explanation or was cancelled.
+// done reports whether the search is over, because it has found an explanation or was stopped.
 func (e *explainer) done() bool { return len(e.found) > 0 || e.stopped() }
 
-// stopped reports whether the search was cancelled or has run out of time.
-func (e *explainer) stopped() bool { return e.ctx.Err() != nil }
+// stopped reports whether the search was cancelled or may decode no more files.
+func (e *explainer) stopped() bool { return e.fileBudget.stopped() }
+
+// isCutShort reports whether any part of the search was stopped, so that some candidates may not have been tried.
+func (e *explainer) isCutShort() bool { return e.valueBudget.left <= 0 || e.stopped() }
 
 // rank returns a number by which explanations are sorted. The most trustworthy has the lowest.
 func rank(e Explanation) int {
@@ -244,7 +290,7 @@ func rank(e Explanation) int {
 // tried may match too.
 func (e *explainer) confidence() Confidence {
 	switch {
-	case e.tried <= maxCertain && !e.stopped():
+	case e.tried <= maxCertain && !e.isCutShort():
 		return Certain
 	case e.tried <= maxLikely:
 		return Likely
@@ -296,7 +342,7 @@ const noEvidence = ""
 // rules in order until one gives a confirmed match, and adds the explanations to e.found. It does nothing if the file
 // lacks that checksum.
 func (e *explainer) search(v Version, sumIndex int) {
-	if sumIndex >= len(v.Sums) || v.Sums[sumIndex].Stored == 0 {
+	if sumIndex >= len(v.Sums) || v.Sums[sumIndex].Stored == 0 || e.valueBudget.stopped() {
 		return
 	}
 	s := e.newSearch(v, v.Sums[sumIndex], e.tree(v.Type))
@@ -334,7 +380,7 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 		seen[string(original)] = true
 		e.proposeOriginal(original, noEvidence)
 	}
-	stopped := e.stopped()
+	stopped := e.isCutShort()
 	for i := range e.found {
 		x := &e.found[i]
 		x.Tried = tried // without the calls of proposeOriginal, which only test the same candidates again
@@ -342,6 +388,7 @@ func (e *explainer) confirmMatches(s *search, v Version) bool {
 			x.Confidence = Possible
 		}
 		if stopped {
+			x.cutShort = true
 			if x.Confidence == Certain {
 				x.Confidence = Likely
 			}

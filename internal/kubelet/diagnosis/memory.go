@@ -154,6 +154,9 @@ func (s *search) tryResizedBlocks() {
 			}
 		}
 		for _, size := range sorted.Keys(bySize) {
+			if s.stopped() {
+				return
+			}
 			nearAmount(size, func(oldSize string) { s.tryOldBlockSize(t, bySize[size], oldSize) })
 		}
 	}
@@ -162,6 +165,7 @@ func (s *search) tryResizedBlocks() {
 // tryOldBlockSize tests whether one block of the table t originally had oldSize bytes, with t's reserved and free memory
 // to match. sizes are the size fields of the blocks to try, which all have the same value.
 func (s *search) tryOldBlockSize(t *table, sizes []*node, oldSize string) {
+	s.spend(1, workPerEdit)
 	current, reserved, free := numberIn(sizes[0]), numberIn(t.reserved), numberIn(t.free)
 	old, err := strconv.ParseUint(oldSize, 10, 64)
 	if err != nil || old == current || s.stopped() {
@@ -206,6 +210,7 @@ var usualAmounts = sync.OnceValue(func() (list []string) {
 // nearAmount yields likely originals of an amount: the value multiplied or divided by a common factor, the value
 // plus or minus up to 64 bytes, pages, MiB or GiB, the value with two digits swapped, and all of usualAmounts.
 func nearAmount(value string, yield func(string)) {
+	const maxDigits = 20
 	n, _ := strconv.ParseUint(value, 10, 64)
 	for _, factor := range []uint64{2, 4, 8, 10, 1000, 1024, 1e6, mib} {
 		yield(strconv.FormatUint(n*factor, 10))
@@ -219,7 +224,7 @@ func nearAmount(value string, yield func(string)) {
 		}
 	}
 	for i := range value {
-		for j := i + 1; j < len(value); j++ {
+		for j := i + 1; j < len(value) && len(value) <= maxDigits; j++ {
 			swappedDigits := []byte(value)
 			swappedDigits[i], swappedDigits[j] = value[j], value[i]
 			yield(string(swappedDigits))
@@ -230,17 +235,22 @@ func nearAmount(value string, yield func(string)) {
 	}
 }
 
-// tryMultiples tries the multiples of 1 MiB and of 1 MB, up to about 64 GiB, as the original of each amount.
+// multiples returns the multiples of 1 MiB and of 1 MB, up to about 64 GiB.
+var multiples = sync.OnceValue(func() (list []string) {
+	for i := range uint64(1 << 16) {
+		list = append(list, strconv.FormatUint(i*mib, 10), strconv.FormatUint(i*1e6, 10))
+	}
+	return list
+})
+
+// tryMultiples tries all multiples as the original of each amount.
 func (s *search) tryMultiples() {
-	const multiples = 1 << 16
 	s.eachPlace(func(p *place) {
-		for i := uint64(0); i < multiples && !s.stopped(); i++ {
-			for _, unit := range [...]uint64{mib, 1e6} {
-				var buf [20]byte
-				s.tried++
-				if text := strconv.AppendUint(buf[:0], i*unit, 10); s.text.FitsWithBytes(p.contentFrom, p.contentTo, text) {
-					s.recordOldValue(p, string(text))
-				}
+		s.tried += uint64(len(multiples()))
+		s.spend(len(multiples()), workPerCandidate)
+		for _, old := range multiples() {
+			if s.text.FitsWith(p.contentFrom, p.contentTo, old) {
+				s.recordOldValue(p, old)
 			}
 		}
 	}, bytesKind)

@@ -38,9 +38,10 @@ func (s *search) tryMissingPods() {
 	for _, entries := range s.doc.Nodes {
 		// The pods are in the struct field "entries". A map key of that name, or a member of unknown Go type, does not count.
 		isMapOfPods := entries.Name == "entries" && !entries.Key && entries.Type != nil
-		if !isMapOfPods {
+		if !isMapOfPods || s.stopped() {
 			continue
 		}
+		s.spend(len(s.doc.Nodes), workPerDecodedValue)
 		pods := s.guessRemovedPods()
 		for _, uid := range s.hints.PodUIDs {
 			for _, pod := range pods {
@@ -112,13 +113,13 @@ func (s *search) podsForLostCPUs() (pods []string) {
 			return
 		}
 		for i, container := range containers {
-			if len(pod.names) >= maxContainers || len(pods) >= maxCandidates {
+			if len(pod.names) >= maxContainers || len(pods) >= maxCandidates || s.stopped() {
 				return
 			}
 			share := new(big.Int)
 			for last, cpu := range rest {
 				share.SetBit(share, cpu, 1)
-				complete(pod.with(container, `"`+formatCPUs(share)+`"`), containers[i+1:], rest[last+1:])
+				complete(pod.with(container, `"`+s.formatCPUs(share)+`"`), containers[i+1:], rest[last+1:])
 			}
 		}
 	}
@@ -201,6 +202,8 @@ func (s *search) podsForLostMemory(rest amounts) []string {
 	}
 	// A container of the removed pod may have had the same blocks as another container, or all of rest.
 	pods, blocksByJSON := s.existingMemoryEntries()
+	const maxSize = 8 << 20 // of all new candidates together
+	size := 0
 	pods = pods[:min(len(pods), maxCandidates)]
 	if restJSON, restBlocks := rest.blocks(); restJSON != "" {
 		blocksByJSON[restJSON] = restBlocks
@@ -212,13 +215,15 @@ func (s *search) podsForLostMemory(rest amounts) []string {
 	complete = func(pod podDraft, containers []string) {
 		if len(pod.names) > 0 && rest.areAllZero() {
 			pods = append(pods, podJSON(pod.names, pod.values))
+			size += len(pods[len(pods)-1])
 			return
 		}
 		for i, container := range containers {
 			for _, choice := range choices {
-				if len(pod.names) >= maxContainers || len(pods) >= maxCandidates || s.stopped() {
+				if len(pod.names) >= maxContainers || len(pods) >= maxCandidates || size > maxSize || s.stopped() {
 					return
 				}
+				s.spend(len(choice), workPerByte)
 				if fits := rest.subtract(blocksByJSON[choice]); fits {
 					complete(pod.with(container, choice), containers[i+1:])
 					rest.add(blocksByJSON[choice]) // put the memory back for the next choice

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"context"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/fastsum"
@@ -11,7 +10,7 @@ import (
 
 // search looks for the changes that explain one checksum.
 type search struct {
-	ctx   context.Context
+	*budget
 	doc   *document       // the text that the checksum covers, with the position of each value
 	text  *sumsearch.Text // the same text, prepared for testing edits against the stored checksum
 	file  *jsontree.Tree  // the file itself
@@ -115,7 +114,20 @@ func distinctValues(places []place) map[*Kind][]string {
 	return values
 }
 
-func (s *search) stopped() bool { return s.ctx.Err() != nil }
+// spendOnEdits charges for building and testing the edits in s.editBuffer.
+func (s *search) spendOnEdits() {
+	s.spend(len(s.editBuffer), workPerEdit)
+	for _, edit := range s.editBuffer {
+		s.spend(len(edit.New), workPerByte)
+	}
+	s.spendOnDumps()
+}
+
+// spendOnDumps charges for the candidates that the document has printed since the last call.
+func (s *search) spendOnDumps() {
+	s.spend(1, s.doc.work)
+	s.doc.work = 0
+}
 
 // eachPlace calls f for each name and value of the given kinds, or for all of them if no kind is given. It ends early if
 // the search is stopped.
@@ -135,6 +147,7 @@ func (s *search) try(changes ...change) {
 	s.tried++
 	var ok bool
 	s.editBuffer, ok = s.doc.undoEdits(s.editBuffer[:0], changes...)
+	s.spendOnEdits()
 	if ok && s.text.Fits(s.editBuffer...) {
 		s.recordPlausible(changes...)
 	}
@@ -148,6 +161,7 @@ func (s *search) tryWith(others ...change) func(change) {
 	if !ok {
 		return func(change) {} // the others cannot be undone, so nothing can match
 	}
+	s.spend(len(edits), workPerDecodedValue)
 	beginning := s.text.With(edits...)
 	return func(c change) {
 		if c.at.From < edits[len(edits)-1].To {
@@ -157,6 +171,7 @@ func (s *search) tryWith(others ...change) func(change) {
 		s.tried++
 		var ok bool
 		s.editBuffer, ok = s.doc.appendUndoEdits(s.editBuffer[:0], c)
+		s.spendOnEdits()
 		if ok && beginning.Fits(s.editBuffer...) {
 			s.recordPlausible(append(slices.Clip(others), c)...)
 		}
@@ -192,6 +207,7 @@ func (s *search) tryOldValue(p *place, old string) {
 		return
 	}
 	s.tried++
+	s.spend(1, workPerCandidate+len(old)*workPerByte)
 	if s.matchesWith(p, old) {
 		s.recordOldValue(p, old)
 	}
@@ -202,6 +218,7 @@ func (s *search) matchesWith(p *place, old string) bool {
 	if p.isName {
 		var ok bool
 		s.editBuffer, ok = s.doc.rename(s.editBuffer[:0], p.node, old)
+		s.spendOnEdits()
 		return ok && s.text.Fits(s.editBuffer...)
 	}
 	needsEscapes := !s.doc.isDump && p.Kind == '"' && !fastsum.IsPlain(old)
@@ -209,6 +226,8 @@ func (s *search) matchesWith(p *place, old string) bool {
 		return s.text.FitsWith(p.contentFrom, p.contentTo, old)
 	}
 	text, ok := s.doc.spell(p.node, old)
+	s.spend(len(text), workPerByte)
+	s.spendOnDumps()
 	return ok && s.text.FitsWith(p.From, p.To, text)
 }
 

@@ -11,9 +11,9 @@ import (
 )
 
 // newSearch prepares a search in the text that a checksum covers. It returns nil if the checksum already matches,
-// or if the text cannot be built.
+// or if the text cannot be built or is too large.
 func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree) *search {
-	s := &search{ctx: e.ctx, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: file}
+	s := &search{budget: e.valueBudget, hints: e.hints, deep: e.options.Deep, tried: e.tried, file: file}
 	algorithm, head := sumsearch.FNV1a, "" // head is hashed before the document
 	if embeddedJSON, ok := sum.Covers.(string); ok {
 		s.doc = innerDocument(v, embeddedJSON)
@@ -23,12 +23,17 @@ func (e *explainer) newSearch(v Version, sum format.Covered, file *jsontree.Tree
 			head = "(string)" // the kubelet prints the string with its Go type
 		}
 	} else {
+		if dumpSize(reflect.ValueOf(sum.Covers)) > maxDumpSize {
+			s.exhaust()
+			return nil
+		}
 		var err error
 		s.doc, err = dumpDocument(sum.Covers, sum.Names, sum.Member)
 		if err != nil {
 			return nil
 		}
 	}
+	e.fileBudget.spend(len(s.doc.Text), workPerDecodedByte)
 	s.text = sumsearch.New(algorithm, head, s.doc.Text, uint32(sum.Stored))
 	if s.text.Fits() {
 		return nil

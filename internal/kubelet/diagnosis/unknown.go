@@ -47,10 +47,11 @@ func (e *explainer) explainUnknown(versions []Version) {
 
 // recordUnknown adds an explanation of KindUnknown to e.found. offset is -1 if the damage has no known position.
 func (e *explainer) recordUnknown(text string, offset int64) {
-	if e.stopped() {
-		text += "; the search was stopped early"
+	x := Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: offset, Text: text, cutShort: e.isCutShort()}
+	if x.cutShort {
+		x.Text += "; the search was stopped early"
 	}
-	e.found = append(e.found, Explanation{Kind: KindUnknown, Confidence: Possible, Tried: e.tried, Offset: offset, Text: text})
+	e.found = append(e.found, x)
 }
 
 // typeErrorOffset decodes blob as the Go type t, and returns the offset at which the decoder reports a value of the wrong
@@ -90,7 +91,7 @@ func (e *explainer) explainMissingEntry(v Version) {
 	if s == nil {
 		return
 	}
-	s.ctx = context.WithoutCancel(s.ctx) // these checks are cheap, so they run even if the search was stopped
+	s.budget = newBudget(context.Background(), maxValueWork, e.options) // these checks are cheap, so they run even if the search was stopped
 	add := func(reason string) {
 		text := "an entry was removed, because " + reason
 		e.found = append(e.found, Explanation{Kind: KindMissing, Path: "entries", Confidence: Possible, Offset: -1, Text: text})
@@ -132,6 +133,7 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		x.Whole = append(x.Whole, entriesOf(innerDocument(v, embedded).Top())...)
 	}
 	x.describeBreak(e.blob, fault, tree.End)
+	x.cutShort = x.Confidence != Certain && e.isCutShort()
 	x.Was = e.validPrefix(tree)
 	if x.Was != nil {
 		const evidence = "the first %d bytes and a closing bracket form a complete file with a matching checksum"
@@ -190,6 +192,9 @@ func (e *explainer) validPrefix(tree *jsontree.Tree) []byte {
 		closed := append(bytes.Clone(e.blob[:member.To]), '}')
 		if isValid, _ := e.core.Good(closed); isValid {
 			return closed
+		}
+		if e.fileBudget.left <= 0 {
+			break
 		}
 	}
 	return nil

@@ -141,12 +141,10 @@ func (s *search) tryNear(p *place, damaged string) {
 }
 
 // explainSyntaxError tries single-byte edits that may mend a JSON syntax error, and stops at the first one with which
-// the checksum matches. The parser often notices the damage late, so edits before the error are tried too. Each edit
-// copies and parses the file again, so a very large file is not searched.
+// the checksum matches. The parser often notices the damage late, so edits before the error are tried too.
 func (e *explainer) explainSyntaxError([]Version) {
-	const maxFileSize = 4 << 20
 	fault := jsonfault.Find(e.blob)
-	if fault == nil || len(e.blob) > maxFileSize {
+	if fault == nil {
 		return
 	}
 	bytesRead, _ := oldjson.SyntaxOffset(fault.Err) // the error of a fault is always a syntax error
@@ -190,6 +188,7 @@ func (e *explainer) mendWith(from, to int, old string) bool {
 	}
 	was := replaced(e.blob, from, to, old)
 	e.tried++
+	e.fileBudget.spend(len(was), workPerByte)
 	return json.Valid(was) && e.proposeOriginal(was, noEvidence)
 }
 

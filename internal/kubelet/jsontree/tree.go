@@ -3,6 +3,7 @@
 package jsontree
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -50,8 +51,16 @@ const (
 
 // Parse returns the tree of the JSON text, whose Go type is t. t may be nil if the type is unknown. Parse never fails: if
 // the text is broken, the tree has everything before the error, and [Tree.Complete] returns false.
-func Parse(text []byte, t reflect.Type) *Tree {
-	p := &parser{Tree: &Tree{Text: text}, text: string(text)}
+func Parse(text []byte, t reflect.Type) *Tree { return ParseAtMost(text, t, maxNodes) }
+
+// MaxValues returns a quick upper bound for the number of values in a JSON text.
+func MaxValues(text []byte) int {
+	return 1 + bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("{")) + bytes.Count(text, []byte("["))
+}
+
+// ParseAtMost is like [Parse], but stops after the given number of values.
+func ParseAtMost(text []byte, t reflect.Type, values int) *Tree {
+	p := &parser{Tree: &Tree{Text: text}, text: string(text), maxNodes: values}
 	top := &Node{Type: t}
 	top.Whole = p.value(top, 0)
 	p.skipSpace()
@@ -134,7 +143,8 @@ func (t *Tree) find(n *Node) (all []*Node) {
 
 type parser struct {
 	*Tree
-	text string // Tree.Text as a string, so that slicing it copies nothing
+	text     string // Tree.Text as a string, so that slicing it copies nothing
+	maxNodes int
 }
 
 func (p *parser) skipSpace() {
@@ -159,7 +169,7 @@ func (p *parser) accept(c byte) bool {
 func (p *parser) value(n *Node, depth int) bool {
 	p.skipSpace()
 	startsValue := p.End < len(p.Text) && strings.IndexByte(",]}:", p.Text[p.End]) < 0
-	if !startsValue || depth > maxDepth || len(p.Nodes) > maxNodes {
+	if !startsValue || depth > maxDepth || len(p.Nodes) >= p.maxNodes {
 		return false
 	}
 	p.Nodes = append(p.Nodes, n)

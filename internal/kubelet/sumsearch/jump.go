@@ -26,7 +26,7 @@ func (j *jump) undo(h uint32) uint32 {
 }
 
 const (
-	maxJumps        = 1 << 14 // about the most jumps for one text; each takes 1.3 kB
+	maxJumps        = 1 << 13 // about the most jumps for one text; each takes 1.3 kB
 	maxTextForJumps = 4 << 20 // a longer text gets no jumps, because preparing them hashes it 256 times
 	shortCRC        = 200     // up to this many bytes, computing a CRC is faster than crcShift
 	minSpan         = 32      // the fewest bytes between two jumps
