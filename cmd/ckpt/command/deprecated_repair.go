@@ -39,7 +39,7 @@ func newRepair(env Env) *cobra.Command {
 	f.StringSliceVar(&o.releases, "kubelet", nil, "`RELEASES` of which one must accept the result (default: all known)")
 	f.IntVar(&o.fix.Apply, "apply", 0, "undo explanation `N`, from 1 on (default: the only one, if it is certain)")
 	f.BoolVar(&o.fix.Reseal, "reseal", false, "undo nothing, and compute the checksum of the content as it is")
-	f.BoolVar(&o.deep, "deep", false, "try more kinds of damage, without a time limit")
+	f.BoolVar(&o.deep, "deep", false, "try more kinds of damage, and search for longer")
 	return cmd
 }
 

@@ -10,16 +10,16 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/judgement"
-	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// patience returns the time limit for the search for what has damaged a file. Tests can override it with Env.Patience.
-func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, assess.Patience) }
+// patience returns the time limit for the search for what has damaged a single file. The search limits its own work to a
+// few seconds. The default is far above that, so that verify and fix agree on a busy machine too.
+func (o *console) patience() time.Duration { return cmp.Or(o.env.Patience, time.Minute) }
 
 // diagnosisFlags control the search for the cause of a file's damage.
 type diagnosisFlags struct {
 	with string // --with: the directory with the node's other state files
-	deep bool   // the deprecated --deep: try more kinds of damage, without a time limit
+	deep bool   // the deprecated --deep: try more kinds of damage, and search for longer
 }
 
 func (o *diagnosisFlags) addFlags(cmd *cobra.Command) {

@@ -23,7 +23,8 @@ type Env struct {
 	Columns int
 	// Interactive is set if a person reads Stdout and can answer on Stdin.
 	Interactive bool
-	// Patience limits the search for the cause of one file's damage. The default is five seconds.
+	// Patience limits the search for the cause of one file's damage. The default is five seconds for a node, and a minute
+	// for a single file. The search also limits its own work, so it normally ends sooner.
 	Patience time.Duration
 	// Journal logs a line about a change that ckpt has made on this machine. It may be nil.
 	Journal func(line string)

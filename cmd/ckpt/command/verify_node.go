@@ -229,7 +229,7 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 // assessInTime assesses the node in snap, with a time limit on the search for what has damaged its files. Any error
 // that it returns carries exit code 3.
 func (o *verifyOptions) assessInTime(cmd *cobra.Command, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), o.patience())
+	ctx, cancel := context.WithTimeout(cmd.Context(), cmp.Or(o.env.Patience, assess.Patience))
 	defer cancel()
 	result, err := assess.Node(ctx, snap, how)
 	return result, asUndecided(err)

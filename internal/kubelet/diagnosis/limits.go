@@ -10,8 +10,8 @@ import (
 // The search counts its work instead of reading a clock, so that a file gets the same explanation on a busy machine. A
 // unit of work takes about a nanosecond.
 const (
-	maxFileWork  = 3_000_000_000 // for building and decoding whole files
-	maxValueWork = 4_000_000_000 // for testing edits in the text that a checksum covers
+	maxFileWork  = 2_000_000_000 // for building and decoding whole files
+	maxValueWork = 2_500_000_000 // for testing edits in the text that a checksum covers
 	deepFactor   = 20            // a deep search may do this many times as much
 
 	workPerCandidate    = 40   // building a candidate for one value

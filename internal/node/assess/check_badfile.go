@@ -133,6 +133,8 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	}
 	step := ch.restoreStep(p.File)
 	switch {
+	case step == nil && p.Cause == problem.FileCorrupt && ch.Node.SearchWasCutShort(p.File):
+		return "the checksum does not match, and the search for the change was cut short"
 	case step == nil && p.Cause == problem.FileCorrupt:
 		return "the checksum does not match, and ckpt could not find out what was changed"
 	case step == nil:

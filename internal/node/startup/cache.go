@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/cpualloc"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
@@ -141,6 +142,11 @@ func (in *Input) Diagnose(ctx context.Context, name string) []kubelet.Explanatio
 		f.diagnosed = true
 	}
 	return slices.Clone(f.explanations)
+}
+
+// SearchWasCutShort reports whether [Input.Diagnose] has run for a state file, and could not finish.
+func (in *Input) SearchWasCutShort(name string) bool {
+	return diagnosis.CutShort(in.openFile(name).explanations)
 }
 
 // startCPUManagerWithoutFile simulates how the CPU manager of the one selected release starts without

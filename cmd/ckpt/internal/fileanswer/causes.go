@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
@@ -35,6 +36,13 @@ func (b *builder) addDiagnosis() (found bool) {
 		found = true
 	}
 	return found
+}
+
+// addLimitOfSearch says so if the causes come from a search that could not finish.
+func (b *builder) addLimitOfSearch() {
+	if diagnosis.CutShort(b.Explanations) {
+		b.addCause("the search for the damage was cut short by its limit on time or memory")
+	}
 }
 
 // explanationInWords returns e as the text of a cause. The text starts with the confidence, unless e is certain. For a

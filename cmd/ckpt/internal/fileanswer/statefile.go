@@ -56,6 +56,7 @@ func (b *builder) describeStateFile() {
 	default:
 		b.describeAccepted()
 	}
+	b.addLimitOfSearch()
 	b.addChecksums()
 	b.explainStrict()
 }
