@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // DiagnoseOptions narrows what Diagnose looks for. The zero DiagnoseOptions takes
@@ -130,7 +131,7 @@ func (v *Verdict) explainIntact() ([]Explanation, bool) {
 			return []Explanation{x}, true
 		}
 	}
-	if v.Damage != nil && v.Damage.Reason == DamageCPUs {
+	if format.IsTooLargeToDecode(v.Damage) {
 		return []Explanation{{Kind: KindUnknown, Offset: -1, Confidence: Possible, Text: "could not reconstruct a valid file"}}, true
 	}
 	if v.State != StateOther || len(v.Checksums) == 0 || !v.Checksums[0].OK {

@@ -15,6 +15,8 @@ var (
 		"the end of the file is lost; " + Fix}
 	CPUCount = Row{"cpu-count", Error, "%s",
 		"no machine has so many CPUs, and a kubelet would run out of memory reading the file; " + Fix}
+	ValueCount = Row{"value-count", Error, "%s",
+		"no node has so much state, so ckpt has not decoded the file; " + Fix}
 	WrongType = Row{"wrong-type", Error, "the JSON does not have the structure that the kubelet expects: %s",
 		"the file was edited, or another program wrote it"}
 	ByteOrderMark = Row{"byte-order-mark", Error, "the file begins with a byte order mark, which the kubelet does not skip",

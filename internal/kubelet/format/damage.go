@@ -13,7 +13,7 @@ import (
 type Damage struct {
 	Reason string `json:"reason"` // one of the Damage constants
 	Offset int64  `json:"offset"` // bytes before the fault
-	Error  string `json:"error"`  // the message of encoding/json, or of Kind.TooLarge
+	Error  string `json:"error"`  // the message of encoding/json, or the limit that the file exceeds
 }
 
 // Reasons of a Damage. The first five are those of jsonfault.
@@ -25,7 +25,13 @@ const (
 	DamageSyntax      = "syntax"
 	DamageType        = "type"
 	DamageTooManyCPUs = "cpu-count"
+	DamageTooLarge    = "value-count"
 )
+
+// IsTooLargeToDecode reports whether ckpt has not tried to decode the file. d may be nil.
+func IsTooLargeToDecode(d *Damage) bool {
+	return d != nil && (d.Reason == DamageTooManyCPUs || d.Reason == DamageTooLarge)
+}
 
 // SyntaxDamage returns why blob is not valid JSON, or nil if it is.
 func SyntaxDamage(blob []byte) *Damage {
@@ -60,6 +66,8 @@ func (d *Damage) Finding(blob []byte) finding.Finding {
 		return finding.Trailing.At("", int64(size)-offset, offset, size)
 	case DamageTooManyCPUs:
 		return finding.CPUCount.At("", d.Error)
+	case DamageTooLarge:
+		return finding.ValueCount.At("", d.Error)
 	case DamageType:
 		return finding.WrongType.At("", strings.TrimPrefix(d.Error, "json: "))
 	}

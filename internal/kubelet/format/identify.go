@@ -13,6 +13,9 @@ func (f *File[S]) damage() *Damage {
 	if why := f.kind.TooLarge(f.blob); why != "" {
 		return &Damage{Reason: DamageTooManyCPUs, Error: why}
 	}
+	if why := whyTooLarge(f.blob); why != "" {
+		return &Damage{Reason: DamageTooLarge, Error: why}
+	}
 	return nil
 }
 

@@ -89,8 +89,7 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if needsCheck := j.Content != nil && j.Content != f.checked; needsCheck {
 		f.checked, f.faults = j.Content, Faults(j.kind, j.Content)
 	}
-	tooLargeToDecode := j.Damage != nil && j.Damage.Reason == DamageTooManyCPUs
-	if !tooLargeToDecode {
+	if !IsTooLargeToDecode(j.Damage) {
 		j.fillAnswers()
 	}
 	j.State = j.state()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -118,6 +119,8 @@ func damageInWords(d *kubelet.Damage, decoderError string) (condition, cause str
 			return "is damaged: " + field.summary(), field.cause()
 		}
 		return "is damaged: a value has the wrong type", decoderError
+	case format.DamageTooLarge:
+		return "is damaged: it has more entries than any node", decoderError
 	case kubelet.DamageCPUs:
 		return "is damaged: it lists more CPUs than any machine has", decoderError
 	}
