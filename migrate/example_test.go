@@ -60,8 +60,12 @@ func upgrade(file []byte) (upgraded []byte, from string, err error) {
 	if err := names.Seal(&c, &c.FullChecksum); err != nil {
 		return nil, "", err
 	}
-	upgraded, err = json.Marshal(c)
-	return upgraded, doc.Version, err
+	// Unlike json.Marshal, Encode checks that the file can be read back.
+	encoded, err := v3.Encode(c)
+	if err != nil {
+		return nil, "", err
+	}
+	return encoded[0].JSON, doc.Version, nil
 }
 
 // A checkpoint in the kubelet's style migrates from V1 to V2 to V3, although the older types have

@@ -234,7 +234,8 @@ func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, deco
 		}
 	}
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
-		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum)", err)
+		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum); "+
+			"if you did, set empty maps and slices that have the tag omitempty to nil first, because empty and nil have different checksums", err)
 	}
 	return doc, decoded[:copyCount], err
 }
