@@ -5,10 +5,15 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // Encode returns the file that a kubelet of the given release and gates writes for content (see
-// [Verdict.Content]). It checks that the same kubelet reads the result back.
+// [Verdict.Content]). It checks that the same kubelet can decode the result, and accepts its checksum.
+//
+// Encode does not check that the content adds up, so the kubelet may still fail to start. For example, if you change the size
+// of a memory block, also update the totals of its NUMA node. Then pass the result to [Judge], and check that [Answer.Stops] is
+// empty.
 //
 // Encode fails if the release does not write this kind of file, or if its format cannot store all of the content.
 func Encode(content any, version string, gates map[string]bool) ([]byte, error) {
@@ -44,9 +49,25 @@ func (k typed[S]) encode(content any, version string, gates map[string]bool) (bl
 		return nil, err
 	}
 	if lost := k.Lost(st, a.state.(*S)); len(lost) > 0 {
-		return nil, fmt.Errorf("the file of kubelet %s has no place for %s", version, lost[0])
+		return nil, fmt.Errorf("the file of kubelet %s has no place for %s%s", version, lost[0], k.gateHint(st, r))
 	}
 	return blob, nil
+}
+
+// gateHint returns the end of an error message that names the feature gates with which the release of r stores all of
+// content. It returns "" if no gates help.
+func (k typed[S]) gateHint(content *S, r release.Kubelet) string {
+	for _, other := range release.Settings(r.Release, k.Gates()) {
+		missing := (other.Gates &^ r.Gates).Names()
+		blob, err := format.WrittenBy(k.Kind, other).Encode(content)
+		if err != nil || len(missing) == 0 {
+			continue
+		}
+		if a, err := k.readBack(blob, other, Options{}); err == nil && len(k.Lost(content, a.state.(*S))) == 0 {
+			return " without the feature " + words.Plural(len(missing), "gate ", "gates ") + words.And(missing...)
+		}
+	}
+	return ""
 }
 
 // writer returns the kubelet with the given release and gates, and the version that it writes.
