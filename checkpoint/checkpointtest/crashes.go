@@ -21,6 +21,8 @@ import (
 //
 // Open the state with filestore.Open(disk, dir) and checkpoint.OpenIn, and set Options.Observe to a function that does not log. Put
 // any other files that the program writes, such as CDI files, on the same disk.
+//
+// The disk ignores O_SYNC, so only a call of Sync makes data durable.
 func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, done bool) error) (disks int, err error) {
 	disk := crashfs.New()
 	if err := prepare(disk); err != nil {
@@ -46,6 +48,8 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 // normally again, and with the error that work returned.
 //
 // Faults returns the number of runs in which an operation failed, and the first error.
+//
+// Neither Faults nor [Crashes] detects that work ignores an error of Sync, because that does harm only if a power cut follows.
 func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, err error) error) (faults int, err error) {
 	for _, rule := range []faultfs.Rule{
 		{Err: syscall.EIO}, {Err: syscall.EIO, After: true}, {Err: syscall.ENOSPC, To: -1},

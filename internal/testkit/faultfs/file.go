@@ -72,12 +72,30 @@ func (h *file) Readdir(count int) (infos []fs.FileInfo, err error) {
 	return infos, err
 }
 
+func (h *file) Readdirnames(count int) (names []string, err error) {
+	err = h.do(ReadDir, func() error {
+		names, err = h.File.Readdirnames(count)
+		return err
+	})
+	return names, err
+}
+
 // Read may fail, or with Short read half of what was asked for, or with Short
 // and an error both.
 func (h *file) Read(p []byte) (int, error) { return h.transfer(Read, p, h.File.Read) }
 
 // Write may do the same.
 func (h *file) Write(p []byte) (int, error) { return h.transfer(Write, p, h.File.Write) }
+
+func (h *file) WriteString(s string) (int, error) { return h.Write([]byte(s)) }
+
+func (h *file) WriteAt(p []byte, offset int64) (int, error) {
+	return h.transfer(Write, p, func(part []byte) (int, error) { return h.File.WriteAt(part, offset) })
+}
+
+func (h *file) ReadAt(p []byte, offset int64) (int, error) {
+	return h.transfer(Read, p, func(part []byte) (int, error) { return h.File.ReadAt(part, offset) })
+}
 
 func (h *file) transfer(call Call, p []byte, do func([]byte) (int, error)) (int, error) {
 	r := h.fs.recordAndMatch(call, h.Name())
