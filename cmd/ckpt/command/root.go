@@ -18,7 +18,8 @@ import (
 type Env struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	Getenv         func(string) string
+	// Getenv returns an environment variable. If it is nil, the environment is empty.
+	Getenv func(string) string
 	// Columns is the width of the terminal, or 0 if Stdout is not a terminal.
 	Columns int
 	// Interactive is set if a person reads Stdout and can answer on Stdin.
@@ -35,6 +36,9 @@ type Env struct {
 
 // New returns the ckpt command with all its subcommands.
 func New(env Env) *cobra.Command {
+	if env.Getenv == nil {
+		env.Getenv = func(string) string { return "" }
+	}
 	root := &cobra.Command{
 		Use:   "ckpt",
 		Short: "Check, explain and repair the kubelet's state files",
