@@ -1,12 +1,14 @@
 package format
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/recent"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/jsonfields"
 )
@@ -135,17 +137,33 @@ func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 	if !ok {
 		return false
 	}
-	// doc.Others yields the other Go values that give the same JSON. The stored checksum may belong to one of them.
-	for other, difference := range doc.Others {
-		// Names[0] is the Go type name that a kubelet hashes when it writes the file.
-		sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
-		if err == nil && sum.Sum == c.Stored {
-			writers := strings.Join(Writers(j.kind, j.Version), ", ")
-			j.report(finding.KubeletsFault(writers).At(c.Field, difference))
-			return true
+	key := fileAsVersion{sha256.Sum256(j.blob), j.kind.Name(), j.Version.Name}
+	difference := kubeletBugs.Get(key, func(fileAsVersion) string {
+		// doc.Others yields the other Go values that give the same JSON. The stored checksum may belong to one of them.
+		for other, difference := range doc.Others {
+			// Names[0] is the Go type name that a kubelet hashes when it writes the file.
+			sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
+			if err == nil && sum.Sum == c.Stored {
+				return difference
+			}
 		}
+		return ""
+	})
+	if difference == "" {
+		return false
 	}
-	return false
+	writers := strings.Join(Writers(j.kind, j.Version), ", ")
+	j.report(finding.KubeletsFault(writers).At(c.Field, difference))
+	return true
+}
+
+// kubeletBugs keeps the results of reportKubeletBug, which may compute thousands of checksums. One command judges a corrupt
+// file several times.
+var kubeletBugs recent.Results[fileAsVersion, string]
+
+type fileAsVersion struct {
+	hash          [sha256.Size]byte
+	kind, version string
 }
 
 // reportLegacyHalf checks the copy of the state that a file has for older kubelets. legacy is the checksum of that copy.

@@ -24,6 +24,7 @@ type SingleFile struct {
 
 	options kubelet.Options
 	names   edits.File
+	old     *kubelet.Opened // Old, which is decoded only once
 }
 
 // Refusal says why a single file cannot be fixed.
@@ -38,10 +39,16 @@ type Refusal struct {
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {
 	o.Releases, o.Gates = nil, nil
-	return &SingleFile{Change: Change{File: o.FileName, Old: blob, New: blob, Loses: []startup.Holder{}}, options: o, names: names}
+	unchanged := Change{File: o.FileName, Old: blob, New: blob, Loses: []startup.Holder{}}
+	return &SingleFile{Change: unchanged, options: o, names: names, old: kubelet.Open(blob)}
 }
 
-func (f *SingleFile) judge(blob []byte) kubelet.Verdict { return kubelet.Judge(blob, f.options) }
+func (f *SingleFile) judge(blob []byte) kubelet.Verdict {
+	if bytes.Equal(blob, f.Old) {
+		return f.old.Judge(f.options)
+	}
+	return kubelet.Judge(blob, f.options)
+}
 
 // apply makes step the last step of the change, and lists the values that it changes.
 func (f *SingleFile) apply(step *Step) *Step {
