@@ -120,6 +120,10 @@ func (j *judging[S]) newFieldInChecksum() string {
 		return ""
 	}
 	for _, path := range file.newFields {
+		hasField := func(v *Version[S]) bool { return jsonfields.Find(v.typ, path) != nil }
+		if slices.ContainsFunc(j.kind.Versions(), hasField) {
+			continue // the field is not new, but is too damaged for its own version to decode
+		}
 		if sum.Member == "" || strings.HasPrefix(path, sum.Member+".") {
 			return path
 		}
