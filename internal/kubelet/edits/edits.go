@@ -3,7 +3,6 @@
 package edits
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 
@@ -87,5 +86,13 @@ func fromTo(old, now string) string {
 	if old == now {
 		return ""
 	}
-	return " from " + cmp.Or(old, `""`) + " to " + cmp.Or(now, `""`)
+	return " from " + visible(old) + " to " + visible(now)
+}
+
+// visible puts a value in quotes if it is empty, or starts or ends with white space.
+func visible(value string) string {
+	if value == "" || value != strings.TrimSpace(value) {
+		return strconv.Quote(value)
+	}
+	return value
 }
