@@ -72,7 +72,10 @@ func FindPlaces(opts Options, stdin *bufio.Reader, paths []string) *Places {
 }
 
 // mayHaveNode reports whether m is a node, an archive, or a directory that the user may not read.
-func (m match) mayHaveNode() bool { return m.err == nil || errors.Is(m.err, fs.ErrPermission) }
+func (m match) mayHaveNode() bool {
+	isFile := m.archive != ""
+	return m.err == nil || (!isFile && errors.Is(m.err, fs.ErrPermission))
+}
 
 // addDir handles a path argument that is a directory. If the directory is a node, it adds that node to p.matches. Otherwise it
 // adds the nodes and archives below the directory, or an error if there are none.
