@@ -182,6 +182,13 @@ func (b *bench) ckptOnNode() program {
 	return func(args ...string) *exec.Cmd { return b.on(b.node, append([]string{"ckpt"}, args...)...) }
 }
 
+// containerTraces lists files that change whenever a container starts or ends.
+func (b *bench) containerTraces() []string {
+	logs, _ := filepath.Glob(b.root(b.node) + "/var/log/pods/*/*/*.log") // the patterns are valid
+	tasks, _ := filepath.Glob(b.root(b.node) + "/run/containerd/io.containerd.runtime.v2.task/k8s.io/*")
+	return append(logs, tasks...)
+}
+
 // podList is what "kubectl get pods -o json" prints, without the time that kubectl takes to start.
 func (b *bench) podList() (string, error) {
 	var list struct{ Items []object }

@@ -93,16 +93,8 @@ func (op *operator) changeFirst(q question) (err error) {
 
 // ask records the node, asks ckpt verify, and chooses the advice to take.
 func (op *operator) ask(q question) error {
-	r, ckpt, list := op.record, op.ckptOnNode(), op.path(op.node, podsFile)
-	if err := op.collect(nodeArchive, podsFile); err != nil {
-		return err
-	}
-	if err := machine.Put(list, r.files[podsFile]); err != nil {
-		return err
-	}
-	var err error
-	op.said.alone, op.said.withPods, err = ckpt.verifyBothWays(list, q.flags()...)
-	if err != nil {
+	r := op.record
+	if err := within(settleLimit, "answers about the same containers", func() error { return op.askOnce(q) }); err != nil {
 		return err
 	}
 	if !q.changesFirst() {
@@ -122,6 +114,26 @@ func (op *operator) ask(q question) error {
 		if err != nil || printed != op.said.withPods.exit {
 			r.FailedStep = fmt.Sprintf("%s: exit code %d, but %d with a file of the pods. %v", line, printed, op.said.withPods.exit, err)
 		}
+	}
+	return nil
+}
+
+// askOnce records the node and asks ckpt verify. It fails if a container starts or ends meanwhile, as one in a crash loop
+// does, because the recording and the two answers could then not be compared.
+func (op *operator) askOnce(q question) error {
+	before, list := op.containerTraces(), op.path(op.node, podsFile)
+	err := op.collect(nodeArchive, podsFile)
+	if err == nil {
+		err = machine.Put(list, op.record.files[podsFile])
+	}
+	if err == nil {
+		op.said.alone, op.said.withPods, err = op.ckptOnNode().verifyBothWays(list, q.flags()...)
+	}
+	if err != nil {
+		return errors.Join(err, errFinal)
+	}
+	if !slices.Equal(before, op.containerTraces()) {
+		return errors.New("a container has started or ended")
 	}
 	return nil
 }
