@@ -24,8 +24,11 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 		return Problem{headline: headline, cause: cause}
 	}
 	harm := "may give devices that are in use to other pods"
-	if p.Cause == problem.FileDirectory {
+	switch in := ch.startInput(); {
+	case p.Cause == problem.FileDirectory:
 		harm = "will reject pods that ask for devices"
+	case in.RunsWithoutDevices():
+		harm = "cannot read its device file"
 	}
 	return Problem{headline: harm, cause: headline}
 }

@@ -46,6 +46,9 @@ func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnkn
 	if readable {
 		return holders, false, "no pod has an assignment in this file"
 	}
+	if file == startup.DeviceCheckpoint { // emptyState has checked this
+		return nil, false, "no pod requests a device"
+	}
 	if nothingReadable := holders == nil; nothingReadable && kubelet.KindOfName(file) == kubelet.CPU {
 		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
 		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))
@@ -62,7 +65,7 @@ func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnkn
 
 // emptyState returns the content that a kubelet writes if it finds no state file of this kind. ok is false if the
 // kubelet would not start without the file either. It is also false for the kinds of file that a kubelet replaces by
-// itself.
+// itself, unless an empty file is known to be right.
 func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
 	switch kind {
 	case kubelet.CPU, kubelet.Memory: // these depend on the machine, so simulate a start without any files
@@ -76,6 +79,8 @@ func (p *planner) emptyState(kind kubelet.Kind) (content any, ok bool) {
 			return start.Memory, true
 		}
 		return start.CPU, true
+	case kubelet.Device:
+		return new(kubelet.DeviceState), p.input.RunsWithoutDevices()
 	case kubelet.DRA:
 		return new(kubelet.DRAState), true
 	case kubelet.Allocated:

@@ -48,6 +48,13 @@ func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 	return pods, unknown
 }
 
+// RunsWithoutDevices reports whether pods run, and none of them can have a device from a device plugin.
+func (in *Input) RunsWithoutDevices() bool {
+	holders, _ := in.Holders(DeviceCheckpoint)
+	requesting, unknown := in.PodsRequestingDevices()
+	return in.Running.HasRunningPods() && len(holders)+len(requesting)+len(unknown) == 0
+}
+
 // requestsExtendedResource reports whether a container is known to request an extended resource, such as
 // nvidia.com/gpu.
 func requestsExtendedResource(c inventory.Container) bool {
