@@ -140,7 +140,7 @@ func (j *judge) tryNode(b *bench) error {
 		if err := r.write(j.recordings); err != nil {
 			return err
 		}
-		asPlanned := r.Steps == nil && r.Outcome.Started && len(r.Outcome.Harms) == 0
+		asPlanned := r.Steps == nil && r.Outcome.isHarmless()
 		if !asPlanned || t.Plugin == pluginGone {
 			return nil
 		}

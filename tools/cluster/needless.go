@@ -25,7 +25,7 @@ func (r *recording) needlessHarm() string {
 
 // neededNoAdvice reports whether a twin of the node lost nothing, although the advice was ignored there.
 func (r *recording) neededNoAdvice() bool {
-	return r.Unheeded != nil && r.Unheeded.Started && r.Unheeded.unannounced(nil) == ""
+	return r.Unheeded != nil && r.Unheeded.isHarmless()
 }
 
 // healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before has the pods
@@ -104,6 +104,10 @@ func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said an
 	if slices.ContainsFunc(r.Steps, t.isPrecaution) {
 		t.Follow = false
 		control, saidOfTwin, err := b.tryOnTwin(before, t)
+		// A kubelet may admit pods by the limits that the API server still has, so a lower limit can hurt one start later.
+		if err == nil && t.Set != nil && control.Outcome.isHarmless() {
+			control.Outcome, err = b.restartAgain(t)
+		}
 		if err != nil {
 			return fmt.Errorf("the control without the advice: %w", err)
 		}
@@ -132,6 +136,15 @@ func (b *bench) tryOnTwin(plan *nodePlan, t trialPlan) (*recording, answers, err
 	control := &recording{Question: t.question, files: map[string]string{}}
 	said, err := b.try(t, control)
 	return control, said, err
+}
+
+func (b *bench) restartAgain(t trialPlan) (outcome, error) {
+	before, err := b.steadyView()
+	if err := errors.Join(err, b.stopKubelet(b.node)); err != nil {
+		return outcome{}, err
+	}
+	b.plugin.stop()
+	return b.observe(t, before)
 }
 
 // deleteFilesOfOldPolicies does what Kubernetes documents for a change of policy, except for the drain.

@@ -90,6 +90,8 @@ func (b *bench) observe(t trialPlan, before view) (outcome, error) {
 	return o, nil
 }
 
+func (o outcome) isHarmless() bool { return o.Started && len(o.Harms) == 0 }
+
 // onlyRestarts reports whether pods lost nothing, although some may have restarted.
 func (o outcome) onlyRestarts() bool {
 	return !slices.ContainsFunc(o.Harms, func(h harm) bool { return h.Kind != podRestarted && h.Kind != podReplaced })
@@ -186,10 +188,11 @@ func (b *bench) release(trial int, before view, lost harms) (view, error) {
 	if err := b.setNetwork(true); err != nil {
 		return view{}, err
 	}
-	if _, err := b.output(b.node, "ctr", "--namespace=k8s.io", "images", "tag", "docker.io/library/busybox:1", lateImage(trial)); err != nil {
+	_, err := b.output(b.node, "ctr", "--namespace=k8s.io", "images", "tag", "--force", "docker.io/library/busybox:1", lateImage(trial))
+	if err != nil {
 		return view{}, err
 	}
-	err := within(settleLimit, "the waiting containers", func() error {
+	err = within(settleLimit, "the waiting containers", func() error {
 		now, err := b.look(b.node)
 		if err != nil {
 			return err
