@@ -4,6 +4,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // startDespite returns the actions with which the operator starts the kubelet although p harms pods, and then cleans up.
@@ -42,9 +43,23 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 		// The kubelet moves running containers to their new CPUs. It cannot do the same with memory or devices.
 		waiting := filter(holdersOf(p.Waiting), ch.mayRun)
 		return append([]Action{ch.evict.lookForRejected(pods)}, ch.evict.recreateIfUnpinned(waiting)...)
+	case len(pods) == 0 && p.File == startup.DeviceCheckpoint:
+		return []Action{ch.recreateDeviceUsers()}
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
 		return []Action{{Kind: RestartPods, Text: "recreate the pods that have " + assignments}}
 	}
 	return ch.evict.recreateEach(pods)
+}
+
+// recreateDeviceUsers returns the instruction for a device file that is too damaged to name its pods. It has no command,
+// because an extended resource need not be a device.
+func (ch checker) recreateDeviceUsers() Action {
+	in := ch.startInput()
+	requesting, _ := in.PodsRequestingDevices()
+	text := "recreate the pods that have devices"
+	if len(requesting) > 0 {
+		text += "; " + namedPods(ch.Node, requesting) + words.Plural(len(requesting), " requests", " request") + " extended resources"
+	}
+	return Action{Kind: RestartPods, Text: text, Pods: ch.evict.podsOf(requesting)}
 }
