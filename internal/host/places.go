@@ -105,7 +105,8 @@ func (p *Places) addDir(dir string) (added bool) {
 		if slices.ContainsFunc(entries, p.mayBeCheckpoint) { // with no node in sight, any JSON file is worth checking
 			return false
 		}
-		if hasUnreadableFolder := len(entries) > 0 && slices.ContainsFunc(found, match.mayHaveNode); !hasUnreadableFolder {
+		hasFolder := slices.ContainsFunc(entries, func(entry string) bool { return isDir(p.files, entry) })
+		if !hasFolder || !slices.ContainsFunc(found, match.mayHaveNode) {
 			// The user gets this one error for the directory, and none of the errors of the search below it.
 			found = []match{{err: notCheckedError(dir)}}
 		}
