@@ -104,3 +104,16 @@ func TestFixStartsKubeletThatFailedWithGoodFiles(t *testing.T) {
 		t.Errorf("code %d, want the outage told and the unit started: %s", code, said)
 	}
 }
+
+func TestOutageMayComeFromAnUnlistedPod(t *testing.T) {
+	nodeWithoutKubelet(t)
+	const unit = "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --cgroups-per-qos=false --enforce-node-allocatable=none\n"
+	if err := os.WriteFile("host/"+kubeletUnit, []byte(unit), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(dir + fakenode.ActuatedFile); err != nil {
+		t.Fatal(err)
+	}
+	fakeUnit(t, "activating auto-restart")
+	wantVerify(t, "host", exitUndecided, "sudo cp ")
+}

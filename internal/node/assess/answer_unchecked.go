@@ -32,6 +32,9 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	if n.Kubelet.Outage == node.NoOutage || !aboutPresentKubelet || !startsInSimulation {
 		return
 	}
+	if an.evidence().resizeCrashGap() != nil { // a state file may well be the reason
+		return
+	}
 	readLog := "sudo journalctl -n 50 -u " + termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))
 	if an.isCopy() {
 		readLog = onNode + readLog
