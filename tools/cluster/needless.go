@@ -28,21 +28,32 @@ func (r *recording) neededNoAdvice() bool {
 	return r.Unheeded != nil && r.Unheeded.isHarmless()
 }
 
-// healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before has the pods
-// from before the trial, and now has the present ones.
-func (r *recording) healthyPods(before, now map[string]pod) (names []string) {
-	for name, p := range before {
+// healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before is the node
+// before the trial.
+func (r *recording) healthyPods(before, now view) (names []string) {
+	for name, p := range before.pods {
 		hasLost := slices.ContainsFunc(r.Outcome.Harms, func(h harm) bool {
 			return h.Pod == name && (h.Kind == podStopped || h.Kind == podMoved || h.Kind == podLockedOut)
 		})
 		// The kubelet pins memory only when it creates a container.
 		awaitsPinning := r.Question.Set["memoryManagerPolicy"] == "Static" && p.Status.QOSClass == "Guaranteed"
-		if p.remainsAmong(now) && !hasLost && !awaitsPinning {
+		if p.remainsAmong(now.pods) && !hasStopped(name, before, now) && !hasLost && !awaitsPinning {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+// hasStopped reports whether a lasting container of a pod runs no more. The kubelet stops a rejected pod some seconds
+// before it reports the pod as failed.
+func hasStopped(pod string, before, now view) bool {
+	for container, was := range before.held {
+		if _, runs := now.held[container]; podOf(container) == pod && !was.transient && !runs {
+			return true
+		}
+	}
+	return false
 }
 
 // remainsAmong reports whether a later list has the pod, and the pod has neither ended nor been deleted.
@@ -58,6 +69,7 @@ func (op *operator) restartPods(step action) error {
 	if err != nil {
 		return err
 	}
+	healthy := op.record.healthyPods(op.remaining, op.viewOf(op.node, before))
 	var failure error
 	if step.Run != "" {
 		failure = op.runKubectl(step)
@@ -66,7 +78,7 @@ func (op *operator) restartPods(step action) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range op.record.healthyPods(op.remaining.pods, before) {
+	for _, name := range healthy {
 		if step.restartsByHand(name) || !before[name].remainsAmong(after) {
 			op.record.Deleted = append(op.record.Deleted, name)
 		}

@@ -49,10 +49,12 @@ func TestLossOfAnyRestartIsNotTheRepairsFault(t *testing.T) {
 }
 
 func TestHealthyPods(t *testing.T) {
-	before, now := map[string]pod{}, map[string]pod{}
+	before := view{pods: map[string]pod{}, held: map[string]held{"plain/app": {}, "stopping/app": {}}}
+	now := view{pods: map[string]pod{}, held: map[string]held{"plain/app": {}}}
 	for name, change := range map[string]func(*pod){
 		"plain":       func(*pod) {},
 		"guaranteed":  func(*pod) {},
+		"stopping":    func(*pod) {},
 		"moved":       func(*pod) {},
 		"intruder":    func(*pod) {},
 		"failed":      func(p *pod) { p.Status.Phase = "Failed" },
@@ -64,9 +66,9 @@ func TestHealthyPods(t *testing.T) {
 		if name == "guaranteed" {
 			p.Status.QOSClass = "Guaranteed"
 		}
-		before[name] = p
+		before.pods[name] = p
 		change(&p)
-		now[name] = p
+		now.pods[name] = p
 	}
 	r := recording{Outcome: outcome{Harms: []harm{{Pod: "moved", Kind: podMoved}, {Pod: "intruder", Kind: podIntrudes}}}}
 	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"guaranteed", "intruder", "plain"}) {
