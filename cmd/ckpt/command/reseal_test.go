@@ -119,6 +119,7 @@ func TestResealProtectsTheNode(t *testing.T) {
 	t.Run("a harmless edit", func(t *testing.T) {
 		n := madeHere(t)
 		n.StartContainers()
+		n.ReplaceText(fakenode.CPUFile, `{"policyName"`, `{ "policyName"`) // so that a rebuild gives other bytes
 		spoilChecksums(n)
 		says(t, "verify"+file, exitBad, "sudo ckpt fix --reseal"+file)
 		says(t, "verify --root n", exitBad, "sudo ckpt fix --reseal"+file)

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"bytes"
 	"maps"
 	"path"
 
@@ -23,6 +24,9 @@ func (r *Result) noteReseal() {
 		file := remedy.NewSingleFile(blob, kubelet.Options{FileName: name}, edits.File{Kind: f.Kind})
 		if refusal := file.Reseal(true /* checkedOnNode */); refusal != nil {
 			continue
+		}
+		if plan := r.mainChecker().fixPlan(); plan != nil && bytes.Equal(plan.Input.Files[name], file.New) {
+			continue // the normal repair has the same result
 		}
 		resealed := *r.Snapshot
 		resealed.Files = maps.Clone(resealed.Files)
