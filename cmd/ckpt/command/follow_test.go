@@ -265,6 +265,15 @@ func TestEmptyDeviceFileNamesThePodsToRecreate(t *testing.T) {
 	}
 }
 
+// On this real node, a Guaranteed pod waits for its image, so the repaired memory file has an entry.
+func TestWaitingPodDoesNotHideUnpinnedMemory(t *testing.T) {
+	_, out, _ := runCkpt("verify", "../../../testdata/trials/1229-037-1/node.tar.gz",
+		"--set", "memoryManagerPolicy=Static", "--set", `reservedMemory=[{"limits":{"memory":"1Gi"},"numaNode":0}]`)
+	if want := "node-2/static-node-2 is not pinned to NUMA nodes"; !strings.Contains(out, want) {
+		t.Errorf("verify says\n%swant %q", out, want)
+	}
+}
+
 // No rebuild can help here, since the pods hold all CPUs that are not strictly reserved.
 func TestAcceptedLossIsNotFixedAgain(t *testing.T) {
 	dir := fakenode.Situation{Make: func(n *fakenode.Node) {

@@ -1,6 +1,8 @@
 package assess
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -10,8 +12,7 @@ import (
 // run. It returns a note that names those pods, and the actions that recreate them. Both are empty if there is no such
 // pod, or if the question is about a single file.
 func (ev evictor) pinningAdvice() (note string, actions []Action) {
-	isFirstStart := ev.Start.Memory != nil && len(ev.Start.Memory.Entries) == 0
-	if ev.File != "" || !isFirstStart {
+	if ev.File != "" || !isFirstStaticStart(ev.Scenario) {
 		return "", nil
 	}
 	pods := ev.withoutEvicted(holdersOf(ev.simulateAdmission().MemoryUnpinned))
@@ -36,6 +37,22 @@ func (ev evictor) pinningAdvice() (note string, actions []Action) {
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(withoutController)})
 	}
 	return note, actions
+}
+
+// isFirstStaticStart reports whether the memory manager starts without an entry for any container that may run. The file
+// need not be empty, because ckpt fix adds entries for the containers that wait.
+func isFirstStaticStart(s *Scenario) bool {
+	if s.Start.Memory == nil {
+		return false
+	}
+	for uid, entries := range s.Start.Memory.Entries {
+		runsWithEntry := func(c inventory.Container) bool { return c.State == inventory.Running && entries[c.Name] != nil }
+		pod := s.pods().Pod(uid)
+		if pod == nil || !s.Node.Running.HasRunningPods() || slices.ContainsFunc(pod.Containers, runsWithEntry) {
+			return false
+		}
+	}
+	return true
 }
 
 // pinningNotes returns notes on the running pods whose memory stays unpinned after the first start with the Static
