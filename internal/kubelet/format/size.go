@@ -8,7 +8,7 @@ import (
 )
 
 // These limits bound the memory for decoding a file, which does not follow from its length alone. The two bytes {} in a list
-// become a whole struct, and the path of each value repeats the names above it. A file of 100,000 pods stays below them.
+// become a whole struct, and the path of each value repeats the names above it. A full node needs less than 1% of each.
 const (
 	maxValues     = 2_500_000
 	maxListLength = 200_000
