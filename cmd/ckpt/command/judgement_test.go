@@ -69,8 +69,8 @@ func TestPodListNamesThePodsOfAFile(t *testing.T) {
 
 func TestChecksumOfPastedFile(t *testing.T) {
 	const source, prompt = "cpu/1.29/static-3pods", "$ cat cpu_manager_state\n{"
-	says(t, "verify "+editedCopy(t, source, "{", prompt), exitBad, "checksum  matches in the embedded state file")
-	says(t, "verify "+editedCopy(t, source, "{", prompt, "2-3", "2-4"), exitBad, "checksum  does not match in the embedded state file")
+	says(t, "verify "+editedCopy(t, source, "{", prompt), exitBad, "in the embedded state file, the checksum matches")
+	says(t, "verify "+editedCopy(t, source, "{", prompt, "2-3", "2-4"), exitBad, "in the embedded state file, the checksum does not match")
 }
 
 func TestSyntaxErrorIsShown(t *testing.T) {

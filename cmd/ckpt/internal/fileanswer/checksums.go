@@ -65,16 +65,16 @@ func (b *builder) addChecksums() {
 func (b *builder) addEmbeddedChecksums() {
 	const maxListed = 5
 	for _, inner := range b.Pasted[:min(len(b.Pasted), maxListed)] {
-		text := "matches in " + inner.Name
+		text := MatchingChecksums(&inner.Verdict)
 		switch {
 		case inner.Verdict.Content == nil:
-			text = "not checked, because " + inner.Name + " cannot be decoded"
+			text = "the JSON cannot be decoded either"
 		case inner.Verdict.State == kubelet.StateUnsigned:
-			text = "none stored in " + inner.Name
-		case MatchingChecksums(&inner.Verdict) == "":
-			text = "does not match in " + inner.Name
+			text = "no checksum is stored"
+		case text == "":
+			text = "the checksum does not match"
 		}
-		b.answer.Checksums = append(b.answer.Checksums, text)
+		b.answer.Checksums = append(b.answer.Checksums, "in "+inner.Name+", "+text)
 	}
 }
 
