@@ -42,7 +42,7 @@ type recording struct {
 	// Stranded says that ckpt fix found the kubelet working, and left it failing.
 	Stranded bool `json:"stranded,omitempty"`
 	// Unheeded is the outcome on a twin of the node, where the advice was ignored.
-	Unheeded *outcome `json:"undrained,omitempty"`
+	Unheeded *outcome `json:"unheeded,omitempty"`
 	// RestartHarms is what pods lost on a twin of the node, after a plain restart with intact files.
 	RestartHarms []harm `json:"restartHarms,omitempty"`
 	// Unsettled says why there is no outcome. Such a trial is not written.
