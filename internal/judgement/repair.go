@@ -22,14 +22,15 @@ func (f *File) planRepairs(blob []byte, q Question) {
 	f.Fix = f.complete(restored, q)
 
 	if f.Verdict.Kind == kubelet.Unknown {
-		f.Reseal.Refusal = f.refusal()
+		f.Reseal = remedy.Refused(f.refusal())
 		return
 	}
 	resealed := remedy.NewSingleFile(blob, o, names)
-	f.Reseal.Refusal = resealed.Reseal(q.OnNode)
-	if f.Reseal.Refusal == nil {
-		f.Reseal = f.complete(resealed, q)
+	if refusal := resealed.Reseal(q.OnNode); refusal != nil {
+		f.Reseal = remedy.Refused(refusal)
+		return
 	}
+	f.Reseal = f.complete(resealed, q)
 }
 
 // complete converts a restored or resealed file if the named release needs that. It then judges the bytes that would be
@@ -46,17 +47,17 @@ func (f *File) complete(file *remedy.SingleFile, q Question) remedy.Change {
 	hasTrouble := func(a kubelet.Answer) bool { return a.Verdict != kubelet.Accepted || a.Stops != "" }
 	if release := FixRelease(q.Releases); release != "" && slices.ContainsFunc(result.Verdict.Kubelets, hasTrouble) {
 		if refusal := file.Convert(release, q.Gates); refusal != nil {
-			return remedy.Change{Refusal: refusal}
+			return remedy.Refused(refusal)
 		}
 		result = judgeResult()
 	}
 	refusal := result.refusal()
 	switch {
 	case file.Steps == nil:
-		return remedy.Change{Refusal: refusal}
+		return remedy.Refused(refusal)
 	case refusal != nil:
 		refusal.Condition = "left as it is, because it would still be bad after the fix"
-		return remedy.Change{Refusal: refusal}
+		return remedy.Refused(refusal)
 	}
 	return file.Change
 }

@@ -68,15 +68,15 @@ func (o *fixOptions) planFile(plan *repair.Plan, nodes *fileNodes, q judgement.Q
 	change := judged.Fix
 	if o.reseal {
 		change = judged.Reseal
-	} else if change.Refusal != nil && judged.Reseal.Steps != nil && !onNode {
-		change.Refusal.Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
+	} else if remedy.RefusalOf(change) != nil && judged.Reseal.Steps != nil && !onNode {
+		remedy.RefusalOf(change).Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
 	}
 	change.File = q.Name
 	if unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode); unchecked != nil {
 		printNote(nodes.cmd, q.Name+": "+unchecked.Message)
 		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, assess.Unknown)
 	}
-	if onNode && change.Refusal == nil {
+	if onNode && remedy.RefusalOf(change) == nil {
 		outcome, err := o.checkOnNode(nodes, &change)
 		if err != nil {
 			return err
@@ -127,7 +127,9 @@ func (o *fixOptions) checkOnNode(nodes *fileNodes, change *remedy.Change) (asses
 		printNote(nodes.cmd, change.File+": "+answer)
 	}
 	if refusal != nil {
-		*change = remedy.Change{File: change.File, Refusal: refusal}
+		refused := remedy.Refused(refusal)
+		refused.File = change.File
+		*change = refused
 	}
 	return after.Outcome, nil
 }

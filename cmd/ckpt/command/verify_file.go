@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -148,7 +149,7 @@ func (how judgeOptions) judgeItem(w *worker, item input.Item) judgedItem {
 		return judgedItem{file: f}
 	}
 	result := judgedItem{file: how.judgeContent(item.Name, content.Bytes, onNode, nil /* search */)}
-	if result.file.Details.NeedsSearch && how.search != nil && (onNode == nil || how.explains) {
+	if fileanswer.DetailsOf(&result.file).NeedsSearch && how.search != nil && (onNode == nil || how.explains) {
 		result.toSearch, w.buf = orEmpty(content.Bytes), nil
 	}
 	return result
@@ -185,7 +186,8 @@ func reportOfFile(judged judgement.File, blob []byte) report.File {
 	if judged.IsProgramState {
 		f.CheckState(blob) // lists the file's versions
 	}
-	f.Verdict, f.Details = judged.Verdict, judged.Details
+	f.Verdict = judged.Verdict
+	*fileanswer.DetailsOf(&f) = judged.Details
 	for _, inner := range judged.Pasted {
 		f.Pasted = append(f.Pasted, reportOfFile(inner, nil))
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/fileanswer"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
-	"github.com/kubeckpt/ckpt/internal/judgement"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
@@ -38,11 +38,11 @@ type File struct {
 	// OnNode is set if the file was checked as part of its node. That result then decides the outcome.
 	OnNode *assess.Result
 
-	fromCommand
+	attachment
 }
 
-// fromCommand lets package command pass on the rest of a file's judgement. It is not for other programs.
-type fromCommand struct{ Details judgement.Details }
+// attachment keeps the name of the embedded field unexported.
+type attachment = fileanswer.Attachment
 
 // Failure is why a file could not be judged.
 type Failure struct {

@@ -173,7 +173,7 @@ func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
 func (p *Plan) AddFile(root string, change remedy.Change, foreign bool) error {
 	if change.Steps == nil {
 		item := Item{Change: change, Foreign: foreign}
-		if r := change.Refusal; r != nil {
+		if r := remedy.RefusalOf(change); r != nil {
 			item.Left = strings.TrimSuffix(r.Condition+": "+r.Cause, ": ")
 		}
 		p.Items = append(p.Items, item)

@@ -57,8 +57,9 @@ type Change struct {
 	Idle   bool             `json:"idle,omitempty"`
 	// Waiting are the UIDs among Loses that lack an entry for a container that does not run.
 	Waiting []string `json:"-"`
-	// Refusal is set instead of Steps for a single file that cannot be fixed.
-	Refusal *Refusal `json:"-"`
+	// refusal is set instead of Steps for a single file that cannot be fixed. It is not exported, because the released type
+	// report.Fixed embeds Change.
+	refusal *Refusal
 }
 
 // Lossy reports whether the change may take an assignment, such as CPUs, memory or a claim, from a pod. An operator has

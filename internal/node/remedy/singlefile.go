@@ -35,6 +35,12 @@ type Refusal struct {
 	Alternative string   // another way out; may be empty
 }
 
+// Refused returns a change without steps that has this refusal. With nil, the change has nothing to do.
+func Refused(r *Refusal) Change { return Change{refusal: r} }
+
+// RefusalOf returns why a change of a single file was refused, or nil.
+func RefusalOf(c Change) *Refusal { return c.refusal }
+
 // NewSingleFile starts a change without steps for the file blob. o says how to read the file; its releases and gates are
 // ignored. names has the file's kind and the names of its pods.
 func NewSingleFile(blob []byte, o kubelet.Options, names edits.File) *SingleFile {

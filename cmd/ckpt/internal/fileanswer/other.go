@@ -117,6 +117,9 @@ func (b *builder) describeForeign() {
 	switch {
 	case b.Readable != nil:
 		b.say("has only the start of a state file (" + assess.KindName(b.Readable.Kind) + "), so its checksum cannot be checked")
+		if fault != nil && b.Verdict.Damage != nil {
+			b.addCause(fault.Message)
+		}
 		b.answer.Next = "copy the whole file again; if it is also truncated on the node, run there: sudo ckpt fix"
 	case b.finding(finding.Compressed) != nil:
 		b.say("is compressed, so ckpt cannot check it")

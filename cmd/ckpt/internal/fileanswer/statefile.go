@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -349,7 +350,7 @@ func (b *builder) adviseConversion(gates string) {
 	refusing := b.readers.refuse
 	release := newestFixable(refusing)
 	allAreTooOldForFix := len(refusing) > 0 && release == ""
-	refusal := b.Fix.Refusal
+	refusal := remedy.RefusalOf(b.Fix)
 	conversionLoses := refusal != nil && refusal.WayOut != nil
 	switch {
 	case conversionLoses && gates != "":
