@@ -35,7 +35,7 @@ func (f File) facts() *fileanswer.File {
 	facts := &fileanswer.File{State: f.StateFile.summary(), IsLog: f.isOnlyALog(), OnNode: f.OnNode != nil}
 	facts.File = judgement.File{
 		Name: f.Name, Verdict: f.Verdict, Driver: f.Driver, IsProgramState: f.StateFile != nil, Readable: f.Readable,
-		Details: *fileanswer.DetailsOf(&f),
+		Details: *fileanswer.DetailsOf(&f.attachment),
 	}
 	facts.FitsNode = f.OnNode != nil && f.OnNode.Outcome == assess.Good
 	if f.Failure != nil {
