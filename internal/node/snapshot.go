@@ -7,6 +7,7 @@
 package node
 
 import (
+	"maps"
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -146,3 +147,11 @@ func (s *Snapshot) NoKubelet() bool {
 // IsBelowRoot reports whether this process reaches the node's files at other paths than the node itself does, as with
 // --root /host.
 func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }
+
+// WithFiles returns a copy of the snapshot, as if the changed state files had been written.
+func WithFiles(s *Snapshot, changed startup.Files) *Snapshot {
+	after := *s
+	after.Files = maps.Clone(s.Files)
+	maps.Copy(after.Files, changed)
+	return &after
+}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -101,12 +100,7 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 
 // assessWith assesses the named file on the node n.snap, as if the files in changed had been written.
 func (n *fileNodes) assessWith(name string, changed startup.Files) (*assess.Result, error) {
-	snap := n.snap
-	if len(changed) > 0 {
-		snap = new(*snap)
-		snap.Files = maps.Clone(snap.Files)
-		maps.Copy(snap.Files, changed)
-	}
+	snap := node.WithFiles(n.snap, changed)
 	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
 	how.File = filepath.Base(name)
 	return n.o.assessInTime(n.cmd, snap, how)

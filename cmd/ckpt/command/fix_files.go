@@ -36,6 +36,9 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, cache *host.Cache, paths []st
 		return plan, err
 	}
 	q.Search = searchWithin(cmd.Context(), o.patience(), kubelet.Hints{})
+	if o.reseal { // the edit is kept, so there is no need to find it
+		q.Search = func([]byte, kubelet.Options) []kubelet.Explanation { return nil }
+	}
 	for _, path := range paths {
 		if err := o.checkIsPlainFile(cmd, path); err != nil {
 			return plan, err
@@ -88,7 +91,7 @@ func (o *fixOptions) planFile(plan *repair.Plan, nodes *fileNodes, q judgement.Q
 }
 
 // checkOnNode returns what ckpt verify says about a node's file after a change. It replaces the change by a refusal if
-// the file stays bad without any step, or if the node cannot take an edit.
+// the file stays bad without any step, or if a resealed edit would stop the kubelet or put running pods at risk.
 func (o *fixOptions) checkOnNode(nodes *fileNodes, change *remedy.Change) (assess.Outcome, error) {
 	changed := startup.Files{}
 	if change.Steps != nil {

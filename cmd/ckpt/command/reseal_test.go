@@ -121,8 +121,10 @@ func TestResealProtectsTheNode(t *testing.T) {
 		n.StartContainers()
 		n.ReplaceText(fakenode.CPUFile, `{"policyName"`, `{ "policyName"`) // so that a rebuild gives other bytes
 		spoilChecksums(n)
-		says(t, "verify"+file, exitBad, "sudo ckpt fix --reseal"+file)
-		says(t, "verify --root n", exitBad, "sudo ckpt fix --reseal"+file)
+		const advice = "sudo ckpt fix --root n --reseal /var/lib/kubelet/cpu_manager_state"
+		says(t, "verify"+file, exitBad, advice)
+		says(t, "verify --root n", exitBad, advice)
+		says(t, "verify --root n --kubelet 1.37", exitBad, advice+" --kubelet 1.37")
 		says(t, "fix --reseal --yes"+file, exitGood)
 		says(t, "verify --root n", exitGood)
 	})

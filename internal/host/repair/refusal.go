@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Refusal says why a plan is not carried out.
@@ -97,17 +98,17 @@ func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
 	if err != nil {
 		return nil, Unsure
 	}
-	snap := *nodePlan.Assessment.Before.Snapshot
-	snap.Files = maps.Clone(snap.Files)
+	changed := startup.Files{}
+	for _, item := range j.Plan.Items {
+		if item.Path != "" { // the plan changes this file
+			changed[filepath.Base(item.File)] = item.New
+		}
+	}
+	snap := node.WithFiles(nodePlan.Assessment.Before.Snapshot, changed)
 	if nodePlan.OtherRelease {
 		snap.Releases = nil // simulate the installed release, and not the one that the user has named
 	}
-	for _, item := range j.Plan.Items {
-		if item.Path != "" { // the plan changes this file
-			snap.Files[filepath.Base(item.File)] = item.New
-		}
-	}
-	after, err := assess.Node(ctx, &snap, assess.Options{Brief: true})
+	after, err := assess.Node(ctx, snap, assess.Options{Brief: true})
 	if err != nil {
 		return nil, Unsure
 	}

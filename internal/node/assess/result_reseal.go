@@ -2,11 +2,11 @@ package assess
 
 import (
 	"bytes"
-	"maps"
 	"path"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -25,22 +25,21 @@ func (r *Result) noteReseal() {
 		if refusal := file.Reseal(true /* checkedOnNode */); refusal != nil {
 			continue
 		}
-		if plan := r.mainChecker().fixPlan(); plan != nil && bytes.Equal(plan.Input.Files[name], file.New) {
+		ch := r.mainChecker()
+		if plan := ch.fixPlan(); plan != nil && bytes.Equal(plan.Input.Files[name], file.New) {
 			continue // the normal repair has the same result
 		}
-		resealed := *r.Snapshot
-		resealed.Files = maps.Clone(resealed.Files)
-		resealed.Files[name] = file.New
+		resealed := node.WithFiles(r.Snapshot, startup.Files{name: file.New})
 		noPlan := func(startup.Input) *remedy.Plan { return nil }
-		after, err := evaluate(&resealed, Options{File: r.Options.File, Versions: r.Options.Versions, Brief: true}, noPlan)
+		after, err := evaluate(resealed, Options{File: r.Options.File, Versions: r.Options.Versions, Brief: true}, noPlan)
 		if err != nil || after.Outcome != Good {
 			continue
 		}
-		advice, flags := remedy.ToKeepEdit, r.Options.Flags
-		if r.Options.isCopy() {
-			advice, flags = "to keep your own edit, run on the node: ", r.Options.PortableFlags
+		args := " --reseal " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
+		if len(r.Snapshot.Releases) == 1 { // ckpt fix takes only one release
+			args += " --kubelet " + ch.command.versionAsked(r.Snapshot.Releases[0])
 		}
-		command := "sudo ckpt fix --reseal" + flags + " " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
-		r.KeepEdit = advice + command
+		reseal := ch.command.fix(args, false /* needsNode */)
+		r.KeepEdit = reseal.where + remedy.ToKeepEdit + reseal.Run
 	}
 }
