@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/kubelet/undo"
 )
@@ -94,7 +95,7 @@ func Repair(blob []byte, how Fix, o Options) (Repaired, error) {
 	if err != nil {
 		return Repaired{}, err
 	}
-	if before.checksumsMatch() && how.Apply == 0 {
+	if format.AllMatch(before.Checksums) && how.Apply == 0 {
 		return Repaired{}, &RepairError{Reason: RepairWhich, Chosen: x}
 	}
 	r, err := checkRepair(before, x.Was, x, o)
@@ -167,11 +168,6 @@ func chooseExplanation(how Fix) (*Explanation, error) {
 	return nil, no
 }
 
-// checksumsMatch reports whether the file has checksums, and all match.
-func (v *Verdict) checksumsMatch() bool {
-	return v.Damage == nil && len(v.Checksums) > 0 && !slices.ContainsFunc(v.Checksums, func(c Checksum) bool { return !c.OK })
-}
-
 // checkRepair compares a result with the file, and refuses one that no kubelet accepts.
 func checkRepair(before Verdict, blob []byte, x *Explanation, o Options) (Repaired, error) {
 	r := Repaired{Bytes: blob, Exact: true, Undone: x, Before: before, After: Judge(blob, o)}
@@ -197,7 +193,7 @@ func checkRepair(before Verdict, blob []byte, x *Explanation, o Options) (Repair
 // names that are hashed.
 func reseal(blob []byte, before Verdict, o Options) (Repaired, error) {
 	switch {
-	case before.checksumsMatch():
+	case format.AllMatch(before.Checksums):
 		return Repaired{}, &RepairError{Reason: RepairNothing}
 	case before.Damage != nil:
 		return Repaired{}, &RepairError{Reason: RepairUndecodable}
@@ -215,7 +211,7 @@ func reseal(blob []byte, before Verdict, o Options) (Repaired, error) {
 		for _, t := range sums {
 			r, err := checkRepair(before, withChecksum(sealed, t), nil, o)
 			refused = cmp.Or(refused, err)
-			if r.After.checksumsMatch() && len(r.Changes) == 0 {
+			if format.AllMatch(r.After.Checksums) && len(r.Changes) == 0 {
 				r.Certified = slices.DeleteFunc(slices.Clone(r.After.Checksums), func(c Checksum) bool { return slices.Contains(before.Checksums, c) })
 				return r, nil
 			}

@@ -132,7 +132,7 @@ func (v *Verdict) explainIntact() ([]Explanation, bool) {
 		}
 	}
 	if format.IsTooLargeToDecode(v.Damage) {
-		return []Explanation{{Kind: KindUnknown, Offset: -1, Confidence: Possible, Text: "could not reconstruct a valid file"}}, true
+		return []Explanation{diagnosis.NotSearched()}, true
 	}
 	if v.State != StateOther || len(v.Checksums) == 0 || !v.Checksums[0].OK {
 		return nil, v.State == StateOther && v.Kind == Unknown

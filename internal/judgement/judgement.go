@@ -1,6 +1,6 @@
 // Package judgement decides everything about a single file: what it is, whether it is good, what has damaged it, and how
-// ckpt fix repairs it. The commands verify, explain, diff and fix all call [Of], so they cannot disagree. The judgement is
-// data, which package fileanswer puts into words.
+// ckpt fix repairs it. The commands verify, explain, diff and fix all call [Of]. The judgement is data, which package
+// fileanswer puts into words.
 package judgement
 
 import (

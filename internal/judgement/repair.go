@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
@@ -67,7 +68,7 @@ func (f *File) refusal() *remedy.Refusal {
 	if f.Outcome(false /* strict */) == assess.Good {
 		return nil
 	}
-	r := &remedy.Refusal{Condition: "left as it is"}
+	r := &remedy.Refusal{Condition: "left as it is", CutShort: diagnosis.CutShort(f.Explanations)}
 	if format.IsCorruptOrDamaged(f.Verdict.State) {
 		r.Condition = string(f.Verdict.State) + ", and could not be restored"
 	}

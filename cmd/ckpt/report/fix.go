@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -178,6 +179,9 @@ func (c *Fixed) writeRefusal(p *page.Page, o Options) {
 	refusal := cmp.Or(remedy.RefusalOf(c.Change), &remedy.Refusal{Condition: c.Left})
 	var rows output.Rows
 	rows.Add("cause", refusal.Cause)
+	if refusal.CutShort {
+		rows.Add("cause", diagnosis.WasCutShort)
+	}
 	if len(refusal.WayOut) > 0 {
 		rows.Add("next", refusal.WayOut[0])
 		rows.Add("then", refusal.WayOut[1:]...)

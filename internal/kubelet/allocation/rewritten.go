@@ -41,8 +41,8 @@ type respellings struct {
 	hasNullList bool                         // a container's list is null, and may have been empty
 }
 
-// possibleSpellings collects how a pod may have spelled each quantity in d. It returns false if a quantity is
-// unrealistically long, because formatting it many times would be slow.
+// possibleSpellings collects how a pod may have spelled each quantity in d. It returns false if the quantities are
+// unrealistically many or long, because formatting them many times would be slow.
 func (d *v1) possibleSpellings() (r respellings, ok bool) {
 	r.spellings = map[string][]quantity.Hashed{}
 	for _, containers := range d.AllocationEntries {
@@ -53,7 +53,7 @@ func (d *v1) possibleSpellings() (r respellings, ok bool) {
 			for _, q := range list {
 				r.quantities++
 				text := q.String()
-				if len(text) > longestAmount {
+				if r.quantities >= maxRespelled || len(text) > longestAmount {
 					return r, false
 				}
 				if r.spellings[text] == nil {
@@ -72,7 +72,7 @@ func (d *v1) yieldRespelled(r respellings, yield func(any, string) bool) (wantsM
 	texts := sorted.Keys(r.spellings)
 	choice := make([]int, len(texts)) // for each text, the index of its spelling
 	// maxRespelled limits the quantities in all combinations together, and each combination has r.quantities of them.
-	maxCombinations := max(maxRespelled/(r.quantities+1), 1)
+	maxCombinations := maxRespelled / (r.quantities + 1)
 	for range maxCombinations {
 		difference := explainSpellings(texts, choice)
 		for _, variant := range d.variantsWith(r.pick(texts, choice), r.hasNullList) {

@@ -113,6 +113,14 @@ type Explanation struct {
 	cutShort bool
 }
 
+// WasCutShort tells the user that [CutShort] applies.
+const WasCutShort = "the search for the damage was cut short by its limit on time or memory"
+
+// NotSearched is the explanation for a file that is too large to decode.
+func NotSearched() Explanation {
+	return Explanation{Kind: KindUnknown, Offset: -1, Confidence: Possible, Text: "could not reconstruct a valid file", cutShort: true}
+}
+
 // CutShort reports whether the search that found the explanations was cancelled, or has reached its limit of work or memory.
 func CutShort(found []Explanation) bool {
 	return slices.ContainsFunc(found, func(x Explanation) bool { return x.cutShort })

@@ -147,7 +147,7 @@ func (j *judging[S]) reportKubeletBug(c Checksum) (found bool) {
 		for other, difference := range doc.Others {
 			// Names[0] is the Go type name that a kubelet hashes when it writes the file.
 			sum, err := j.Version.computeSum(decidingSum, other.(Document[S]), j.Version.Sums[decidingSum].Names[0])
-			if err == nil && sum.Sum == c.Stored {
+			if err == nil && sum == c.Stored {
 				return difference
 			}
 		}

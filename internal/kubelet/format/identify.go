@@ -1,10 +1,5 @@
 package format
 
-import (
-	"cmp"
-	"slices"
-)
-
 // damage returns why the file cannot or must not be decoded, or nil.
 func (f *File[S]) damage() *Damage {
 	if d := SyntaxDamage(f.blob); d != nil {
@@ -111,13 +106,20 @@ func (f *File[S]) claimOutweighs(claimed, valid *reading[S]) bool {
 
 // bestFit returns the first of the readings with the fewest unknown fields, or nil if there are none.
 func (f *File[S]) bestFit(all []*reading[S]) (best *reading[S]) {
-	switch len(all) {
-	case 0:
-		return nil
-	case 1:
+	if len(all) == 1 {
 		return all[0]
 	}
-	return slices.MinFunc(all, func(a, b *reading[S]) int { return cmp.Compare(f.countUnknown(a), f.countUnknown(b)) })
+	var fewest int
+	for _, r := range all {
+		unknown := f.countUnknown(r) // slow, because it walks the whole file
+		if unknown == 0 {
+			return r
+		}
+		if best == nil || unknown < fewest {
+			best, fewest = r, unknown
+		}
+	}
+	return best
 }
 
 // checksums returns the stored and the computed value of each checksum of r. The first is the one that the newest

@@ -1,6 +1,8 @@
 package format
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
@@ -66,6 +68,11 @@ type Checksum struct {
 	Authoritative bool   `json:"authoritative"` // decides for the newest kubelet that reads the version
 }
 
+// AllMatch reports whether a file has checksums, and all of them match.
+func AllMatch(checksums []Checksum) bool {
+	return len(checksums) > 0 && !slices.ContainsFunc(checksums, func(c Checksum) bool { return !c.OK })
+}
+
 // judging is the state of one call of Judge.
 type judging[S any] struct {
 	*File[S]
@@ -82,6 +89,9 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if !f.AsWritten() {
 		j.Damage = f.damage()
 	}
+	if IsTooLargeToDecode(j.Damage) {
+		return j.withoutDecoding()
+	}
 	if j.Damage == nil {
 		j.findVersion()
 	}
@@ -89,15 +99,27 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 	if needsCheck := j.Content != nil && j.Content != f.checked; needsCheck {
 		f.checked, f.faults = j.Content, Faults(j.kind, j.Content)
 	}
-	if !IsTooLargeToDecode(j.Damage) {
-		j.fillAnswers()
-	}
+	j.fillAnswers()
 	j.State = j.state()
 	if j.State != OK && j.Content != nil {
 		// Without a valid checksum, a secret may stand where a name should. Keep only what is safe to show.
 		if content, ok := any(j.Content).(careful[S]); ok {
 			j.Content = content.Careful()
 		}
+	}
+	j.collectFindings()
+	return j.Verdict
+}
+
+// withoutDecoding returns the verdict on a file that is too large to decode. If the file is spelled as a kubelet writes
+// it, the scan has computed its checksums all the same. The deciding one is wrong, because an intact file has no limit.
+func (j *judging[S]) withoutDecoding() Verdict[S] {
+	j.State = Damaged
+	if scanned := j.exact; scanned != nil && scanned.storedSum != 0 && j.Damage.Reason == DamageTooLarge {
+		j.State, j.Version = Corrupt, scanned.version
+		j.Checksums = j.checksums(scanned, scanned.identityWithoutChecksum().typeName)
+		c := j.Checksums[decidingSum]
+		j.report(finding.Mismatch.At(c.Field, c.Stored, c.Computed))
 	}
 	j.collectFindings()
 	return j.Verdict

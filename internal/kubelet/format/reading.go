@@ -276,8 +276,8 @@ func (r *reading[S]) sum(name string) uint64 {
 	if err != nil {
 		panic(err) // decoded JSON has no part that could not be hashed
 	}
-	r.computedSums[name] = computed.Sum
-	return computed.Sum
+	r.computedSums[name] = computed
+	return computed
 }
 
 // sumOfLegacy returns the stored and the computed checksum of the file's copy of the state for older kubelets. r's
@@ -285,9 +285,10 @@ func (r *reading[S]) sum(name string) uint64 {
 func (r *reading[S]) sumOfLegacy() *legacySum {
 	if r.legacyChecksum == nil {
 		r.decode()
-		typeName := r.version.Sums[legacyHalfSum].Names[0] // the Go type name that kubelets hash when they write
-		result, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
-		r.legacyChecksum = &legacySum{stored: result.Stored, computed: result.Sum}
+		sum := &r.version.Sums[legacyHalfSum]
+		typeName := sum.Names[0] // the Go type name that kubelets hash when they write
+		computed, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
+		r.legacyChecksum = &legacySum{stored: r.version.field(r.document, sum.Field).Uint(), computed: computed}
 	}
 	return r.legacyChecksum
 }

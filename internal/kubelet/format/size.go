@@ -8,9 +8,9 @@ import (
 )
 
 // These limits bound the memory for decoding a file, which does not follow from its length alone. The two bytes {} in a list
-// become a whole struct, and the path of each value repeats the names above it. A full node needs less than 1% of each.
+// become a whole struct, and the path of each value repeats the names above it. A full node needs less than 5% of each.
 const (
-	maxValues     = 2_500_000
+	maxValues     = 500_000
 	maxListLength = 200_000
 	usualPath     = 256      // bytes
 	maxLongPaths  = 32 << 20 // the total bytes of all paths that are longer than usualPath

@@ -247,20 +247,36 @@ type Text struct {
 	Sum, Stored           uint64 // the checksum of Text, and the checksum in the file
 }
 
-// computeSum computes the i-th checksum of doc with the given Go type name, and returns it with the text that it covers.
-func (v *Version[S]) computeSum(i int, doc Document[S], name string) (t Text, err error) {
+// hashedText returns the text that the i-th checksum of doc covers with the given Go type name.
+func (v *Version[S]) hashedText(i int, doc Document[S], name string) (t Text, err error) {
 	s := &v.Sums[i]
 	t = Text{Field: s.Field, TypeName: name, Stored: v.field(doc, s.Field).Uint()}
 	switch covers := v.Covers(i, doc); {
+	case s.coversPlainDump(name):
+		t.Text, err = checksum.Dump(covers, v.dumpNames(covers, name))
 	case s.CRC:
 		t.Text = covers.(string)
-	case name != "" && name == s.Own: // with this type name, kubelets hash a text that only the document can build
+	default: // with this type name, kubelets hash a text that only the document can build
 		t.Text, err = doc.(Dumper).OwnDump()
-	default:
-		t.Text, err = checksum.Dump(covers, v.dumpNames(covers, name))
 	}
 	t.Sum = s.hash(t.Text)
 	return t, err
+}
+
+// computeSum computes the i-th checksum of doc with the given Go type name. It avoids building the hashed text, which can
+// be many times as large as the file.
+func (v *Version[S]) computeSum(i int, doc Document[S], name string) (uint64, error) {
+	if !v.Sums[i].coversPlainDump(name) {
+		t, err := v.hashedText(i, doc, name)
+		return t.Sum, err
+	}
+	covers := v.Covers(i, doc)
+	sum, err := checksum.Sum(covers, v.dumpNames(covers, name))
+	return uint64(sum), err
+}
+
+func (s *Sum) coversPlainDump(typeName string) bool {
+	return !s.CRC && (s.Own == "" || typeName != s.Own)
 }
 
 // dumpNames returns the names with which the kubelet prints our Go types when it hashes the value covers. The type of
@@ -276,11 +292,11 @@ func (v *Version[S]) dumpNames(covers any, name string) checksum.Names {
 // seal computes the checksums of doc and stores them in it.
 func (v *Version[S]) seal(doc Document[S]) error {
 	for i := range v.Sums {
-		t, err := v.computeSum(i, doc, v.Sums[i].AllNames()[0]) // the first Go type name is the one used for writing
+		sum, err := v.computeSum(i, doc, v.Sums[i].AllNames()[0]) // the first Go type name is the one used for writing
 		if err != nil {
 			return err
 		}
-		v.field(doc, t.Field).SetUint(t.Sum)
+		v.field(doc, v.Sums[i].Field).SetUint(sum)
 	}
 	return nil
 }

@@ -108,10 +108,11 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 	}
 	for i := range v.Sums {
 		sum, coveredValue := &v.Sums[i], v.Covers(i, r.document)
-		result, _ := v.computeSum(i, r.document, sum.AllNames()[0]) // the first Go type name is the one used for writing
+		typeName := sum.AllNames()[0] // the first Go type name is the one used for writing
+		computed, _ := v.computeSum(i, r.document, typeName)
 		c := Covered{
-			Stored: result.Stored, Computed: result.Sum, CRC: sum.CRC,
-			Covers: coveredValue, Names: v.dumpNames(coveredValue, result.TypeName), Member: sum.Member,
+			Stored: v.field(r.document, sum.Field).Uint(), Computed: computed, CRC: sum.CRC,
+			Covers: coveredValue, Names: v.dumpNames(coveredValue, typeName), Member: sum.Member,
 		}
 		// A file without a checksum keeps the default from v.New(). That default is normally 0. For v3 of the DRA file, it is
 		// the checksum of an empty state, as in the kubelet. So a stored value that equals the default counts as missing.
@@ -150,7 +151,7 @@ func (f *File[S]) Texts(v *Version[S]) (*Version[S], []Text, error) {
 	var all []Text
 	for i := range v.Sums {
 		for _, name := range v.Sums[i].AllNames() {
-			text, err := v.computeSum(i, r.document, name)
+			text, err := v.hashedText(i, r.document, name)
 			if err != nil {
 				return v, nil, err
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -33,13 +34,16 @@ func notResealed(cause string, wayOut ...string) *Refusal {
 // Only the machine shows whether CPUs that the file leaves out are offline or reserved. So such a file is refused, unless
 // checkedOnNode says that the caller checks the result against its node.
 func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
-	v := f.judge(f.New)
-	halvesDiffer := finding.First(v.Findings, finding.HalvesDiffer) != nil
-	if allChecksumsMatch(v) && !halvesDiffer {
-		return nil
-	}
 	if len(f.New) > maxResealSize {
 		return notResealed("the file is larger than " + words.Size(maxResealSize))
+	}
+	v := f.judge(f.New)
+	halvesDiffer := finding.First(v.Findings, finding.HalvesDiffer) != nil
+	if format.AllMatch(v.Checksums) && !halvesDiffer {
+		return nil
+	}
+	if v.Damage != nil && v.State == kubelet.StateCorrupt { // too large to decode
+		return notResealed(v.Damage.Error)
 	}
 	if v.Content == nil || finding.First(v.Findings, finding.WrongKind) != nil {
 		return NotResealed(v.Findings[0].Message)
@@ -72,7 +76,7 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 		}
 		return NotResealed("the content does not add up: " + fault.Message)
 	}
-	if !allChecksumsMatch(result) {
+	if !format.AllMatch(result.Checksums) {
 		return NotResealed("the file has none of the kubelet's fields")
 	}
 	if unassigned := finding.First(result.Findings, finding.CPUsUnassigned); unassigned != nil && !checkedOnNode {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 )
 
 // maxChance is the highest accepted probability that a plausible original matches the checksum by accident.
@@ -84,9 +85,9 @@ func (r restoration) proofOf(c *kubelet.Explanation) proof {
 	// If the diagnosis can only suspect the checksum itself, it computes a new one for the content as it is.
 	hasNewChecksum := c.Confidence == kubelet.Possible && c.Path == original.Checksums[0].Field
 	switch {
-	case c.Kind == kubelet.KindHalves && allChecksumsMatch(kubelet.Judge(r.damaged, r.options)):
+	case c.Kind == kubelet.KindHalves && format.AllMatch(kubelet.Judge(r.damaged, r.options).Checksums):
 		return noProof // each half has its own proof, so either may be the original
-	case hasNewChecksum && hasTwoHalves && allChecksumsMatch(original) && finding.First(original.Findings, finding.HalvesDiffer) == nil:
+	case hasNewChecksum && hasTwoHalves && format.AllMatch(original.Checksums) && finding.First(original.Findings, finding.HalvesDiffer) == nil:
 		return olderHalf
 	case hasNewChecksum:
 		return noProof
@@ -110,8 +111,4 @@ func (r restoration) mayHaveHadNewerHalf(c *kubelet.Explanation) bool {
 func (r restoration) isFreeOfFindings(blob []byte) bool {
 	findings := kubelet.Judge(blob, r.options).Findings
 	return !slices.ContainsFunc(findings, func(f kubelet.Finding) bool { return f.Severity != kubelet.SeverityInfo })
-}
-
-func allChecksumsMatch(v kubelet.Verdict) bool {
-	return len(v.Checksums) > 0 && !slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK })
 }

@@ -31,6 +31,7 @@ type SingleFile struct {
 type Refusal struct {
 	Condition   string   // completes the sentence "FILE is …"
 	Cause       string   // may be empty
+	CutShort    bool     // the search for the damage has reached its limit
 	WayOut      []string // the user's steps, in order; if there are none, ckpt fix on the node may help
 	Alternative string   // another way out; may be empty
 }

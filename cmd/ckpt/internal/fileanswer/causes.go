@@ -41,7 +41,7 @@ func (b *builder) addDiagnosis() (found bool) {
 // addLimitOfSearch says so if the causes come from a search that could not finish.
 func (b *builder) addLimitOfSearch() {
 	if diagnosis.CutShort(b.Explanations) {
-		b.addCause("the search for the damage was cut short by its limit on time or memory")
+		b.addCause(diagnosis.WasCutShort)
 	}
 }
 

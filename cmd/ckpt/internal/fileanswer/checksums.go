@@ -2,11 +2,11 @@ package fileanswer
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -22,7 +22,7 @@ func Format(v *kubelet.Verdict) string {
 // MatchingChecksums returns "the checksum matches" or "both checksums match". It is empty if the file has no checksum,
 // or one that does not match.
 func MatchingChecksums(v *kubelet.Verdict) string {
-	if len(v.Checksums) == 0 || slices.ContainsFunc(v.Checksums, func(c kubelet.Checksum) bool { return !c.OK }) {
+	if !format.AllMatch(v.Checksums) {
 		return ""
 	}
 	return words.Plural(len(v.Checksums), "the checksum matches", "both checksums match")
@@ -35,7 +35,7 @@ const notChecked = "not checked, because the file cannot be decoded"
 // that the checksum was not checked.
 func (b *builder) addChecksums() {
 	v := &b.Verdict
-	isUndecodable := v.Damage != nil
+	isUndecodable := v.Damage != nil && len(v.Checksums) == 0
 	if len(b.Pasted) > 0 {
 		b.addEmbeddedChecksums()
 	} else if isUndecodable && v.Damage.Reason != kubelet.DamageEmpty { // an empty file has no checksum that could go unchecked

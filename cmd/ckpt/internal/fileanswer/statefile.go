@@ -245,7 +245,7 @@ func (b *builder) intactPrefix() string {
 	if b.Verdict.State == kubelet.StateUnsigned {
 		return "has no checksum, and "
 	}
-	allChecksumsMatch := MatchingChecksums(&b.Verdict) != ""
+	allChecksumsMatch := format.AllMatch(b.Verdict.Checksums)
 	olderCopyIsBroken := len(b.Verdict.Checksums) > 1 && !allChecksumsMatch
 	if olderCopyIsBroken { // so the file is not intact, although that is not why it is refused
 		return "cannot be used as it is: "

@@ -47,6 +47,22 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+// A file that is too large to decode is still known to be corrupt, and every command says that the search was cut short.
+func TestHugeCorruptFile(t *testing.T) {
+	var pods []string
+	for i := range 130_000 {
+		pods = append(pods, fmt.Sprintf(`"%06d":{"c":{"cpu":"1","memory":"1Gi"}}`, i))
+	}
+	c := newTrial(t, kubelet.Allocated, input{blob: []byte(`{"allocationEntries":{` + strings.Join(pods, ",") + `},"checksum":1}`)})
+	for _, command := range []string{"verify", "explain", "fix"} {
+		r := c.run(command, c.file)
+		isComplete := strings.Contains(r.stdout, "is corrupt") && strings.Contains(r.stdout, "was cut short")
+		c.require(r.code == 1 && isComplete, 7, "the answer names the fault and the limit", r)
+	}
+	r := c.run("fix", "--reseal", "--yes", c.file)
+	c.require(r.code == 1 && strings.Contains(r.stdout, "cannot be resealed"), 7, "content that was not checked is not resealed", r)
+}
+
 // The limits leave room for the whole search in the files of a full node.
 func TestFullNodeIsSearchedToTheEnd(t *testing.T) {
 	for kind, name := range map[kubelet.Kind]string{kubelet.Memory: "1.29/static-110pods", kubelet.Device: "1.29/110pods"} {
