@@ -65,17 +65,10 @@ func FixRelease(releases []string) string {
 	return ""
 }
 
-// PoliciesOf lists the policies of the CPU manager and the memory manager, as their state files spell them. Other kinds
-// of files have no policy.
-var PoliciesOf = map[kubelet.Kind][]string{
-	kubelet.CPU:    {config.CPUPolicyNone, config.CPUPolicyStatic},
-	kubelet.Memory: {config.MemoryPolicyNone, config.MemoryPolicyStatic, config.MemoryPolicyBestEffort},
-}
-
 // PolicyAsSpelledBy returns policy in the spelling that files of this kind use, such as "static" for the CPU manager and
 // "Static" for the memory manager. It returns "" if that kind has no such policy.
 func PolicyAsSpelledBy(policy string, kind kubelet.Kind) string {
-	for _, p := range PoliciesOf[kind] {
+	for _, p := range config.PoliciesOf[kind] {
 		if strings.EqualFold(p, policy) {
 			return p
 		}

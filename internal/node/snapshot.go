@@ -155,3 +155,15 @@ func WithFiles(s *Snapshot, changed startup.Files) *Snapshot {
 	maps.Copy(after.Files, changed)
 	return &after
 }
+
+// WithKubeletStopped returns a copy of the snapshot without the evidence that only a running kubelet gives.
+func WithKubeletStopped(s *Snapshot) *Snapshot {
+	after := *s
+	after.Kubelet.Running, after.Kubelet.StartedAsConfigured = false, false
+	after.Process = nil
+	if s.Running != nil {
+		after.Running = s.Running.WithoutKubelet()
+	}
+	after.Cache = new(startup.Cache)
+	return &after
+}

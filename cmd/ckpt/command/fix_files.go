@@ -2,7 +2,6 @@ package command
 
 import (
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +45,19 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, cache *host.Cache, paths []st
 		q.Name = path
 		if err := o.planFile(&plan, nodes, q); err != nil {
 			return plan, asUndecided(err)
+		}
+	}
+	if len(plan.Files) == 0 {
+		return plan, cmd.Context().Err()
+	}
+	// Only the last answer has all planned changes. It says whether something else still stops the kubelet.
+	last, err := nodes.assessFile(paths[len(paths)-1])
+	if err != nil {
+		return plan, err
+	}
+	if last != nil && last.Outcome == assess.Good {
+		for _, note := range last.Main.Notes {
+			printNote(cmd, note)
 		}
 	}
 	return plan, cmd.Context().Err()
@@ -101,38 +113,42 @@ func (o *fixOptions) checkOnNode(nodes *fileNodes, change *remedy.Change) (asses
 	if err != nil {
 		return assess.Unknown, err
 	}
-	if after.Outcome == assess.Good {
-		return assess.Good, nil
+	var risk *assess.EditRisk
+	if change.Steps != nil && change.Steps[0].Does == remedy.Reseal {
+		risk, err = assess.RiskOfEdit(after.Snapshot, after.Options)
+		if err != nil {
+			return assess.Unknown, err
+		}
 	}
-	answer := "the kubelet" + strings.TrimSuffix(after.Main.SentenceWithReasons, ".")
-	if causes := after.Main.Causes; len(causes) > 0 {
-		answer += " (" + strings.Join(causes, "; ") + ")"
-	}
+	answer := assess.InOneLine(after)
 	fixNode := "to repair the whole node, run: sudo ckpt fix" + after.Options.Flags
 	if len(o.releases) > 0 {
 		fixNode += " --kubelet " + termtext.ShellWord(o.releases[0])
 	}
-	editIsRisky := change.Steps != nil && change.Steps[0].Does == remedy.Reseal && !after.SparesRunningPods()
 	var refusal *remedy.Refusal
 	switch {
 	case change.Steps == nil && after.Outcome == assess.Bad:
 		refusal = &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: answer, WayOut: []string{fixNode}}
-	case editIsRisky && after.Main.Stops:
-		refusal = remedy.NotResealed("with the edit, " + answer)
-	case editIsRisky && !o.allowLoss:
-		refusal = remedy.NotResealed("with the edit, " + answer)
+	case risk != nil && risk.Stops:
+		refusal = remedy.NotResealed(risk.Cause)
+		refusal.Alternative = "if the edit is not the cause, undo it first; " + fixNode
+	case risk != nil && !o.allowLoss:
+		refusal = remedy.NotResealed(risk.Cause)
+		refusal.WayOut = []string{"check that the edit leaves the entries of running pods as they were"}
 		refusal.Alternative = "to accept the risk for running pods, add --allow-loss"
-	case editIsRisky:
-		change.Steps[0].Basis = "with the edit, " + answer
+	case risk != nil:
+		change.Steps[0].Basis = risk.Cause
 	case after.Outcome == assess.Bad:
 		printNote(nodes.cmd, "after this fix, "+answer+"; "+fixNode)
-	default:
+	case after.Outcome == assess.Unknown:
 		printNote(nodes.cmd, change.File+": "+answer)
 	}
 	if refusal != nil {
 		refused := remedy.Refused(refusal)
 		refused.File = change.File
 		*change = refused
+		return after.Outcome, nil
 	}
+	nodes.snap = after.Snapshot // the next file of this node is judged together with this change
 	return after.Outcome, nil
 }

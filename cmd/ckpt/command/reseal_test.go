@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
@@ -80,22 +82,25 @@ func TestResealKeepsTheEdit(t *testing.T) {
 }
 
 func TestResealKeepsWhatOnlyTheNewerHalfHas(t *testing.T) {
-	file := editedCopy(t, "cpu/1.37/static-pod-level-only+PLRM", "4-15", "4-11")
+	file := editedCopy(t, "cpu/1.37/static-pod-level-only+PLRM", "4-15", "4-19")
 	says(t, "fix --reseal --yes "+file, exitGood)
-	if text := contentOf(t, file); strings.Count(text, "4-11") != 2 || !strings.Contains(text, `\"2-3\"`) {
+	if text := contentOf(t, file); strings.Count(text, "4-19") != 2 || !strings.Contains(text, `\"2-3\"`) {
 		t.Errorf("want the edit in both halves, and the pod-level CPUs 2-3: %s", text)
 	}
 }
 
 func TestResealRefuses(t *testing.T) {
 	for why, file := range map[string]string{
-		"have different edits":     editedCopy(t, "cpu/1.37/static-3pods", "sidecar", "a", "sidecar", "b"),
-		"does not add up":          editedCopy(t, "memory/1.29/static-1numa-1pod", `"size":`, `"size":1`),
-		"assigned to both":         editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "2,8,10,12"),
-		"CPU 10 is unassigned":     editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,12"),
-		`knows the field "entrys"`: editedCopy(t, "cpu/1.29/static-3pods", "entries", "entrys"),
-		"has more data":            editedCopy(t, "cpu/1.37/static-pod-level+PLRM", `"app"`, `"renamed"`),
-		"is not JSON":              editedCopy(t, "cpu/1.29/static-3pods", `"4"`, `"4",`),
+		"knows only none and static": editedCopy(t, "cpu/1.37/static-3pods", "static", "Static"),
+		"CPU 15 is in no cpuset":     editedCopy(t, "cpu/1.37/static-3pods", "13-15", "13-14"),
+		"no checksum shows which":    editedCopy(t, "cpu/1.37/static-3pods", "1663840581", "0", `\"sidecar`, `\"proxy`),
+		"have different edits":       editedCopy(t, "cpu/1.37/static-3pods", "sidecar", "a", "sidecar", "b"),
+		"does not add up":            editedCopy(t, "memory/1.29/static-1numa-1pod", `"size":`, `"size":1`),
+		"assigned to both":           editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "2,8,10,12"),
+		"CPU 10 is unassigned":       editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,12"),
+		`knows the field "entrys"`:   editedCopy(t, "cpu/1.29/static-3pods", "entries", "entrys"),
+		"has more data":              editedCopy(t, "cpu/1.37/static-pod-level+PLRM", `"app"`, `"renamed"`),
+		"is not JSON":                editedCopy(t, "cpu/1.29/static-3pods", `"4"`, `"4",`),
 	} {
 		before := contentOf(t, file)
 		says(t, "fix --reseal --yes --allow-loss "+file, exitBad, "cannot be resealed", why)
@@ -140,6 +145,44 @@ func TestResealProtectsTheNode(t *testing.T) {
 		spoilChecksums(n)
 		says(t, "fix --reseal --yes"+file, exitBad, "prod/upf-0", "--allow-loss", nothingChanged)
 		says(t, "fix --reseal --yes --allow-loss"+file, exitBad, "prod/upf-0", "Done: wrote")
+	})
+	t.Run("a running pod gets other CPUs", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		n.EditCPUState(func(s *kubelet.CPUState) {
+			for container, cpus := range s.Entries[fakenode.UPFPod] {
+				old, free := cpulist.Set(cpus), cpulist.Of(s.DefaultCPUSet)
+				moved := cpuset.New(free[len(free)-old.Size():]...)
+				s.DefaultCPUSet = cpuset.New(free...).Difference(moved).Union(old).String()
+				s.Entries[fakenode.UPFPod][container] = moved.String()
+			}
+		})
+		spoilChecksums(n)
+		says(t, "fix --reseal --yes"+file, exitBad, "prod/upf-0", "--allow-loss", nothingChanged)
+	})
+	t.Run("nothing shows which pods have devices", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		n.Files[fakenode.DeviceFile] = []byte(`{"Data":{"PodDeviceEntries":null,"RegisteredDevices":{}},"Checksum":1}`)
+		n.Write("n")
+		const reseal = "fix --reseal --yes --root n /var/lib/kubelet/" + fakenode.DeviceFile
+		says(t, reseal, exitBad, "may lose their devices", "--allow-loss", nothingChanged)
+		says(t, reseal+" --allow-loss", exitGood, "Done: wrote")
+	})
+	t.Run("two files are edited", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		n.ReplaceText(fakenode.MemoryFile, `"checksum":`, `"checksum":1`)
+		spoilChecksums(n)
+		says(t, "fix --reseal --yes /var/lib/kubelet/memory_manager_state"+file, exitGood)
+		says(t, "verify --root n", exitGood)
+	})
+	t.Run("another file stops the kubelet", func(t *testing.T) {
+		n := madeHere(t)
+		n.StartContainers()
+		n.Files[fakenode.MemoryFile] = []byte{}
+		spoilChecksums(n)
+		says(t, "fix --reseal --yes"+file, exitGood, "will not start, because memory_manager_state is empty")
 	})
 	t.Run("the machine lacks a CPU", func(t *testing.T) {
 		n := madeHere(t)

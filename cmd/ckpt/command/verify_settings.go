@@ -64,14 +64,14 @@ func (o *verifyOptions) fileSettings(cmd *cobra.Command) (fileSettings, error) {
 // files of its manager, unless it contradicts --policy. A feature gate applies if it affects a state file. Any other
 // setting can be checked only on a node, and goes into s.needNode.
 func (s *fileSettings) add(name, value string) {
-	// kind is the kind of state file whose policy this setting chooses. For any other setting, judgement.PoliciesOf[kind] is empty.
+	// kind is the kind of state file whose policy this setting chooses. For any other setting, config.PoliciesOf[kind] is empty.
 	kind := policySettings[name]
 	agreesWithPolicyFlag := s.policy == "" || strings.EqualFold(s.policy, value)
 	gate, isGate := strings.CutPrefix(name, "featureGates.")
 	_, parseErr := strconv.ParseBool(value)
 	isBool := parseErr == nil
 	switch {
-	case slices.Contains(judgement.PoliciesOf[kind], value) && agreesWithPolicyFlag:
+	case slices.Contains(config.PoliciesOf[kind], value) && agreesWithPolicyFlag:
 		s.policies[kind], s.policyFlags[kind] = value, "--set "+name
 	case isGate && checkFileGate(gate) == nil && isBool:
 		s.gates = append(s.gates, gate+"="+value)
@@ -89,7 +89,7 @@ func (s *fileSettings) unchecked(kind kubelet.Kind) []string {
 			unchecked = append(unchecked, flag)
 		}
 	}
-	kindHasPolicies := judgement.PoliciesOf[kind] != nil
+	kindHasPolicies := config.PoliciesOf[kind] != nil
 	isPolicyOfOtherKind := s.policy != "" && kindHasPolicies && judgement.PolicyAsSpelledBy(s.policy, kind) == ""
 	if isPolicyOfOtherKind {
 		unchecked = append(unchecked, "--policy "+s.policy)

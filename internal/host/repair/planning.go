@@ -31,7 +31,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	if snap.Kubelet.Running && plan.Live {
 		plan.unsettled = snap.Running.MayBeChanging()
 		plan.onceStopped = func(ctx context.Context) (Plan, error) {
-			return planForNode(ctx, root, withKubeletStopped(withoutOutage), o)
+			return planForNode(ctx, root, node.WithKubeletStopped(&withoutOutage), o)
 		}
 	}
 	if len(plan.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {

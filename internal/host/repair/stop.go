@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 const (
@@ -66,15 +63,6 @@ func (j *Job) riskyStopError(now, stopped Plan) error {
 	}
 	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then ckpt fix again",
 		text, Systemctl("stop", j.Service.Name()))
-}
-
-// withKubeletStopped returns the snapshot without the evidence that only a running kubelet gives.
-func withKubeletStopped(snap node.Snapshot) *node.Snapshot {
-	snap.Kubelet.Running, snap.Kubelet.StartedAsConfigured = false, false
-	snap.Process = nil
-	snap.Running = snap.Running.WithoutKubelet()
-	snap.Cache = new(startup.Cache)
-	return &snap
 }
 
 // recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.

@@ -16,6 +16,13 @@ const (
 	MemoryPolicyBestEffort = "BestEffort"
 )
 
+// PoliciesOf lists the policies of the CPU manager and the memory manager, as their state files spell them. Other kinds
+// of files have no policy.
+var PoliciesOf = map[kubelet.Kind][]string{
+	kubelet.CPU:    {CPUPolicyNone, CPUPolicyStatic},
+	kubelet.Memory: {MemoryPolicyNone, MemoryPolicyStatic, MemoryPolicyBestEffort},
+}
+
 // Effective is what the kubelet of one release runs with.
 type Effective struct {
 	Config

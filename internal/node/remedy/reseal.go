@@ -2,13 +2,19 @@ package remedy
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+
+	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -79,11 +85,43 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	if !format.AllMatch(result.Checksums) {
 		return NotResealed("the file has none of the kubelet's fields")
 	}
-	if unassigned := finding.First(result.Findings, finding.CPUsUnassigned); unassigned != nil && !checkedOnNode {
-		return notResealed(unassigned.Message, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
+	if known := config.PoliciesOf[v.Kind]; known != nil && !slices.Contains(known, result.Policy) {
+		return NotResealed(fmt.Sprintf("the policy is %q, but the kubelet knows only %s", result.Policy, words.And(known...)))
+	}
+	if lost := lostCPUs(v, result); lost != "" && !checkedOnNode {
+		return notResealed(lost, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
 	}
 	f.apply(step)
 	return nil
+}
+
+// lostCPUs says which CPUs a resealed file leaves out, or returns "". Such CPUs show as a gap between its cpusets. If the
+// edited file has a copy of its state that is still intact, that copy also shows the highest CPUs.
+func lostCPUs(edited, resealed kubelet.Verdict) string {
+	if gap := finding.First(resealed.Findings, finding.CPUsUnassigned); gap != nil {
+		return gap.Message
+	}
+	now, isCPU := resealed.Content.(*kubelet.CPUState)
+	if !isCPU || now.DefaultCPUSet == "" { // the kubelet fills an empty state with all CPUs
+		return ""
+	}
+	for _, reader := range edited.Kubelets {
+		if reader.Verdict == kubelet.Refused {
+			continue
+		}
+		if lost := allCPUs(reader.State().(*kubelet.CPUState)).Difference(allCPUs(now)); !lost.IsEmpty() {
+			return "after the edit, " + words.CPUsAre(lost.String()) + " in no cpuset"
+		}
+	}
+	return ""
+}
+
+func allCPUs(s *kubelet.CPUState) cpuset.CPUSet {
+	var assigned []cpuset.CPUSet
+	for entry := range holdings.Entries(s) {
+		assigned = append(assigned, cpulist.Set(entry.CPUs))
+	}
+	return cpulist.Set(s.DefaultCPUSet).Union(assigned...)
 }
 
 // withComputedChecksums returns the file with the checksums that it needs in this format.
@@ -99,12 +137,13 @@ func (f *SingleFile) withComputedChecksums(formatID string) []byte {
 // carryEdit changes step so that both copies of the state have the edit. The edited copy is the one whose checksum does
 // not match in v, the verdict on the edited file. step.newBytes must be that file with matching checksums.
 func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
-	const editBoth = "make the same edit at the top level of the file and in its field data"
+	const editBoth = `make the same edit at the top level of the file and in its field "data"`
 	newerIsEdited, olderIsEdited := !v.Checksums[0].OK, !v.Checksums[1].OK
+	hasBothChecksums := v.Checksums[0].Stored != 0 && v.Checksums[1].Stored != 0
 	switch {
-	case newerIsEdited && olderIsEdited:
+	case newerIsEdited && olderIsEdited && hasBothChecksums:
 		return notResealed("the copies for older and for newer kubelets have different edits", editBoth)
-	case !newerIsEdited && !olderIsEdited:
+	case newerIsEdited == olderIsEdited:
 		return notResealed("the copies for older and for newer kubelets differ, and no checksum shows which was edited", editBoth)
 	}
 	answers := f.judge(step.newBytes).Kubelets
