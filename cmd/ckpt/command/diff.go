@@ -294,7 +294,8 @@ func compareFiles(cmd *cobra.Command, pair [2]namedBlob, opts kubelet.Options) (
 // older kubelets. Without fields it prints nothing.
 func noteLegacyHalf(cmd *cobra.Command, file string, fields []string) {
 	if len(fields) > 0 {
-		printNote(cmd, fmt.Sprintf("%q: the copy of the state for older kubelets is not compared, and differs from the rest of the file (%s)",
+		printNote(cmd, fmt.Sprintf("%q: the copy of the state for older kubelets differs from the rest of the file (%s); "+
+			"diff shows only the copy for newer kubelets, so run ckpt verify to see the change",
 			file, strings.Join(fields, ", ")))
 	}
 }

@@ -55,7 +55,7 @@ Exit codes: 0 the kubelet will start; 1 it will not start, or the plan was not
 carried out; 2 wrong usage; 3 a file cannot be read or written, a kubelet is
 running, or the result is unknown. After a repair, the code is 0 if only pods
 that are not running yet are in doubt. With --undo, 0 means that the files were
-restored.`,
+restored. If you name files, the code is only about those files.`,
 		Example: `  sudo ckpt fix --dry-run
   sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36

@@ -100,3 +100,30 @@ func TestValidFilesShareASentenceOnATerminal(t *testing.T) {
 		t.Errorf("want the kubelets to be listed once:\n%s", answer)
 	}
 }
+
+func TestCauseNamesTheRemovedPod(t *testing.T) {
+	const pod = "39e8f42e-c31c-5523-b94a-280a7aa13c19"
+	file := editedCopy(t, "cpu/1.37/static-3pods", `"`+pod+`":{"worker":"8,10,12"},`, "", "0-1,9,11,13-15", "0-1,8-15")
+	says(t, "verify "+file, exitGood, "the entry of pod "+pod+" was removed, and defaultCpuSet changed from 0-1,9,11,13-15 to 0-1,8-15")
+}
+
+func TestGrownEntryIsNotCalledRemoved(t *testing.T) {
+	file := editedCopy(t, "memory/1.29/static-1numa-1pod", `"size":`, `"size":1`, `"checksum":`, `"checksum":1`)
+	if _, answer, _ := run(0, nil, "explain", file); !strings.Contains(answer, "is corrupt") || strings.Contains(answer, "removed") {
+		t.Errorf("want a corrupt file, and no word of a removed entry:\n%s", answer)
+	}
+}
+
+func TestNextReleaseNeedsANode(t *testing.T) {
+	says(t, "verify --kubelet next "+editedCopy(t, "cpu/1.37/static-3pods"), exitUsage, "needs a node")
+}
+
+func TestEachOfManyFilesGetsItsRepair(t *testing.T) {
+	args := []string{"verify"}
+	for range maxFailedSearches + 1 {
+		args = append(args, editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,10,13"))
+	}
+	if _, answer, _ := run(0, nil, args...); strings.Count(answer, "to restore the original") != maxFailedSearches+1 {
+		t.Errorf("want a restoration for each file:\n%s", answer)
+	}
+}

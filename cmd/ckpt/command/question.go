@@ -154,6 +154,9 @@ func parseRelease(text string) (string, error) {
 	if r, ok := kubelet.ParseRelease(strings.TrimSpace(text)); ok {
 		return r.Name, nil
 	}
+	if text == host.Current || text == host.Next {
+		return "", fmt.Errorf("--kubelet: %q needs a node; for a single file, use one of %s", text, strings.Join(releaseNames(), ", "))
+	}
 	return "", unknownValueError("--kubelet", text, releaseNames())
 }
 

@@ -79,23 +79,24 @@ type judgeOptions struct {
 	onNode func(name string) (*assess.Result, error)
 }
 
-// maxSearches is the number of damaged files that one ckpt verify searches, because each search may take seconds.
-const maxSearches = 20
+// maxFailedSearches is the number of searches without a repair after which ckpt verify searches no further file. Such a
+// search tries every edit, which may take seconds.
+const maxFailedSearches = 20
 
 // judgeAll judges the files at paths, including those within directories, and prints each with p as soon as it is
 // judged. Its error carries the worst exit code of any file.
 func (o *console) judgeAll(cmd *cobra.Command, r *input.Reader, paths []string, p printer, how judgeOptions) error {
 	code := assess.Good
 	status := newProgress(o.env, "files", fractionDone(r.Expand(paths)))
-	searches := 0
+	failedSearches := 0
 	var interrupted error
 	for item, err := range inOrder(cmd.Context(), r.Expand(paths), workerCount(), how.judgeItem) {
 		f := item.file
 		// The searches run one by one. That bounds their memory, and makes it predictable which files are searched.
-		if err == nil && item.toSearch != nil && (searches < maxSearches || how.explains) {
+		if err == nil && item.toSearch != nil && (failedSearches < maxFailedSearches || how.explains) {
 			f = how.judgeContent(f.Name, item.toSearch, f.OnNode, how.search)
-			if len(f.Explanations) > 0 {
-				searches++
+			if len(f.Explanations) > 0 && fileanswer.DetailsOf(&f).Fix.Steps == nil {
+				failedSearches++
 			}
 			err = cmd.Context().Err()
 		}

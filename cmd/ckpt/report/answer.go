@@ -7,6 +7,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -142,7 +143,7 @@ func (a *NodeAnswer) warningMessages() (texts []string) {
 	}
 	shown, rest := firstOfEachCode(a.result.Warnings)
 	for _, f := range shown {
-		texts = append(texts, a.result.WithPodNames(f.Message))
+		texts = collections.AppendUnique(texts, a.result.WithPodNames(f.Message))
 	}
 	return append(texts, rest...)
 }

@@ -218,7 +218,9 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 		return nil, nil
 	}
 	if currentHash != newHash {
-		return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone", path)
+		return nil, fmt.Errorf("%q has changed since ckpt fix wrote it, so nothing was undone\n"+
+			"an undo would discard that change; to see an earlier version, run ckpt diff with the file and one of its backups in %q",
+			path, backupDir(path))
 	}
 	undo := &File{Path: path, Old: current, Why: reasonUndo} // without a New, it deletes the file
 	if existedBefore {

@@ -181,7 +181,8 @@ func unassignedMemory(tables []table, blocks []block) amounts {
 	}
 	for _, b := range blocks {
 		if len(b.numaNodes) == 1 {
-			rest.subtract([]block{b}) // a block that is larger than what is left is ignored
+			key := memoryKey{b.numaNodes[0].Value, b.resource}
+			rest[key] -= min(rest[key], numberIn(b.size))
 			continue
 		}
 		for _, numaNode := range b.numaNodes {

@@ -27,6 +27,15 @@ func (f File) Cause(e kubelet.Explanation) string {
 		return "unknown; ckpt could not find out what was changed"
 	case showsTwoValues(e):
 		return f.Change(kubelet.Change{Path: e.Path, Old: e.Old, New: e.New})
+	case e.Kind == kubelet.KindPair:
+		parts := []string{f.Change(kubelet.Change{Path: e.Path, Old: e.Old, New: e.New})}
+		if isWholeEntry && e.New == "" && at.container == "" {
+			parts[0] = "the entry of " + f.owner(at) + " was removed"
+		}
+		for _, change := range e.Also {
+			parts = append(parts, f.Change(change))
+		}
+		return strings.Join(parts, ", and ")
 	case isWholeEntry && e.Kind == kubelet.KindAdded:
 		return "an entry for " + f.owner(at) + " was added"
 	case isWholeEntry && e.Kind == kubelet.KindKey && at.container == "":
@@ -46,7 +55,7 @@ func (f File) Cause(e kubelet.Explanation) string {
 // Place returns "in the file, " for a cause that a reader could take for a change of the machine or of a pod. For any
 // other cause, it returns "".
 func Place(e kubelet.Explanation) string {
-	if showsTwoValues(e) || e.Kind == kubelet.KindKey {
+	if showsTwoValues(e) || e.Kind == kubelet.KindKey || e.Kind == kubelet.KindPair {
 		return "in the file, "
 	}
 	return ""

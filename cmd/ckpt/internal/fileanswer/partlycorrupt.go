@@ -36,7 +36,7 @@ func (b *builder) describePartlyCorrupt() {
 func (b *builder) describeMissingOlderChecksum() {
 	r := b.readers
 	if allKubeletsStart := len(r.notStarting) == 0; allKubeletsStart { // so there is nothing to repair
-		b.say("is usable: it lacks the checksum for older kubelets, but " + r.whoCanRead() + b.scopeSuffix())
+		b.say("is usable, although it lacks the checksum for older kubelets: " + r.whoCanRead() + b.scopeSuffix())
 		if differ := b.finding(finding.HalvesDiffer); differ != nil {
 			b.answer.Warnings = append(b.answer.Warnings, differ.Message)
 			b.answer.Next = b.stepToKeepEdit()
