@@ -114,6 +114,27 @@ func TestResizeWithoutPodCgroups(t *testing.T) {
 	wantVerify(t, damaged, exitGood, "will start")
 }
 
+func TestAcceptedLossDoesNotHideResizeCrash(t *testing.T) {
+	for name, loseAllocated := range map[string]func(map[string][]byte){
+		"empty":   func(files map[string][]byte) { files[fakenode.AllocatedFile] = []byte{} },
+		"missing": func(files map[string][]byte) { delete(files, fakenode.AllocatedFile) },
+	} {
+		root := nodeWithoutPodCgroups(t, func(files map[string][]byte) {
+			files[fakenode.ActuatedFile] = []byte{}
+			loseAllocated(files)
+		})
+		for _, command := range []string{"verify", "fix --yes --allow-loss", "verify"} {
+			code, out, errs := runCkpt(append(strings.Fields(command), "--root", root)...)
+			beforeWriting, _, _ := strings.Cut(out, "Done:")
+			warns := strings.Contains(beforeWriting, "this kubelet crashes") && strings.Contains(out, "crictl stop")
+			reassures := strings.Contains(out, "should start") || strings.Contains(out, "no further step")
+			if code != exitBad || !warns || reassures {
+				t.Errorf("%s, %s: exit code %d, want 1 and advice on the crash:\n%s%s", name, command, code, out, errs)
+			}
+		}
+	}
+}
+
 func TestHighestCPUsMayBeLostWhilePodsRun(t *testing.T) {
 	root := busyNode(t, func(n *fakenode.Node) { n.CPUs[1] = append(n.CPUs[1], 16) })
 	wantVerify(t, root, exitBad, "or the file has lost an entry")

@@ -77,6 +77,10 @@ func AnswerFor(s *Scenario) Answer {
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}
+	// Otherwise a bad answer would promise a start, and ckpt fix would report success once the loss is accepted.
+	if a.Outcome == Bad && !a.Stops && isResizeCrash(a.Gap) {
+		a.Start.Starts, a.Start.Undecided = false, a.Gap.Err.Error()
+	}
 	an := answerer{ch}
 	// The simulated start can succeed although another check finds that the kubelet does not start, as when its unit is masked.
 	if a.Start.Starts && !a.Stops {

@@ -9,6 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
+var errResizeCrash = errors.New("with cgroupsPerQOS false, this kubelet crashes if a pod is running that " +
+	startup.ActuatedPods + " does not list")
+
 // resizeCrashGap returns a gap if the kubelet may panic because it resizes a pod that has no cgroup, and otherwise nil.
 // The crash is never certain, because ckpt needs those same cgroups to see which containers run.
 func (e evidence) resizeCrashGap() *gap.Gap {
@@ -20,15 +23,32 @@ func (e evidence) resizeCrashGap() *gap.Gap {
 	if !admission.CrashesOnUnlistedPods(&in) || !e.mayRunUnlistedPod(&in) {
 		return nil
 	}
-	next := "before this kubelet starts, reboot the node or stop its containers with crictl stop"
-	if listsPods(&in, startup.AllocatedPods) { // the files have the same format, and 1.37 fills in missing records in this way
-		next = "sudo cp " + e.command.statePath(startup.AllocatedPods) + " " + e.command.statePath(file)
-		if e.isCopy() {
-			next = onNode + next
-		}
+	return &gap.Gap{Part: gap.Model, Err: errResizeCrash, Next: e.stepAgainstResizeCrash()}
+}
+
+// isResizeCrash reports whether g, which may be nil, comes from resizeCrashGap.
+func isResizeCrash(g *gap.Gap) bool { return g != nil && errors.Is(g.Err, errResizeCrash) }
+
+// stepAgainstResizeCrash returns the instruction after which no pod runs that actuated_pods_state does not list.
+func (ch checker) stepAgainstResizeCrash() string {
+	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
+		return "before this kubelet starts, reboot the node or stop its containers with crictl stop"
 	}
-	why := "with cgroupsPerQOS false, this kubelet crashes if a pod is running that " + file + " does not list"
-	return &gap.Gap{Part: gap.Model, Err: errors.New(why), Next: next}
+	// The files have the same format, and 1.37 fills in missing records in this way.
+	command := "sudo cp " + ch.command.statePath(startup.AllocatedPods) + " " + ch.command.statePath(startup.ActuatedPods)
+	if ch.isCopy() {
+		return onNode + command
+	}
+	return command
+}
+
+// preventResizeCrash adds a step to the solution if the kubelet may still crash after the plan t. The step comes before
+// ckpt fix, which may start the kubelet. So it can only use the files as they are before the fix.
+func (out *solution) preventResizeCrash(t *trial) {
+	if t.fixed.evidence().resizeCrashGap() != nil {
+		step := Action{Kind: Manual, Text: t.prepared.stepAgainstResizeCrash(), cost: errResizeCrash.Error()}
+		out.actions = append(out.actions, step)
+	}
 }
 
 // mayRunUnlistedPod reports whether a pod with requests may be running although actuated_pods_state does not list it.

@@ -109,6 +109,9 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 // it only suggests restarting the pods, in a note and as optional actions.
 func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidate {
 	restart := ch.cleanUpAfter(p)
+	if restart == nil && ch.evidence().resizeCrashGap() != nil { // preventResizeCrash adds a step
+		return candidate{letsLossHappen: true}
+	}
 	if restart == nil {
 		return candidate{note: "no further step is needed once the kubelet runs", letsLossHappen: true}
 	}

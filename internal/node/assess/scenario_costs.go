@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -47,9 +48,12 @@ func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
 // sentence. If the pods are not known, one sentence speaks of such pods in general. It returns nil if all pods have
 // been evicted.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
+	in := s.startInput()
 	switch {
 	case s.evicted && s.Node.Running.Idle():
 		return nil
+	case c.File == startup.ActuatedPods && c.Lossy() && admission.CrashesOnUnlistedPods(&in):
+		return []string{errResizeCrash.Error()}
 	case c.Unread || len(c.Loses) == 0:
 		return []string{lossClause(s.Node, c.File, nil)}
 	}

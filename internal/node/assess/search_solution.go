@@ -98,6 +98,7 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
+	out.preventResizeCrash(t)
 	out.addPinningAdvice(t)
 	out.actions = unchangedNode.evict.withoutNeedlessRestart(out.actions)
 	closing = unchangedNode.evict.closingActions(out.actions)
