@@ -32,6 +32,7 @@ func (r *reader) readConfig(line config.Line) error {
 		line = r.moveGatesToFlag(line)
 	}
 	r.readSource(line)
+	r.snap.Overridden = r.readOverriddenConfig()
 	r.findRuntime()
 	r.learnVendorGates()
 	// OwnSource keeps the files and flags as they are now, because applySettings changes Source.
@@ -53,6 +54,27 @@ func (r *reader) readSource(line config.Line) {
 	if err := r.readDropIns(); err != nil {
 		r.snap.Gaps.Add(gap.Config, cmp.Or(r.opts.ConfigDir, line.DropInDir), err)
 	}
+}
+
+// readOverriddenConfig returns the node's own configuration if the user has given other files or flags in its place. It
+// returns nil if a part of that configuration is unknown, because the user's options then describe the node as it is.
+func (r *reader) readOverriddenConfig() *config.Config {
+	if !r.opts.isConfigOverridden() {
+		return nil
+	}
+	opts := r.opts
+	opts.Config, opts.ConfigDir, opts.NoConfig, opts.Flags = "", "", false, nil
+	own := reader{snap: new(node.Snapshot), opts: opts, files: r.files}
+	own.snap.Layout, own.snap.Kubelet = r.facts.Launch.Layout, r.snap.Kubelet
+	if own.snap.Origin == node.Presumed || r.facts.Launch.Gaps.Has(gap.Config) {
+		return nil
+	}
+	own.readSource(own.chooseFlags())
+	if own.snap.Gaps.Has(gap.Config) {
+		return nil
+	}
+	overridden := own.snap.Source.Config()
+	return &overridden
 }
 
 // learnVendorGates records the configured feature gates that upstream Kubernetes lacks, if the kubelet is running with this

@@ -32,6 +32,9 @@ type Snapshot struct {
 	// --set. OwnSource and Configured are the source and the configuration without those changes.
 	Source, OwnSource config.Source
 	Configured        config.Config
+	// Overridden is the node's own configuration if the caller has replaced it, as with --config. It is nil otherwise, or
+	// if that configuration is unknown.
+	Overridden *config.Config
 	// AskedGates are the feature gates in Configured that come from the caller rather than from the node.
 	AskedGates map[string]bool
 

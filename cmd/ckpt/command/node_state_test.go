@@ -86,6 +86,30 @@ func TestAmountsOfEnforcedReservation(t *testing.T) {
 	}
 }
 
+func TestEnforcedReservationInAnotherConfiguration(t *testing.T) {
+	const configFile = "/var/lib/kubelet/config.yaml"
+	reserving := func(memory string) string {
+		return busyNode(t, func(n *fakenode.Node) {
+			n.EnforceKubeReserved("/kube.slice")
+			n.AddCgroup("/kube.slice", "cpuset", "cpu", "memory")
+			n.Config["kubeReserved"] = map[string]any{"cpu": "2", "memory": memory}
+			n.Others["etc/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=" + configFile + "\n"
+		})
+	}
+	root := reserving("2Gi")
+	for memory, want := range map[string]struct {
+		code int
+		text string
+	}{
+		"500Mi": {exitUndecided, "limit a reserved cgroup"},
+		"2Gi":   {exitGood, "will start"},
+		"3Gi":   {exitGood, "will start"},
+	} {
+		wantVerify(t, root, want.code, want.text, "--config", filepath.Join(reserving(memory), configFile))
+		wantVerify(t, root, want.code, want.text, "--kubelet-flags", "--kube-reserved=cpu=2,memory="+memory)
+	}
+}
+
 // nodeWithoutPodCgroups returns a node with cgroupsPerQOS false, whose pods are all in actuated_pods_state.
 func nodeWithoutPodCgroups(t *testing.T, change func(files map[string][]byte)) (root string) {
 	return fakenode.Situation{Make: func(n *fakenode.Node) {

@@ -11,7 +11,7 @@ import (
 // configuration, since the settings then have no effect.
 func (an answerer) uncheckedSettings() []config.Unchecked {
 	n, release := an.Node, an.Start.Release
-	if len(an.Settings) == 0 && len(n.AskedGates) == 0 {
+	if len(an.Settings) == 0 && len(n.AskedGates) == 0 && n.Overridden == nil {
 		return nil
 	}
 	after := n.SettingsIn(release)
@@ -20,5 +20,11 @@ func (an answerer) uncheckedSettings() []config.Unchecked {
 	}
 	before := config.Resolve(n.Configured, release, nil)
 	changes := filter(an.Settings, func(setting string) bool { return !n.OwnSource.Has(setting, release) })
-	return slices.Concat(config.UncheckedChanges(changes, before, after), config.UncheckedGates(release, n.AskedGates))
+	unchecked := slices.Concat(config.UncheckedChanges(changes, before, after), config.UncheckedGates(release, n.AskedGates))
+	if n.Overridden != nil {
+		if own := config.Resolve(*n.Overridden, release, nil); !own.Unreadable {
+			unchecked = append(unchecked, config.FallingLimits(own, after)...)
+		}
+	}
+	return unchecked
 }

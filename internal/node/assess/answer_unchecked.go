@@ -62,7 +62,7 @@ func (an answerer) reportFailedService(a *Answer, readLog string) {
 	a.Causes, a.Next = nil, readLog // the only cause would repeat the first line
 }
 
-// qualifyBySettings amends the answer a if --set or --gates changes something that ckpt does not simulate, and that can
+// qualifyBySettings amends the answer a if the question changes something that ckpt does not simulate, and that can
 // stop the kubelet or pods. The answer then names those changes, and can no longer be good. An answer about one file or
 // one manager only gets a note.
 func (an answerer) qualifyBySettings(a *Answer) {

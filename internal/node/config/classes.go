@@ -76,7 +76,7 @@ func UncheckedChanges(settings []string, before, after Effective) (all []Uncheck
 			if reservedStorage(after).Cmp(reservedStorage(before)) > 0 {
 				found = []Unchecked{{field + "." + storage, RiskStorage}}
 			}
-			found = append(found, fallingLimits(before, after)...)
+			found = append(found, FallingLimits(before, after)...)
 		default:
 			found = []Unchecked{{name, class}}
 		}
@@ -150,9 +150,9 @@ func risingThresholds(before, after Effective) (all []Unchecked) {
 	return all
 }
 
-// fallingLimits returns the reserved amounts that become a new or lower limit of a reserved cgroup. ckpt does not know
+// FallingLimits returns the reserved amounts that become a new or lower limit of a reserved cgroup. ckpt does not know
 // how much the processes in that cgroup need.
-func fallingLimits(before, after Effective) (all []Unchecked) {
+func FallingLimits(before, after Effective) (all []Unchecked) {
 	previous := map[string]ReservedCgroup{}
 	for _, cgroup := range before.ReservedCgroups() {
 		previous[cgroup.Field] = cgroup
