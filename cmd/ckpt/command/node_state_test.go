@@ -164,6 +164,18 @@ func TestHighestCPUsMayBeLostWhilePodsRun(t *testing.T) {
 	wantVerify(t, root, exitBad, "or the file has lost an entry")
 }
 
+func TestDoubtAboutStaticPodsNamesItsCause(t *testing.T) {
+	root := t.TempDir()
+	if err := os.CopyFS(root, os.DirFS("../../../examples/broken-node")); err != nil {
+		t.Fatal(err)
+	}
+	runCkpt("fix", "--yes", "--root", root)
+	wantVerify(t, root, exitGood, "will start", "--kubelet", "1.34")
+	for _, release := range []string{"1.33", "1.35", "1.37"} {
+		wantVerify(t, root, exitUndecided, "admits a static pod as a new pod", "--kubelet", release)
+	}
+}
+
 func TestSeveralPodLists(t *testing.T) {
 	const list = `{"kind": "List", "items": []}` + "\n"
 	root := busyNode(t, func(*fakenode.Node) {})

@@ -46,6 +46,8 @@ type UnknownOutcome struct {
 	Pod, Why string
 	// Rejection is set if the kubelet rejects the pod, and the only doubt is whether the pod is still on the node.
 	Rejection *Rejection
+	// Replaced is set for a static pod that is admitted as a new one, under another UID.
+	Replaced bool
 	// OfRequests is set if the doubt is whether the requests of all pods together fit on the node.
 	OfRequests bool
 }
@@ -79,7 +81,7 @@ func (k *Kubelet) Restart() (out Outcome) {
 		case whyUnknown != "" && k.losesPodLevelCPUs(p): // the loss is certain despite what is unknown
 			out.Losses = append(out.Losses, Loss{Pod: p.UID, Certain: true})
 		case whyUnknown != "":
-			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: whyUnknown, Rejection: rejection})
+			out.Unknown = append(out.Unknown, UnknownOutcome{Pod: p.UID, Why: whyUnknown, Rejection: rejection, Replaced: p.replaced})
 		case p.isRejectedOrMoved():
 			out.Losses = append(out.Losses, p.toLoss(moreMayBeFree))
 		case p.replaced && !p.mayKeepUID:

@@ -37,14 +37,18 @@ func (e evidence) admissionGap() *gap.Gap {
 	if otherPods != nil {
 		aboutOthers = ". The admission of " + shortPodList(e.Node, otherPods) + " is also uncertain"
 	}
+	aboutStaticPods := "" // says why a pod is at risk although the files have its assignments
+	if slices.ContainsFunc(doubts, func(d admission.UnknownOutcome) bool { return d.Replaced }) {
+		aboutStaticPods = ". Static pods need new assignments: " + replacedCause
+	}
 	var err error
 	switch {
 	case first.Pod == "": // a doubt about the node as a whole
 		err = errors.New(first.Why + aboutOthers)
 	case first.Rejection != nil:
-		err = doubtAboutPods(possibleRejection(e.Node, podsLikeFirst, first.Rejection) + aboutOthers)
+		err = doubtAboutPods(possibleRejection(e.Node, podsLikeFirst, first.Rejection) + aboutOthers + aboutStaticPods)
 	default:
-		err = doubtAboutPods("the admission of " + podName(e.Node, first.Pod) + " is uncertain: " + first.Why + aboutOthers)
+		err = doubtAboutPods("the admission of " + podName(e.Node, first.Pod) + " is uncertain: " + first.Why + aboutOthers + aboutStaticPods)
 	}
 	return &gap.Gap{Part: gap.Admission, Err: err}
 }
