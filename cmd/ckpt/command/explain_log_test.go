@@ -32,6 +32,30 @@ func runWithInput(text string, args ...string) (code int, output string) {
 	return code, out.String()
 }
 
+func TestLoginsInEventsAreMasked(t *testing.T) {
+	explain := func(text string) string {
+		const event = "10s Warning UnexpectedAdmissionError pod/db-0 Allocate failed due to rpc error: code = Unknown desc = "
+		_, out := runWithInput(event+"open "+text+" failed, which is unexpected\n", "explain", "-")
+		return out
+	}
+	for _, login := range []string{
+		"(scott/tiger@db)", "[app-user/tiger@db]", "app.user/tiger@db", "root:tiger@v1.2.db.local", "root:tiger@v1.2.3-db",
+		"app.user/tiger@v1.2.3.db.local", "scott/tiger@db,web@sha256:abc",
+	} {
+		if out := explain(login); strings.Contains(out, "tiger") || !strings.Contains(out, "********@") {
+			t.Errorf("the password in %s is not masked:\n%s", login, out)
+		}
+	}
+	for _, name := range []string{
+		"(registry.k8s.io/pause:3.10@sha256:abc)", "quay.io/web@sha256:abc,quay.io/db@sha256:def", "golang.org/x/tools@latest",
+		"(k8s.io/client-go@v0.38.0-rc.0/rest/request.go:12)", "github.com/docker/docker@v28.0.1+incompatible",
+	} {
+		if out := explain(name); !strings.Contains(out, name) {
+			t.Errorf("%s is masked:\n%s", name, out)
+		}
+	}
+}
+
 func toUTF16(text string) string {
 	out := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(text)) {

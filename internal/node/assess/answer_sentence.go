@@ -91,7 +91,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	podsMayRun := !n.Running.Idle()
 	switch {
 	case looksNew && podsMayRun: // whatever the basis, say that there were no files to check such pods against
-		return " will start" + with + ", judging by its resource settings. It has no state files yet."
+		return " will start" + with + ", judging by the resource settings. There are no state files yet."
 	case !an.sawAssignmentsMatch():
 		return starts + "."
 	case basis != ByRunningKubelet:
@@ -118,11 +118,11 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 	case gap.Pods, gap.Runtime:
 		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
 	case gap.Config:
-		return " cannot be judged" + with + ", because its configuration is unknown."
+		return " cannot be judged" + with + ", because the configuration is unknown."
 	case gap.Cores:
 		return " cannot be judged" + with + ", because the CPU topology is unknown."
 	case gap.StateFile:
-		return " cannot be judged" + with + ", because not all of its state files were read."
+		return " cannot be judged" + with + ", because not all of the state files were read."
 	}
 	return " cannot be judged" + with + "."
 }
@@ -149,13 +149,13 @@ func (an answerer) startPhrase(basis Basis) string {
 	return " will " + an.startVerb() + an.withSettings()
 }
 
-// startVerb returns "start" or, if only one manager was simulated, for example "start its CPU manager".
+// startVerb returns "start" or, if only one manager was simulated, for example "start the CPU manager".
 func (an answerer) startVerb() string {
 	switch an.Node.Only {
 	case kubelet.CPU:
-		return "start its CPU manager"
+		return "start the CPU manager"
 	case kubelet.Memory:
-		return "start its memory manager"
+		return "start the memory manager"
 	}
 	return "start"
 }

@@ -46,10 +46,16 @@ var (
 var (
 	// login matches a connection string without a scheme, up to the start of its host: user:password@tcp(host)/db, or
 	// Oracle's user/password@host. The groups are the text before the password, the password, and the text after it.
-	login = lazyregexp.New(`(:|(?:^|[\s"'=])\w+/)([^\s"'\\]+)(@[\w.:-]*)`)
-	// revision matches what follows the name of an image or a Go module. Such a name looks like a login.
-	revision = lazyregexp.New(`^@(sha\d+:|v\d+\.\d)`)
+	login = lazyregexp.New(`(:|(?:^|[^\w./-])\w[\w.$#-]*/)([^\s"'\\]+)(@[\w.:-]*)`)
+	// revision matches an image's digest, or the end of a Go module's path with its version. The version must be complete,
+	// because a host's name may begin like one.
+	revision = lazyregexp.New(`@sha\d+:|/[\w.~!-]+@(?:latest|v\d+\.\d+\.\d+(?:-[\w.-]+)?)\.?(?:$|[^\w.@-])`)
 )
+
+// hasOnlyRevisions reports whether each @ in text belongs to an image or a Go module, whose names look like logins.
+func hasOnlyRevisions(text string) bool {
+	return !strings.Contains(revision.ReplaceAllString(text, ""), "@")
+}
 
 // maskLogins masks the user and password of each URL in text, and the password of each connection string without a scheme.
 func maskLogins(text string) string {
@@ -58,7 +64,7 @@ func maskLogins(text string) string {
 		groups := login.FindStringSubmatch(match)
 		before, password, after := groups[1], groups[2], groups[3]
 		isMaskedURL := strings.HasSuffix(password, "//"+Hidden) && !strings.Contains(password, "@")
-		if isMaskedURL || revision.MatchString(after) {
+		if isMaskedURL || hasOnlyRevisions(match) {
 			return match
 		}
 		return before + Hidden + after
