@@ -60,8 +60,8 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 // checkRestartIsHarmless decides whether a running kubelet may be restarted with the planned files, and returns an error if
 // not. A restart is allowed if the kubelet is known to come back, and its pods to keep their assignments.
 //
-// If the kubelet would fail, the restart is always refused. If pods may be at risk, it is refused unless the user has allowed
-// losses, and j.Plan.Refusal becomes RiskyRestart.
+// If the kubelet would fail or may crash, the restart is always refused. If pods may be at risk, it is refused unless the user
+// has allowed losses, and j.Plan.Refusal becomes RiskyRestart.
 func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	if j.Plan.Scope == LastFix {
 		return nil // an undo is not checked, because it is meant to bring the fault back
@@ -70,6 +70,10 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 	if outlook == WillFail {
 		return errors.New("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n" +
 			"run ckpt verify, and follow its advice first")
+	}
+	if after != nil && assess.MayCrash(after) {
+		return fmt.Errorf("nothing was changed: the kubelet is running, and may not survive a restart\ncause: %w\n"+
+			"stop the kubelet, and follow the advice of ckpt verify", after.Main.Gap.Err)
 	}
 	if outlook == WillRun || j.AllowLoss {
 		return nil

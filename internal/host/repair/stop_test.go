@@ -99,3 +99,27 @@ func TestFailedStartWithOldFilesPrintsSteps(t *testing.T) {
 		}
 	})
 }
+
+func TestAllowedLossDoesNotRestartIntoACrash(t *testing.T) {
+	n, root := fakenode.New(t, nil), t.TempDir()
+	n.UseFilesOf("1.36", "1.29/static-3pods")
+	n.Config["cgroupsPerQOS"], n.Config["enforceNodeAllocatable"] = false, []string{"none"}
+	n.Config["cpuManagerPolicy"] = "none"
+	n.TurnOffMemoryManager()
+	delete(n.Files, fakenode.CPUFile)
+	n.Files[fakenode.AllocatedFile], n.Files[fakenode.ActuatedFile] = []byte{}, []byte{}
+	n.Write(root)
+	snap, err := host.Read(t.Context(), host.Options{Root: root})
+	if err != nil {
+		t.Fatal(err)
+	}
+	snap.Kubelet.Running = true
+	plan, err := ForNode(t.Context(), root, snap, assess.FixOptions{AllowLoss: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := Job{Plan: plan, AllowLoss: true}
+	if err := j.checkRestartIsHarmless(t.Context()); !strings.Contains(fmt.Sprint(err), "this kubelet crashes") {
+		t.Errorf("got %v, want a refusal that names the crash", err)
+	}
+}

@@ -29,6 +29,9 @@ func (e evidence) resizeCrashGap() *gap.Gap {
 // isResizeCrash reports whether g, which may be nil, comes from resizeCrashGap.
 func isResizeCrash(g *gap.Gap) bool { return g != nil && errors.Is(g.Err, errResizeCrash) }
 
+// MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
+func MayCrash(r *Result) bool { return isResizeCrash(r.Main.Gap) }
+
 // stepAgainstResizeCrash returns the instruction after which no pod runs that actuated_pods_state does not list.
 func (ch checker) stepAgainstResizeCrash() string {
 	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
