@@ -123,8 +123,8 @@ func dumpSize(v reflect.Value) int64 {
 			size += dumpSize(v.Field(i))
 		}
 	case reflect.Map:
-		for _, entry := range v.Seq2() {
-			size += dumpSize(entry)
+		for entry := v.MapRange(); entry.Next(); {
+			size += dumpSize(entry.Value())
 		}
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {

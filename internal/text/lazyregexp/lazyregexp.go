@@ -9,8 +9,9 @@ import (
 
 // Regexp has the methods of [regexp.Regexp] that ckpt uses. It is safe for concurrent use.
 type Regexp struct {
-	pattern  string
-	compiled func() *regexp.Regexp
+	pattern string
+	once    sync.Once
+	regexp  *regexp.Regexp
 }
 
 var declared []string
@@ -19,8 +20,15 @@ var declared []string
 // is first used.
 func New(pattern string) *Regexp {
 	declared = append(declared, pattern)
-	compile := func() *regexp.Regexp { return regexp.MustCompile(pattern) }
-	return &Regexp{pattern: pattern, compiled: sync.OnceValue(compile)}
+	return &Regexp{pattern: pattern}
+}
+
+// compiled is not inlined, because a copy for each use of a pattern would enlarge the binary.
+//
+//go:noinline
+func (r *Regexp) compiled() *regexp.Regexp {
+	r.once.Do(func() { r.regexp = regexp.MustCompile(r.pattern) })
+	return r.regexp
 }
 
 // Declared returns all patterns of the program, so that a test can check them.
