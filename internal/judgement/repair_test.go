@@ -58,7 +58,7 @@ func TestFixRestores(t *testing.T) {
 		{"the copy for older kubelets", "cpu/1.37/static-3pods.json", func(b []byte) []byte {
 			return bytes.Replace(b, []byte(`"8,10,12"`), []byte(`"8,10,13"`), 1) // the newer copy has escaped quotes
 		}},
-		{"last bracket", "cpu/1.29/static-3pods.json", func(b []byte) []byte { return b[:len(b)-1] }},
+		{"last bracket", "device/1.29/2resources-numa.json", func(b []byte) []byte { return b[:len(b)-1] }},
 	} {
 		old := written(t, tt.golden)
 		if c := fixOf(t, "file", tt.damage(bytes.Clone(old)), nil); c == nil || !bytes.Equal(c.New, old) {
@@ -77,6 +77,7 @@ func TestFixRefuses(t *testing.T) {
 	}{
 		{"good", one, bytes.Clone, nil},
 		{"truncated", one, func(b []byte) []byte { return b[:80] }, nil},
+		{"possibly cut between the halves", one, func(b []byte) []byte { return b[:len(b)-1] }, nil},
 		{"empty", one, func([]byte) []byte { return []byte{} }, nil},
 		{"two edits", one, func(b []byte) []byte {
 			return replacing("app", "xyzzyplugh")(replacing("922acc1f-d886", "11111111-2222")(b))

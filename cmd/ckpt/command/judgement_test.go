@@ -127,3 +127,22 @@ func TestEachOfManyFilesGetsItsRepair(t *testing.T) {
 		t.Errorf("want a restoration for each file:\n%s", answer)
 	}
 }
+
+func TestFileCutBetweenItsHalvesIsNotRestored(t *testing.T) {
+	for _, source := range []string{"cpu/1.37/static-3pods", "memory/1.37/created-at-start-None"} {
+		file := editedCopy(t, source)
+		whole := contentOf(t, file)
+		between := strings.Index(whole, `,"data"`)
+		for end := between - 2; end < between+14; end++ {
+			for _, tail := range []string{"", "\n", strings.Repeat("\x00", len(whole)-end)} {
+				setContent(t, file, whole[:end]+tail)
+				says(t, "fix --yes "+file, exitBad, nothingChanged)
+			}
+		}
+	}
+}
+
+func TestBlankFieldNameIsVisible(t *testing.T) {
+	file := editedCopy(t, "cpu/1.29/static-default-only", `"policyName"`, `" "`, `"defaultCpuSet":"`, `"defaultCpuSet":"1m`)
+	says(t, "verify "+file, exitBad, `the unknown field " "`)
+}

@@ -43,9 +43,8 @@ func (r restoration) choose(explanations []kubelet.Explanation, isPlausible func
 	candidates := slices.DeleteFunc(slices.Clone(explanations), func(c kubelet.Explanation) bool { return c.Was == nil })
 	matchCount := len(candidates)
 	if matchCount == 1 {
-		// A truncated file may have ended exactly between its two halves, and then only its content can show the loss.
 		only := &candidates[0]
-		if only.Confidence == kubelet.Certain && only.Kind != kubelet.KindTruncated && r.proofOf(only) == wholeFile {
+		if only.Confidence == kubelet.Certain && r.proofOf(only) == wholeFile {
 			return &Step{Does: Restore, Basis: "the stored checksum matches the restored content", Undone: only, newBytes: only.Was}
 		}
 	}
@@ -97,13 +96,12 @@ func (r restoration) proofOf(c *kubelet.Explanation) proof {
 	return wholeFile
 }
 
-// mayHaveHadNewerHalf reports whether the damaged file shows signs of a copy for newer kubelets, which c.Was lacks.
+// mayHaveHadNewerHalf reports whether the damaged file may have had a copy for newer kubelets, which c.Was lacks. Even a
+// file that lacks only its closing brace may have been cut between its two copies.
 func (r restoration) mayHaveHadNewerHalf(c *kubelet.Explanation) bool {
-	if c.Kind == kubelet.KindTruncated {
-		lacksOnlyItsBrace := len(bytes.TrimSpace(r.damaged)) < len(c.Was)
-		return !lacksOnlyItsBrace
-	}
-	return bytes.Contains(r.damaged, []byte(`"dataChecksum"`)) || bytes.Contains(r.damaged, []byte(`:"{\"`))
+	showsNewerHalf := bytes.Contains(r.damaged, []byte(`"dataChecksum"`)) || bytes.Contains(r.damaged, []byte(`:"{\"`))
+	lacksOnlyItsBrace := string(bytes.TrimSpace(r.damaged))+"}" == string(bytes.TrimSpace(c.Was))
+	return c.Kind == kubelet.KindTruncated || lacksOnlyItsBrace || showsNewerHalf
 }
 
 // isFreeOfFindings reports whether a file has no warning or error by itself. Among other things, it then accounts for

@@ -174,7 +174,7 @@ func (b *builder) describeKubeletBug() {
 func (b *builder) describeCorrupt() {
 	if unknownField := b.finding(finding.Unverifiable); unknownField != nil && !b.causeIsCertain() {
 		b.say("cannot be verified: it has an unknown field, and known kubelets refuse its checksum")
-		b.addCause("the checksum may cover the unknown field " + unknownField.Path)
+		b.addCause("the checksum may cover the unknown field " + strconv.Quote(unknownField.Path))
 		b.adviseChoice("if a newer or patched kubelet wrote the file, use that kubelet", b.fixAction(toRepair, b.Release))
 		return
 	}
