@@ -95,6 +95,7 @@ func (o *operator) followAdvice() {
 			return
 		}
 		seen[state], promised, warned = true, said.Simulated, said.warnings
+		oldPolicy := o.cpuPolicy()
 		for _, a := range said.Actions {
 			if !a.Instead {
 				o.take(a, said)
@@ -102,8 +103,15 @@ func (o *operator) followAdvice() {
 		}
 		o.question = withoutFlag(o.question, "--set") // which the actions have applied
 		o.restartKubelet()
+		if oldPolicy == "none" && o.cpuPolicy() == "static" {
+			o.kubeletRuns = false // a real kubelet would pin the running pods, which the fake node cannot do
+		}
 	}
 	o.T.Fatalf("the advice does not come to an end:\n%s", &o.log)
+}
+
+func (o *operator) cpuPolicy() string {
+	return kubelet.Judge(o.Files[fakenode.CPUFile], kubelet.Options{FileName: fakenode.CPUFile}).Policy
 }
 
 // requireNoNewWarning fails unless verify --strict exits with 0, or fails only for warnings that were given beforehand.
