@@ -42,7 +42,8 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 // are relative to the node's release. ckpt fix with a PATH gets no keywords, because it may repair files without a
 // node. In a list such as "1.36,1.37", the last element is completed.
 func completeReleases(cmd *cobra.Command, releases []string, keywords ...string) {
-	complete := func(_ *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	// cobra keeps this function forever, so it must not capture the command.
+	complete := func(cmd *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0
 		values := releases
 		if !mayFixSingleFiles {
