@@ -9,9 +9,6 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-var errResizeCrash = errors.New("with cgroupsPerQOS false, this kubelet crashes if a pod is running that " +
-	startup.ActuatedPods + " does not list")
-
 // resizeCrashGap returns a gap if the kubelet may panic because it resizes a pod that has no cgroup, and otherwise nil.
 // The crash is never certain, because ckpt needs those same cgroups to see which containers run.
 func (e evidence) resizeCrashGap() *gap.Gap {
@@ -29,9 +26,6 @@ func (e evidence) resizeCrashGap() *gap.Gap {
 // isResizeCrash reports whether g, which may be nil, comes from resizeCrashGap.
 func isResizeCrash(g *gap.Gap) bool { return g != nil && errors.Is(g.Err, errResizeCrash) }
 
-// MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
-func MayCrash(r *Result) bool { return isResizeCrash(r.Main.Gap) }
-
 // stepAgainstResizeCrash returns the instruction after which no pod runs that actuated_pods_state does not list.
 func (ch checker) stepAgainstResizeCrash() string {
 	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
@@ -43,15 +37,6 @@ func (ch checker) stepAgainstResizeCrash() string {
 		return onNode + command
 	}
 	return command
-}
-
-// preventResizeCrash adds a step to the solution if the kubelet may still crash after the plan t. The step comes before
-// ckpt fix, which may start the kubelet. So it can only use the files as they are before the fix.
-func (out *solution) preventResizeCrash(t *trial) {
-	if t.fixed.evidence().resizeCrashGap() != nil {
-		step := Action{Kind: Manual, Text: t.prepared.stepAgainstResizeCrash(), cost: errResizeCrash.Error()}
-		out.actions = append(out.actions, step)
-	}
 }
 
 // mayRunUnlistedPod reports whether a pod with requests may be running although actuated_pods_state does not list it.

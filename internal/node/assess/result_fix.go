@@ -261,3 +261,6 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 	}
 	return losses, prevention
 }
+
+// MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
+func MayCrash(r *Result) bool { return isResizeCrash(r.Main.Gap) }

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -43,6 +44,9 @@ func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
 	}
 	return filter(pods, s.mayRun)
 }
+
+var errResizeCrash = errors.New("with cgroupsPerQOS false, this kubelet crashes if a pod is running that " +
+	startup.ActuatedPods + " does not list")
 
 // costsOf returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a
 // sentence. If the pods are not known, one sentence speaks of such pods in general. It returns nil if all pods have

@@ -341,3 +341,12 @@ func isCause(setting string, p problem.Problem) bool {
 	isRefusedArg := p.Arg == "--"+setting && !isRemoval(setting)
 	return isRefusedArg || setsField(setting, p.Field)
 }
+
+// preventResizeCrash adds a step to the solution if the kubelet may still crash after the plan t. The step comes before
+// ckpt fix, which may start the kubelet. So it can only use the files as they are before the fix.
+func (out *solution) preventResizeCrash(t *trial) {
+	if t.fixed.evidence().resizeCrashGap() != nil {
+		step := Action{Kind: Manual, Text: t.prepared.stepAgainstResizeCrash(), cost: errResizeCrash.Error()}
+		out.actions = append(out.actions, step)
+	}
+}
