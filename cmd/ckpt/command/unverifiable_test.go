@@ -18,7 +18,7 @@ func TestUnverifiableFileIsNotCalledCorrupt(t *testing.T) {
 	n.Write(dir)
 	for _, args := range [][]string{{"explain", dir + "/copy"}, {"verify", "--root", dir}} {
 		code, said, _ := runCkpt(args...)
-		if code != exitBad || strings.Contains(firstLine(said), "corrupt") || !strings.Contains(said, "unknown field generation") {
+		if code != exitBad || strings.Contains(firstLine(said), "corrupt") || !strings.Contains(said, `unknown field "generation"`) {
 			t.Errorf("%s: exit code %d, want 1 and the unknown field in place of corruption:\n%s", args[0], code, said)
 		}
 	}

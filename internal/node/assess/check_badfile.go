@@ -3,6 +3,7 @@ package assess
 import (
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
@@ -60,7 +61,7 @@ func (ch badFileCheck) describeFault(p problem.Problem) (headline, cause string)
 func (ch badFileCheck) describeDamage(p problem.Problem) (headline, cause string) {
 	if field := ch.unverifiableField(p.File); field != "" {
 		return p.File + " cannot be verified",
-			"the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + field
+			"the checksum does not match, possibly because a newer kubelet wrote the file, which has the unknown field " + strconv.Quote(field)
 	}
 	return p.File + " is " + string(p.Cause), ch.damageCause(p)
 }
