@@ -50,7 +50,7 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, cache *host.Cache, paths []st
 	if len(plan.Files) == 0 {
 		return plan, cmd.Context().Err()
 	}
-	// Only the last answer has all planned changes. It says whether something else still stops the kubelet.
+	// The snapshot now has all planned changes, so the notes of its answer say whether something else stops the kubelet.
 	last, err := nodes.assessFile(paths[len(paths)-1])
 	if err != nil {
 		return plan, err

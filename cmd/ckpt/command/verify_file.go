@@ -79,8 +79,8 @@ type judgeOptions struct {
 	onNode func(name string) (*assess.Result, error)
 }
 
-// maxFailedSearches is the number of searches without a repair after which ckpt verify searches no further file. Such a
-// search tries every edit, which may take seconds.
+// maxFailedSearches limits the searches that find no repair in one ckpt verify. Such a search
+// tries every edit, which may take seconds.
 const maxFailedSearches = 20
 
 // judgeAll judges the files at paths, including those within directories, and prints each with p as soon as it is

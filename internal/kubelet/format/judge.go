@@ -112,7 +112,8 @@ func (f *File[S]) Judge(q Question) Verdict[S] {
 }
 
 // withoutDecoding returns the verdict on a file that is too large to decode. If the file is spelled as a kubelet writes
-// it, the scan has computed its checksums all the same. The deciding one is wrong, because an intact file has no limit.
+// it, the scan has computed its checksums all the same. The deciding checksum is then wrong, because Judge applies
+// no limit to an intact file.
 func (j *judging[S]) withoutDecoding() Verdict[S] {
 	j.State = Damaged
 	if scanned := j.exact; scanned != nil && scanned.storedSum != 0 && j.Damage.Reason == DamageTooLarge {

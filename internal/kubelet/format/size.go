@@ -8,7 +8,7 @@ import (
 )
 
 // These limits bound the memory for decoding a file, which does not follow from its length alone. The two bytes {} in a list
-// become a whole struct, and the path of each value repeats the names above it. A full node needs less than 5% of each.
+// become a whole struct, and the path of each value repeats the names above it.
 const (
 	maxValues     = 500_000
 	maxListLength = 200_000

@@ -77,7 +77,7 @@ func AnswerFor(s *Scenario) Answer {
 	case a.Gap != nil:
 		a.Outcome = Unknown
 	}
-	// Otherwise a bad answer would promise a start, and ckpt fix would report success once the loss is accepted.
+	// A kubelet that may crash must not count as starting, or ckpt fix --allow-loss would report success.
 	if a.Outcome == Bad && !a.Stops && isResizeCrash(a.Gap) {
 		a.Start.Starts, a.Start.Undecided = false, a.Gap.Err.Error()
 	}

@@ -26,7 +26,7 @@ func (e evidence) resizeCrashGap() *gap.Gap {
 // isResizeCrash reports whether g, which may be nil, comes from resizeCrashGap.
 func isResizeCrash(g *gap.Gap) bool { return g != nil && errors.Is(g.Err, errResizeCrash) }
 
-// stepAgainstResizeCrash returns the instruction after which no pod runs that actuated_pods_state does not list.
+// stepAgainstResizeCrash returns an instruction that either lists the running pods in actuated_pods_state, or stops them.
 func (ch checker) stepAgainstResizeCrash() string {
 	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
 		return "before this kubelet starts, reboot the node or stop its containers with crictl stop"

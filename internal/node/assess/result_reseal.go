@@ -22,7 +22,7 @@ type EditRisk struct {
 
 // RiskOfEdit returns why an edit is not safe, or nil. resealed is the node with the resealed file, and o.File names that file.
 func RiskOfEdit(resealed *node.Snapshot, o Options) (*EditRisk, error) {
-	// Beside a running kubelet, the differences from a file that was just written would count as passing.
+	// While a kubelet runs, ckpt takes a mismatch with a new file for a pod that is still starting. That would hide the edit.
 	snap := node.WithKubeletStopped(resealed)
 	snap.Kubelet.Outage = node.NoOutage
 	ofFile, err := evaluate(snap, Options{File: o.File, Versions: o.Versions, Brief: true}, withoutRepair)
@@ -32,7 +32,7 @@ func RiskOfEdit(resealed *node.Snapshot, o Options) (*EditRisk, error) {
 	if !ofFile.SparesRunningPods() {
 		return &EditRisk{Cause: "with the edit, " + InOneLine(ofFile), Stops: ofFile.Main.Stops}, nil
 	}
-	// Admission depends on all files together. If another fault stops the kubelet, its repair checks the admission.
+	// Admission depends on all files together. If another fault stops the kubelet, admission is checked when that fault is repaired.
 	ofNode, err := evaluate(snap, Options{Versions: o.Versions, Brief: true}, withoutRepair)
 	if err != nil {
 		return nil, err

@@ -48,7 +48,7 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	if format.AllMatch(v.Checksums) && !halvesDiffer {
 		return nil
 	}
-	if v.Damage != nil && v.State == kubelet.StateCorrupt { // too large to decode
+	if format.IsTooLargeToDecode(v.Damage) && v.State == kubelet.StateCorrupt {
 		return notResealed(v.Damage.Error)
 	}
 	if v.Content == nil || finding.First(v.Findings, finding.WrongKind) != nil {
