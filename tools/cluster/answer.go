@@ -84,6 +84,8 @@ type rehearsal struct {
 	plan []string // the files that it writes, with their hashes
 	// warned are the pods that are still at risk, if the exit code says that not all is well.
 	warned []threat
+	// resealPlan is the text of the plan with --reseal, which has the risks of the edit.
+	resealPlan string
 }
 
 func (r *repair) refused() bool { return !r.Written && r.exit != 0 }
@@ -124,6 +126,7 @@ func (p program) verifyBothWays(podList string, args ...string) (alone, withPods
 const (
 	allowLossFlag = "--allow-loss"
 	podsFlag      = "--pods"
+	resealFlag    = "--reseal"
 )
 
 // fixCopy repairs an unpacked archive of a node, to learn the plan. Two repairs with the
@@ -149,6 +152,9 @@ func (p program) fixCopy(archive, podList string, flags []string) (*repair, erro
 		node = append(node, podsFlag, list)
 	}
 	others := slices.DeleteFunc(slices.Clone(flags), func(flag string) bool { return flag == podsFlag })
+	if slices.Contains(flags, resealFlag) {
+		r.resealPlan, _ = output(p(slices.Concat([]string{"fix", "--dry-run"}, node, others)...)) // it fails as the next command does
+	}
 	r.exit, err = p.run(r, slices.Concat([]string{"fix", "--yes"}, node, others)...)
 	if err != nil || !r.Written {
 		return r, err

@@ -99,7 +99,9 @@ func (b *bench) setUp(t trialPlan) error {
 		return err
 	}
 	isUnconnected := func(w workload) bool { return w.shape == noNetwork }
-	b.visitors, err = b.deploy(b.node, slices.DeleteFunc(slices.Clone(t.visitors), isUnconnected))
+	isCritical := func(w workload) bool { return w.shape == critical }
+	comesLater := func(w workload) bool { return isUnconnected(w) || isCritical(w) }
+	b.visitors, err = b.deploy(b.node, slices.DeleteFunc(slices.Clone(t.visitors), comesLater))
 	if err != nil {
 		return err
 	}
@@ -107,6 +109,14 @@ func (b *bench) setUp(t trialPlan) error {
 		if err := b.disturb(b.node, w, status.milliCPU()); err != nil {
 			return err
 		}
+	}
+	// The kubelet admits the youngest pod last, so a young critical pod has to preempt others on a full node.
+	if at := slices.IndexFunc(t.visitors, isCritical); at >= 0 {
+		taken, err := b.deploy(b.node, t.visitors[at:at+1])
+		if err != nil {
+			return err
+		}
+		b.visitors = append(b.visitors, taken...)
 	}
 	if at := slices.IndexFunc(t.visitors, isUnconnected); at >= 0 {
 		if err := b.deployUnconnected(t.visitors[at]); err != nil {

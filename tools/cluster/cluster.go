@@ -24,9 +24,6 @@ import (
 	"github.com/kubeckpt/ckpt/tools/upstream"
 )
 
-// controlPlane is a release whose API server works with all kubelets that can be built.
-const controlPlane = "1.38.0-rc.0"
-
 // maxNodes have a certificate and a network.
 const maxNodes = 9
 
@@ -98,7 +95,8 @@ func (c *cluster) install() error {
 		}
 		c.binaries = append(c.binaries, binary)
 	}
-	if err := c.installControlPlane(cache); err != nil {
+	// Kubernetes supports no kubelet that is newer than the API server.
+	if err := c.installControlPlane(cache, releases[len(releases)-1]); err != nil {
 		return err
 	}
 	self, err := os.ReadFile("/proc/self/exe") // "go run" removes it
@@ -118,14 +116,14 @@ func (c *cluster) install() error {
 }
 
 // installControlPlane links its programs, and builds them unless the user has them.
-func (c *cluster) installControlPlane(cache string) error {
+func (c *cluster) installControlPlane(cache, version string) error {
 	find := func(name string) string { return filepath.Join(c.controlPlane, name) }
 	if c.controlPlane == "" {
 		source, err := data.ReadFile("control-plane.go.txt")
 		if err != nil {
 			return err
 		}
-		built, err := upstream.Program(cache, controlPlane, "control-plane", string(source))
+		built, err := upstream.Program(cache, version, "control-plane", string(source))
 		if err != nil {
 			return err
 		}

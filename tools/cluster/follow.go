@@ -124,7 +124,7 @@ func (said answers) chooseAdvice(podList string) answer {
 func hasBarePod(podList string) bool {
 	var list struct{ Items []pod }
 	json.Unmarshal([]byte(podList), &list) // ckpt has read it
-	return slices.ContainsFunc(list.Items, func(p pod) bool { return p.live() && len(p.Metadata.OwnerReferences) == 0 })
+	return slices.ContainsFunc(list.Items, pod.isBare)
 }
 
 // costs returns the pods that the steps name as losing something, and whether there is a cost that names none.
@@ -148,7 +148,7 @@ func (a answer) costs() (named []threat, hasUnnamed bool) {
 	return named, len(named) == 0 && unnamed > 0
 }
 
-// fixFlags returns the flags of ckpt fix in a command line, without the value of --pods and without --yes.
+// fixFlags returns the flags and paths of ckpt fix in a command line, without the value of --pods and without --yes.
 func fixFlags(line string) (flags []string) {
 	_, rest, _ := strings.Cut(line, "ckpt fix")
 	words := strings.Fields(rest)

@@ -4,8 +4,10 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -137,7 +139,6 @@ func TestOnlyTrueAndUsefulAnswersPass(t *testing.T) {
 		"right":          {clear, healthy, true},
 		"always unknown": {unknown, healthy, false},
 		"one is wrong":   {clear, recording{Outcome: started(podStopped, "a")}, false},
-		"one unsettled":  {clear, recording{Unsettled: "too slow"}, false},
 	} {
 		var all tally
 		for _, r := range []recording{healthy, healthy, c.last} {
@@ -145,6 +146,38 @@ func TestOnlyTrueAndUsefulAnswersPass(t *testing.T) {
 		}
 		if err := all.print(io.Discard); (err == nil) != c.passes {
 			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestAFewUnsettledTrialsPass(t *testing.T) {
+	for count, passes := range map[int]bool{10: true, 11: false} {
+		all := slices.Concat(
+			slices.Repeat(tally{{withPods: verdict{class: right}}}, 200-count),
+			slices.Repeat(tally{{withPods: verdict{class: unsettled}}}, count))
+		var report strings.Builder
+		if err := all.print(&report); (err == nil) != passes || !strings.Contains(report.String(), fmt.Sprint(count, " more did not settle")) {
+			t.Errorf("%d of 200 unsettled: got %v after\n%s", count, err, &report)
+		}
+	}
+}
+
+func TestARunHasTheFragileWorkloads(t *testing.T) {
+	var all []workload
+	for number := range 80 {
+		plan := planNode(1, number, strings.Split(currentReleases, ","))
+		all = slices.Concat(all, plan.residents, plan.trials[0].visitors)
+	}
+	for name, is := range map[string]func(workload) bool{
+		"pod without a controller": func(w workload) bool { return w.kind == "Pod" && w.shape == plain },
+		"running Job": func(w workload) bool {
+			return w.kind == "Job" && w.shape == batch && w.spec["restartPolicy"] == "Never"
+		},
+		"pair of replicas":   func(w workload) bool { return w.replicas == 2 },
+		"critical DaemonSet": func(w workload) bool { return w.kind == "DaemonSet" && w.spec["priorityClassName"] == criticalClass },
+	} {
+		if !slices.ContainsFunc(all, is) {
+			t.Errorf("no node has a %s", name)
 		}
 	}
 }
@@ -224,8 +257,8 @@ func TestHalfOfTheTrialsAreIndirect(t *testing.T) {
 			total++
 		}
 	}
-	indirect := kinds[policyTrial] + kinds[editTrial] + kinds[rebootTrial] + kinds[manifestTrial] + kinds[resizeTrial]
-	if percent := 100 * indirect / total; len(kinds) != 10 || percent < 47 || percent > 53 {
+	indirect := kinds[policyTrial] + kinds[editTrial] + kinds[rebootTrial] + kinds[manifestTrial] + kinds[resizeTrial] + kinds[loopTrial]
+	if percent := 100 * indirect / total; len(kinds) != 12 || percent < 47 || percent > 53 {
 		t.Errorf("got %v", kinds)
 	}
 }

@@ -20,21 +20,24 @@
 // By default, the nodes run kubelets 1.35 to 1.38, with upgrades and rollbacks between them.
 // A seed and the list of kubelets decide each node's hardware, policies, workloads and
 // trials; -only repeats one node. Trial 7-012-3 is the third on node 12 of seed 7. Pods
-// come from Deployments, DaemonSets, Jobs and manifests. Some wait for an init container
-// or an image, crash, terminate or are being resized; their device plugin may return
-// late or never. -ckpt names a binary to test instead of this checkout.
+// come from Deployments, DaemonSets, Jobs and manifests, or have no controller. Among them
+// are pairs of replicas, running Jobs with restartPolicy Never, and critical DaemonSets.
+// Some wait for an init container or an image, crash, terminate or are being resized; their
+// device plugin may return late or never. -ckpt names a binary to test instead of this checkout.
 //
 // A trial runs "ckpt verify" with and without --pods, and starts a kubelet. The API server,
 // the control groups and the kubelet's own files show what pods lost, also after the
-// waiting containers have started. Half of the trials are of the last five kinds:
+// waiting containers have started. Half of the trials are of the last six kinds:
 //
 //	restart      nothing changes
 //	reconfigure  ckpt is asked with --set
 //	upgrade      ckpt is asked with --kubelet, about the next or the previous release
 //	damage       a state file is damaged or deleted
-//	fix          the same, and then "ckpt fix --yes" runs
+//	fix          the same, and then "ckpt fix --yes" runs, for the node or for the named files
+//	reseal       the CPU file is edited, and "ckpt fix --reseal" runs, if need be with --allow-loss
 //	policy       a static policy is switched on under running pods
 //	edit         the configuration is edited before ckpt is asked
+//	loop         ckpt is asked while the kubelet crashes again and again, after an edit or damage
 //	reboot       also on less hardware, without the API server, and with "ckpt fix --boot"
 //	manifest     a static pod is changed or added while the kubelet is stopped
 //	resize       resizing is rolled back while a resize is pending
@@ -56,10 +59,12 @@
 //	unsettled        the pods did not reach the planned state, so nothing was judged
 //	other plan       in a replay, ckpt advises or writes something else than was tried
 //
-// Harm is needless in three cases, even if ckpt has announced it:
+// Harm is needless in these cases, even if ckpt has announced it:
 //
-//   - A step deletes or restarts a pod that runs and has lost nothing. Turning on the Static
-//     memory policy is an exception, because Guaranteed pods must then be recreated.
+//   - A step deletes or restarts a pod that runs and has lost nothing.
+//   - A command deletes a running pod that has no controller.
+//   - A command other than a drain deletes a running pod with restartPolicy Never, or several replicas.
+//   - A step stops a critical pod that the kubelet would keep.
 //   - A step drains the node or stops pods, although no pod loses anything without the advice.
 //   - "ckpt fix" finds the kubelet working, and leaves it failing.
 //
@@ -67,10 +72,11 @@
 // way on a twin: a new node with the same hardware, configuration and workloads.
 //
 // The judge also checks a law: the answer without --pods is the answer with it, or less certain.
-// The exit code is 1 after a wrong answer, a broken law or an unsettled trial, and unless
-// over a third of the answers with --pods are right. Last, it counts the settings and upgrades
-// that at most restarted pods, and how many of them got a quiet answer: exit code 0, and no
-// other notes than those on pods that really restarted. The aim is 75 %, and 95 % with --pods.
+// The exit code is 1 after a wrong answer or a broken law, if over 5 % of the trials are unsettled,
+// and unless over a third of the answers with --pods are right. Last,
+// it counts the settings and upgrades that at most restarted pods, and how many of them got a
+// quiet answer: exit code 0, and no other notes than those on pods that really restarted.
+// The aim is 75 %, and 95 % with --pods.
 //
 // A recording has trial.json with the question, the steps and the outcome, pods.json, and
 // node.tar.gz from "ckpt collect"; fix-pods.json and fix.tar.gz are from just before a fix.

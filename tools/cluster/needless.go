@@ -17,6 +17,10 @@ func (r *recording) needlessHarm() string {
 		return "fix found the kubelet working, and left it failing"
 	case r.Deleted != nil:
 		return "a step deleted or restarted healthy pods: " + strings.Join(r.Deleted, ", ")
+	case r.Destroyed != nil:
+		return "a step deleted running pods that do not come back, or several replicas at once: " + strings.Join(r.Destroyed, ", ")
+	case r.StoppedCritical != "" && r.Unheeded != nil && r.Unheeded.spares(r.StoppedCritical):
+		return "a step took " + r.StoppedCritical + " off the node, but the kubelet keeps that critical pod"
 	case r.neededNoAdvice() && slices.ContainsFunc(r.Steps, action.removesPods):
 		return "a step took pods off the node, but they keep running without that step"
 	}
@@ -28,6 +32,26 @@ func (r *recording) neededNoAdvice() bool {
 	return r.Unheeded != nil && r.Unheeded.isHarmless()
 }
 
+// spares reports whether the kubelet started, and the pods of a workload lost nothing.
+func (o outcome) spares(workload string) bool {
+	return o.Started && !slices.ContainsFunc(o.Harms, func(h harm) bool { return h.Workload == workload })
+}
+
+// destroyedPods returns the sorted names of the pods that one command must not delete, even if they have lost something.
+// deleted are all running pods that the command has deleted.
+func destroyedPods(deleted []pod) (names []string) {
+	for _, p := range deleted {
+		isOtherReplica := func(other pod) bool {
+			return other.Metadata.Name != p.Metadata.Name && slices.Equal(other.Metadata.OwnerReferences, p.Metadata.OwnerReferences)
+		}
+		if p.isBare() || p.Spec.RestartPolicy == "Never" || slices.ContainsFunc(deleted, isOtherReplica) {
+			names = append(names, p.Metadata.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // healthyPods returns the sorted names of the pods that no step has a reason to delete or restart. before is the node
 // before the trial.
 func (r *recording) healthyPods(before, now view) (names []string) {
@@ -35,9 +59,7 @@ func (r *recording) healthyPods(before, now view) (names []string) {
 		hasLost := slices.ContainsFunc(r.Outcome.Harms, func(h harm) bool {
 			return h.Pod == name && (h.Kind == podStopped || h.Kind == podMoved || h.Kind == podLockedOut)
 		})
-		// The kubelet pins memory only when it creates a container.
-		awaitsPinning := r.Question.Set["memoryManagerPolicy"] == "Static" && p.Status.QOSClass == "Guaranteed"
-		if p.remainsAmong(now.pods) && !hasStopped(name, before, now) && !hasLost && !awaitsPinning {
+		if p.remainsAmong(now.pods) && !hasStopped(name, before, now) && !hasLost {
 			names = append(names, name)
 		}
 	}
@@ -62,14 +84,15 @@ func (p pod) remainsAmong(later map[string]pod) bool {
 	return is.Metadata.UID == p.Metadata.UID && is.live() && is.Metadata.DeletionTimestamp == ""
 }
 
-// restartPods takes a restart-pods step, and records the healthy pods that the step deletes. A step without a command
+// restartPods takes a restart-pods step, and records the pods that it should have spared. A step without a command
 // is not taken, but judged by the pods that it names.
 func (op *operator) restartPods(step action) error {
 	before, err := op.pods(op.node)
 	if err != nil {
 		return err
 	}
-	healthy := op.record.healthyPods(op.remaining, op.viewOf(op.node, before))
+	now := op.viewOf(op.node, before)
+	healthy := op.record.healthyPods(op.remaining, now)
 	var failure error
 	if step.Run != "" {
 		failure = op.runKubectl(step)
@@ -83,6 +106,14 @@ func (op *operator) restartPods(step action) error {
 			op.record.Deleted = append(op.record.Deleted, name)
 		}
 	}
+	var deleted []pod
+	for name, p := range op.remaining.pods {
+		ran := p.remainsAmong(before) && !hasStopped(name, op.remaining, now)
+		if ran && !p.remainsAmong(after) {
+			deleted = append(deleted, p)
+		}
+	}
+	op.record.Destroyed = append(op.record.Destroyed, destroyedPods(deleted)...)
 	// kubectl fails for a pod that its controller has replaced already, and deletes the others.
 	isReplaced := func(named namedPod) bool { return before[named.Name].Metadata.UID != named.UID }
 	if !step.IfRejected && slices.ContainsFunc(step.Pods, isReplaced) {

@@ -16,15 +16,17 @@ func TestNeedlessStepsAreWrong(t *testing.T) {
 		record recording
 		want   class
 	}{
-		"only the rejected pod is deleted": {deletesBoth, nil, recording{Outcome: started(podStopped, "a")}, lossy},
-		"a healthy pod is deleted too":     {deletesBoth, nil, recording{Outcome: started(podStopped, "a"), Deleted: []string{"b"}}, badAdvice},
-		"the drain saves a pod":            {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(podStopped, "a"))}, right},
-		"the drain lets the kubelet start": {drainsForA, nil, recording{Outcome: started(""), Unheeded: &outcome{}}, right},
-		"the drain saves nothing":          {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, badAdvice},
-		"the setting saves a pod":          {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(podMoved, "a"))}, right},
-		"the setting saves nothing":        {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, falseAlarm},
-		"fix refuses before the stop":      {`{}`, &repair{exit: 1}, recording{}, uncertain},
-		"fix refuses after the stop":       {`{}`, &repair{exit: 1}, recording{Stranded: true}, badAdvice},
+		"only the rejected pod is deleted":  {deletesBoth, nil, recording{Outcome: started(podStopped, "a")}, lossy},
+		"a healthy pod is deleted too":      {deletesBoth, nil, recording{Outcome: started(podStopped, "a"), Deleted: []string{"b"}}, badAdvice},
+		"a moved pod is gone for good":      {deletesBoth, nil, recording{Outcome: started(podMoved, "a"), Destroyed: []string{"a"}}, badAdvice},
+		"a critical pod is stopped in vain": {drainsForA, nil, recording{StoppedCritical: "cni", Unheeded: new(started(podStopped, "a"))}, badAdvice},
+		"the drain saves a pod":             {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(podStopped, "a"))}, right},
+		"the drain lets the kubelet start":  {drainsForA, nil, recording{Outcome: started(""), Unheeded: &outcome{}}, right},
+		"the drain saves nothing":           {drainsForA, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, badAdvice},
+		"the setting saves a pod":           {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(podMoved, "a"))}, right},
+		"the setting saves nothing":         {setsGate, nil, recording{Outcome: started(""), Unheeded: new(started(""))}, falseAlarm},
+		"fix refuses before the stop":       {`{}`, &repair{exit: 1}, recording{}, uncertain},
+		"fix refuses after the stop":        {`{}`, &repair{exit: 1}, recording{Stranded: true}, badAdvice},
 	} {
 		said := answers{advised: answerOf(t, 1, c.advice), repair: c.fix}
 		c.record.Steps = said.advised.steps()
@@ -53,7 +55,6 @@ func TestHealthyPods(t *testing.T) {
 	now := view{pods: map[string]pod{}, held: map[string]held{"plain/app": {}}}
 	for name, change := range map[string]func(*pod){
 		"plain":       func(*pod) {},
-		"guaranteed":  func(*pod) {},
 		"stopping":    func(*pod) {},
 		"moved":       func(*pod) {},
 		"intruder":    func(*pod) {},
@@ -63,20 +64,31 @@ func TestHealthyPods(t *testing.T) {
 	} {
 		var p pod
 		p.Metadata.Name, p.Metadata.UID, p.Status.Phase = name, name, "Running"
-		if name == "guaranteed" {
-			p.Status.QOSClass = "Guaranteed"
-		}
 		before.pods[name] = p
 		change(&p)
 		now.pods[name] = p
 	}
 	r := recording{Outcome: outcome{Harms: []harm{{Pod: "moved", Kind: podMoved}, {Pod: "intruder", Kind: podIntrudes}}}}
-	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"guaranteed", "intruder", "plain"}) {
+	r.Question.Set = object{"memoryManagerPolicy": "Static"} // that is no reason to recreate a pod
+	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"intruder", "plain"}) {
 		t.Errorf("got %v", got)
 	}
-	r.Question.Set = object{"memoryManagerPolicy": "Static"}
-	if got := r.healthyPods(before, now); !slices.Equal(got, []string{"intruder", "plain"}) {
-		t.Errorf("once memory is to be pinned, got %v", got)
+}
+
+func TestDestroyedPods(t *testing.T) {
+	running := func(name, owner, restartPolicy string) (p pod) {
+		p.Metadata.Name, p.Spec.RestartPolicy, p.Status.Phase = name, restartPolicy, "Running"
+		if owner != "" {
+			p.Metadata.OwnerReferences = []struct{ UID string }{{owner}}
+		}
+		return p
+	}
+	got := destroyedPods([]pod{
+		running("web", "web", "Always"), running("bare", "", "Always"), running("job", "job", "Never"),
+		running("db-0", "db", "Always"), running("db-1", "db", "Always"),
+	})
+	if want := []string{"bare", "db-0", "db-1", "job"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

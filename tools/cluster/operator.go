@@ -38,13 +38,21 @@ func (op *operator) work() error {
 	if err := op.changeFirst(q); err != nil {
 		return err
 	}
-	if err := op.ask(q); err != nil {
+	ask := op.ask
+	if q.Kind == loopTrial {
+		ask = op.askInCrashLoop
+	}
+	if err := ask(q); err != nil {
 		return err
 	}
 	var err error
 	switch {
 	case op.record.Steps != nil:
 		err = op.follow()
+	case q.Kind == resealTrial:
+		err = op.reseal()
+	case q.Named:
+		err = op.fix("ckpt fix " + strings.Join(q.Files, " "))
 	case q.Kind == fixTrial:
 		err = op.fix("ckpt fix")
 	case q.Set != nil && !q.Edited:
@@ -77,6 +85,8 @@ func (op *operator) changeFirst(q question) (err error) {
 	switch {
 	case q.Edited:
 		return op.edit(q.Set)
+	case q.Kind == resealTrial:
+		return op.editByHand(q.Edit)
 	case q.Manifest != "":
 		return op.changeManifest(q.Manifest)
 	case q.Kind == rebootTrial:
@@ -174,10 +184,7 @@ func (op *operator) noteFailure(step action, err error) error {
 func (op *operator) do(step action) error {
 	switch step.Kind {
 	case "drain":
-		if err := op.runKubectl(step); err != nil {
-			return err
-		}
-		return op.forgetRemovedPods()
+		return op.drain(step)
 	case "stop-pods":
 		return op.stopPods(step)
 	case "set-config", "remove-config":
@@ -198,6 +205,21 @@ func (op *operator) do(step action) error {
 	}
 	op.started = false
 	return op.runOn(op.node, step.Run)
+}
+
+// drain takes a drain step, and records the pods without a controller that the step deletes.
+func (op *operator) drain(step action) error {
+	before := maps.Clone(op.remaining.pods)
+	if err := op.runKubectl(step); err != nil {
+		return err
+	}
+	err := op.forgetRemovedPods()
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if _, remains := op.remaining.pods[name]; !remains && before[name].isBare() {
+			op.record.Destroyed = append(op.record.Destroyed, name)
+		}
+	}
+	return err
 }
 
 // asRoot is a printed command for a shell that needs no sudo.
@@ -250,43 +272,6 @@ func (op *operator) resumePods(step action) (err error) {
 			err = errors.Join(err, resume())
 		}
 	}
-	return err
-}
-
-// fix runs a command line that ends with ckpt fix, agrees to its plan, and records what a replay needs.
-func (op *operator) fix(line string) error {
-	r := op.record
-	archive, pods := nodeArchive, podsFile
-	if r.Question.Kind != fixTrial {
-		archive, pods = fixArchive, fixPodsFile
-		if err := op.collect(archive, pods); err != nil {
-			return err
-		}
-	}
-	r.Fix = fixFlags(line)
-	onCopy, err := programAt(op.path("bin/ckpt")).fixCopy(r.files[archive], r.files[pods], r.Fix)
-	if err != nil {
-		return err
-	}
-	worked, err := op.kubeletWorks()
-	if err != nil {
-		return err
-	}
-	service := op.serviceState()
-	real := &repair{rehearsal: onCopy.rehearsal}
-	real.exit, err = op.shell(line).run(real, "--yes")
-	if err != nil {
-		return fmt.Errorf("%w: %w", errStepFailed, err)
-	}
-	r.Plan, op.said.repair = onCopy.plan, real
-	op.started = op.serviceState() != service && op.kubeletRuns()
-	// Before an upgrade, fix leaves the kubelet stopped on purpose, so that it does not write the old format again.
-	awaitsUpgrade := real.Written && r.Question.NextRelease != ""
-	if !worked || awaitsUpgrade {
-		return nil
-	}
-	works, err := op.kubeletWorks()
-	r.Stranded = !works
 	return err
 }
 
@@ -353,6 +338,9 @@ func (op *operator) stopPods(step action) error {
 		if named.Static {
 			op.resume[named.Name], err = op.removeManifest(strings.TrimSuffix(named.Name, "-"+op.node))
 		} else if p, exists := pods[named.Name]; exists {
+			if p.Spec.PriorityClassName == criticalClass {
+				op.record.StoppedCritical = p.Metadata.Labels[workloadLabel]
+			}
 			op.resume[named.Name], err = op.removeWorkload(p.Metadata.Labels[workloadLabel])
 		}
 		if err != nil {

@@ -61,7 +61,7 @@ func planNode(seed uint64, number int, releases []string) *nodePlan {
 		free -= 2000
 	}
 	for i := range pick(d, 2, 3) {
-		w := n.randomWorkload(d, pick(d, plain, plain, withInit, withSidecar, overhead), 0)
+		w := n.randomWorkload(d, pick(d, plain, replicated, withInit, withSidecar, overhead), 0)
 		if w.milliCPU <= free/2 {
 			w.name = fmt.Sprint(w.shape, "-", i)
 			n.residents = append(n.residents, w)
@@ -104,7 +104,7 @@ func (n *nodePlan) choosePolicies(d dice) {
 }
 
 func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []workload) {
-	shapes := []shape{plain, withInit, slowInit, slowInit, noImage, crashLoop, restarted, halfDone, allDone, terminating}
+	shapes := []shape{plain, batch, batch, withInit, slowInit, slowInit, noImage, crashLoop, restarted, halfDone, allDone, terminating}
 	if t.Release >= "1.33" {
 		shapes = append(shapes, resized, deferred)
 	}
@@ -130,6 +130,12 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	if t.Kind == policyTrial {
 		addIfFits(awkward)
 	}
+	if t.Kind == resealTrial {
+		addIfFits(pinned)
+	}
+	if d.oneIn(3) {
+		addIfFits(critical)
+	}
 	for range pick(d, 1, 2, 2) {
 		addIfFits(pick(d, shapes...))
 	}
@@ -145,11 +151,14 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 
 // randomKind draws half of the time from the ways in which operators reach the next start indirectly.
 func (n *nodePlan) randomKind(d dice, release string, releases []string) trialKind {
-	direct := []trialKind{restartTrial, restartTrial, reconfigureTrial, reconfigureTrial, reconfigureTrial, damageTrial, damageTrial, fixTrial}
+	direct := []trialKind{restartTrial, restartTrial, reconfigureTrial, reconfigureTrial, reconfigureTrial, damageTrial, damageTrial, fixTrial, fixTrial}
+	if n.pinning {
+		direct = append(direct, resealTrial, resealTrial)
+	}
 	if len(releases) > 1 {
 		direct = append(direct, upgradeTrial, upgradeTrial)
 	}
-	indirect := []trialKind{editTrial, editTrial, editTrial, rebootTrial, rebootTrial, rebootTrial, manifestTrial, manifestTrial}
+	indirect := []trialKind{editTrial, editTrial, editTrial, rebootTrial, rebootTrial, rebootTrial, manifestTrial, manifestTrial, loopTrial, loopTrial}
 	if n.config["memoryManagerPolicy"] == "None" {
 		indirect = append(indirect, slices.Repeat([]trialKind{policyTrial}, 5)...)
 	}
@@ -187,6 +196,19 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 	case rebootTrial:
 		q.Reboot = n.randomReboot(d)
 		q.Follow = !q.Reboot.Fix && !q.Reboot.APIDown && q.Reboot.Hardware != sameHardware
+	case loopTrial:
+		q.Follow, q.Paused = true, d.oneIn(2)
+		switch {
+		case d.oneIn(4):
+			q.Files, q.Damage = []string{cpuFile}, truncated
+		case n.config["memoryManagerPolicy"] == "None":
+			q.Set, q.Edited = n.randomPolicy(d), true
+		default:
+			q.Set, q.Edited = n.randomReservation(d), true
+		}
+	case resealTrial:
+		q.Follow = false
+		q.Edit = handEdit{Change: pick(d, cpusListed, cpusMoved, cpusMoved, cpusReleased), InData: d.oneIn(2)}
 	case damageTrial, fixTrial:
 		files := [][]string{{cpuFile}, {memoryFile}, {cpuFile, memoryFile}}
 		if n.devices {
@@ -197,13 +219,17 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		}
 		q.Files, q.Damage = pick(d, files...), pick(d, deleted, emptied, emptied, truncated, digitChanged)
 		q.Follow = q.Kind == damageTrial && !d.oneIn(4)
+		if q.Kind == fixTrial && d.oneIn(2) { // a named file is only restored, never rebuilt
+			q.Named, q.Damage = true, pick(d, digitChanged, braceLost)
+		}
 	}
 	// A running kubelet may overwrite the damage, so an alarm about it could not be judged.
-	q.Running = (q.Edited || q.Kind == fixTrial || (q.Damage != "" && q.Follow)) && d.oneIn(2)
+	mayRun := q.Edited || q.Kind.runsFix() || (q.Damage != "" && q.Follow)
+	q.Running = mayRun && q.Kind != loopTrial && d.oneIn(2)
 	if n.devices {
 		q.Plugin = pick(d, pluginPrompt, pluginPrompt, pluginLate, pluginLate, pluginGone)
 	}
-	fixRestarts := q.Kind == fixTrial && q.Running
+	fixRestarts := q.Kind.runsFix() && q.Running
 	if q.Plugin == pluginPrompt && (q.Follow || fixRestarts || q.Reboot.APIDown) { // the kubelet starts before the judge waits for it
 		q.Plugin = pluginLate
 	}
@@ -237,6 +263,17 @@ func (n *nodePlan) randomPolicy(d dice) object {
 		set["topologyManagerPolicy"] = "single-numa-node"
 	}
 	return set
+}
+
+// randomReservation reserves a little more memory on each NUMA node, or nearly all of it.
+func (n *nodePlan) randomReservation(d dice) object {
+	eachMiB := pick(d, 2048, n.machine.MemoryKiB[0]/1024-1024)
+	var reserved []any
+	for numa := range n.machine.NUMA {
+		reserved = append(reserved, object{"numaNode": numa, "limits": object{"memory": fmt.Sprint(eachMiB, "Mi")}})
+	}
+	const evictionMiB = 100 // as in node.yaml
+	return object{"reservedMemory": reserved, "systemReserved": object{"memory": fmt.Sprint(eachMiB*n.machine.NUMA-evictionMiB, "Mi")}}
 }
 
 func (n *nodePlan) randomSettings(d dice) object {

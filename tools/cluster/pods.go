@@ -14,17 +14,17 @@ type pod struct {
 	Metadata struct {
 		Name, UID, DeletionTimestamp string
 		Labels, Annotations          map[string]string
-		OwnerReferences              []struct{}
+		OwnerReferences              []struct{ UID string }
 	}
 	Spec struct {
-		NodeName                   string
-		Containers, InitContainers []struct {
+		NodeName, RestartPolicy, PriorityClassName string
+		Containers, InitContainers                 []struct {
 			Name    string
 			Command []string
 		}
 	}
 	Status struct {
-		Phase, Reason, Message, QOSClass         string
+		Phase, Reason, Message                   string
 		Conditions                               []struct{ Type, Reason string }
 		ContainerStatuses, InitContainerStatuses []container
 	}
@@ -60,6 +60,11 @@ func (p pod) lasts(name string) bool {
 func (p pod) live() bool {
 	starting := p.Status.Phase == "Pending" && p.Spec.NodeName != ""
 	return starting || p.Status.Phase == "Running"
+}
+
+// isBare reports whether a pod has not ended, and neither a controller nor a manifest would replace it.
+func (p pod) isBare() bool {
+	return p.live() && len(p.Metadata.OwnerReferences) == 0 && p.staticUID() == ""
 }
 
 // staticUID is the UID that a static pod has on its node, or "" for other pods.

@@ -26,6 +26,11 @@ type question struct {
 
 	Manifest manifestChange `json:"manifest,omitempty"`
 	Reboot   reboot         `json:"reboot,omitzero"`
+	Edit     handEdit       `json:"edit,omitzero"`
+	// Named says that ckpt fix is given the paths of Files.
+	Named bool `json:"named,omitempty"`
+	// Paused says that a crashing kubelet is held in the middle of its start while ckpt is asked.
+	Paused bool `json:"paused,omitempty"`
 	// Edited says that Set is in the configuration before ckpt is asked.
 	Edited bool `json:"edited,omitempty"`
 	// Running says that the kubelet is not stopped for the edit or the damage.
@@ -49,17 +54,22 @@ const (
 	rebootTrial      trialKind = "reboot"
 	manifestTrial    trialKind = "manifest"
 	resizeTrial      trialKind = "resize"
+	resealTrial      trialKind = "reseal"
+	loopTrial        trialKind = "loop"
 )
+
+// runsFix reports whether the operator runs ckpt fix whatever ckpt verify has said.
+func (k trialKind) runsFix() bool { return k == fixTrial || k == resealTrial }
 
 // isLast reports whether the node is unfit for more trials afterwards: its files may not be as a kubelet would
 // have written them, or its workloads were planned for another machine or configuration.
 func (k trialKind) isLast() bool {
-	return slices.Contains([]trialKind{damageTrial, fixTrial, policyTrial, rebootTrial, resizeTrial}, k)
+	return slices.Contains([]trialKind{damageTrial, fixTrial, policyTrial, rebootTrial, resizeTrial, resealTrial, loopTrial}, k)
 }
 
 // changesFirst reports whether something happens to the node before ckpt is asked.
 func (q question) changesFirst() bool {
-	return q.Edited || q.Damage != "" || q.Manifest != "" || q.Kind == rebootTrial
+	return q.Edited || q.Damage != "" || q.Manifest != "" || q.Kind == rebootTrial || q.Kind == resealTrial
 }
 
 // isEverydayChange reports whether the question is about an upgrade, or a setting that ckpt claims to judge.
@@ -70,9 +80,10 @@ func (q question) isEverydayChange() bool {
 
 func (q question) String() string {
 	words := slices.Concat([]string{q.Release, string(q.Kind), q.NextRelease}, q.settings(), q.Files,
-		[]string{string(q.Damage), string(q.Manifest), string(q.Reboot.Hardware)})
+		[]string{string(q.Damage), string(q.Edit.Change), string(q.Manifest), string(q.Reboot.Hardware)})
 	notes := map[string]bool{
 		"edited first": q.Edited, "kubelet running": q.Running, "advice taken": q.Follow,
+		"files named": q.Named, "kubelet paused": q.Paused,
 		"API server down": q.Reboot.APIDown, "ckpt-boot": q.Reboot.Fix, "plugin " + string(q.Plugin): q.Plugin != "",
 	}
 	for _, note := range slices.Sorted(maps.Keys(notes)) {
@@ -118,6 +129,7 @@ const (
 	emptied      damage = "emptied"
 	truncated    damage = "truncated"
 	digitChanged damage = "digit-changed"
+	braceLost    damage = "brace-lost"
 )
 
 func (d damage) apply(path string) error {
@@ -132,6 +144,9 @@ func (d damage) apply(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
+	}
+	if d == braceLost {
+		return os.WriteFile(path, bytes.TrimSuffix(text, []byte("}")), 0)
 	}
 	at := bytes.LastIndexAny(text, "0123456789") // in most files, of the checksum
 	if at < 0 {

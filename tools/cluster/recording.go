@@ -39,6 +39,10 @@ type recording struct {
 	Outcome outcome  `json:"outcome"`
 	// Deleted are the healthy pods that a step deleted or restarted.
 	Deleted []string `json:"deleted,omitempty"`
+	// Destroyed are the running pods that a step deleted, although they do not come back or were replicas of one workload.
+	Destroyed []string `json:"destroyed,omitempty"`
+	// StoppedCritical is the critical workload that a step took off the node.
+	StoppedCritical string `json:"stoppedCritical,omitempty"`
 	// Stranded says that ckpt fix found the kubelet working, and left it failing.
 	Stranded bool `json:"stranded,omitempty"`
 	// Unheeded is the outcome on a twin of the node, where the advice was ignored.
@@ -124,7 +128,7 @@ func (r *recording) askAgain(ckpt program, dir string) (said answers, err error)
 		said.advised = said.chooseAdvice(r.files[podsFile])
 	}
 	switch {
-	case r.Question.Kind == fixTrial:
+	case r.Question.Kind.runsFix():
 		said.repair, err = ckpt.fixCopy(r.files[nodeArchive], r.files[podsFile], r.Fix)
 	case r.files[fixArchive] != "":
 		said.repair, err = ckpt.fixCopy(r.files[fixArchive], r.files[fixPodsFile], r.Fix)

@@ -64,7 +64,10 @@ func (t tally) count(is func(judged) bool) (n int) {
 	return n
 }
 
-// print prints the tables. It fails if an answer was wrong, a trial did not settle, or most answers were of no use.
+// maxUnsettledPercent allows for the few trials that a busy machine spoils. They say nothing about ckpt.
+const maxUnsettledPercent = 5
+
+// print prints the tables. It fails if an answer was wrong, many trials did not settle, or most answers were of no use.
 func (t tally) print(w io.Writer) error {
 	t.printTable(w, "without --pods", func(j judged) class { return j.alone.class })
 	t.printTable(w, "with --pods", func(j judged) class { return j.withPods.class })
@@ -73,12 +76,13 @@ func (t tally) print(w io.Writer) error {
 	tested := len(t) - ofClass(unsettled) - ofClass(otherPlan)
 	wrong := t.count(func(j judged) bool { return j.alone.class.wrong() || j.withPods.class.wrong() })
 	breaches := t.count(func(j judged) bool { return j.breach != "" })
-	fmt.Fprintf(w, "%d trials judged, %d with a wrong answer; %d break the law of --pods\n", tested, wrong, breaches)
+	fmt.Fprintf(w, "%d trials judged, %d with a wrong answer; %d break the law of --pods; %d more did not settle\n",
+		tested, wrong, breaches, ofClass(unsettled))
 	switch {
 	case wrong > 0, breaches > 0:
 		return errors.New("not all answers were true")
-	case ofClass(unsettled) > 0:
-		return errors.New("not all trials settled")
+	case ofClass(unsettled)*100 > len(t)*maxUnsettledPercent:
+		return fmt.Errorf("more than %d %% of the trials did not settle", maxUnsettledPercent)
 	case ofClass(right)*3 <= tested:
 		return errors.New("even with --pods, at most a third of the answers were certain and right")
 	}

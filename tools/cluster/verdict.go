@@ -65,7 +65,9 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 		alone = verdict{uncertain, "this needs a person"}
 	case r.Question.Reboot.Fix && fix.Written && r.Outcome.bootFailure() != "":
 		alone = verdict{harmfulFix, r.Outcome.bootFailure()}
-	case r.Steps != nil, r.Question.Kind == fixTrial:
+	case r.Question.Edit.Change == cpusMoved && fix.Written && r.Outcome.isHarmless():
+		alone = verdict{harmfulFix, "the resealed edit had no effect"}
+	case r.Steps != nil, r.Question.Kind.runsFix():
 		alone = r.judgeActions(said, cmp.Or(fix, &repair{}))
 	default:
 		return r.judgeAnswer(said.alone), r.judgeAnswer(said.withPods)
@@ -143,6 +145,9 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		if allowLoss {
 			announced = append(announced, f.Loses...)
 		}
+	}
+	if allowLoss {
+		announced = append(announced, fix.namedInResealPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
 	missed := r.Outcome.unannounced(slices.Concat(announced, named, r.unavoidable()))

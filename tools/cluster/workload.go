@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 )
 
 // Containers with these names do not simply run.
@@ -49,10 +50,16 @@ const (
 	allDone     shape = "done"
 	terminating shape = "terminating"
 	resized     shape = "resized"
-	deferred    shape = "deferred" // its resize does not fit
-	awkward     shape = "awkward"  // it runs without a static policy, and perhaps not with one
-	filler      shape = "filler"   // requests the CPUs that are left
+	deferred    shape = "deferred"   // its resize does not fit
+	awkward     shape = "awkward"    // it runs without a static policy, and perhaps not with one
+	filler      shape = "filler"     // requests the CPUs that are left
+	batch       shape = "batch"      // a running Job with restartPolicy Never
+	replicated  shape = "replicated" // two replicas
+	critical    shape = "critical"   // a DaemonSet for which the kubelet preempts other pods
+	pinned      shape = "pinned"     // it has exclusive CPUs under the static policy
 )
+
+const criticalClass = "system-node-critical"
 
 // workload is a controller with its pods, or a single pod.
 type workload struct {
@@ -172,10 +179,21 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 		limits := object{"cpu": cpus, "memory": pick(d, "64Mi", "9Gi")} // more than one of two NUMA nodes has
 		containers = append(containers, object{"name": "app", "resources": object{"limits": limits}})
 		m.milliCPU += cpus * 1000
+	case batch:
+		w.kind, spec["restartPolicy"] = "Job", "Never"
+	case replicated:
+		w.kind, w.replicas = "Deployment", 2
+	case critical: // it is as small as a network plugin
+		w.kind, spec["priorityClassName"] = "DaemonSet", criticalClass
+		containers = append(containers, object{"name": "app", "resources": object{"requests": object{"cpu": "250m", "memory": "64Mi"}}})
+		m.milliCPU += 250
+	case pinned:
+		containers = append(containers, object{"name": "app", "resources": guaranteed(2)})
+		m.milliCPU += 2000
 	case resized, deferred:
 		w.kind = "Pod"
 	}
-	alone := s == allDone || s == terminating || s == noNetwork || s == awkward
+	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned}, s)
 	if containers == nil || s == halfDone || (!alone && d.oneIn(2)) {
 		containers = append(containers, m.container("app"))
 	}
@@ -183,9 +201,6 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 		helper := m.container("helper")
 		helper["resizePolicy"] = []any{object{"resourceName": "memory", "restartPolicy": "RestartContainer"}}
 		containers = append(containers, helper)
-	}
-	if s == plain && w.kind == "Deployment" {
-		w.replicas = pick(d, 1, 2)
 	}
 	spec["initContainers"], spec["containers"] = inits, containers
 	w.spec, w.milliCPU = spec, m.milliCPU*w.replicas
