@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"github.com/kubeckpt/ckpt/internal/host/podresources"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
@@ -14,7 +15,7 @@ import (
 func (r *reader) askForDeviceNodes(ctx context.Context) holdings.DeviceNodes {
 	st := r.snap.DeviceState()
 	hasDevices := st != nil && len(st.RegisteredDevices) > 0
-	if !r.snap.Kubelet.Running || r.opts.Archive != nil || !hasDevices {
+	if !hasDevices || !r.opts.mayReachKubelet() || !rewrite.Listens(r.opts.Root, r.snap.Dir) {
 		return nil
 	}
 	socket, err := r.files.resolve(path.Join(r.snap.Dir, podresources.Socket))

@@ -56,7 +56,10 @@ func (r *reader) readLaunch() config.Line {
 		r.snap.Name = strings.ToLower(name) // the kubelet also converts the name to lower case
 	}
 	r.snap.Kubelet = node.Kubelet{Version: found.Version, Binary: found.Binary}
-	r.snap.Kubelet.Running = recordOrReplay(r, &r.facts.Listening, func() bool { return r.opts.kubeletListens(r.snap.Dir) })
+	listens := recordOrReplay(r, &r.facts.Listening, func() bool { return r.opts.kubeletHasStarted(r.snap.Dir) })
+	// In older archives, Listening is set for a kubelet that is still starting too. Its process then has only a start time.
+	isStarting := found.Process != nil && !found.Process.Started.IsZero() && found.Process.Ready.IsZero()
+	r.snap.Kubelet.Running = listens && !isStarting
 	if release, known := ParseRelease(found.Version); known {
 		r.snap.Kubelet.Release = release
 	}
@@ -110,11 +113,13 @@ func (r *reader) findLaunch() launch.Result {
 	return r.maskLaunch(found)
 }
 
-// kubeletListens reports whether a kubelet answers at a socket in dir. It is always false for an archive, and for a copy of
-// only the kubelet's directory (opts.Bare).
-func (opts Options) kubeletListens(dir string) bool {
-	return !opts.Bare && opts.Archive == nil && rewrite.Listens(opts.Root, dir)
+// kubeletHasStarted reports whether a kubelet runs in dir, and has accepted its state files.
+func (opts Options) kubeletHasStarted(dir string) bool {
+	return opts.mayReachKubelet() && rewrite.HasStarted(opts.Root, dir)
 }
+
+// mayReachKubelet is false for an archive, and for a copy of only the kubelet's directory.
+func (opts Options) mayReachKubelet() bool { return !opts.Bare && opts.Archive == nil }
 
 // findRuntime sets Snapshot.RuntimeSocket to the socket of the container runtime that the kubelet is configured to use. If
 // the endpoint is a Windows pipe, it adds a gap instead.
@@ -235,7 +240,7 @@ func (h launchHost) Version(file string) (string, error) {
 // Listening returns since when a kubelet has been listening in its directory dir, or the zero time if none listens there. The
 // time is that at which the kubelet created its socket for device plugins.
 func (h launchHost) Listening(dir string) time.Time {
-	if !h.opts.kubeletListens(dir) {
+	if !h.opts.kubeletHasStarted(dir) {
 		return time.Time{}
 	}
 	return lastStart(h.files)

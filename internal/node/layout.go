@@ -103,7 +103,7 @@ func (a Args) Strings() (words []string) {
 // Process is a running kubelet.
 type Process struct {
 	// Started is when the process started. Ready is when it created its socket, by which time it had started its managers.
-	// Ready is zero if the kubelet was not seen listening. Started may then be zero too.
+	// Both are zero if the kubelet was not seen to be ready. Older archives may have Started alone.
 	Started, Ready time.Time
 	// Current is set if it has the binary and the arguments that the next start will have.
 	Current bool

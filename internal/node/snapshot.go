@@ -78,7 +78,7 @@ type Kubelet struct {
 	Release string // "1.37"; "": not found, or not one that can be simulated
 	Version string // "v1.37.2"; "": not found
 	Binary  string // on the node
-	// Running is set if a kubelet answers at its socket. It may be of another release.
+	// Running is set if a kubelet answers at its socket, and has accepted its state files. It may be of another release.
 	Running bool
 	// StartedAsConfigured is set if the running kubelet has started with the present binary, flags and configuration.
 	StartedAsConfigured bool

@@ -77,10 +77,10 @@ func TestFixBesideKubelet(t *testing.T) {
 func TestFixLeavesKubeletRunning(t *testing.T) {
 	n := newFakeNode(t)
 	fakenode.EditCPUNumber(n)
-	n.Files[fakenode.DeviceFile], n.Files["pod-resources/x"] = n.Files[fakenode.DeviceFile][:900], nil
+	n.Files[fakenode.DeviceFile] = n.Files[fakenode.DeviceFile][:900]
 	t.Chdir(t.TempDir())
 	n.Write("host")
-	l, err := net.Listen("unix", dir+"pod-resources/kubelet.sock")
+	l, err := net.Listen("unix", dir+"device-plugins/kubelet.sock")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -203,8 +203,7 @@ func (p *process) startTimes(h Host, socketCreated time.Time) (started, ready ti
 	}
 	started = booted.Add(afterBoot)
 	if socketCreated.Before(started) {
-		// An earlier kubelet has left that socket. p may already listen at its pod resources socket, but is not ready yet.
-		return started, time.Time{}
+		return time.Time{}, time.Time{} // the clock was changed, so neither time can be compared with those of files
 	}
 	return started, socketCreated
 }

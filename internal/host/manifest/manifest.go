@@ -51,7 +51,7 @@ type Manifest struct {
 // large, or are not files.
 type Facts struct {
 	Launch    launch.Result
-	Listening bool // a kubelet answered at one of its sockets
+	Listening bool // a kubelet had started, and answered at one of its sockets
 	Outage    node.Outage
 	KernelSys bool // /sys was the kernel's own, and all of it could be read
 	Booted    time.Time

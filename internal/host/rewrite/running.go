@@ -186,6 +186,22 @@ func Listens(root, dir string) bool {
 	return false
 }
 
+// HasStarted reports whether a kubelet listens in dir, a path on the node at root, and has accepted its state files.
+// Listening is not enough: a kubelet in a crash loop opens its pod resources socket at every attempt.
+func HasStarted(root, dir string) bool {
+	resolved, err := (&input.Reader{Root: root}).Resolve(dir)
+	if err != nil || !Listens(root, dir) {
+		return false
+	}
+	k := Kubelet{Root: root, Dir: resolved}
+	if ready, created := k.Ready(); !created.IsZero() {
+		return ready
+	}
+	// The device manager's socket may have been deleted, or a mount may hide it. A failing kubelet does not last this long.
+	opened, _ := k.probeSocket(podsSocket)
+	return time.Since(opened) > time.Minute
+}
+
 // Ready reports whether the kubelet's device manager listens at its socket, which shows that the CPU and memory managers
 // have accepted their files. since is when that socket was last created, even if its kubelet has ended. It is zero if there
 // is no such socket.
