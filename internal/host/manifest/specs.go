@@ -25,6 +25,8 @@ type storedSpec struct {
 	Containers  []storedContainerSpec   `json:"containers"`
 	Resources   *storedResources        `json:"resources,omitzero"`
 	Overhead    kubelet.ResourceList    `json:"overhead,omitzero"`
+	Critical    bool                    `json:"critical,omitzero"`
+	Claims      int                     `json:"claims,omitzero"`
 }
 
 type storedContainerSpec struct {
@@ -36,6 +38,8 @@ type storedContainerSpec struct {
 	// From format 3 on.
 	Allocated    kubelet.ResourceList   `json:"allocated,omitzero"`
 	ResizePolicy inventory.ResizePolicy `json:"resizePolicy,omitzero"`
+	// From format 4 on.
+	Claimed []kubelet.ResourceName `json:"claimed,omitzero"`
 }
 
 type storedResources struct {
@@ -88,6 +92,8 @@ func storeSpec(v inventory.Spec) storedSpec {
 		Containers:  collections.MapSlice(v.Containers, storeContainerSpec),
 		Resources:   convertPointer(v.Resources, storeResources),
 		Overhead:    v.Overhead,
+		Critical:    v.Critical,
+		Claims:      v.Claims,
 	}
 }
 
@@ -107,19 +113,21 @@ func loadSpec(s storedSpec) inventory.Spec {
 		Containers:  collections.MapSlice(s.Containers, loadContainerSpec),
 		Resources:   convertPointer(s.Resources, loadResources),
 		Overhead:    s.Overhead,
+		Critical:    s.Critical,
+		Claims:      s.Claims,
 	}
 }
 
 // storeContainerSpec converts a container's spec to the form that is stored in ckpt-collect.json.
 func storeContainerSpec(v inventory.ContainerSpec) storedContainerSpec {
 	return storedContainerSpec{Name: v.Name, Role: storedRole(v.Role), Resources: storeResources(v.Resources),
-		State: storedState(v.State), Restarts: v.Restarts, Allocated: v.Allocated, ResizePolicy: v.ResizePolicy}
+		State: storedState(v.State), Restarts: v.Restarts, Allocated: v.Allocated, ResizePolicy: v.ResizePolicy, Claimed: v.Claimed}
 }
 
 // loadContainerSpec converts a container's spec from the form that is stored in ckpt-collect.json.
 func loadContainerSpec(s storedContainerSpec) inventory.ContainerSpec {
 	return inventory.ContainerSpec{Name: s.Name, Role: inventory.Role(s.Role), Resources: loadResources(s.Resources),
-		State: inventory.State(s.State), Restarts: s.Restarts, Allocated: s.Allocated, ResizePolicy: s.ResizePolicy}
+		State: inventory.State(s.State), Restarts: s.Restarts, Allocated: s.Allocated, ResizePolicy: s.ResizePolicy, Claimed: s.Claimed}
 }
 
 // storeResources converts requests and limits to the form that is stored in ckpt-collect.json.

@@ -21,6 +21,9 @@ func (o *Object) get(name string) any {
 // Text returns the string in the field with the given Go name, or "" if it is not set.
 func (o *Object) Text(name string) string { s, _ := o.get(name).(string); return s }
 
+// Int returns the integer in the field with the given Go name, or 0 if it is not set.
+func (o *Object) Int(name string) int64 { n, _ := o.get(name).(int64); return n }
+
 // Object returns the nested object in the field with the given Go name, or nil if it is not set.
 func (o *Object) Object(name string) *Object { inner, _ := o.get(name).(*Object); return inner }
 

@@ -23,13 +23,13 @@
 //	rejection.go            cm/admission/errors.go
 //	totals.go, fit.go       lifecycle/predicate.go, and the scheduler's Fits that it calls
 //	  RoomOf                cm/node_container_manager_linux.go; nodestatus/setters.go: MachineInfo
-//	  admissionBatches      kubelet.go: HandlePodAdditions, sortPodsForAdmission; preemption
+//	order.go                kubelet.go: HandlePodAdditions, sortPodsForAdmission; preemption
 //	resize.go               kuberuntime/kuberuntime_manager.go: computePodResizeAction, doPodResizeAction,
 //	                        InitializeActuatedPod; allocation/features_linux.go
 //
 // The simulation differs from that source in three known ways:
-//   - Only static pods preempt others, although all pods with a critical priority do.
-//   - A request for an extended resource goes to the device plugin of that name, even if the scheduler has met it with a
-//     DRA claim.
+//   - If a critical pod preempts others, every ordinary pod that requests the scarce resource counts as a possible victim.
+//   - A request for an extended resource goes to the device plugin of that name, unless a list of pods shows that the
+//     scheduler has met it with a DRA claim.
 //   - CPUs and memory from claims (feature gate DRANodeAllocatableResources) are not counted.
 package admission

@@ -265,6 +265,9 @@ func (k *Kubelet) containerOf(r *resident, known *inventory.Container) container
 	if resources := k.admittedResources(r, known); resources != nil {
 		c.requests = amountsOf(resources.Requests)
 		c.guaranteed = isGuaranteed(*resources)
+		for _, name := range known.Claimed {
+			delete(c.requests, name)
+		}
 		c.matchDeviceRequests(known.Assigned.Devices, r.held.devices[c.name])
 	}
 	// If allocated_pods_state does not list the pod, c.requests came from the spec, and the status may have other requests.

@@ -1,12 +1,10 @@
 package admission
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/config"
@@ -287,11 +285,24 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	if check.overcommitted == nil {
 		return
 	}
-	used := amounts{}
-	for _, batch := range k.admissionBatches(admitted) {
-		used = check.admitBatch(batch, used)
+	lacking := check.admit(k.admissionBatches(admitted))
+	preempts := slices.ContainsFunc(admitted, func(p *podResult) bool { return p.isCritical() && lacking[p] != "" })
+	if preempts {
+		lacking = check.admit(preemptionBatches(admitted))
+	}
+	for p, name := range lacking {
+		if p.rejection != nil { // an earlier rejection by a resource manager stays
+			continue
+		}
+		p.rejection = k.rejectForTotal(name, check.leastTotal[name])
+		if preempts && !p.isCritical() && !p.IsStatic() {
+			p.rejection.Detail += "; the kubelet preempts as many pods as a critical pod needs"
+		}
 	}
 }
+
+// isCritical reports whether a pod from the API server is known to preempt others if it does not fit.
+func (r *resident) isCritical() bool { return r.Spec != nil && r.Spec.Critical && !r.IsStatic() }
 
 // overcommitCheck finds the pods that may be rejected on a node whose pods together request too much.
 type overcommitCheck struct {
@@ -301,32 +312,28 @@ type overcommitCheck struct {
 	overcommitted []kubelet.ResourceName // the resources for which leastTotal is too much
 }
 
-// admitBatch simulates the admission of some pods whose order is not known. Any of them may come last, so if the batch
-// exceeds what the node can allocate of a resource, every pod that requests that resource gets a rejection.
-//
-// used is the most that the pods before the batch use. The result is the most that is used after the batch.
-func (c *overcommitCheck) admitBatch(batch []*podResult, used amounts) amounts {
-	usedWithBatch := maps.Clone(used)
-	for _, p := range batch {
-		usedWithBatch.add(c.mostRequested[p])
-	}
-	anyRejected := false
-	for _, p := range batch {
-		name, lacking := c.firstLackingResource(p, usedWithBatch)
-		if !lacking {
-			continue
+// admit returns the pods that may not fit, each with the resource that it lacks. Any pod of a batch may come last. So if
+// a batch exceeds what the node can allocate of a resource, all its pods that request the resource may lack it.
+func (c *overcommitCheck) admit(batches [][]*podResult) map[*podResult]kubelet.ResourceName {
+	lacking := map[*podResult]kubelet.ResourceName{}
+	used := amounts{}
+	for _, batch := range batches {
+		usedWithBatch := maps.Clone(used)
+		for _, p := range batch {
+			usedWithBatch.add(c.mostRequested[p])
 		}
-		anyRejected = true
-		if p.rejection == nil { // an earlier rejection by a resource manager stays
-			p.rejection = c.kubelet.rejectForTotal(name, c.leastTotal[name])
+		for _, p := range batch {
+			if name, lacks := c.firstLackingResource(p, usedWithBatch); lacks {
+				lacking[p] = name
+			}
+		}
+		// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
+		certainlyRejected := len(batch) == 1 && lacking[batch[0]] != "" && batch[0].Spec != nil
+		if !certainlyRejected {
+			used = usedWithBatch
 		}
 	}
-	// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
-	certainlyRejected := anyRejected && len(batch) == 1 && batch[0].Spec != nil
-	if certainlyRejected {
-		return used
-	}
-	return usedWithBatch
+	return lacking
 }
 
 // firstLackingResource returns the first overcommitted resource that the node lacks for the pod p. The node lacks a resource
@@ -338,47 +345,6 @@ func (c *overcommitCheck) firstLackingResource(p *podResult, used amounts) (kube
 		}
 	}
 	return "", false
-}
-
-// admissionBatches groups pods into batches, in the order in which the kubelet admits them. The order within a batch is
-// not known. Static pods come first, because they preempt others.
-func (k *Kubelet) admissionBatches(results []*podResult) [][]*podResult {
-	var static, allocated, others []*podResult
-	for _, p := range results {
-		switch {
-		case p.IsStatic():
-			static = append(static, p)
-		case k.admitsAllocatedFirst && p.IsAllocated():
-			allocated = append(allocated, p)
-		default:
-			others = append(others, p)
-		}
-	}
-	return slices.Concat([][]*podResult{static}, k.batchesByAge(allocated), k.batchesByAge(others))
-}
-
-// batchesByAge orders pods by their creation time. They form one batch if any creation time is missing.
-func (k *Kubelet) batchesByAge(pods []*podResult) (batches [][]*podResult) {
-	created := func(p *podResult) time.Time {
-		if p.Spec == nil {
-			return time.Time{}
-		}
-		return p.Spec.Created
-	}
-	if slices.ContainsFunc(pods, func(p *podResult) bool { return created(p).IsZero() }) {
-		return [][]*podResult{pods}
-	}
-	slices.SortFunc(pods, func(a, b *podResult) int { return cmp.Or(created(a).Compare(created(b)), cmp.Compare(a.UID, b.UID)) })
-	for i, p := range pods {
-		createdWithPrevious := i > 0 && created(p).Equal(created(pods[i-1]))
-		if createdWithPrevious && !k.admitsAllocatedFirst {
-			last := len(batches) - 1
-			batches[last] = append(batches[last], p)
-		} else {
-			batches = append(batches, []*podResult{p})
-		}
-	}
-	return batches
 }
 
 // rejectForTotal returns the rejection for a resource of which all pods together request total, which is more than the

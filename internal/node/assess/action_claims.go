@@ -41,16 +41,7 @@ func (ev evictor) podsWithUnlistedClaims() (pods []startup.Holder) {
 		}
 	}
 	for _, pod := range ev.pods().Pods {
-		used := map[string]bool{}
-		for _, c := range pod.Containers {
-			if c.Resources == nil {
-				continue
-			}
-			for _, claim := range c.Resources.Claims {
-				used[claim.Name] = true
-			}
-		}
-		if pod.MayExist() && len(used) > listed[pod.UID] {
+		if pod.MayExist() && pod.ClaimCount() > listed[pod.UID] {
 			pods = append(pods, startup.Holder{Pod: pod.UID})
 		}
 	}

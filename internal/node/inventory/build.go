@@ -215,7 +215,7 @@ func containerOf(p *Pod, name string, assigned Assignment) Container {
 	var spec *ContainerSpec
 	if p.Spec != nil {
 		spec = p.Spec.Container(name) // never nil, because containerNames takes the names from the spec if there is one
-		c.Role = spec.Role
+		c.Role, c.Claimed = spec.Role, spec.Claimed
 	}
 	if p.Observed != nil {
 		hasName := func(observed running.Container) bool { return observed.Name == name }

@@ -177,6 +177,8 @@ type Container struct {
 	// Resources are the resources with which the kubelet admits the container. They come from allocated_pods_state, or
 	// else from the spec, or else from actuated_pods_state. They are nil if none of these lists the container.
 	Resources *kubelet.Requirements
+	// Claimed are the extended resources that are known to come from a DRA claim. No device plugin is asked for them.
+	Claimed []kubelet.ResourceName
 	// Inferred are the requests that its assignments and its runtime record show, if Resources is nil.
 	Inferred Amounts
 	// Assigned is what the managers' intact state files assign to the container.

@@ -24,6 +24,8 @@ const (
 	// maxValues bounds the memory needed to decode a pod. An empty object takes three bytes of JSON, but about a
 	// hundred once decoded.
 	maxValues = 100_000
+	// criticalPriority is that of system-cluster-critical, the lowest for which the kubelet preempts other pods.
+	criticalPriority = 2_000_000_000
 )
 
 // podObject is the part of a pod that is read.
@@ -34,6 +36,8 @@ type podObject struct {
 	Status   struct {
 		Phase                                    string
 		InitContainerStatuses, ContainerStatuses []containerStatus
+		ResourceClaimStatuses                    []podClaim
+		ExtendedResourceClaimStatus              *extendedClaim
 	}
 }
 
@@ -60,6 +64,8 @@ type podSpec struct {
 	InitContainers, Containers []containerObject
 	Resources                  kubelet.Requirements
 	Overhead                   kubelet.ResourceList
+	Priority                   int64
+	ResourceClaims             []podClaim
 }
 
 // containerObject is the part of a container's spec that is read.
@@ -101,11 +107,13 @@ func ParsePod(text []byte) (*Spec, error) {
 	// These facts of a mirror pod do not apply to its static pod, which outlives it and can run again with the same UID.
 	if !spec.Static {
 		spec.Controller = meta.controller()
+		spec.Critical = object.Spec.Priority >= criticalPriority
 		spec.Created = meta.CreationTimestamp
 		spec.Terminating = !meta.DeletionTimestamp.IsZero()
 		spec.Finished = object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
 	}
 	object.addStatus(spec)
+	object.addClaims(spec)
 	return spec, nil
 }
 

@@ -33,6 +33,10 @@ type Spec struct {
 	// Resources are the pod-level ones; nil: it has none.
 	Resources *kubelet.Requirements
 	Overhead  kubelet.ResourceList
+	// Critical is set if the pod's priority lets it preempt others. Static pods do that without it.
+	Critical bool
+	// Claims is the number of DRA claims that the containers use. It is known only for a pod from the API server.
+	Claims int
 }
 
 // Container returns the container with a name, or nil.
@@ -57,6 +61,8 @@ type ContainerSpec struct {
 	// Allocated are the container's requests according to the pod's status, or nil if the status has none.
 	Allocated    kubelet.ResourceList
 	ResizePolicy ResizePolicy
+	// Claimed are the extended resources that the container gets from a DRA claim, and not from a device plugin.
+	Claimed []kubelet.ResourceName
 }
 
 // ResizePolicy says what a kubelet does to a container whose resources differ from those that it last applied.

@@ -75,7 +75,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 		}
 	}
 	if f.input.IsMissing(startup.DRAManagerState) {
-		add(finding.FileMissing, startup.DRAManagerState, f.addAdmittedPods(nil, hasClaims))
+		add(finding.FileMissing, startup.DRAManagerState, f.podsLosingClaimFile())
 	}
 	// An extended resource need not be a device, so requests for one count only if the node is known to have a device plugin.
 	if f.input.IsMissing(startup.DeviceCheckpoint) && f.input.PluginSockets == startup.SocketsFound {
@@ -107,6 +107,17 @@ func (f *finder) podsLosingCPUFile() []startup.Holder {
 func (f *finder) podsLosingMemoryFile() []startup.Holder {
 	hasMemory := func(c startup.Assignment) bool { return c.Memory != nil }
 	return f.podsLosingState(startup.MemoryManagerState, hasMemory, f.guaranteedPods)
+}
+
+// podsLosingClaimFile returns the pods that lose their claims because dra_manager_state is missing. The kubelet
+// prepares a pod's claims only after it has created the pod's cgroup.
+func (f *finder) podsLosingClaimFile() (pods []startup.Holder) {
+	for _, p := range f.input.Inventory().Pods {
+		if p.MayExist() && !p.AwaitsStart && p.ClaimCount() > 0 {
+			pods = addPod(pods, p.UID)
+		}
+	}
+	return f.addAdmittedPods(pods, hasClaims)
 }
 
 // podsMissingMemory returns the pods with a running container that has guaranteed memory, but no entry in state.

@@ -56,11 +56,11 @@ func (in *Input) RunsWithoutDevices() bool {
 }
 
 // requestsExtendedResource reports whether a container is known to request an extended resource, such as
-// nvidia.com/gpu.
+// nvidia.com/gpu, that no DRA claim provides.
 func requestsExtendedResource(c inventory.Container) bool {
 	if c.Resources != nil {
 		for name, amount := range c.Resources.Requests {
-			if inventory.IsExtended(name) && amount.Sign() > 0 {
+			if inventory.IsExtended(name) && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
 				return true
 			}
 		}
