@@ -111,7 +111,7 @@ func rejectionMessages(n *node.Snapshot, p problem.Problem) (lines []string) {
 const (
 	emptyStatusCause = "up to 1.34, the kubelet reads requests from the pod's status; " +
 		"they are missing there if a container has not started, or if kubelet 1.32 wrote the status"
-	replacedCause = "after an edit or a change of release, the kubelet admits a static pod as a new pod before it frees the old assignments"
+	replacedCause = "an edit or a change of release gives static pods new assignments before their old ones are freed"
 )
 
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the

@@ -39,12 +39,14 @@ func (e evidence) admissionGap() *gap.Gap {
 	}
 	aboutStaticPods := "" // says why a pod is at risk although the files have its assignments
 	if slices.ContainsFunc(doubts, func(d admission.UnknownOutcome) bool { return d.Replaced }) {
-		aboutStaticPods = ". Static pods need new assignments: " + replacedCause
+		aboutStaticPods = ". Also, " + replacedCause
 	}
 	var err error
 	switch {
 	case first.Pod == "": // a doubt about the node as a whole
 		err = errors.New(first.Why + aboutOthers)
+	case first.Rejection != nil && first.Replaced: // the rejection's figures hold for only one order of the pods
+		err = doubtAboutPods(replacedCause + ". There may be no room for " + shortPodList(e.Node, podsLikeFirst) + aboutOthers)
 	case first.Rejection != nil:
 		err = doubtAboutPods(possibleRejection(e.Node, podsLikeFirst, first.Rejection) + aboutOthers + aboutStaticPods)
 	default:
