@@ -1,7 +1,6 @@
 package command
 
 import (
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -92,11 +91,7 @@ func TestFixMaskedWhileRunning(t *testing.T) {
 	putScript(t, "host/etc/systemd/system/kubelet.service", "") // an empty unit is masked
 	putScript(t, "host/usr/lib/systemd/system/kubelet.service", "[Service]\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml")
 	putScript(t, "host/usr/bin/kubelet", "\x00v1.36.3\x00v1.36.3\x00")
-	l, err := net.Listen("unix", dir+"device-plugins/kubelet.sock")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	listenAt(t, dir+"device-plugins/kubelet.sock")
 	if code, said, now := fixNode(t); code != exitBad || now == good || !strings.Contains(said, "fix    sudo systemctl unmask") {
 		t.Errorf("code %d: %s", code, said)
 	}

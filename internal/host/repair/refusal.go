@@ -72,8 +72,9 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 			"run ckpt verify, and follow its advice first")
 	}
 	if after != nil && assess.MayCrash(after) {
-		return fmt.Errorf("nothing was changed: the kubelet is running, and may not survive a restart\ncause: %w\n"+
-			"stop the kubelet, and follow the advice of ckpt verify", after.Main.Gap.Err)
+		return errors.New("nothing was changed: the kubelet is running, and may not survive a restart\n" +
+			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
+			"stop the kubelet, and follow the advice of ckpt verify")
 	}
 	if outlook == WillRun || j.AllowLoss {
 		return nil

@@ -35,6 +35,8 @@ var (
 	ServiceMasked = Row{"service-masked", Error, "%s is masked, so systemd does not start it", "unmask the unit"}
 	EntryMissing  = Row{"state-entry-missing", Warning, "%s does not list all assignments of pods: %s",
 		"run ckpt fix; if it cannot rebuild the entries, restart these pods"}
+	ResizeCrash = Row{"resize-crash", Warning, "with cgroupsPerQOS false, this kubelet crashes if a pod is running that %s does not list",
+		"copy allocated_pods_state to that file, if it lists the running pods"}
 	ManagerDisabled     = Row{"manager-disabled", Warning, "the kubelet ignores the %s of %s: feature gate %s is off", "turn on that feature gate if these pods still run"}
 	PolicyTurnedOff     = Row{"policy-turned-off", Warning, "%s, but %s is %s", "turn the policy on again and run ckpt fix, or drain the node"}
 	PodLevelIgnored     = Row{"pod-level-resources-ignored", Warning, "the kubelet ignores pod-level resources that %s does not list: %s", "turn off feature gate InPlacePodLevelResourcesVerticalScaling"}

@@ -70,16 +70,13 @@ func AnswerFor(s *Scenario) Answer {
 		a.Release, a.Start.Release = own, own
 	}
 	switch {
-	case len(decisiveProblems(a.found)) > 0:
+	case len(decisiveProblems(a.found)) > 0 && ch.evidence().crashGap() == nil:
 		a.advice = newSearch(s).solve()
 		a.Outcome, a.Stops = Bad, ch.stops()
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
+		a.Start = ch.withDoubtOfCrash(a.Start)
 	case a.Gap != nil:
 		a.Outcome = Unknown
-	}
-	// A kubelet that may crash must not count as starting, or ckpt fix --allow-loss would report success.
-	if a.Outcome == Bad && !a.Stops && isResizeCrash(a.Gap) {
-		a.Start.Starts, a.Start.Undecided = false, a.Gap.Err.Error()
 	}
 	an := answerer{ch}
 	// The simulated start can succeed although another check finds that the kubelet does not start, as when its unit is masked.

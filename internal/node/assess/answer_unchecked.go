@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
@@ -32,7 +33,7 @@ func (an answerer) qualifyByOutage(a *Answer) {
 	if n.Kubelet.Outage == node.NoOutage || !aboutPresentKubelet || !startsInSimulation {
 		return
 	}
-	if an.evidence().resizeCrashGap() != nil { // a state file may well be the reason
+	if a.hasFound(finding.ResizeCrash) { // a state file may well be the reason
 		return
 	}
 	readLog := "sudo journalctl -n 50 -u " + termtext.ShellWord(strings.TrimSuffix(n.Service, ".service"))

@@ -100,7 +100,7 @@ func wordBad(a *Answer) Wording {
 	}
 	// Once the impact says which pods are in doubt after the fix, a second set of figures would only confuse.
 	isSuperseded := a.Gap != nil && isDoubtAboutPods(a.Gap) && a.advice.doubtAfterFix != nil && isDoubtAboutPods(a.advice.doubtAfterFix)
-	if a.Gap != nil && !isSuperseded && !slices.Contains(w.Costs, a.Gap.Err.Error()) {
+	if a.Gap != nil && !isSuperseded {
 		w.Notes = append(w.Notes, uncheckedNote(a.Gap))
 	}
 	return w

@@ -4,27 +4,59 @@ import (
 	"errors"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
+	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// resizeCrashGap returns a gap if the kubelet may panic because it resizes a pod that has no cgroup, and otherwise nil.
-// The crash is never certain, because ckpt needs those same cgroups to see which containers run.
-func (e evidence) resizeCrashGap() *gap.Gap {
+// resizeCrashCheck is for a kubelet that may panic because it resizes a pod that has no cgroup.
+type resizeCrashCheck struct{ baseCheck }
+
+func (ch resizeCrashCheck) find() []problem.Problem {
 	const file = startup.ActuatedPods
-	if !e.Start.Starts || e.Start.Gap != nil || e.Node.Only != "" || !e.asksAboutFile(file) || e.Node.Running.Idle() {
+	if !ch.Start.Starts || ch.Start.Gap != nil || ch.Node.Only != "" || !ch.asksAboutFile(file) || ch.Node.Running.Idle() {
 		return nil
 	}
-	in := e.startInput()
-	if !admission.CrashesOnUnlistedPods(&in) || !e.mayRunUnlistedPod(&in) {
+	in := ch.startInput()
+	if !admission.CrashesOnUnlistedPods(&in) || !ch.evidence().mayRunUnlistedPod(&in) {
 		return nil
 	}
-	return &gap.Gap{Part: gap.Model, Err: errResizeCrash, Next: e.stepAgainstResizeCrash()}
+	// The problem belongs to the file only in a question about that file. Accepting a loss in the file does not accept it.
+	return []problem.Problem{{Finding: finding.ResizeCrash.At(file, file), File: ch.File, Uncertain: true}}
 }
 
-// isResizeCrash reports whether g, which may be nil, comes from resizeCrashGap.
-func isResizeCrash(g *gap.Gap) bool { return g != nil && errors.Is(g.Err, errResizeCrash) }
+func (resizeCrashCheck) describe(problem.Problem) Problem {
+	return Problem{headline: "may crash", cause: "cgroupsPerQOS is false, and " + startup.ActuatedPods + " may lack a running pod"}
+}
+
+// candidates returns a step that comes before ckpt fix, which may start the kubelet. So the step can use the files
+// only as they are now.
+func (ch resizeCrashCheck) candidates(problem.Problem) []candidate {
+	return []candidate{changing(Action{Kind: Manual, Text: newChecker(ch.original()).stepAgainstResizeCrash()})}
+}
+
+// isPossibleCrash reports whether the kubelet may crash because of p. That is never certain, because ckpt needs the
+// missing cgroups to see which containers run.
+func isPossibleCrash(p problem.Problem) bool { return isOneOf(p, finding.ResizeCrash) }
+
+// withDoubtOfCrash returns start as undecided if the kubelet may crash, so that no form of output says that it starts.
+func (ch checker) withDoubtOfCrash(start startup.Result) startup.Result {
+	if crash := findFirst(ch.problems(), isPossibleCrash); crash != nil && !ch.stops() {
+		start.Starts, start.Undecided = false, crash.Finding.Message
+	}
+	return start
+}
+
+// crashGap returns a gap if a possible crash is the only problem, and otherwise nil. The outcome is then unknown.
+func (e evidence) crashGap() *gap.Gap {
+	found := decisiveProblems(e.problems())
+	if len(found) != 1 || !isPossibleCrash(found[0]) {
+		return nil
+	}
+	return &gap.Gap{Part: gap.Model, Err: errors.New(found[0].Finding.Message), Next: e.stepAgainstResizeCrash()}
+}
 
 // stepAgainstResizeCrash returns an instruction that either lists the running pods in actuated_pods_state, or stops them.
 func (ch checker) stepAgainstResizeCrash() string {

@@ -91,6 +91,9 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted {
 		return []candidate{ch.restartAfterAcceptedLoss(p)}
 	}
+	if p.Code == finding.EntryMissing.Code && p.File == startup.DRAManagerState {
+		return []candidate{ch.recoverClaims(p)}
+	}
 	if p.Code != finding.FileMissing.Code {
 		return ch.standardCandidates(p)
 	}
@@ -109,14 +112,20 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 // it only suggests restarting the pods, in a note and as optional actions.
 func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidate {
 	restart := ch.cleanUpAfter(p)
-	if restart == nil && ch.evidence().resizeCrashGap() != nil { // preventResizeCrash adds a step
-		return candidate{letsLossHappen: true}
-	}
 	if restart == nil {
-		return candidate{note: "no further step is needed once the kubelet runs", letsLossHappen: true}
+		return candidate{note: "the accepted loss needs no clean-up once the kubelet runs", letsLossHappen: true}
 	}
 	note := "once the kubelet runs: " + inOneLine(restart)
 	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
+}
+
+// recoverClaims returns the candidate for claims that the kubelet has already forgotten. A restart does not bring them
+// back, and a drain would leave their devices prepared.
+func (ch unlistedPodsCheck) recoverClaims(p problem.Problem) candidate {
+	if ch.Node.Kubelet.Running {
+		return candidate{actions: ch.cleanUpAfter(p), letsLossHappen: true}
+	}
+	return candidate{actions: ch.startDespite(p), letsLossHappen: true}
 }
 
 // askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a

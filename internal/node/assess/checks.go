@@ -84,6 +84,7 @@ func (ch checker) checks() []checkRow {
 		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
 		{check: emptyReservationCheck{base}, findings: rows{finding.ReservationEmpty}},
 		{check: deletedFileCheck{base}, findings: rows{finding.FileDeleted}},
+		{check: resizeCrashCheck{base}, findings: rows{finding.ResizeCrash}},
 	}
 }
 

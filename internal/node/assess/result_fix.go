@@ -263,4 +263,4 @@ func (f *Fix) Readmission() (losses, prevention []string) {
 }
 
 // MayCrash reports whether the kubelet may crash soon after its start, because of pods that are running.
-func MayCrash(r *Result) bool { return isResizeCrash(r.Main.Gap) }
+func MayCrash(r *Result) bool { return slices.ContainsFunc(r.Main.found, isPossibleCrash) }

@@ -1,12 +1,10 @@
 package assess
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -45,19 +43,13 @@ func (s *Scenario) withoutEvicted(pods []startup.Holder) []startup.Holder {
 	return filter(pods, s.mayRun)
 }
 
-var errResizeCrash = errors.New("with cgroupsPerQOS false, this kubelet crashes if a pod is running that " +
-	startup.ActuatedPods + " does not list")
-
 // costsOf returns sentences that say what pods lose by a change of a state file. Pods that lose the same share a
 // sentence. If the pods are not known, one sentence speaks of such pods in general. It returns nil if all pods have
 // been evicted.
 func (s *Scenario) costsOf(c *remedy.Change) (costs []string) {
-	in := s.startInput()
 	switch {
 	case s.evicted && s.Node.Running.Idle():
 		return nil
-	case c.File == startup.ActuatedPods && c.Lossy() && admission.CrashesOnUnlistedPods(&in):
-		return []string{errResizeCrash.Error()}
 	case c.Unread || len(c.Loses) == 0:
 		return []string{lossClause(s.Node, c.File, nil)}
 	}

@@ -98,7 +98,6 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
-	out.preventResizeCrash(t)
 	out.addPinningAdvice(t)
 	out.actions = unchangedNode.evict.withoutNeedlessRestart(out.actions)
 	closing = unchangedNode.evict.closingActions(out.actions)
@@ -340,13 +339,4 @@ func isCause(setting string, p problem.Problem) bool {
 	}
 	isRefusedArg := p.Arg == "--"+setting && !isRemoval(setting)
 	return isRefusedArg || setsField(setting, p.Field)
-}
-
-// preventResizeCrash adds a step to the solution if the kubelet may still crash after the plan t. The step comes before
-// ckpt fix, which may start the kubelet. So it can only use the files as they are before the fix.
-func (out *solution) preventResizeCrash(t *trial) {
-	if t.fixed.evidence().resizeCrashGap() != nil {
-		step := Action{Kind: Manual, Text: t.prepared.stepAgainstResizeCrash(), cost: errResizeCrash.Error()}
-		out.actions = append(out.actions, step)
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
@@ -74,8 +75,11 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 			add(finding.EntryMissing, memoryFile, f.podsMissingMemory(st))
 		}
 	}
-	if f.input.IsMissing(startup.DRAManagerState) {
-		add(finding.FileMissing, startup.DRAManagerState, f.podsLosingClaimFile())
+	const claimFile = startup.DRAManagerState
+	if f.input.IsMissing(claimFile) {
+		add(finding.FileMissing, claimFile, f.podsLosingClaimFile())
+	} else if st, _ := f.input.IntactContent(claimFile).(*kubelet.DRAState); st != nil && f.shouldListAllPods(claimFile) {
+		add(finding.EntryMissing, claimFile, f.podsMissingClaims(st))
 	}
 	// An extended resource need not be a device, so requests for one count only if the node is known to have a device plugin.
 	if f.input.IsMissing(startup.DeviceCheckpoint) && f.input.PluginSockets == startup.SocketsFound {
@@ -118,6 +122,26 @@ func (f *finder) podsLosingClaimFile() (pods []startup.Holder) {
 		}
 	}
 	return f.addAdmittedPods(pods, hasClaims)
+}
+
+// podsMissingClaims returns the running pods that use more claims than state lists for them. The kubelet records a claim
+// before the pod's first container starts, and removes it after the last has stopped. So a pod counts only if both the
+// list of pods and the cgroups show a running container.
+func (f *finder) podsMissingClaims(state *kubelet.DRAState) (pods []startup.Holder) {
+	listed := map[string]int{}
+	for _, claim := range state.List() {
+		for uid := range claim.PodUIDs {
+			listed[uid]++
+		}
+	}
+	runs := func(c inventory.ContainerSpec) bool { return c.State == inventory.Running }
+	for uid, spec := range sorted.All(f.input.Specs.ByUID) {
+		isEnding := spec.Terminating || spec.Finished
+		if spec.Claims > listed[uid] && !isEnding && slices.ContainsFunc(spec.Containers, runs) {
+			pods = addPod(pods, uid)
+		}
+	}
+	return pods
 }
 
 // podsMissingMemory returns the pods with a running container that has guaranteed memory, but no entry in state.
