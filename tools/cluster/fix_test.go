@@ -49,7 +49,7 @@ func TestJudgeReseal(t *testing.T) {
 		r := recording{Question: question{Kind: resealTrial, Edit: handEdit{Change: cpusMoved}},
 			Fix: []string{resealFlag, allowLossFlag}, Outcome: outcome{Started: true, Harms: c.harms}}
 		fix := &repair{Written: true, rehearsal: rehearsal{resealPlan: c.plan}}
-		if got, _ := r.verdicts(answers{repair: fix}); got.class != c.want {
+		if got, _ := r.verdicts(answers{repair: fix, withPods: answerOf(t, 1, fixes)}); got.class != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

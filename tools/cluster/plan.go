@@ -220,7 +220,7 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		q.Files, q.Damage = pick(d, files...), pick(d, deleted, emptied, emptied, truncated, digitChanged)
 		q.Follow = q.Kind == damageTrial && !d.oneIn(4)
 		if q.Kind == fixTrial && d.oneIn(2) { // a named file is only restored, never rebuilt
-			q.Named, q.Damage = true, pick(d, digitChanged, braceLost)
+			q.Named, q.Damage = true, pick(d, digitChanged, commaLost)
 		}
 	}
 	// A running kubelet may overwrite the damage, so an alarm about it could not be judged.

@@ -129,7 +129,7 @@ const (
 	emptied      damage = "emptied"
 	truncated    damage = "truncated"
 	digitChanged damage = "digit-changed"
-	braceLost    damage = "brace-lost"
+	commaLost    damage = "comma-lost"
 )
 
 func (d damage) apply(path string) error {
@@ -145,8 +145,8 @@ func (d damage) apply(path string) error {
 	if err != nil {
 		return err
 	}
-	if d == braceLost {
-		return os.WriteFile(path, bytes.TrimSuffix(text, []byte("}")), 0)
+	if d == commaLost {
+		return os.WriteFile(path, bytes.Replace(text, []byte(","), nil, 1), 0)
 	}
 	at := bytes.LastIndexAny(text, "0123456789") // in most files, of the checksum
 	if at < 0 {

@@ -158,7 +158,7 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 	switch {
 	case !r.Outcome.Started:
 		return verdict{wrong, "the kubelet did not start: " + r.Outcome.Error}
-	case allowLoss && said.withPods.avoidsLoss():
+	case allowLoss && r.Steps != nil && said.withPods.avoidsLoss():
 		return verdict{badAdvice, "with --pods, the advice needs no --allow-loss"}
 	case missed != "" && fix.exit == 3:
 		return verdict{uncertain, "fix did not know the result: " + missed}
