@@ -189,6 +189,7 @@ func (r *reader) readAll(ctx context.Context) (*node.Snapshot, error) {
 	}
 	r.snap.ReservedCgroups = recordOrReplay(r, &r.facts.Cgroups, cgroupReader{r.snap, r.files, r.opts}.readReservedCgroups)
 	r.readAcceptedLosses()
+	r.readResealed()
 	r.snap.PluginSockets = recordOrReplay(r, &r.facts.PluginSockets, func() startup.PluginSockets { return findPluginSockets(r.files) })
 	r.snap.Since = recordOrReplay(r, &r.facts.Since, r.changesSinceStart)
 	// That the kubelet has started with the node's own configuration says nothing about a configuration that the caller gives.

@@ -14,6 +14,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // readState reads the state files that are there, and the backups of cpu_manager_state, into Snapshot.Input. An
@@ -91,6 +92,16 @@ func (r *reader) readAcceptedLosses() {
 	}
 }
 
+// readResealed sets Snapshot.Resealed from the log of ckpt fix.
+func (r *reader) readResealed() {
+	log := r.readFixLog()
+	for name, content := range sorted.All(r.snap.Input.Files) {
+		if rewrite.LastFixOf(log, name, content).Resealed {
+			r.snap.Resealed = append(r.snap.Resealed, name)
+		}
+	}
+}
+
 // readFixLog returns the content of the log that ckpt fix keeps in the kubelet's directory. It is empty if the log cannot
 // be read.
 func (r *reader) readFixLog() []byte {
@@ -111,7 +122,7 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	accepted := map[string][]startup.Holder{}
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
-		loss := rewrite.CostOf(log, f.Name, r.snap.Input.Files[name])
+		loss := rewrite.LastFixOf(log, name, r.snap.Input.Files[name]).Cost
 		if loss == nil { // the log records no loss for the file as it is now
 			continue
 		}

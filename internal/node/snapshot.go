@@ -41,6 +41,8 @@ type Snapshot struct {
 	// HostDir is the path by which this process reaches Dir. NoDir is set if that directory does not exist.
 	HostDir string
 	NoDir   bool
+	// Resealed names the state files that are still as ckpt fix --reseal wrote them.
+	Resealed []string
 	// StrayPods is set if the running pods seem to have been started by a kubelet with another state directory: none of
 	// them has its own directory in Dir, or in the default StateDir.
 	StrayPods bool
@@ -151,11 +153,19 @@ func (s *Snapshot) NoKubelet() bool {
 // --root /host.
 func (s *Snapshot) IsBelowRoot() bool { return s.HostDir != s.Dir }
 
-// WithFiles returns a copy of the snapshot, as if the changed state files had been written.
+// WithFiles returns a copy of the snapshot, as if the changed state files had been written. A nil file is deleted.
 func WithFiles(s *Snapshot, changed startup.Files) *Snapshot {
 	after := *s
-	after.Files = maps.Clone(s.Files)
-	maps.Copy(after.Files, changed)
+	after.Files = startup.Files{}
+	maps.Copy(after.Files, s.Files)
+	after.Accepted = maps.Clone(s.Accepted)
+	for name, content := range changed {
+		after.Files[name] = content
+		if content == nil {
+			delete(after.Files, name)
+		}
+		delete(after.Accepted, name) // a loss was accepted only for the old content
+	}
 	return &after
 }
 

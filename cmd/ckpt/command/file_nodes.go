@@ -95,15 +95,9 @@ func (n *fileNodes) assessFile(name string) (*assess.Result, error) {
 	if !judgeOnNode {
 		return nil, nil
 	}
-	return n.assessWith(name, nil /* changed */)
-}
-
-// assessWith assesses the named file on the node n.snap, as if the files in changed had been written.
-func (n *fileNodes) assessWith(name string, changed startup.Files) (*assess.Result, error) {
-	snap := node.WithFiles(n.snap, changed)
-	how := n.o.assessOptions(n.where, snap, false /* oneOfSeveral */)
+	how := n.o.assessOptions(n.where, n.snap, false /* oneOfSeveral */)
 	how.File = filepath.Base(name)
-	return n.o.assessInTime(n.cmd, snap, how)
+	return n.o.assessInTime(n.cmd, n.snap, how)
 }
 
 // question returns the question that the flags from flagsForFiles ask about each file. The names of pods come from the

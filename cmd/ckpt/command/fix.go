@@ -164,11 +164,11 @@ func (o *fixOptions) makePlan(cmd *cobra.Command, job *repair.Job, where host.Op
 		if len(files) > 0 {
 			onlyFile = files[0]
 		}
-		plan, err := repair.Undo(where, onlyFile)
+		plan, err := repair.Undo(cmd.Context(), o.request(where), onlyFile)
 		return plan, asUndecided(err)
 	}
 	if len(files) > 0 {
-		return o.planFiles(cmd, where.Cache, files)
+		return o.planFiles(cmd, where, files)
 	}
 	plan, err := job.Replan(cmd.Context())
 	if err != nil {

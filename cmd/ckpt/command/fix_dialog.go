@@ -16,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
@@ -30,10 +32,9 @@ import (
 func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error {
 	ctx := cmd.Context()
 	show := o.reportOptions()
-	show.Asked.Release = strings.Join(o.releases, ",")
 	prepareErr := job.Prepare(ctx)
 	if o.output == "text" { // the plan is shown even if it cannot be applied; prepareErr is printed at the end
-		if err := report.WritePlan(cmd.OutOrStdout(), o.reportOfJob(job, nil /* jobErr */), show); err != nil {
+		if err := o.writePlan(cmd.OutOrStdout(), job, show); err != nil {
 			return asUndecided(err)
 		}
 	}
@@ -60,6 +61,23 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 	defer releaseSignals()
 	applyErr := o.applyJob(ctx, job)
 	return o.reportResult(cmd, job, applyErr, show)
+}
+
+// writePlan writes the steps of a prepared job, and their impact on running pods.
+func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options) error {
+	show.Asked.Release = strings.Join(o.releases, ",")
+	if err := report.WritePlan(w, o.reportOfJob(job, nil /* jobErr */), show); err != nil {
+		return err
+	}
+	var rows output.Rows
+	rows.Add("impact", job.Impact()...)
+	if job.Steps.StartIsHeld {
+		rows.Add("note", "the kubelet stays stopped; to accept this impact and start the kubelet, add --allow-loss")
+	}
+	p := page.New(show.Width, show.Color)
+	p.Rows(rows...)
+	_, err := p.WriteTo(w)
+	return err
 }
 
 // confirm asks the user whether to carry out plan. If it cannot ask, the plan is not confirmed. With text output, it
@@ -93,7 +111,7 @@ func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 	// Begun says that the job may have stopped or started the kubelet's service.
 	touchedNode := job.Applied.Written || job.Applied.Begun
 	if job.OwnNode && touchedNode {
-		logToJournal(o.env, o.reportOfJob(job, jobErr))
+		o.logToJournal(job, jobErr)
 	}
 	stopShowing()
 	return jobErr
@@ -133,11 +151,20 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 	out := cmd.OutOrStdout()
 	result := o.reportOfJob(job, jobErr)
 	if o.output != "text" {
+		impact := job.Impact()
+		for _, text := range impact {
+			printNote(cmd, "impact: "+text)
+		}
+		for i, f := range result.Files {
+			if job.Plan.Refusal == repair.Loss && impact != nil && f.Steps != nil {
+				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
+			}
+		}
 		return report.WriteFixJSON(out, result, show)
 	}
 	if job.Applied.Replanned {
 		printNote(cmd, "the node has changed, so ckpt made a new plan")
-		_ = report.WritePlan(out, result, show) // the next write reports the error
+		_ = o.writePlan(out, job, show) // the next write reports the error
 	}
 	if err := report.WriteFixed(out, result, show); err != nil {
 		return err
@@ -170,6 +197,9 @@ func (o *fixOptions) whyNothingChanged(job *repair.Job) string {
 	// The plan is refused, or has nothing to do. Only an ordinary fix has a closing line for that.
 	if o.undo || o.boot {
 		return ""
+	}
+	if job.Plan.Refusal == repair.Loss && job.Plan.Scope == repair.NamedFiles {
+		return nothingChanged + " Correct the edit, or add --allow-loss to accept this impact on running pods."
 	}
 	if job.Plan.Refusal == repair.Loss {
 		return "Nothing was changed, because this repair could harm pods. Follow the advice above."
@@ -251,20 +281,21 @@ func showWaiting(env Env, job *repair.Job) (done func()) {
 	}
 }
 
-// logToJournal writes the plan and the result of a fix to the system's journal, if env has one.
-func logToJournal(env Env, f report.Fix) {
-	if env.Journal == nil {
+// logToJournal writes the plan and the result of a fix to the system's journal, if there is one.
+func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
+	if o.env.Journal == nil {
 		return
 	}
+	f := o.reportOfJob(job, jobErr)
 	var text strings.Builder
 	// Writes to a strings.Builder cannot fail.
-	_ = report.WritePlan(&text, f, report.Options{})
+	_ = o.writePlan(&text, job, report.Options{})
 	_ = report.WriteFixed(&text, f, report.Options{})
 	if f.Err != nil {
 		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
 	}
 	for line := range strings.Lines(text.String()) {
-		env.Journal(strings.TrimSuffix(line, "\n"))
+		o.env.Journal(strings.TrimSuffix(line, "\n"))
 	}
 }
 

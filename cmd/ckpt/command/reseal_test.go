@@ -144,7 +144,7 @@ func TestResealProtectsTheNode(t *testing.T) {
 		})
 		spoilChecksums(n)
 		says(t, "fix --reseal --yes"+file, exitBad, "prod/upf-0", "--allow-loss", nothingChanged)
-		says(t, "fix --reseal --yes --allow-loss"+file, exitBad, "prod/upf-0", "Done: wrote")
+		says(t, "fix --reseal --yes --allow-loss"+file, exitGood, "prod/upf-0", "Done: wrote")
 	})
 	t.Run("a running pod gets other CPUs", func(t *testing.T) {
 		n := madeHere(t)

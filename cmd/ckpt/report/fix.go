@@ -107,13 +107,14 @@ func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, r
 	f.describeFiles(p, rows, node, o)
 	if node != nil {
 		f.addImpact(rows, node)
+		rows.Add("note", assess.NotesOnResealed(node.Before.Snapshot, node.Plan.Changes)...)
 	}
 	f.writeUndoProblems(p)
 	switch {
 	case f.Start:
 		rows.Add("start", services)
-	case f.Stop: // a stop without a start means that a node's files are converted for a kubelet that is not installed yet
-		rows.Add("next", "install kubelet "+release+" and start it")
+	case f.Stop && !f.Undo: // the files are converted for a kubelet that is not installed yet
+		rows.Add("next", "install kubelet "+cmp.Or(release, o.Asked.Release)+" and start it")
 	}
 }
 
@@ -163,6 +164,8 @@ func (f *Fix) describeFiles(p *page.Page, rows *output.Rows, node *assess.Fix, o
 			rows.Add("change", c.File+": restore the version from before the last fix")
 		case c.Steps == nil: // the plan has no change for this file
 			p.Answer(page.Good, c.File+": nothing to fix.")
+		case node == nil && f.Refused:
+			p.Answer(page.Bad, c.File+" is left as it is, because this repair could harm running pods.", c.stepRows("" /* prefix */)...)
 		case node == nil:
 			p.Answer(page.Good, c.File+" can be fixed.", c.stepRows("" /* prefix */)...)
 		default:
@@ -302,6 +305,9 @@ func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo system
 // until ckpt verify finds no more problems. If the obstacle is the only problem, writeBlocked gives the advice instead.
 func (f *Fix) startHint() string {
 	node := f.nodeAssessment()
+	if node == nil && f.Down && f.Obstacle == "" && !f.Undo {
+		return "the kubelet is stopped; check the whole node with ckpt verify, and then run: " + f.startCommand()
+	}
 	if node == nil {
 		return ""
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 var stateFiles = []string{"cpu_manager_state", "memory_manager_state"}
@@ -73,12 +74,12 @@ func (n *fakeNode) call(ctx context.Context, name string, effect func()) error {
 }
 
 func (n *fakeNode) plan() Plan {
-	p := Plan{Dir: n.dir, Live: true}
+	p := Plan{Dir: n.dir, Live: true, onNode: true}
 	for _, name := range stateFiles {
 		path := filepath.Join(n.dir, name)
 		old, err := os.ReadFile(path)
 		if err != nil {
-			p.Harm = errors.New("pods would move")
+			p.Harm = []assess.Risk{{Kind: assess.LostAssignments, Text: "pods would move"}}
 		}
 		if string(old) != "good" {
 			p.Files = append(p.Files, rewrite.File{Path: path, Old: old, New: []byte("good")})

@@ -55,7 +55,7 @@ func (j *Job) FindService(ctx context.Context) error {
 // concernsLocalKubelet reports whether the plan is for the directory of this machine's kubelet, or writes one of that
 // kubelet's state files. kubeletDir is that directory, as the kubelet knows it.
 func (p *Plan) concernsLocalKubelet(kubeletDir string) bool {
-	if p.Scope != NamedFiles && isSameAsLocalFile(kubeletDir, p.Dir) {
+	if p.onNode && isSameAsLocalFile(kubeletDir, p.Dir) {
 		return true
 	}
 	for _, stateFile := range kubelet.Files() {
@@ -116,7 +116,11 @@ func bootedWithSystemd() bool {
 // isSameAsLocalFile reports whether two paths lead to the same existing file. local is a path as the kubelet of this
 // machine knows it, and is looked up below OwnRoot. path is a path of this process.
 func isSameAsLocalFile(local, path string) bool {
-	a, errA := os.Stat(filepath.Join(OwnRoot, local))
-	b, errB := os.Stat(path)
+	return isSameFile(filepath.Join(OwnRoot, local), path)
+}
+
+func isSameFile(pathA, pathB string) bool {
+	a, errA := os.Stat(pathA)
+	b, errB := os.Stat(pathB)
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 // pendingFile exists next to the state files from just before ckpt stops the kubelet until the kubelet is up again. It distinguishes
@@ -19,12 +21,29 @@ type pending struct {
 	// longer has to.
 	LastReady  time.Time `json:"lastReady"`
 	Dependents []string  `json:"dependents,omitempty"`
+	// Accepted are the risks of the start that the user has accepted.
+	Accepted []assess.Risk `json:"accepted,omitempty"`
+	// Undo is set while an undo is in progress. It has the hash of each restored file, by its path.
+	Undo map[string]string `json:"undo,omitempty"`
+}
+
+// isWrittenUndo reports whether p, which may be nil, is from an undo that was killed after it had restored all its files.
+func (p *pending) isWrittenUndo(dir *rewrite.Dir) bool {
+	if p == nil || len(p.Undo) == 0 {
+		return false
+	}
+	for path, hash := range p.Undo {
+		if !dir.HasContent(path, hash) {
+			return false
+		}
+	}
+	return true
 }
 
 // readPending returns the record that an earlier run of ckpt fix left when it stopped the kubelet and did not get it up
 // again. It returns nil if there is no valid record, or if a kubelet has come up since the record was written.
-func (j *Job) readPending() *pending {
-	stateDir := &input.Reader{Root: j.kubelet().Dir}
+func readPending(kubelet rewrite.Kubelet) *pending {
+	stateDir := &input.Reader{Root: kubelet.Dir}
 	file, err := stateDir.ReadFile(pendingFile, nil)
 	if err != nil {
 		return nil
@@ -33,7 +52,7 @@ func (j *Job) readPending() *pending {
 	if err := json.Unmarshal(file.Bytes, &record); err != nil {
 		return nil
 	}
-	_, lastReady := j.kubelet().Ready()
+	_, lastReady := kubelet.Ready()
 	cameUpSince := !lastReady.IsZero() && !lastReady.Equal(record.LastReady)
 	if cameUpSince {
 		return nil
@@ -44,7 +63,29 @@ func (j *Job) readPending() *pending {
 // writePending records that this job has to start the kubelet, so that the next run does it if this one is killed.
 func (j *Job) writePending() error {
 	_, lastReady := j.kubelet().Ready() // readPending compares this time, to see whether a kubelet has come up since
-	blob, err := json.Marshal(pending{LastReady: lastReady, Dependents: j.Steps.Dependents})
+	record := pending{LastReady: lastReady, Dependents: j.Steps.Dependents, Accepted: j.Plan.Accepted}
+	if j.Plan.Scope == LastFix {
+		record.Undo = map[string]string{}
+		for _, f := range j.Plan.Files {
+			record.Undo[f.Path] = rewrite.ContentHash(f.New)
+		}
+		if earlier := readPending(j.kubelet()); earlier != nil && len(j.Plan.Files) == 0 {
+			record.Undo = earlier.Undo
+		}
+	}
+	return j.storePending(record)
+}
+
+// endPendingUndo records that an undo has ended, even if the kubelet is still down. The next undo then takes back another fix.
+func (j *Job) endPendingUndo() {
+	if record := readPending(j.kubelet()); record != nil && record.Undo != nil {
+		record.Undo = nil
+		_ = j.storePending(*record) // after a failure, the next undo only tries the start again
+	}
+}
+
+func (j *Job) storePending(record pending) error {
+	blob, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package repair
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -15,7 +14,7 @@ import (
 // Scope is what a plan covers: the whole node, files that the user has named, or the undo of the last fix.
 type Scope int
 
-// Only a plan for the whole node says what the kubelet will do with the result.
+// The scopes differ in how the changes are chosen. A job carries them all out in the same way.
 const (
 	WholeNode Scope = iota
 	NamedFiles
@@ -43,10 +42,11 @@ type Plan struct {
 	Files []rewrite.File
 	// Refusal says why the files may not be written.
 	Refusal Refusal
-	// Harm says what pods may lose if the kubelet starts with the current files. It is nil if they lose nothing, or if the operator
-	// has accepted the loss.
-	Harm    error
-	Outlook Outlook
+	// Risks say what running pods may lose if the kubelet starts with the planned files. Harm is the same for the current files.
+	Risks, Harm []assess.Risk
+	// Accepted are the risks that the user has accepted, in this run or in the interrupted run that it finishes. Prepare sets it.
+	Accepted []assess.Risk
+	Outlook  Outlook
 	// FilesOutcome is what ckpt verify says about named files after the fix.
 	FilesOutcome assess.Outcome
 	// OtherRelease is set if the files are for a kubelet that is not installed yet.
@@ -63,6 +63,15 @@ type Plan struct {
 	// Booted is when the node was booted, or the zero time if that is unknown.
 	Booted time.Time
 
+	// onNode is set if Dir is the directory of the kubelet that uses the files. For oldLogDir, see [rewrite.Dir].
+	onNode    bool
+	oldLogDir string
+	// fileRisks are the risks that come from the named files themselves, whoever starts the kubelet.
+	fileRisks []assess.Risk
+	// after is the assessment of the node with the planned files. It may be nil.
+	after *assess.Result
+	// again reads the node again, and plans the same changes. It is nil for a whole node, whose changes are chosen anew.
+	again func(context.Context) (Plan, error)
 	// onceStopped plans for the same snapshot as if the kubelet had been stopped. It is nil if no kubelet runs.
 	onceStopped func(context.Context) (Plan, error)
 	// unsettled is set if the kubelet may be in the middle of admitting or removing a pod.
@@ -73,6 +82,7 @@ type Plan struct {
 	// The remaining fields are for the report. Assessment is nil unless the Scope is WholeNode.
 	Assessment *assess.Fix
 	Items      []Item
+	Notes      []string
 	// Unlogged maps the path of a file to a backup that ckpt-fix.log does not list, which an undo cannot verify.
 	Unlogged map[string]string
 }
@@ -89,7 +99,8 @@ type Item struct {
 // Container is a running container and its CPUs. Without a Name, it stands for the pod itself.
 type Container struct{ Pod, Name, CPUs string }
 
-var errUnchecked = errors.New("ckpt could not check whether pods keep their assignments")
+// unchecked is the risk of a start that ckpt could not simulate.
+var unchecked = []assess.Risk{{Kind: assess.MissingEvidence, Doubt: true, Text: "ckpt could not check whether pods keep their assignments"}}
 
 // Refused reports whether the files may not be written.
 func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
@@ -100,7 +111,7 @@ func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 func (p *Plan) isConfirmedBy(newer Plan) bool {
 	// A change from WillRun to Unsure is tolerated, because ckpt can observe less once the kubelet has been stopped.
 	outlookIsWorse := newer.Outlook.isWorseThan(p.Outlook) && newer.Outlook != Unsure
-	if newer.Refused() || outlookIsWorse {
+	if newer.Refused() || outlookIsWorse || p.missesRiskOf(newer) {
 		return false
 	}
 	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
@@ -111,11 +122,17 @@ func (p *Plan) isConfirmedBy(newer Plan) bool {
 // mayGiveWayTo reports whether a job may carry out newer in place of p without asking the user again. A plan that differs
 // from p must be for the same directory, take nothing from any pod, and expect no worse start of the kubelet.
 func (p *Plan) mayGiveWayTo(newer Plan) bool {
-	mayHarm := newer.Refused() || newer.isLossy() || newer.Outlook.isWorseThan(p.Outlook)
+	mayHarm := newer.Refused() || newer.isLossy() || newer.Outlook.isWorseThan(p.Outlook) || p.missesRiskOf(newer)
 	return p.isConfirmedBy(newer) || (!mayHarm && newer.Dir == p.Dir)
 }
 
 // isLossy reports whether pods may lose something by any of the planned files.
 func (p *Plan) isLossy() bool {
 	return slices.ContainsFunc(p.Files, func(f rewrite.File) bool { return f.Cost != nil })
+}
+
+// missesRiskOf reports whether newer predicts harm to pods that p has not named.
+func (p *Plan) missesRiskOf(newer Plan) bool {
+	isPredicted := func(r assess.Risk) bool { return !r.Doubt }
+	return slices.ContainsFunc(assess.NewRisks(newer.Risks, p.Risks), isPredicted)
 }

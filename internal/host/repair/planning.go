@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -54,17 +52,8 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	case fix.Undecided() != nil: // evidence is missing, so the kubelet's start cannot be simulated
 		return Plan{}, fix.Undecided()
 	}
-	plan := Plan{
-		Assessment:   fix,
-		Refusal:      refusalOf(fix, o),
-		OtherRelease: fix.Planned,
-		Outlook:      outlookOf(fix.After),
-		Live:         snap.Running.HasRunningPods(),
-		NoRuntime:    snap.Gaps.Has(gap.Runtime),
-		Containers:   guaranteedContainers(snap),
-		Busy:         checkNoPodsRun(snap),
-		Booted:       snap.Booted,
-	}
+	plan := Plan{Assessment: fix, Refusal: refusalOf(fix, o), onNode: true, oldLogDir: oldLogDir(root, deviceFile)}
+	plan.setForecast(fix.After)
 	for _, f := range kubelet.Files() {
 		if change := fix.Plan.Change(filepath.Base(f.Name)); change != nil {
 			if err := plan.addChange(root, f.Path(snap.RootDir), *change); err != nil {
@@ -76,18 +65,29 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	if err != nil && len(plan.Files) > 0 { // the directory is required only if there are files to write
 		return Plan{}, err
 	}
-	if err := plan.setHarm(ctx, snap, o); err != nil {
+	if err := plan.setHarm(ctx, snap); err != nil {
 		return Plan{}, err
 	}
 	return plan, nil
 }
 
+// setForecast records what the kubelet will do with the planned files. after is the assessment of the node with those files.
+func (p *Plan) setForecast(after *assess.Result) {
+	snap := after.Snapshot
+	p.after = after
+	p.Outlook = outlookOf(after)
+	p.Risks = assess.Risks(after)
+	p.OtherRelease = assess.IsForOtherRelease(snap)
+	p.Live = snap.Running.HasRunningPods()
+	p.NoRuntime = snap.Gaps.Has(gap.Runtime)
+	p.Containers = guaranteedContainers(snap)
+	p.Busy = checkNoPodsRun(snap)
+	p.Booted = snap.Booted
+}
+
 // setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now, without the
 // fix. A job uses this to decide whether it may start the kubelet when it has written nothing.
-//
-// p.Harm stays nil if the pods lose nothing, or if the user has accepted the loss. If the effect of the start is not known, p.Harm
-// is set only if pods may be running. The returned error means that the node could not be assessed.
-func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOptions) (err error) {
+func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot) (err error) {
 	installed := p.Assessment.Before
 	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet
 		asInstalled := *snap
@@ -98,20 +98,10 @@ func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot, o assess.FixOpt
 		}
 	}
 	p.recovery = installed.Main.Fix
-	// A kubelet that fails to start leaves the running pods alone too.
-	podsAreSafe := installed.Main.Stops || installed.SparesRunningPods()
-	// --allow-loss accepts the losses of the plan. Those are the losses of this start only if the plan consists of just this start.
-	planIsOnlyThisStart := len(p.Files) == 0 && !p.OtherRelease
-	lossAccepted := o.AllowLoss && planIsOnlyThisStart
-	if podsAreSafe || lossAccepted {
-		return nil
+	if installed.Main.AdvisesFix() {
+		p.recovery = slices.Concat(p.recovery, assess.NotesOnResealed(snap, p.Assessment.Plan.Changes))
 	}
-	if installed.Main.Outcome == assess.Bad {
-		// The sentence lacks its subject, and begins with a space, as in " will not start: ...".
-		p.Harm = errors.New("the kubelet" + strings.TrimSuffix(installed.Main.SentenceWithReasons, "."))
-	} else if p.Busy != nil { // pods may be running, and the effect on them is not known
-		p.Harm = errUnchecked
-	}
+	p.Harm = assess.Risks(installed)
 	return nil
 }
 
@@ -164,62 +154,6 @@ func guaranteedContainers(snap *node.Snapshot) (all []Container) {
 	return all
 }
 
-// ForFiles returns an empty plan for state files whose node is not known. The caller adds the files with AddFile. Without
-// the node, ckpt cannot check what a start of the kubelet would do to pods, and the plan's Harm says so.
-func ForFiles() Plan { return Plan{Scope: NamedFiles, Harm: errUnchecked} }
-
-// AddFile adds the change of one file to the plan. change.File is the file's path on the node at root. A change without
-// steps is only listed. foreign says that the file is not a state file of the kubelet.
-func (p *Plan) AddFile(root string, change remedy.Change, foreign bool) error {
-	if change.Steps == nil {
-		item := Item{Change: change, Foreign: foreign}
-		if r := remedy.RefusalOf(change); r != nil {
-			item.Left = strings.TrimSuffix(r.Condition+": "+r.Cause, ": ")
-		}
-		p.Items = append(p.Items, item)
-		return nil
-	}
-	if err := p.addChange(root, change.File, change); err != nil {
-		return err
-	}
-	p.Dir = filepath.Dir(p.Files[0].Path) // the log is kept beside the first file
-	return nil
-}
-
-// Undo returns a plan that takes back the last fix on the node that opts describes. If onlyPath is "", the plan covers all
-// state files; otherwise it covers just the file at that path. If the log of fixes has nothing to undo, the plan's Unlogged
-// lists the backups that the log does not know.
-func Undo(opts host.Options, onlyPath string) (Plan, error) {
-	plan := Plan{Scope: LastFix, Harm: errUnchecked} // an undo does not assess the node, so the effect of a start is not known
-	var err error
-	if onlyPath == "" {
-		plan.Dir, err = resolvePath(opts.Root, host.ReadLayout(opts).Dir)
-	} else {
-		onlyPath, err = resolvePath(opts.Root, onlyPath)
-		plan.Dir = filepath.Dir(onlyPath)
-	}
-	if err != nil {
-		return plan, err
-	}
-	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) {
-		return plan, nil // without the directory, there is nothing to undo
-	}
-	dir := rewrite.Open(plan.Dir)
-	dir.Root = opts.Root
-	plan.Files, err = dir.PlanUndo(onlyPath)
-	if err != nil {
-		return plan, err
-	}
-	if len(plan.Files) == 0 {
-		plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
-		return plan, err
-	}
-	for _, f := range plan.Files {
-		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
-	}
-	return plan, nil
-}
-
 // addChange plans to write a change to a path on the node at root. A lossy change gets a Cost that lists the affected
 // pods. That list stays empty if the old file is too damaged to name all of them (c.Unread).
 func (p *Plan) addChange(root, path string, c remedy.Change) error {
@@ -227,7 +161,7 @@ func (p *Plan) addChange(root, path string, c remedy.Change) error {
 	if err != nil {
 		return err
 	}
-	file := rewrite.File{Path: path, Old: c.Old, New: c.New, Why: c.What(), Basis: c.Basis()}
+	file := rewrite.File{Path: path, Old: c.Old, New: c.New, Why: c.What(), Basis: c.Basis(), Resealed: reseals(c), LogDir: p.Dir}
 	if c.Lossy() {
 		file.Cost = &rewrite.Cost{}
 		if !c.Unread {

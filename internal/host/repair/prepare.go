@@ -45,15 +45,11 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	steps := j.chooseSteps(state.Phase, constraints.Dependents)
+	interruptedRun := readPending(j.kubelet())
+	j.acceptRisks(state.Phase, interruptedRun)
+	steps := j.chooseSteps(state.Phase, constraints.Dependents, interruptedRun)
 	if err := checkConstraints(steps, constraints); err != nil {
 		return err
-	}
-	restartsRunningKubelet := steps.Stop && steps.Start && state.Phase.isUp()
-	if restartsRunningKubelet {
-		if err := j.checkRestartIsHarmless(ctx); err != nil {
-			return err
-		}
 	}
 	if state.Phase.isDown() {
 		// If the service cannot be started, for example because it is masked, the files are still written, and the operator is
@@ -62,6 +58,17 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 			steps.Start, steps.Obstacle = false, constraints.NoStart
 		}
 		steps.Down = !steps.Start // the service stays stopped
+	}
+	switch {
+	case !steps.Start:
+	case j.Plan.Scope == LastFix: // an undo is meant to bring the fault back, so it is never refused
+		if j.Plan.hasUnacceptedRisks() {
+			steps.Start, steps.StartIsHeld = false, true
+		}
+	default:
+		if err := j.checkStart(steps.Stop && state.Phase.isUp()); err != nil {
+			return err
+		}
 	}
 	j.Steps = steps
 	return nil
@@ -76,8 +83,8 @@ func (j *Job) mayControlService() bool {
 	if len(j.Plan.Files) > 0 {
 		return true
 	}
-	// With nothing to write, the kubelet may still need a start. That concerns only a plan for this node and its installed release.
-	return j.Plan.Scope != NamedFiles && !j.Plan.OtherRelease
+	// With nothing to write, the kubelet may still need a start. That concerns only a plan for the installed release.
+	return !j.Plan.OtherRelease
 }
 
 // chooseSteps decides whether to stop and start the kubelet's service, which is in this phase. dependents are the units that
@@ -88,9 +95,9 @@ func (j *Job) mayControlService() bool {
 // service that an operator has stopped stays down.
 //
 // If there is nothing to fix, a failed or interrupted service is started too, unless the start would fail or may harm pods.
-func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
+func (j *Job) chooseSteps(phase Phase, dependents []string, interruptedRun *pending) Steps {
 	steps := Steps{Dependents: dependents}
-	if interruptedRun := j.readPending(); interruptedRun != nil {
+	if interruptedRun != nil {
 		// Resume means that the earlier run has stopped the kubelet, and that this run still has to get it running again.
 		steps.Resume = phase != Running
 		// The units that the interrupted run has stopped are no longer active, so dependents lacks them.
@@ -104,10 +111,11 @@ func (j *Job) chooseSteps(phase Phase, dependents []string) Steps {
 		steps.Stop = !phase.isDown()
 		// Files that are converted for another release are not meant for the installed kubelet.
 		steps.Start = (steps.Stop || downByAccident) && !j.Plan.OtherRelease
-	case j.Plan.Scope == LastFix: // there is nothing to undo
-		steps.Start = steps.Resume
+	case j.Plan.Scope != WholeNode: // such a plan only finishes an earlier run
+		namedFileStopsKubelet := j.Plan.leavesFileBroken() && j.Plan.Outlook == WillFail
+		steps.Start = steps.Resume && !namedFileStopsKubelet
 	default: // there is nothing to fix
-		startIsSafe := j.Plan.Outlook != WillFail && j.Plan.Harm == nil
+		startIsSafe := j.Plan.Outlook != WillFail && !j.Plan.hasUnacceptedRisks()
 		steps.Start = downByAccident && startIsSafe
 		steps.Stop = steps.Start && phase == Restarting // without a stop, older systemd versions wait for the restart delay
 	}

@@ -1,16 +1,12 @@
 package repair
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
-	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // Refusal says why a plan is not carried out.
@@ -21,7 +17,7 @@ const (
 	NotRefused   Refusal = iota
 	Loss                 // pods would lose something
 	OtherAdvice          // ckpt verify advises a different solution
-	RiskyRestart         // the kubelet runs, and its pods are not known to be safe from a restart
+	RiskyRestart         // running pods are not known to be safe from the kubelet's start
 	AfterBoot            // the plan is for a boot, but pods may have run since
 	NotConfirmed         // nobody has agreed to it
 )
@@ -57,17 +53,38 @@ func refusalOf(fix *assess.Fix, o assess.FixOptions) Refusal {
 	return NotRefused
 }
 
-// checkRestartIsHarmless decides whether a running kubelet may be restarted with the planned files, and returns an error if
-// not. A restart is allowed if the kubelet is known to come back, and its pods to keep their assignments.
-//
-// If the kubelet would fail or may crash, the restart is always refused. If pods may be at risk, it is refused unless the user
-// has allowed losses, and j.Plan.Refusal becomes RiskyRestart.
-func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
-	if j.Plan.Scope == LastFix {
-		return nil // an undo is not checked, because it is meant to bring the fault back
+// acceptRisks sets j.Plan.Accepted for a service in this phase. interruptedRun may be nil.
+func (j *Job) acceptRisks(phase Phase, interruptedRun *pending) {
+	p := &j.Plan
+	p.Accepted = nil
+	// An earlier consent was for the files of that run, so it does not extend to further changes.
+	if interruptedRun != nil && len(p.Files) == 0 {
+		p.Accepted = interruptedRun.Accepted
 	}
-	after, outlook := j.assessRestart(ctx)
-	if outlook == WillFail {
+	// Missing evidence alone does not hold up the repair of a kubelet that is down. The plan names what is unknown.
+	repairsOutage := !phase.isUp() && len(p.Files) > 0 && p.Scope != LastFix
+	for _, risk := range p.Risks {
+		if j.AllowLoss || (repairsOutage && risk.Kind == assess.MissingEvidence) {
+			p.Accepted = append(p.Accepted, risk)
+		}
+	}
+}
+
+func (p *Plan) hasUnacceptedRisks() bool { return len(assess.NewRisks(p.Risks, p.Accepted)) > 0 }
+
+// checkStart returns an error unless the kubelet may be started with the planned files. Every risk must have been accepted. A
+// kubelet that works now must also be known to come back. If it would fail or may crash, not even --allow-loss permits a restart.
+func (j *Job) checkStart(kubeletWorks bool) error {
+	after := j.Plan.after
+	if !kubeletWorks {
+		if !j.Plan.hasUnacceptedRisks() {
+			return nil
+		}
+		j.Plan.Refusal = RiskyRestart
+		return fmt.Errorf("nothing was changed: starting the kubelet may harm running pods\n%s\nto start the kubelet anyway, add --allow-loss",
+			riskyRestartAdvice(after))
+	}
+	if j.Plan.Outlook == WillFail {
 		return errors.New("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n" +
 			"run ckpt verify, and follow its advice first")
 	}
@@ -76,58 +93,20 @@ func (j *Job) checkRestartIsHarmless(ctx context.Context) error {
 			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
 			"stop the kubelet, and follow the advice of ckpt verify")
 	}
-	if outlook == WillRun || j.AllowLoss {
+	if j.AllowLoss || (j.Plan.Outlook == WillRun && !j.Plan.hasUnacceptedRisks()) {
 		return nil
 	}
 	j.Plan.Refusal = RiskyRestart
-	return riskyRestartError(after)
+	return j.Plan.riskyRestartError()
 }
 
-// assessRestart returns the assessment of the node with the planned files, and what the kubelet would do with those files. The
-// assessment is nil if none is available.
-func (j *Job) assessRestart(ctx context.Context) (*assess.Result, Outlook) {
-	if j.Plan.Scope == NamedFiles { // such a plan was made without looking at the node
-		return j.assessNamedFiles(ctx)
-	}
-	if j.Plan.Assessment == nil {
-		return nil, j.Plan.Outlook
-	}
-	return j.Plan.Assessment.After, j.Plan.Outlook
-}
-
-// assessNamedFiles simulates the start of the installed kubelet on the whole node, with the planned content in place of the
-// files that the user has named. It returns the assessment, and what the kubelet would do according to it. It returns nil
-// and Unsure if the node cannot be assessed.
-func (j *Job) assessNamedFiles(ctx context.Context) (*assess.Result, Outlook) {
-	nodePlan, err := j.Replan(ctx) // only for its fresh snapshot of the node
-	if err != nil {
-		return nil, Unsure
-	}
-	changed := startup.Files{}
-	for _, item := range j.Plan.Items {
-		if item.Path != "" { // the plan changes this file
-			changed[filepath.Base(item.File)] = item.New
-		}
-	}
-	snap := node.WithFiles(nodePlan.Assessment.Before.Snapshot, changed)
-	if nodePlan.OtherRelease {
-		snap.Releases = nil // simulate the installed release, and not the one that the user has named
-	}
-	after, err := assess.Node(ctx, snap, assess.Options{Brief: true})
-	if err != nil {
-		return nil, Unsure
-	}
-	return after, outlookOf(after)
-}
-
-// riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on. after is
-// the assessment of the node with the planned files, and gives the reason; it may be nil.
-func riskyRestartError(after *assess.Result) error {
+// riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on.
+func (p *Plan) riskyRestartError() error {
 	refusal := "nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods"
-	if after != nil {
-		refusal += "\ncause: " + strings.Join(after.Main.Clauses, ", and ")
+	if p.Assessment != nil { // for named files, Impact gives the cause
+		refusal += "\ncause: " + strings.Join(p.after.Main.Clauses, ", and ")
 	}
-	return fmt.Errorf("%s\n%s\nto restart the kubelet anyway, add --allow-loss", refusal, riskyRestartAdvice(after))
+	return fmt.Errorf("%s\n%s\nto restart the kubelet anyway, add --allow-loss", refusal, riskyRestartAdvice(p.after))
 }
 
 // riskyRestartAdvice tells the operator how to find out whether a restart is safe. after is the assessment of the node with the
@@ -188,8 +167,11 @@ func (j *Job) kubeletFailedToStart(err error) bool {
 // leavesProblem reports whether something remains for the operator to do after a job that has ended without an error.
 func (j *Job) leavesProblem() bool {
 	serviceCannotStart := j.Steps.Obstacle != nil && j.Plan.Scope != LastFix // an undo need not leave a working kubelet
-	fileStaysBroken := slices.ContainsFunc(j.Plan.Items, func(item Item) bool { return item.Left != "" })
 	// Unlogged has the backups that an undo does not restore, because the log of fixes does not list them.
 	backupNotRestored := len(j.Plan.Unlogged) > 0
-	return serviceCannotStart || fileStaysBroken || backupNotRestored
+	return serviceCannotStart || j.Plan.leavesFileBroken() || backupNotRestored
+}
+
+func (p *Plan) leavesFileBroken() bool {
+	return slices.ContainsFunc(p.Items, func(item Item) bool { return item.Left != "" })
 }

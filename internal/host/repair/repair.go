@@ -67,11 +67,16 @@ type Steps struct {
 	Dependents []string
 	// Resume is set if an earlier run stopped the kubelet and did not get it running again.
 	Resume bool
+	// StartIsHeld is set in place of Start for an undo whose start has risks that the user has not accepted.
+	StartIsHeld bool
 	// Down is set if the service remains stopped, because an operator stopped it or because of Obstacle.
 	Down bool
 	// Obstacle is set if the service is already down and cannot be started, for example because it is masked.
 	Obstacle *Obstacle
 }
+
+// owesStart reports whether the kubelet is meant to run after the job, or as soon as that is safe.
+func (s Steps) owesStart() bool { return s.Start || s.StartIsHeld }
 
 // Applied records how far a job has got.
 type Applied struct {
@@ -85,19 +90,29 @@ type Applied struct {
 var ErrChanged = errors.New("the node has changed since the plan was made, so nothing was written\nrun ckpt fix again")
 
 // Needed reports whether a prepared job has anything to do.
-func (j *Job) Needed() bool { return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.Start) }
+func (j *Job) Needed() bool {
+	return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.owesStart())
+}
 
 // Recheck plans again, and returns ErrChanged if the result is no longer the plan that was shown. The node may have
-// changed while ckpt waited for confirmation. Recheck does nothing unless the plan is for the whole node and not refused.
+// changed while ckpt waited for confirmation. Recheck does nothing if the plan is refused, or is not for a node.
 func (j *Job) Recheck(ctx context.Context) error {
-	if j.Plan.Scope != WholeNode || j.Plan.Refused() {
+	if !j.Plan.onNode || j.Plan.Refused() {
 		return nil
 	}
-	now, err := j.Replan(ctx)
+	now, err := j.planAgain(ctx)
 	if err == nil && !j.Plan.isConfirmedBy(now) {
 		return ErrChanged
 	}
 	return err
+}
+
+// planAgain reads the node again, and makes a plan of the same scope.
+func (j *Job) planAgain(ctx context.Context) (Plan, error) {
+	if j.Plan.again != nil {
+		return j.Plan.again(ctx)
+	}
+	return j.Replan(ctx)
 }
 
 // HoldSignals keeps signals from ending the process until release is called.
@@ -144,7 +159,11 @@ func (j *Job) Apply(ctx context.Context) error {
 			return err
 		}
 	}
-	return j.runSteps(ctx)
+	err = j.runSteps(ctx)
+	if j.Steps.owesStart() {
+		j.endPendingUndo()
+	}
+	return err
 }
 
 // runSteps stops the service, writes the files and starts the service, as far as j.Steps ask for each.
@@ -153,7 +172,7 @@ func (j *Job) Apply(ctx context.Context) error {
 // tries the start even if the stop or the write has failed. The start is skipped if the kubelet still runs after a failed stop.
 func (j *Job) runSteps(ctx context.Context) error {
 	// The pending file tells the next run of ckpt fix to start the kubelet, in case this process is killed.
-	if j.Steps.Start {
+	if j.Steps.owesStart() {
 		if err := j.writePending(); err != nil {
 			return err
 		}
@@ -182,7 +201,7 @@ func (j *Job) runSteps(ctx context.Context) error {
 	}
 	// A conversion for another release plans no start. If it has failed, the installed kubelet must run again all the same.
 	failedAfterStop := j.Steps.Stop && writeErr != nil
-	if j.Steps.Start || failedAfterStop {
+	if j.Steps.owesStart() || failedAfterStop {
 		return errors.Join(writeErr, j.startService(ctx))
 	}
 	return writeErr
@@ -233,7 +252,7 @@ func (j *Job) writeFiles(ctx context.Context) error {
 	if err := replace(j.openDir(), j.Plan.Files); err != nil {
 		// A failed write may have replaced some files, so the plan no longer tells whether a start would harm pods. With Harm
 		// set, the kubelet is started only if a new check of the node finds that safe.
-		j.Plan.Harm = errUnchecked
+		j.Plan.Harm = unchecked
 		return err
 	}
 	j.Applied.Written = true
@@ -278,7 +297,7 @@ func (j *Job) checkServiceIsDown(ctx context.Context) error {
 // The new plan may differ from the one that the user agreed to. It is still accepted if it is harmless and for the same directory,
 // and j.Applied.Replanned is then set. Otherwise refreshPlan returns ErrChanged.
 func (j *Job) refreshPlan(ctx context.Context) error {
-	newPlan, err := j.replanGuarded(ctx)
+	newPlan, err := j.replanGuarded(ctx, j.planAgain)
 	if err != nil {
 		return fmt.Errorf("%w\nnothing was written", err)
 	}
@@ -292,6 +311,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 		return ErrChanged
 	}
 	j.Applied.Replanned = !j.Plan.isConfirmedBy(newPlan)
+	newPlan.Accepted = j.Plan.Accepted
 	j.Plan = newPlan
 	return nil
 }
@@ -300,14 +320,14 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 // search for what damaged a file.
 const replanTimeout = time.Minute
 
-// replanGuarded makes a new plan with j.Replan. The kubelet may be stopped at that time, so it has to return whatever happens:
+// replanGuarded makes a new plan with replan. The kubelet may be stopped at that time, so it has to return whatever happens:
 // it ignores the cancellation of ctx, sets a time limit of its own, and turns a panic into an error.
-func (j *Job) replanGuarded(ctx context.Context) (p Plan, err error) {
+func (j *Job) replanGuarded(ctx context.Context, replan func(context.Context) (Plan, error)) (p Plan, err error) {
 	defer recoverTo(&err)
 	j.Progress("the node to be checked again") // tells the user what the job is waiting for
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replanTimeout)
 	defer cancel()
-	return j.Replan(ctx)
+	return replan(ctx)
 }
 
 // recoverTo, when deferred, stores a panic in *err as an error, so that a bug in ckpt does not keep a kubelet down.
@@ -315,57 +335,6 @@ func recoverTo(err *error) {
 	if bug := recover(); bug != nil {
 		*err = fmt.Errorf("internal error (this is a bug in ckpt): %v", bug)
 	}
-}
-
-// startService starts the kubelet and waits until it is up. It then deletes the file that would tell the next run of ckpt
-// fix to start the kubelet.
-//
-// The plan covers the start only if its files for the whole node were written. Otherwise startService first checks the node
-// again. If pods might lose something, it leaves the kubelet stopped and returns an error.
-func (j *Job) startService(ctx context.Context) (err error) {
-	filesWereAssessed := j.Applied.Written && j.Plan.Scope == WholeNode
-	var recovery []string
-	if !filesWereAssessed {
-		var harm error
-		recovery, harm = j.currentHarm(ctx)
-		if harm != nil {
-			return j.leftStoppedError(ctx, harm, recovery)
-		}
-	}
-	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
-	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
-		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or start the kubelet with: %s", err, j.StartCommand())
-	}
-	j.Applied.Seen, err = j.waitUntilUp(ctx)
-	if err == nil {
-		j.clearPending()
-	} else if len(recovery) > 0 {
-		return fmt.Errorf("%w\n%s", err, j.recoveryAdvice(recovery))
-	}
-	return err
-}
-
-// leftStoppedError says that the job does not start the kubelet because of harm to pods, and which steps bring it back.
-func (j *Job) leftStoppedError(ctx context.Context, harm error, recovery []string) error {
-	// The error must not say that the kubelet was left stopped if something else has started it meanwhile.
-	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
-		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
-	}
-	return fmt.Errorf("the kubelet was left stopped: %w\n%s", harm, j.recoveryAdvice(recovery))
-}
-
-// currentHarm plans again, and returns the new plan's Harm: what pods may lose if the kubelet starts with the files that are
-// now on disk. If planning fails, it falls back on the Harm of the job's own plan. nil means that the start is acceptable.
-// recovery are the steps that lead to a good start, if any are needed and known.
-func (j *Job) currentHarm(ctx context.Context) (recovery []string, harm error) {
-	newPlan, err := j.replanGuarded(ctx)
-	if err == nil {
-		return newPlan.recovery, newPlan.Harm
-	}
-	if j.Plan.Harm == nil {
-		return nil, nil // the failure to plan is not enough to keep the kubelet down
-	}
-	return nil, fmt.Errorf("%w (%v)", j.Plan.Harm, err)
 }
 
 // Backup returns the path of the backup that the job has made of the file at path, or "" if it has made none.
@@ -378,19 +347,13 @@ func (j *Job) Backup(path string) string {
 	return ""
 }
 
-// StartCommand returns the command with which an operator starts the service and its dependents, if the job leaves them
-// stopped.
-func (j *Job) StartCommand() string {
-	return Systemctl("start", append([]string{j.Service.Name()}, j.Steps.Dependents...)...)
-}
-
 // replace is a variable so that a test can fail between two files.
 var replace = (*rewrite.Dir).Replace
 
 // openDir returns the plan's directory as a rewrite.Dir, with the job's root and boot mode.
 func (j *Job) openDir() *rewrite.Dir {
 	dir := rewrite.Open(j.Plan.Dir)
-	dir.Root, dir.Boot = j.Root, j.Boot
+	dir.Root, dir.Boot, dir.OldLogDir = j.Root, j.Boot, j.Plan.oldLogDir
 	return dir
 }
 

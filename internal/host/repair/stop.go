@@ -64,12 +64,3 @@ func (j *Job) riskyStopError(now, stopped Plan) error {
 	return fmt.Errorf("%s\nto go on, although the kubelet may then not start without a loss, run %s, and then ckpt fix again",
 		text, Systemctl("stop", j.Service.Name()))
 }
-
-// recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.
-func (j *Job) recoveryAdvice(steps []string) string {
-	if len(steps) == 0 {
-		return "run ckpt verify and follow its advice, then start the kubelet with: " + j.StartCommand()
-	}
-	return "to bring the kubelet back, take these steps:\n  " + strings.Join(steps, "\n  ") +
-		"\nif the kubelet is then still down, start it with: " + j.StartCommand()
-}

@@ -119,7 +119,7 @@ func TestAllowedLossDoesNotRestartIntoACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	j := Job{Plan: plan, AllowLoss: true}
-	if err := j.checkRestartIsHarmless(t.Context()); !strings.Contains(fmt.Sprint(err), "this kubelet crashes") {
+	if err := j.checkStart(true /* kubeletWorks */); !strings.Contains(fmt.Sprint(err), "this kubelet crashes") {
 		t.Errorf("got %v, want a refusal that names the crash", err)
 	}
 }

@@ -30,8 +30,8 @@ func Write(ctx context.Context, root string, files []rewrite.File) (err error) {
 	}
 	plan := Plan{Files: files}
 	if isStateFile {
-		// With this scope, FindService recognizes the kubelet by its directory, even if the files do not exist yet.
-		plan.Scope, plan.Dir = WholeNode, kubeletDir
+		// FindService then recognizes the kubelet by its directory, even if the files do not exist yet.
+		plan.onNode, plan.Dir = true, kubeletDir
 	} else {
 		plan.Scope, plan.Dir = NamedFiles, filepath.Dir(files[0].Path)
 	}

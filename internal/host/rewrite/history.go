@@ -66,7 +66,7 @@ func backupsOf(name string, allBackups []string) (backups []string) {
 
 // logsReplacementOf reports whether any entry of the log has replaced a file that had this content.
 func logsReplacementOf(entries []Entry, content []byte) bool {
-	hash := contentHash(content)
+	hash := ContentHash(content)
 	for _, entry := range entries {
 		for _, change := range entry.Files {
 			if change.Was == hash {
@@ -84,7 +84,7 @@ func logsReplacementOf(entries []Entry, content []byte) bool {
 // the change was itself an undo, or if its backup is gone.
 func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File) {
 	entries, _ := d.readLog() // without a log, no change is known to be ckpt's
-	currentHash := contentHash(current)
+	currentHash := ContentHash(current)
 	for _, entry := range slices.Backward(entries) {
 		for _, change := range entry.Files {
 			if filepath.Join(d.Path, change.File) != path {
@@ -154,12 +154,7 @@ func (d *Dir) wasMade(change Change, later []Entry) bool {
 			}
 		}
 	}
-	path, err := resolveWithinRoot(d.Root, filepath.Join(d.Path, change.File))
-	if err != nil {
-		return true
-	}
-	current, _ := d.readFile(path) // planUndoOf reports the error if the file has a fix left to undo
-	return contentHash(current) != change.Was
+	return !d.HasContent(filepath.Join(d.Path, change.File), change.Was)
 }
 
 // removeUndone removes from fixes the change that undo has taken back. It also removes the later changes of that file, which
@@ -213,7 +208,7 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 	if missing && existedBefore {
 		return nil, fmt.Errorf("%q was deleted after ckpt fix wrote it, so nothing was undone", path)
 	}
-	currentHash := contentHash(current)
+	currentHash := ContentHash(current)
 	if currentHash == oldHash {
 		return nil, nil
 	}
@@ -243,9 +238,19 @@ func (d *Dir) readBackup(path, hash string) ([]byte, error) {
 		return nil, err
 	}
 	for _, name := range slices.Backward(backupsOf(filepath.Base(path), allBackups)) {
-		if blob, err := store.Read(name); err == nil && contentHash(blob) == hash {
+		if blob, err := store.Read(name); err == nil && ContentHash(blob) == hash {
 			return blob, nil
 		}
 	}
 	return nil, fmt.Errorf("the backup of %q no longer exists", path)
+}
+
+// HasContent reports whether the file at path has the content with this [ContentHash].
+func (d *Dir) HasContent(path, hash string) bool {
+	path, err := resolveWithinRoot(d.Root, path)
+	if err != nil {
+		return false
+	}
+	current, _ := d.readFile(path) // planUndoOf reports the error if the file has a fix left to undo
+	return ContentHash(current) == hash
 }

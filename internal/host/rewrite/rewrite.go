@@ -20,9 +20,6 @@ package rewrite
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -57,6 +54,8 @@ type File struct {
 	Why      string // what the change does, for the log
 	Basis    string // why the change is safe, for the log
 	Cost     *Cost  // the pods that may lose something by the change; nil if there are none
+	Resealed bool   // New keeps an edit by the user
+	LogDir   string // the directory of the file's log, if that is not the Dir which replaces the file
 	Backup   string // the path of the backup of Old, once the file is replaced
 	// Written is set once New is in place, or may be, and Restored if Old was then put back.
 	Written, Restored bool
@@ -68,48 +67,14 @@ type Cost struct {
 	Pods []string `json:"pods"`
 }
 
-// Entry is one line of the log ckpt-fix.log: the files that one run has changed.
-type Entry struct {
-	Time  time.Time `json:"time"`
-	Files []Change  `json:"files"`
-	Boot  bool      `json:"boot,omitempty"` // the run was ckpt fix --boot
-}
-
-// Change is the change of one file in the log. The old and new content are identified by their SHA-256.
-type Change struct {
-	File  string `json:"file"` // relative to the directory of the log
-	Why   string `json:"why"`
-	Basis string `json:"basis,omitempty"`
-	Was   string `json:"was"` // the hash of the old content; "" if the file did not exist
-	Is    string `json:"is"`  // the hash of the new content; "" if the file was deleted
-	Cost  *Cost  `json:"cost,omitempty"`
-}
-
-// CostOf returns what pods may lose because of the last change that ckpt fix made to the file with this name. log is the
-// content of ckpt-fix.log, and current is the content of the file now. The result is nil if pods lose nothing, if that change
-// was an undo, or if the file has changed since.
-func CostOf(log []byte, name string, current []byte) *Cost {
-	for _, entry := range slices.Backward(parseLog(log)) {
-		for _, change := range entry.Files {
-			if change.File != name {
-				continue
-			}
-			changedSince := change.Is != contentHash(current)
-			if changedSince || change.Why == reasonUndo {
-				return nil
-			}
-			return change.Cost
-		}
-	}
-	return nil
-}
-
 // Dir is a directory in which files are replaced, with backups and a log of the changes. It is a kubelet's directory,
 // or that of a file that the user has named.
 type Dir struct {
 	Path string
 	Root string // the root directory of its node, or "" for this machine
 	Boot bool   // marks changes in the log as made by ckpt fix --boot
+	// OldLogDir is where earlier releases may have kept a second log, such as device-plugins. It may be empty.
+	OldLogDir string
 
 	// store opens the store in dir. Files written there get the attributes of their originals in originalsDir.
 	store func(dir, originalsDir string) (*filestore.Store, error)
@@ -127,16 +92,9 @@ func Open(path string) *Dir {
 // Replace logs the change, and then replaces all files or, if that fails, none. It sets the Backup of each File, and
 // finally reads the files back to check that nothing else has written them.
 func (d *Dir) Replace(files []File) error {
-	entry, err := d.newEntry(files)
-	if err != nil {
-		return err
-	}
-	oldLog, err := d.readLog()
-	if err != nil {
-		return err
-	}
 	// The log is written first, so that a crash cannot leave an unlogged change.
-	if err := d.writeLog(slices.Concat(oldLog, []Entry{entry})); err != nil {
+	unlog, err := d.logChanges(files)
+	if err != nil {
 		return err
 	}
 	for i := range files {
@@ -151,7 +109,7 @@ func (d *Dir) Replace(files []File) error {
 		rollbackErr := d.rollBack(written)
 		// Once all files are put back, the entry is removed from the log. Otherwise it stays, so that the rest can be undone later.
 		if rollbackErr == nil {
-			_ = d.writeLog(oldLog) // if this fails, the extra entry does no harm
+			unlog()
 		}
 		return errors.Join(explainError(files[i].Path, err), rollbackErr)
 	}
@@ -165,25 +123,11 @@ func (d *Dir) checkWritten(files []File) error {
 		if err != nil && !errors.Is(err, filestore.ErrKeyNotFound) {
 			return err
 		}
-		if contentHash(current) != contentHash(f.New) { // unlike bytes.Equal, this tells a missing file from an empty one
+		if ContentHash(current) != ContentHash(f.New) { // unlike bytes.Equal, this tells a missing file from an empty one
 			return fmt.Errorf("%q changed right after ckpt wrote it, so another program is also writing this file", f.Path)
 		}
 	}
 	return nil
-}
-
-// newEntry returns the line of the log for a change of these files.
-func (d *Dir) newEntry(files []File) (Entry, error) {
-	entry := Entry{Time: time.Now().UTC().Truncate(time.Second), Boot: d.Boot}
-	for _, f := range files {
-		name, err := filepath.Rel(d.Path, f.Path)
-		if err != nil {
-			return Entry{}, err
-		}
-		change := Change{File: name, Why: f.Why, Basis: f.Basis, Was: contentHash(f.Old), Is: contentHash(f.New), Cost: f.Cost}
-		entry.Files = append(entry.Files, change)
-	}
-	return entry, nil
 }
 
 // replaceFile backs up one file and writes its new content, and sets f.Backup and f.Written. It fails if the file no longer contains
@@ -304,63 +248,6 @@ func (d *Dir) readFile(path string) ([]byte, error) {
 	}
 	blob, err := s.Read(filepath.Base(path))
 	return blob, explainError(path, err)
-}
-
-// readLog returns the entries of ckpt-fix.log, oldest first, without lines that cannot be decoded. A missing log has no entries.
-func (d *Dir) readLog() (all []Entry, err error) {
-	blob, err := d.readFile(filepath.Join(d.Path, Log))
-	if errors.Is(err, filestore.ErrKeyNotFound) {
-		return nil, nil
-	}
-	return parseLog(blob), err
-}
-
-// parseLog decodes the log's lines of JSON, and skips those that are invalid.
-func parseLog(log []byte) (all []Entry) {
-	for line := range bytes.Lines(log) {
-		var e Entry
-		if json.Unmarshal(line, &e) == nil {
-			all = append(all, e)
-		}
-	}
-	return all
-}
-
-// encodeLog returns the last maxEntries of the entries, as lines of JSON.
-func encodeLog(all []Entry) (text []byte, err error) {
-	for _, e := range all[max(0, len(all)-maxEntries):] {
-		line, err := json.Marshal(e)
-		if err != nil {
-			return nil, err
-		}
-		text = append(text, line...)
-		text = append(text, '\n')
-	}
-	return text, nil
-}
-
-// writeLog replaces ckpt-fix.log with these entries, or with the newest maxEntries of them.
-func (d *Dir) writeLog(all []Entry) error {
-	text, err := encodeLog(all)
-	if err != nil {
-		return err
-	}
-	path := filepath.Join(d.Path, Log)
-	s, err := d.store(d.Path, d.Path)
-	if err == nil {
-		err = s.Write(Log, text)
-	}
-	return explainError(path, err)
-}
-
-// contentHash returns the SHA-256 by which the log identifies a file's content. For nil, which stands for a missing
-// file, it returns "".
-func contentHash(blob []byte) string {
-	if blob == nil {
-		return ""
-	}
-	s := sha256.Sum256(blob)
-	return hex.EncodeToString(s[:])
 }
 
 // explainError turns an error in reading or writing the file at path into a message for the user. The message names the

@@ -225,7 +225,7 @@ func onlineEffect(cpus []int) func(*node.Snapshot) {
 func afterActions(s *Scenario, actions []Action) *Scenario {
 	// An action may keep the node from deleting a state file, so the copy starts with all files, and the deletions are decided
 	// again afterwards. The effects of actions change the map of files, so the copy needs its own.
-	snap := withFiles(s.beforeDeletion(), startup.Files{})
+	snap := withOnlyFiles(s.beforeDeletion(), startup.Files{})
 	maps.Copy(snap.Files, s.beforeDeletion().Files)
 	var edits []config.Edit
 	for _, a := range actions {

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -211,3 +212,13 @@ func isAdmissionUnknown(a *Answer) bool {
 
 // NamesOnlyNote says that a list of pods was too large for its specs to be kept.
 const NamesOnlyNote = "the list of pods is too large, so only the pods' names were read; list fewer pods with --field-selector spec.nodeName=NODE"
+
+// NotesOnResealed warns of each change that overwrites a file which the user has resealed.
+func NotesOnResealed(snap *node.Snapshot, changes []remedy.Change) (notes []string) {
+	for _, c := range changes {
+		if slices.Contains(snap.Resealed, c.File) {
+			notes = append(notes, "you have edited and resealed "+c.File+"; ckpt fix changes that file, and may undo your edit")
+		}
+	}
+	return notes
+}

@@ -39,6 +39,7 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	switch {
 	case p.Code == finding.EntryMissing.Code:
 		d.cause = whatPodsHave + " that " + p.File + " does not list"
+		d.note = ch.noteOnRejections(p)
 	case isDirectory:
 		d.cause = whatPodsHave + " that a new " + p.File + " would not list"
 	case ch.canRebuild(p): // ckpt fix can supply the entries, so the pods need not be named
@@ -47,6 +48,20 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 		d.cause = p.File + " is missing, and " + whatPodsHave
 	}
 	return d
+}
+
+// noteOnRejections names the pods that are certain to be rejected, if the problem p keeps them from being a problem of their own.
+func (ch unlistedPodsCheck) noteOnRejections(p problem.Problem) string {
+	var rejections []string
+	for _, loss := range ch.readmissionLosses() {
+		if makesRedundant(p, loss) && isOneOf(loss, finding.PodRejected) && !loss.Uncertain {
+			rejections = append(rejections, rejectionMessages(ch.Node, loss)...)
+		}
+	}
+	if rejections == nil {
+		return ""
+	}
+	return "without a repair, " + strings.Join(rejections, "; ")
 }
 
 // unlistedPodsHeadline says what the kubelet may do to the problem's pods. Pods that have not started yet are harmed in

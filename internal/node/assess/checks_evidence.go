@@ -228,18 +228,21 @@ func lacksSpec(p *inventory.Pod) bool {
 // the kubelet may reject a pod that has yet to start, but that harms no running pod. The start is safe if no evidence
 // is missing, and every problem or doubt is about the admission of pods that have yet to start.
 func (e evidence) sparesRunningPods() bool {
-	// A doubt without a UID may be about any pod, so it counts as one about a running pod.
-	runs := func(uid string) bool { return uid == "" || !e.pods().Pod(uid).IsPending() }
-	isRunningPod := func(h startup.Holder) bool { return runs(h.Pod) }
-	isAboutRunningPod := func(doubt admission.UnknownOutcome) bool { return runs(doubt.Pod) }
+	isRunningPod := func(h startup.Holder) bool { return !e.pods().Pod(h.Pod).IsPending() }
 	for _, p := range decisiveProblems(e.problems()) {
 		if !isReadmission(p) || slices.ContainsFunc(p.Pods, isRunningPod) {
 			return false
 		}
 	}
-	doubts := e.simulateAdmission().Unknown
 	hasGap := e.missingEvidence() != nil || e.evictionGap() != nil
-	return !hasGap && !slices.ContainsFunc(doubts, isAboutRunningPod)
+	return !hasGap && !e.doubtsRunningPods()
+}
+
+// doubtsRunningPods reports whether the admission of a running pod is unknown. A doubt without a UID may be about any pod.
+func (e evidence) doubtsRunningPods() bool {
+	return slices.ContainsFunc(e.simulateAdmission().Unknown, func(doubt admission.UnknownOutcome) bool {
+		return doubt.Pod == "" || !e.pods().Pod(doubt.Pod).IsPending()
+	})
 }
 
 // startEndangersPods reports whether the kubelet will start, and may then take CPUs, memory or devices from running

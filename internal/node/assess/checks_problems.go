@@ -174,3 +174,16 @@ func (o obstacle) mayChangeNode() bool {
 func (o obstacle) hasOneCorrection() bool {
 	return isConfigProblem(o.Problem) && len(o.candidates) == 1
 }
+
+// describeLoss says what a problem that does not stop the kubelet means for pods, and names them.
+func (ch checker) describeLoss(p problem.Problem) string {
+	described := ch.describe(p)
+	text := described.lossOnceStarted()
+	if p.File != "" && ch.Node.IsBroken(p.File) { // the problem's own words are only about the file
+		text += "; " + lossClause(ch.Node, p.File, p.Pods)
+	}
+	if len(p.Pods) > maxNamedPods {
+		text += "; this affects " + namedPods(ch.Node, p.Pods)
+	}
+	return text
+}

@@ -41,7 +41,7 @@ type Result struct {
 	Notes []string
 	// Unchanged are the simulated starts without the changes in Options.Settings.
 	Unchanged []startup.Result
-	// KeepEdit is the alternative advice for an operator who has edited a corrupt file on purpose. It may be empty.
+	// KeepEdit is the alternative advice for an operator who has edited a file on purpose. It may be empty.
 	KeepEdit string
 }
 
@@ -95,7 +95,7 @@ func evaluate(snap *node.Snapshot, o Options, find func(startup.Input) *remedy.P
 	if o.Strict || !o.Brief || len(r.Mismatches) > 0 {
 		r.buildReport(in, starts)
 	}
-	if r.Outcome == Bad && !o.Brief && len(o.Settings) == 0 {
+	if !o.Brief && len(o.Settings) == 0 {
 		r.noteReseal()
 	}
 	// With --strict, warnings make the outcome bad. It stays unknown if ckpt was denied access to a file that it needs.

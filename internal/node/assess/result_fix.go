@@ -83,14 +83,11 @@ func fullPlan(ctx context.Context, before *Result, o FixOptions) (remedy.Plan, e
 // good. [Fix.Readmission] describes those pods.
 func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	ch := before.mainChecker()
-	// ckpt fix has no --set, so ch.Planned means that the user has named a release. If the installed version is not known,
-	// that release is taken to be the installed one.
-	isForOtherRelease := ch.Planned && ch.Node.Kubelet.Version != ""
-	f := &Fix{Before: before, After: before, Plan: plan, Planned: isForOtherRelease}
+	f := &Fix{Before: before, After: before, Plan: plan, Planned: IsForOtherRelease(ch.Node)}
 	if len(plan.Changes) == 0 {
 		return f, nil
 	}
-	written := withFiles(ch.Node, plan.Input.Files)
+	written := withOnlyFiles(ch.Node, plan.Input.Files)
 	written.Accepted = acceptedLosses(written.Accepted, plan)
 	after, err := evaluate(written, before.Options, ch.Find)
 	if err != nil {

@@ -3,10 +3,12 @@ package assess
 import (
 	"bytes"
 	"path"
-	"strings"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -14,84 +16,99 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// EditRisk is a reason not to keep a deliberate edit of a node's state file.
-type EditRisk struct {
-	Cause string
-	Stops bool // the kubelet would not start; otherwise running pods may lose something
+// FaultOfEdit says why the kubelet does not start with a resealed file. ofFile is the result of [AtNextStart] for that file.
+func FaultOfEdit(ofFile *Result) string {
+	for _, p := range decisiveProblems(ofFile.Main.found) {
+		// The usual words for these causes blame the machine or the kubelet.
+		lacksCPUs := p.Cause == problem.CPUsLost || p.Cause == problem.CPUsNew || p.Cause == problem.HalfWritten
+		if lacksCPUs && len(p.CPUs) > 0 {
+			cpus := cpusPhrase(p.CPUs)
+			return "the kubelet will not start, because neither a pod nor the shared pool has " + cpus + "; add " + cpus + " to defaultCpuSet"
+		}
+	}
+	return "with the edit, " + InOneLine(ofFile)
 }
 
-// RiskOfEdit returns why an edit is not safe, or nil. resealed is the node with the resealed file, and o.File names that file.
-func RiskOfEdit(resealed *node.Snapshot, o Options) (*EditRisk, error) {
-	// While a kubelet runs, ckpt takes a mismatch with a new file for a pod that is still starting. That would hide the edit.
-	snap := node.WithKubeletStopped(resealed)
-	snap.Kubelet.Outage = node.NoOutage
-	ofFile, err := evaluate(snap, Options{File: o.File, Versions: o.Versions, Brief: true}, withoutRepair)
-	if err != nil {
-		return nil, err
-	}
-	if !ofFile.SparesRunningPods() {
-		return &EditRisk{Cause: "with the edit, " + InOneLine(ofFile), Stops: ofFile.Main.Stops}, nil
-	}
-	// Admission depends on all files together. If another fault stops the kubelet, admission is checked when that fault is repaired.
-	ofNode, err := evaluate(snap, Options{Versions: o.Versions, Brief: true}, withoutRepair)
-	if err != nil {
-		return nil, err
-	}
-	if !ofNode.Main.Stops && !ofNode.SparesRunningPods() {
-		return &EditRisk{Cause: "with the edit, " + InOneLine(ofNode)}, nil
-	}
-	if len(ofFile.Mismatches) > 0 {
-		return &EditRisk{Cause: "with the edit, " + ofFile.WithPodNames(ofFile.Mismatches[0].Finding.Message)}, nil
+// RisksOfEdit returns what running pods may lose by a resealed file, the worst risk first. ofFile and ofNode are the results
+// of [AtNextStart] for that file and for the whole node.
+func RisksOfEdit(ofFile, ofNode *Result) []Risk {
+	file, snap := ofFile.Options.File, ofFile.Snapshot
+	// If another fault stops the kubelet, admission is checked when that fault is repaired.
+	risks := filter(Risks(ofNode), func(r Risk) bool { return r.Kind == AtAdmission })
+	risks = append(risks, Risks(ofFile)...)
+	for _, m := range ofFile.Mismatches {
+		mismatch := Risk{Kind: LostAssignments, File: file, Pods: []string{m.Pod}, Text: ofFile.WithPodNames(m.Finding.Message)}
+		if !mismatch.isCoveredBy(risks) {
+			risks = append(risks, mismatch)
+		}
 	}
 	// The cgroups show neither devices nor claims, so nothing would reveal a missing entry.
-	kind := snap.Verdict(o.File).Kind
+	kind := snap.Verdict(file).Kind
 	if (kind == kubelet.Device || kind == kubelet.DRA) && snap.Running.HasRunningPods() {
-		return &EditRisk{Cause: "ckpt cannot check that the file still lists every running pod, and unlisted pods " + problem.Loss(o.File)}, nil
+		text := "ckpt cannot check that the file still lists every running pod, and unlisted pods " + problem.Loss(file)
+		risks = append(risks, Risk{Kind: LostAssignments, File: file, Text: text})
 	}
-	return nil, nil
+	return risks
 }
 
-// InOneLine returns the answer and its causes as a clause, such as "the kubelet will not start: …".
-func InOneLine(r *Result) string {
-	line := "the kubelet" + strings.TrimSuffix(r.Main.SentenceWithReasons, ".")
-	if len(r.Main.Causes) > 0 {
-		line += " (" + strings.Join(r.Main.Causes, "; ") + ")"
-	}
-	return line
-}
-
-func withoutRepair(startup.Input) *remedy.Plan { return nil }
-
-// noteReseal mentions ckpt fix --reseal for a corrupt file, if a new checksum alone would make the answer good. The
-// normal repair would discard a deliberate edit.
+// noteReseal mentions ckpt fix --reseal for the files with which it works. The normal repair would discard a deliberate edit,
+// and so would a kubelet that reads the file's other half.
 func (r *Result) noteReseal() {
+	var paths string
+	var isRisky bool
 	for _, f := range kubelet.Files() {
-		name := path.Base(f.Name)
-		blob, exists := r.Snapshot.Files[name]
-		if !exists || r.Snapshot.Verdict(name).State != kubelet.StateCorrupt {
-			continue
+		if risks, works := r.tryReseal(f); works {
+			paths += " " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
+			isRisky = isRisky || len(risks) > 0
 		}
-		file := remedy.NewSingleFile(blob, kubelet.Options{FileName: name}, edits.File{Kind: f.Kind})
-		if refusal := file.Reseal(true /* checkedOnNode */); refusal != nil {
-			continue
-		}
-		ch := r.mainChecker()
-		if plan := ch.fixPlan(); plan != nil && bytes.Equal(plan.Input.Files[name], file.New) {
-			continue // the normal repair has the same result
-		}
-		resealed := node.WithFiles(r.Snapshot, startup.Files{name: file.New})
-		after, err := evaluate(resealed, Options{File: r.Options.File, Versions: r.Options.Versions, Brief: true}, withoutRepair)
-		if err != nil || after.Outcome != Good {
-			continue
-		}
-		if risk, err := RiskOfEdit(resealed, Options{File: name, Versions: r.Options.Versions}); risk != nil || err != nil {
-			continue
-		}
-		args := " --reseal " + termtext.ShellPath(f.Path(r.Snapshot.RootDir))
-		if len(r.Snapshot.Releases) == 1 { // ckpt fix takes only one release
-			args += " --kubelet " + ch.command.versionAsked(r.Snapshot.Releases[0])
-		}
-		reseal := ch.command.fix(args, false /* needsNode */)
-		r.KeepEdit = reseal.where + remedy.ToKeepEdit + reseal.Run
 	}
+	if paths == "" {
+		return
+	}
+	intro, args := remedy.ToKeepEdit, " --reseal"+paths
+	if isRisky {
+		intro, args = "to keep your own edit, at a risk to running pods, run: ", " --reseal --allow-loss"+paths
+	}
+	command := r.mainChecker().command
+	if len(r.Snapshot.Releases) == 1 { // ckpt fix takes only one release
+		args += " --kubelet " + command.versionAsked(r.Snapshot.Releases[0])
+	}
+	reseal := command.fix(args, false /* needsNode */)
+	r.KeepEdit = reseal.where + intro + reseal.Run
+}
+
+// tryReseal reports whether ckpt fix --reseal keeps an edit of the file f that would otherwise be lost, and at which risks.
+func (r *Result) tryReseal(f kubelet.File) (risks []Risk, works bool) {
+	name := path.Base(f.Name)
+	if !r.Options.asksAboutFile(name) || !r.mayBeEdited(name) {
+		return nil, false
+	}
+	file := remedy.NewSingleFile(r.Snapshot.Files[name], kubelet.Options{FileName: name}, edits.File{Kind: f.Kind})
+	if refusal := file.Reseal(true /* checkedOnNode */); refusal != nil || file.Steps == nil {
+		return nil, false
+	}
+	if plan := r.mainChecker().fixPlan(); plan != nil && !plan.Lossy() && bytes.Equal(plan.Input.Files[name], file.New) {
+		return nil, false // the normal repair has the same result
+	}
+	resealed := node.WithFiles(r.Snapshot, startup.Files{name: file.New})
+	ofFile, err := AtNextStart(resealed, Options{File: name})
+	if err != nil || ofFile.Main.Stops || ofFile.Outcome == Unknown {
+		return nil, false
+	}
+	ofNode, err := AtNextStart(resealed, Options{})
+	if err != nil {
+		return nil, false
+	}
+	return RisksOfEdit(ofFile, ofNode), true
+}
+
+// mayBeEdited reports whether a state file has content that its checksums do not confirm. Some kubelets write files without a
+// checksum, so such a file counts only if it causes a problem.
+func (r *Result) mayBeEdited(name string) bool {
+	v := r.Snapshot.Verdict(name)
+	if _, exists := r.Snapshot.Files[name]; !exists || (v.Content != nil && format.AllMatch(v.Checksums)) {
+		return false
+	}
+	causesProblem := slices.ContainsFunc(r.Main.Problems, func(p Problem) bool { return p.File == name })
+	return causesProblem || v.State == kubelet.StateCorrupt || finding.First(v.Findings, finding.HalvesDiffer) != nil
 }

@@ -96,8 +96,8 @@ func (s *Scenario) derived(snap *node.Snapshot) *Scenario {
 	return &changed
 }
 
-// withFiles returns a shallow copy of the node n in which files replace the state files.
-func withFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
+// withOnlyFiles returns a shallow copy of the node n in which files replace the state files.
+func withOnlyFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	snap := *n
 	snap.Files = files
 	return &snap
@@ -135,7 +135,7 @@ func (s *Scenario) afterFix(plan *remedy.Plan) *Scenario {
 // those files before the kubelet starts, the start is simulated again without them. If that simulation is not possible,
 // the result keeps all the written files, and the start that plan predicts.
 func (s *Scenario) withFilesOf(plan *remedy.Plan) *Scenario {
-	written := s.derived(withFiles(s.Node, plan.Input.Files))
+	written := s.derived(withOnlyFiles(s.Node, plan.Input.Files))
 	written.Start = plan.After
 	atStart := withoutDeletedFiles(written.Node)
 	if deletesSome := len(atStart.Files) < len(written.Node.Files); deletesSome {
@@ -160,7 +160,7 @@ func (s *Scenario) afterRestore() *Scenario {
 	if maps.EqualFunc(restored, fixed, bytes.Equal) { // ckpt fix does nothing else, so its simulation can be reused
 		return s.afterFix(plan)
 	}
-	return s.derived(withFiles(s.Node, restored)).simulateStart()
+	return s.derived(withOnlyFiles(s.Node, restored)).simulateStart()
 }
 
 // simulateStart sets s.Start for a scenario that was just derived, and returns s. It returns nil if the start cannot be

@@ -1,0 +1,151 @@
+package command
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host/repair"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const namedCPUFile = "/var/lib/kubelet/" + fakenode.CPUFile
+
+// serviceNode writes a node with running pods to the directory host, and gives it a unit in this state.
+func serviceNode(t *testing.T, state string, change func(*fakenode.Node)) {
+	n := newFakeNode(t)
+	n.StartContainers()
+	change(n)
+	t.Chdir(t.TempDir())
+	n.Write("host")
+	fakeUnit(t, state)
+	settleTime := repair.ActiveSettleTime
+	repair.ActiveSettleTime = 0
+	t.Cleanup(func() { repair.ActiveSettleTime = settleTime })
+}
+
+// wantVerbs checks what systemctl was told since the last call, such as "stop start".
+func wantVerbs(t *testing.T, want string) {
+	t.Helper()
+	log, _ := os.ReadFile("log") // missing if systemctl was told nothing
+	if got := strings.Join(regexp.MustCompile(`(?m)^\w+`).FindAllString(string(log), -1), " "); got != want {
+		t.Errorf("systemctl was told %q, want %q", got, want)
+	}
+	setContent(t, "log", "")
+}
+
+// editOutPod removes a running pod from the CPU file by hand.
+func editOutPod(n *fakenode.Node) {
+	n.EditCPUState(func(s *kubelet.CPUState) {
+		for _, cpus := range s.Entries[fakenode.UPFPod] {
+			s.DefaultCPUSet = cpulist.Set(s.DefaultCPUSet + "," + cpus).String()
+		}
+		delete(s.Entries, fakenode.UPFPod)
+	})
+	n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":1`))
+}
+
+func TestAcceptedRiskOfEditDoesNotEndTheRepair(t *testing.T) {
+	serviceNode(t, "active running", editOutPod)
+	const reseal = "fix --yes --root host --reseal " + namedCPUFile
+	says(t, "verify --root host", exitBad, "at a risk to running pods", "--reseal --allow-loss")
+	says(t, reseal, exitBad, "impact", "prod/upf-0", "--allow-loss")
+	says(t, reseal+" -o json", exitBad, `"left": "left as it is`, "prod/upf-0")
+	wantVerbs(t, "")
+	says(t, reseal+" --allow-loss", exitGood, "impact", "prod/upf-0", "restarted the kubelet")
+	wantVerbs(t, "stop start")
+	says(t, "verify --root host", exitBad, "may undo your edit")
+	says(t, "fix --dry-run --root host", exitBad, "may undo your edit")
+}
+
+func TestNamedFixAsksAboutOtherFilesBeforeTheStop(t *testing.T) {
+	for _, state := range []string{"active running", "activating auto-restart"} {
+		t.Run(state, func(t *testing.T) {
+			serviceNode(t, state, func(n *fakenode.Node) {
+				fakenode.EditCPUNumber(n)
+				n.Files[fakenode.DeviceFile] = []byte{}
+			})
+			const fix = "fix --yes --root host " + namedCPUFile
+			says(t, fix, exitBad, "impact", "devices", "add --allow-loss")
+			wantVerbs(t, "")
+			says(t, fix+" --allow-loss", exitGood, "impact")
+			wantVerbs(t, "stop start")
+		})
+	}
+}
+
+func TestNamedFixWritesNothingAfterNewRisk(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "sidecar", "sidecaz") })
+	before := contentOf(t, dir+fakenode.CPUFile)
+	putScript(t, "on-stop", ": >"+dir+fakenode.DeviceFile)
+	says(t, "fix --yes --allow-loss --root host "+namedCPUFile, exitUndecided, "the node has changed")
+	if contentOf(t, dir+fakenode.CPUFile) != before {
+		t.Error("the file was written, although a new risk has appeared")
+	}
+}
+
+func TestRiskyUndoSaysSoFirst(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { delete(n.Files, fakenode.CPUFile) })
+	says(t, "fix --yes --root host", exitGood)
+	wantVerbs(t, "stop start")
+	says(t, "fix --undo --root host", exitBad, "impact", "the kubelet stays stopped")
+	says(t, "fix --undo --yes --allow-loss --root host", exitGood, "impact")
+	wantVerbs(t, "stop start")
+}
+
+func TestNodeHasOneHistory(t *testing.T) {
+	const device, log = dir + fakenode.DeviceFile, dir + rewrite.Log
+	for _, how := range []string{"by name", "through a link", "by an earlier release"} {
+		t.Run(how, func(t *testing.T) {
+			serviceNode(t, "inactive dead", fakenode.EditCPUNumber)
+			says(t, "fix --yes --root host", exitGood)
+			firstEntry, damaged := contentOf(t, log), contentOf(t, device)+"\x00"
+			setContent(t, device, damaged)
+			name := strings.TrimPrefix(device, "host")
+			if how == "through a link" {
+				if err := os.Symlink(name, "host/link"); err != nil {
+					t.Fatal(err)
+				}
+				name = "/link"
+			}
+			says(t, "fix --yes --root host "+name, exitGood)
+			if how == "by an earlier release" { // which kept the log beside the file
+				entry := strings.TrimPrefix(contentOf(t, log), firstEntry)
+				setContent(t, dir+"device-plugins/"+rewrite.Log, strings.Replace(entry, "device-plugins/", "", 1))
+				setContent(t, log, firstEntry)
+			}
+			const undo = "fix --undo --yes --root host"
+			says(t, undo, exitGood, "restored kubelet_internal_checkpoint.")
+			says(t, undo, exitGood, "restored cpu_manager_state.")
+			says(t, undo, exitGood, "nothing to undo")
+			if contentOf(t, device) != damaged {
+				t.Error("the device file is not as it was before its fix")
+			}
+		})
+	}
+}
+
+func TestEachDirectoryHasItsLog(t *testing.T) {
+	a := editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,10,13")
+	b := editedCopy(t, "cpu/1.29/static-3pods", "8,10,12", "8,10,13")
+	says(t, "fix --yes "+a+" "+b, exitGood)
+	says(t, "fix --yes --undo "+b, exitGood, "restored")
+	says(t, "verify "+b, exitBad)
+	says(t, "verify "+a, exitGood)
+}
+
+func TestRefusedEditNamesTheLostCPUs(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) {
+		n.EditCPUState(func(s *kubelet.CPUState) { delete(s.Entries, fakenode.DPDKPod) })
+		editOutPod(n)
+	})
+	code, out, _ := run(0, nil, "fix", "--yes", "--reseal", "--allow-loss", "--root", "host", namedCPUFile)
+	if code != exitBad || !strings.Contains(out, "to defaultCpuSet") || strings.Contains(out, "missing") || strings.Contains(out, "killed") {
+		t.Errorf("code %d, want a refusal that blames only the edit: %s", code, out)
+	}
+	wantVerbs(t, "")
+}

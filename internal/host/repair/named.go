@@ -1,0 +1,205 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// NamedFile is a file that the user has named, with the change that its judgement has chosen. Change.File is that name.
+type NamedFile struct {
+	remedy.Change
+	Foreign   bool // the file is not a state file of the kubelet
+	NeedsNode bool // the file has no node, so some of the flags could not be checked
+
+	onNode string // the path by which a kubelet knows the file, if one does
+}
+
+// Request says how to read the nodes of named files, and what the user allows.
+type Request struct {
+	Where     host.Options
+	AllowLoss bool
+	// Flags returns the flags with which a suggested command finds the node at root.
+	Flags func(root string) string
+}
+
+// ForFiles plans the changes of named files, and writes nothing. The files of each node are assessed together on that node.
+// A job controls only this machine's kubelet, so its node supplies the forecast if there are several. files must not be empty.
+func ForFiles(ctx context.Context, r Request, files []NamedFile) (Plan, error) {
+	var owners []owner
+	filesOf := map[owner][]NamedFile{}
+	for _, f := range files {
+		o, onNode, err := ownerOf(r.Where, f.File)
+		if err != nil {
+			return Plan{}, err
+		}
+		f.onNode = onNode
+		owners = collections.AppendUnique(owners, o)
+		filesOf[o] = append(filesOf[o], f)
+	}
+	if i := slices.IndexFunc(owners, func(o owner) bool { return o.local }); i > 0 {
+		owners[0], owners[i] = owners[i], owners[0]
+	}
+	plan, err := r.planFor(ctx, owners[0], filesOf[owners[0]])
+	if err != nil {
+		return Plan{}, err
+	}
+	for _, o := range owners[1:] {
+		other, err := r.planFor(ctx, o, filesOf[o])
+		if err != nil {
+			return Plan{}, err
+		}
+		plan.merge(other)
+	}
+	plan.again = func(ctx context.Context) (Plan, error) { return ForFiles(ctx, r, files) }
+	return plan, nil
+}
+
+// merge adds the files of another owner to the plan.
+func (p *Plan) merge(other Plan) {
+	if len(p.Files) == 0 && len(other.Files) > 0 { // a kubelet whose files do not change must not be restarted
+		*p, other = other, *p
+	}
+	p.Files = append(p.Files, other.Files...)
+	p.Items = append(p.Items, other.Items...)
+	p.Notes = append(p.Notes, other.Notes...)
+	p.fileRisks = append(p.fileRisks, other.fileRisks...)
+	p.Refusal = cmp.Or(p.Refusal, other.Refusal)
+	p.FilesOutcome = assess.Worse(p.FilesOutcome, other.FilesOutcome)
+}
+
+// planFor plans the changes of files that have the same owner.
+func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan, error) {
+	plan := Plan{Scope: NamedFiles, Dir: o.dir, Outlook: Unsure, Risks: unchecked, Harm: unchecked}
+	if o.isNode {
+		plan.onNode, plan.oldLogDir = true, oldLogDir(o.root, deviceFile)
+		if err := r.assessOnNode(ctx, &plan, o.root, files); err != nil {
+			return Plan{}, err
+		}
+	}
+	for _, f := range files {
+		if f.NeedsNode {
+			plan.FilesOutcome = assess.Worse(plan.FilesOutcome, assess.Unknown)
+		}
+		if f.Steps != nil {
+			if err := plan.addChange(r.Where.Root, f.File, f.Change); err != nil {
+				return Plan{}, err
+			}
+			continue
+		}
+		item := Item{Change: f.Change, Foreign: f.Foreign}
+		if refusal := remedy.RefusalOf(f.Change); refusal != nil {
+			item.Left = strings.TrimSuffix(refusal.Condition+": "+refusal.Cause, ": ")
+		}
+		plan.Items = append(plan.Items, item)
+	}
+	if len(plan.Files) == 0 {
+		plan.Harm = plan.Risks
+	}
+	return plan, nil
+}
+
+// assessOnNode gives the plan its forecast, risks and outcome. It replaces a file's change by a refusal if the file stays bad
+// without any step, or if a resealed edit would stop the kubelet.
+func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, files []NamedFile) error {
+	snap, err := r.readNode(ctx, root)
+	if err != nil {
+		return err
+	}
+	fixNode := "to repair the whole node, run: sudo ckpt fix" + r.Flags(root)
+	if len(r.Where.Versions) > 0 {
+		fixNode += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
+	}
+	var ofEdits []*assess.Result
+	for i := range files {
+		f := &files[i]
+		if remedy.RefusalOf(f.Change) != nil || !assess.Covers(snap, f.onNode) {
+			continue
+		}
+		ofFile, err := assess.AtNextStart(withChanges(snap, files), r.question(root, path.Base(f.onNode)))
+		if err != nil {
+			return err
+		}
+		onlyHarmsPods := ofFile.Outcome == assess.Bad && !ofFile.Main.Stops && !assess.MayCrash(ofFile)
+		isUsersChoice := f.Steps != nil || slices.Contains(snap.Resealed, path.Base(f.onNode))
+		isAcceptedLoss := r.AllowLoss && onlyHarmsPods && isUsersChoice
+		switch {
+		case reseals(f.Change) && ofFile.Main.Stops:
+			refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
+			refusal.Alternative = "if the edit is not the cause, undo it first; " + fixNode
+			f.refuse(refusal)
+		case reseals(f.Change):
+			ofEdits = append(ofEdits, ofFile)
+		case isAcceptedLoss:
+			plan.fileRisks = append(plan.fileRisks, assess.Risks(ofFile)...)
+		case ofFile.Outcome == assess.Bad && f.Steps == nil:
+			f.refuse(&remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{fixNode}})
+			plan.Notes = append(plan.Notes, assess.NotesOnResealed(snap, []remedy.Change{{File: path.Base(f.onNode)}})...)
+		case ofFile.Outcome == assess.Bad:
+			plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+fixNode)
+		case ofFile.Outcome == assess.Unknown:
+			plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
+		}
+		if ofFile.Outcome == assess.Good && f.Steps != nil {
+			plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet
+		}
+		if !isAcceptedLoss {
+			plan.FilesOutcome = assess.Worse(plan.FilesOutcome, ofFile.Outcome)
+		}
+	}
+	ofNode, err := assess.AtNextStart(withChanges(snap, files), r.question(root, "" /* file */))
+	if err != nil {
+		return err
+	}
+	plan.setForecast(ofNode)
+	for _, ofFile := range ofEdits {
+		plan.fileRisks = append(plan.fileRisks, assess.RisksOfEdit(ofFile, ofNode)...)
+	}
+	plan.Risks = append(plan.Risks, plan.fileRisks...)
+	if len(plan.fileRisks) > 0 && !r.AllowLoss {
+		plan.Refusal = Loss
+	}
+	return nil
+}
+
+func (r Request) readNode(ctx context.Context, root string) (*node.Snapshot, error) {
+	where := r.Where
+	where.Root = root
+	return host.Read(ctx, where)
+}
+
+// question returns the options for assessing one file of the node at root, or the whole node if file is "".
+func (r Request) question(root, file string) assess.Options {
+	return assess.Options{File: file, Flags: r.Flags(root), PodList: r.Where.Pods, Versions: r.Where.Versions}
+}
+
+// withChanges returns the node as if the changes of its files had been written.
+func withChanges(snap *node.Snapshot, files []NamedFile) *node.Snapshot {
+	changed := startup.Files{}
+	for _, f := range files {
+		if f.Steps != nil {
+			changed[path.Base(f.onNode)] = f.New
+		}
+	}
+	return node.WithFiles(snap, changed)
+}
+
+func (f *NamedFile) refuse(refusal *remedy.Refusal) {
+	name := f.File
+	f.Change = remedy.Refused(refusal)
+	f.File = name
+}
+
+func reseals(c remedy.Change) bool {
+	return slices.ContainsFunc(c.Steps, func(s remedy.Step) bool { return s.Does == remedy.Reseal })
+}

@@ -1,0 +1,107 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// startService starts the kubelet and waits until it is up. It then deletes the file that would tell the next run of ckpt
+// fix to start the kubelet.
+//
+// Once a plan's files are written, the start that it lists needs no further check. In any other case, startService first checks
+// the node again. If it finds a new risk, it leaves the kubelet stopped and returns an error.
+func (j *Job) startService(ctx context.Context) (err error) {
+	isAsPlanned := j.Applied.Written && j.Steps.Start
+	var recovery []string
+	if !isAsPlanned {
+		var harm error
+		recovery, harm = j.findNewRisks(ctx)
+		if harm == nil && j.Steps.StartIsHeld && j.Applied.Written {
+			harm = riskError(j.Plan.Risks) // the plan has said that the kubelet stays stopped
+		}
+		if harm != nil {
+			return j.leftStoppedError(ctx, harm, recovery)
+		}
+	}
+	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
+	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
+		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or start the kubelet with: %s", err, j.StartCommand())
+	}
+	j.Applied.Seen, err = j.waitUntilUp(ctx)
+	if err == nil {
+		j.clearPending()
+		return nil
+	}
+	if isAsPlanned && j.Plan.Outlook == WillFail {
+		recovery, _ = j.findNewRisks(ctx)
+	}
+	if len(recovery) > 0 {
+		return fmt.Errorf("%w\n%s", err, j.recoveryAdvice(recovery))
+	}
+	return err
+}
+
+// leftStoppedError says that the job does not start the kubelet because of harm to pods, and which steps bring it back.
+func (j *Job) leftStoppedError(ctx context.Context, harm error, recovery []string) error {
+	// The error must not say that the kubelet was left stopped if something else has started it meanwhile.
+	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
+		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
+	}
+	return fmt.Errorf("the kubelet was left stopped: %w\n%s", harm, j.recoveryAdvice(recovery))
+}
+
+// findNewRisks checks the node again. harm names the risks of a start with the files that are now on disk, apart from the accepted
+// ones. If the check fails, it falls back on the job's own plan. recovery are the steps that lead to a good start, if any are known.
+func (j *Job) findNewRisks(ctx context.Context) (recovery []string, harm error) {
+	newPlan, err := j.replanGuarded(ctx, j.Replan)
+	if err == nil {
+		return newPlan.recovery, riskError(assess.NewRisks(newPlan.Harm, j.Plan.Accepted))
+	}
+	if harm := riskError(assess.NewRisks(j.Plan.Harm, j.Plan.Accepted)); harm != nil {
+		return nil, fmt.Errorf("%w (%v)", harm, err)
+	}
+	return nil, nil // the failure to plan is not enough to keep the kubelet down
+}
+
+// riskError returns an error that describes the risks, or nil if there are none.
+func riskError(risks []assess.Risk) error {
+	if len(risks) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(assess.RiskTexts(risks), "; "))
+}
+
+// Impact describes the risks of a prepared job for named files or an undo. The report on a whole node has its own account of them.
+func (j *Job) Impact() []string {
+	p := &j.Plan
+	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || (p.Scope == LastFix && len(p.Files) > 0 && p.Live)
+	switch {
+	case p.Scope == WholeNode:
+		return nil
+	case !concernsStart:
+		return assess.RiskTexts(p.fileRisks)
+	case p.Outlook == WillFail:
+		return append([]string{assess.InOneLine(p.after)}, assess.RiskTexts(p.fileRisks)...)
+	}
+	return assess.RiskTexts(slices.Concat(p.Risks, p.fileRisks))
+}
+
+// recoveryAdvice tells the operator how to bring back a kubelet that the job leaves down. steps may be empty.
+func (j *Job) recoveryAdvice(steps []string) string {
+	if len(steps) == 0 {
+		return "run ckpt verify and follow its advice, then start the kubelet with: " + j.StartCommand()
+	}
+	return "to bring the kubelet back, take these steps:\n  " + strings.Join(steps, "\n  ") +
+		"\nif the kubelet is then still down, start it with: " + j.StartCommand()
+}
+
+// StartCommand returns the command with which an operator starts the service and its dependents, if the job leaves them
+// stopped.
+func (j *Job) StartCommand() string {
+	return Systemctl("start", append([]string{j.Service.Name()}, j.Steps.Dependents...)...)
+}

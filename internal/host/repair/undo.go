@@ -1,0 +1,93 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/host"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// Undo returns a plan that takes back the last fix on the node of the request. If name is not "", it takes back only the last
+// fix of that file. If the log has nothing to undo, the plan's Unlogged lists the backups that the log does not know.
+func Undo(ctx context.Context, r Request, name string) (Plan, error) {
+	o, onlyPath, err := r.ownerToUndo(name)
+	if err != nil {
+		return Plan{}, err
+	}
+	plan := Plan{Scope: LastFix, Dir: o.dir, onNode: o.isNode, Outlook: Unsure, Risks: unchecked, Harm: unchecked}
+	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) {
+		return plan, nil // without the directory, there is nothing to undo
+	}
+	plan.oldLogDir = oldLogDir(r.Where.Root, cmp.Or(name, deviceFile))
+	dir := rewrite.Open(plan.Dir)
+	dir.Root, dir.OldLogDir = r.Where.Root, plan.oldLogDir
+	// If an undo was killed after its writes, the same command must start the kubelet, and not take back another fix.
+	if !readPending(rewrite.Kubelet{Root: dir.Root, Dir: dir.Path}).isWrittenUndo(dir) {
+		plan.Files, err = dir.PlanUndo(onlyPath)
+		if err == nil && len(plan.Files) == 0 {
+			plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
+		}
+		if err != nil {
+			return Plan{}, err
+		}
+	}
+	for _, f := range plan.Files {
+		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
+	}
+	if o.isNode {
+		plan = r.withUndoForecast(ctx, plan, o.root)
+	}
+	return plan, nil
+}
+
+// ownerToUndo returns the owner of the named file, and the path at which this process reaches that file. Without a name, it
+// returns the node of the request.
+func (r Request) ownerToUndo(name string) (o owner, path string, err error) {
+	root := r.Where.Root
+	if name == "" {
+		dir, err := resolvePath(root, host.ReadLayout(r.Where).Dir)
+		return owner{dir: dir, isNode: true, root: root}, "", err
+	}
+	o, _, err = ownerOf(r.Where, name)
+	if err != nil {
+		return o, "", err
+	}
+	path, err = resolvePath(root, name)
+	return o, path, err
+}
+
+// withUndoForecast adds to a plan what the installed kubelet will do with the restored files. An undo must work on a node that
+// cannot be assessed, so the start then stays unchecked.
+func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string) Plan {
+	plan := chosen
+	plan.again = func(ctx context.Context) (Plan, error) { return r.withUndoForecast(ctx, chosen, root), nil }
+	snap, err := r.readNode(ctx, root)
+	if err != nil {
+		return plan
+	}
+	if assess.IsForOtherRelease(snap) {
+		snap.Releases = nil
+	}
+	restored := startup.Files{}
+	for _, stateFile := range kubelet.Files() {
+		path, _ := resolvePath(root, stateFile.Path(snap.RootDir)) // no planned file has a path that cannot be resolved
+		for _, f := range plan.Files {
+			if f.Path == path {
+				restored[filepath.Base(stateFile.Name)] = f.New
+			}
+		}
+	}
+	if after, err := assess.AtNextStart(node.WithFiles(snap, restored), r.question(root, "" /* file */)); err == nil {
+		plan.setForecast(after)
+	}
+	return plan
+}

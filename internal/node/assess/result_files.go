@@ -1,0 +1,50 @@
+package assess
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// AtNextStart assesses a node whose files are already chosen, so it does not search for a repair.
+//
+// It takes the kubelet to be stopped. While a kubelet runs, ckpt excuses a mismatch between a file and a container as a pod
+// that is still starting. That would hide the effect of an edit.
+func AtNextStart(snap *node.Snapshot, o Options) (*Result, error) {
+	stopped := node.WithKubeletStopped(snap)
+	stopped.Kubelet.Outage = node.NoOutage
+	o.Brief = true
+	withoutRepair := func(startup.Input) *remedy.Plan { return nil }
+	return evaluate(stopped, o, withoutRepair)
+}
+
+// IsForOtherRelease reports whether the user has named another release than the installed one. If the installed version is
+// not known, the named release is taken to be the installed one.
+func IsForOtherRelease(snap *node.Snapshot) bool {
+	isOther := func(release string) bool { return isOtherRelease(snap, release) }
+	return snap.Kubelet.Version != "" && slices.ContainsFunc(snap.Releases, isOther)
+}
+
+// InOneLine returns the answer and its causes as a clause, such as "the kubelet will not start: …". It leaves out the
+// problems that would show only after a repair.
+func InOneLine(r *Result) string {
+	if r.Outcome != Bad {
+		return "the kubelet" + strings.TrimSuffix(r.Main.SentenceWithReasons, ".")
+	}
+	var clauses []string
+	for _, p := range decisiveProblems(r.Main.found) {
+		described := r.mainChecker().describe(p)
+		if p.Stops {
+			clauses = addOnce(clauses, described.Message())
+		} else if !r.Main.Stops {
+			clauses = addOnce(clauses, described.lossOnceStarted())
+		}
+	}
+	if r.Main.Stops {
+		return "the kubelet will not start: " + strings.Join(clauses, "; ")
+	}
+	return strings.Join(clauses, "; ")
+}
