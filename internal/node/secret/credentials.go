@@ -43,13 +43,16 @@ var (
 	credentialKey = lazyregexp.New(`(?i)` + credentialName + `$`)
 )
 
+// moduleDomain matches the usual domains of Go modules. Any name with a dot would also match a user such as first.last.
+const moduleDomain = `[a-z\d]\.(?:com|org|net|io|dev|in)`
+
 var (
 	// login matches a connection string without a scheme, up to the start of its host: user:password@tcp(host)/db, or
 	// Oracle's user/password@host. The groups are the text before the password, the password, and the text after it.
 	login = lazyregexp.New(`(:|(?:^|[^\w./-])\w[\w.$#-]*/)([^\s"'\\]+)(@[\w.:-]*)`)
-	// revision matches an image's digest, or the end of a Go module's path with its version. The version must be complete,
-	// because a host's name may begin like one.
-	revision = lazyregexp.New(`@sha\d+:|/[\w.~!-]+@(?:latest|v\d+\.\d+\.\d+(?:-[\w.-]+)?)\.?(?:$|[^\w.@-])`)
+	// revision matches an image's digest, or a Go module's path with its version. The path must start with a domain, and the
+	// version must be complete, because a host's name may look like one.
+	revision = lazyregexp.New(`@sha\d+:|` + moduleDomain + `(?:/[\w.~!-]+)+@(?:latest|v\d+\.\d+\.\d+(?:-[\w.-]+)?)\.?(?:$|[^\w.@-])`)
 )
 
 // hasOnlyRevisions reports whether each @ in text belongs to an image or a Go module, whose names look like logins.

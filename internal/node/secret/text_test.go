@@ -29,7 +29,11 @@ func TestText(t *testing.T) {
 		"open :swordfish@cache and app:swordfish@/shop":                                                                          "open :********@cache and app:********@/shop",
 		"connect scott/swordfish@db:1521/shop":                                                                                   "connect scott/********@db:1521/shop",
 		"image shop/web:1.2@sha256:abc, k8s.io/utils@v0.1.0/a.go:12, /etc/systemd/getty@.service and root@node-a:~":              "",
-		"code 739201846655": "code ********",
+		"connect scott/swordfish@latest":                                                                                         "connect scott/********@latest",
+		"connect first.last/swordfish@v1.2.3":                                                                                    "connect first.last/********@v1.2.3",
+		"dial app:sword/fish@latest":                                                                                             "dial app:********@latest",
+		"go install example.com/shop/web@latest":                                                                                 "",
+		"code 739201846655":                                                                                                      "code ********",
 	} {
 		want = cmp.Or(want, text)
 		if got := Text(text, WordsOf("shop/cart-7d9f8b6c5d")); got != want {
