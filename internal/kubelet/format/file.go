@@ -118,7 +118,7 @@ func (f *File[S]) asVersion(v *Version[S]) *reading[S] {
 	}
 	r := f.newReading(v)
 	r.decode()
-	r.storedSum = v.storedChecksum(r.document)
+	r.storedSum = v.storedChecksum(decidingSum, r.document)
 	return r
 }
 

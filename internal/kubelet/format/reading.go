@@ -55,7 +55,7 @@ func (r *reading[S]) decode() {
 		// v.New stores a default checksum, so r.document has one even if the file does not. To find out whether the file
 		// has its own, decode it again into a zero document. A file that is spelled as a kubelet writes it always has one.
 		bare := reflect.New(v.typ).Interface().(Document[S])
-		r.lacksChecksum = oldjson.Unmarshal(r.file.blob, bare) == nil && v.storedChecksum(bare) == 0
+		r.lacksChecksum = oldjson.Unmarshal(r.file.blob, bare) == nil && v.storedChecksum(decidingSum, bare) == 0
 	}
 	if halves, ok := r.document.(Halves[S]); ok {
 		r.err = withPrefix(v.innerErrorPrefix, r.decodeDataHalf(halves))
@@ -288,7 +288,7 @@ func (r *reading[S]) sumOfLegacy() *legacySum {
 		sum := &r.version.Sums[legacyHalfSum]
 		typeName := sum.Names[0] // the Go type name that kubelets hash when they write
 		computed, _ := r.version.computeSum(legacyHalfSum, r.document, typeName)
-		r.legacyChecksum = &legacySum{stored: r.version.field(r.document, sum.Field).Uint(), computed: computed}
+		r.legacyChecksum = &legacySum{stored: r.version.storedChecksum(legacyHalfSum, r.document), computed: computed}
 	}
 	return r.legacyChecksum
 }

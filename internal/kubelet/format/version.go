@@ -157,7 +157,7 @@ func (v *Version[S]) storesStateTwice() bool { return v.legacyVersion != nil }
 func (v *Version[S]) initialized() *Version[S] {
 	empty := v.New()
 	v.typ = reflect.TypeOf(empty).Elem()
-	v.Prefilled = v.storedChecksum(empty) != 0
+	v.Prefilled = v.storedChecksum(decidingSum, empty) != 0
 	_, v.tagged = empty.(Tagged)
 	_, recognisesItself := empty.(Sure)
 	v.selfIdentifying = recognisesItself || v.storesStateTwice()
@@ -219,9 +219,9 @@ func (v *Version[S]) field(doc Document[S], name string) reflect.Value {
 	return reflect.ValueOf(doc).Elem().FieldByIndex(jsonfields.Find(v.typ, name).Index)
 }
 
-// storedChecksum returns the checksum that doc stores. If it has two, that is the one that the newest kubelet checks.
-func (v *Version[S]) storedChecksum(doc Document[S]) uint64 {
-	return v.field(doc, v.Sums[decidingSum].Field).Uint()
+// storedChecksum returns the i-th checksum that doc stores.
+func (v *Version[S]) storedChecksum(i int, doc Document[S]) uint64 {
+	return v.field(doc, v.Sums[i].Field).Uint()
 }
 
 // Covers returns the value over which the i-th checksum of doc is computed. That is either one member of doc, or a copy
@@ -250,7 +250,7 @@ type Text struct {
 // hashedText returns the text that the i-th checksum of doc covers with the given Go type name.
 func (v *Version[S]) hashedText(i int, doc Document[S], name string) (t Text, err error) {
 	s := &v.Sums[i]
-	t = Text{Field: s.Field, TypeName: name, Stored: v.field(doc, s.Field).Uint()}
+	t = Text{Field: s.Field, TypeName: name, Stored: v.storedChecksum(i, doc)}
 	switch covers := v.Covers(i, doc); {
 	case s.coversPlainDump(name):
 		t.Text, err = checksum.Dump(covers, v.dumpNames(covers, name))

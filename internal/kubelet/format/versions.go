@@ -111,12 +111,12 @@ func (f *File[S]) Covered(v *Version[S]) (all []Covered) {
 		typeName := sum.AllNames()[0] // the first Go type name is the one used for writing
 		computed, _ := v.computeSum(i, r.document, typeName)
 		c := Covered{
-			Stored: v.field(r.document, sum.Field).Uint(), Computed: computed, CRC: sum.CRC,
+			Stored: v.storedChecksum(i, r.document), Computed: computed, CRC: sum.CRC,
 			Covers: coveredValue, Names: v.dumpNames(coveredValue, typeName), Member: sum.Member,
 		}
 		// A file without a checksum keeps the default from v.New(). That default is normally 0. For v3 of the DRA file, it is
 		// the checksum of an empty state, as in the kubelet. So a stored value that equals the default counts as missing.
-		if isDefault := i == decidingSum && c.Stored == v.storedChecksum(v.New()); isDefault {
+		if isDefault := i == decidingSum && c.Stored == v.storedChecksum(i, v.New()); isDefault {
 			c.Stored = 0 // 0 stands for a missing checksum
 		}
 		all = append(all, c)
