@@ -25,7 +25,7 @@ import (
 // Checkpoint is the decoded checkpoint file of a DRA driver: the claims that the driver has prepared.
 type Checkpoint struct {
 	Driver  string  `json:"driver"`  // such as "gpu.nvidia.com"; empty if the file does not say
-	Version string  `json:"version"` // the newest version in the file, such as "v2"
+	Version string  `json:"version"` // the newest version in the file that ckpt understands, such as "v2"
 	Corrupt bool    `json:"corrupt"` // a checksum does not match, or the file is not JSON
 	Claims  []Claim `json:"claims"`
 }
@@ -87,7 +87,7 @@ func versionNumber(name string) (n int, isVersion bool) {
 }
 
 // Read decodes the checkpoint of a DRA driver. It returns nil if blob is not one. It knows two layouts: an API object
-// of the kind Checkpoint, and an object with members v1, v2 and so on, of which it reads the newest.
+// of the kind Checkpoint, and an object with members v1, v2 and so on, of which it reads the newest that it understands.
 func Read(blob []byte) *Checkpoint {
 	file := objectOf(blob)
 	if file == nil {
@@ -100,6 +100,9 @@ func Read(blob []byte) *Checkpoint {
 		c.Corrupt = writtenByState && state.Check() != nil
 		return c
 	}
+	if !writtenByState {
+		maps.DeleteFunc(file, isUnknownVersion)
+	}
 	version, content := file.newestVersion()
 	isOtherAPIObject := file["kind"] != nil && !writtenByState // such as a manifest, which readAPIObject has not accepted
 	if content == nil || isOtherAPIObject {
@@ -109,11 +112,26 @@ func Read(blob []byte) *Checkpoint {
 	c := newCheckpoint(version, claims, isCorrupt(state, file))
 	// A driver without claims leaves the list out, and its file could then be that of any program. So a file without the list
 	// counts as a driver's only if its checksum is right, and the version has no member that drivers are not known to write.
-	isEmptyCheckpoint := file["checksum"] != nil && !c.Corrupt && content.hasOnly("checksum", "nodeBootID")
+	isEmptyCheckpoint := file["checksum"] != nil && !c.Corrupt && content.isEmptyVersion()
 	if !hasClaims && !isEmptyCheckpoint {
 		return nil
 	}
 	return c
+}
+
+// isEmptyVersion reports whether o has only the members that a driver without claims writes.
+func (o object) isEmptyVersion() bool { return o.hasOnly("checksum", "nodeBootID") }
+
+// isUnknownVersion reports whether a member of a checkpoint is a later version with another structure. ckpt can read
+// neither its claims nor its checksum. Drivers keep the earlier versions up to date, to allow a rollback.
+func isUnknownVersion(name string, raw json.RawMessage) bool {
+	const newestKnown = 2 // in a version up to this one, another structure is damage
+	if n, isVersion := versionNumber(name); !isVersion || n <= newestKnown {
+		return false
+	}
+	content := objectOf(raw)
+	_, hasClaims := preparedClaims(content)
+	return !hasClaims && !content.isEmptyVersion()
 }
 
 // preparedClaims returns the claims in content, which is one version of a driver's checkpoint, by UID. It takes them
