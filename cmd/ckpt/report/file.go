@@ -104,19 +104,6 @@ func (f File) Outcome(strict bool) assess.Outcome {
 	return f.facts().Outcome(strict)
 }
 
-// isBad reports whether the file has a fault. If the file was checked on its node, the node's outcome decides.
-// Otherwise a DRA driver's checkpoint is bad if it is corrupt, and any other file is bad if it has a finding of
-// severity error.
-func (f File) isBad() bool {
-	switch {
-	case f.OnNode != nil:
-		return f.OnNode.Outcome == assess.Bad
-	case f.Driver != nil:
-		return f.Driver.Corrupt
-	}
-	return f.hasErrors()
-}
-
 // writeNodeAnswer writes the answer for the node on which the file was checked, with the file's name in front.
 func (f File) writeNodeAnswer(p *page.Page) {
 	a := AnswerOf(f.OnNode)

@@ -15,20 +15,21 @@ import (
 // are bad.
 type npdPrinter struct {
 	w               io.Writer
+	strict          bool
 	worst           File
 	files           int
 	bad             int  // files that need attention
-	hasProgramState bool // some files were written by a checkpoint.State
+	hasProgramState bool // some files were written by a checkpoint.State or a DRA driver
 }
 
 // addFile counts the file, and keeps it if it is the most urgent so far. It writes nothing.
 func (n *npdPrinter) addFile(f File) error {
-	if n.files == 0 || urgencyRank(f) < urgencyRank(n.worst) {
+	if n.files == 0 || n.urgencyRank(f) < n.urgencyRank(n.worst) {
 		n.worst = f
 	}
 	n.files++
-	n.hasProgramState = n.hasProgramState || f.StateFile != nil
-	if urgencyRank(f) < noUrgency {
+	n.hasProgramState = n.hasProgramState || f.StateFile != nil || f.Driver != nil
+	if n.urgencyRank(f) < noUrgency {
 		n.bad++
 	}
 	return nil
@@ -71,29 +72,25 @@ const (
 	rankDamaged = iota // damaged or corrupt
 	rankBad            // bad in another way
 	rankUnchecked
-	rankOtherKind // of another version or kind
 	rankNoChecksum
 	noUrgency // the file needs no attention
 )
 
 // urgencyRank says how urgently a file needs attention, so that the one line of -o npd can name the most urgent file. A
 // lower rank is more urgent. A file whose node is good needs no attention, whatever its own verdict.
-func urgencyRank(f File) int {
+func (n *npdPrinter) urgencyRank(f File) int {
+	outcome := f.Outcome(n.strict)
 	switch {
-	case f.OnNode != nil && f.OnNode.Outcome == assess.Good:
+	case outcome == assess.Good && f.OnNode == nil && f.Verdict.State == kubelet.StateUnsigned:
+		return rankNoChecksum
+	case outcome == assess.Good:
 		return noUrgency
+	case outcome != assess.Bad:
+		return rankUnchecked
 	case format.IsCorruptOrDamaged(f.Verdict.State):
 		return rankDamaged
-	case f.isBad():
-		return rankBad
-	case f.isUnreadable(), f.OnNode != nil: // good and bad nodes are handled above, so this node's outcome is unknown
-		return rankUnchecked
-	case f.Verdict.State == kubelet.StateOther && f.StateFile == nil: // neither the kubelet's nor a checkpoint.State's
-		return rankOtherKind
-	case f.Verdict.State == kubelet.StateUnsigned:
-		return rankNoChecksum
 	}
-	return noUrgency
+	return rankBad
 }
 
 // writeASCIILine writes text as one line. It spells out dashes and ellipses, and replaces other unprintable or

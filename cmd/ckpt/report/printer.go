@@ -33,7 +33,7 @@ func NewPrinter(w io.Writer, format Format, o Options) (*Printer, error) {
 	case JSONL:
 		form.add = func(f File) error { return writeJSONLine(w, fileObjectOf(f, o)) }
 	case NPD:
-		npd := &npdPrinter{w: w}
+		npd := &npdPrinter{w: w, strict: o.Strict}
 		form = formatPrinter{npd.addFile, npd.close}
 	case TSV:
 		form.add = func(f File) error { return f.writeTSV(w, o.Strict) }

@@ -41,9 +41,11 @@ func (m *promPrinter) addFile(f File) error {
 	}
 	m.seen[name] = true
 	v := f.Verdict
-	nodeIsUnknown := f.OnNode != nil && f.OnNode.Outcome == assess.Unknown
-	if v.State != kubelet.StateMissing && !nodeIsUnknown { // otherwise the file is neither valid nor invalid
-		m.valid.addBool(!f.isBad() && !f.isUnreadable(), "file", f.Name)
+	outcome := f.Outcome(false /* strict */)
+	isUnusable := f.OnNode == nil && (f.isUnreadable() || f.hasErrors())
+	isDecided := outcome != assess.Unknown || isUnusable
+	if v.State != kubelet.StateMissing && isDecided { // otherwise the file is neither valid nor invalid
+		m.valid.addBool(outcome == assess.Good, "file", f.Name)
 	}
 	m.info.addInt(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)),
 		"format", v.Format, "state", string(v.State), "policy", v.Policy)
