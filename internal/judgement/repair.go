@@ -74,6 +74,9 @@ func (f *File) refusal() *remedy.Refusal {
 	}
 	if fault := finding.FirstOfSeverity(f.Verdict.Findings, finding.Error); fault != nil {
 		r.Cause = fault.Message
+		if fault.Code == finding.Refused.Code && format.LacksChecksum(f.Verdict.Checksums) {
+			r.Cause = "the checksum is 0 or missing, so nothing confirms the content"
+		}
 	}
 	if f.isOfOtherProgram() {
 		r.Condition = "corrupt, and ckpt repairs only the kubelet's files"

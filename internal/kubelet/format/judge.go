@@ -73,6 +73,11 @@ func AllMatch(checksums []Checksum) bool {
 	return len(checksums) > 0 && !slices.ContainsFunc(checksums, func(c Checksum) bool { return !c.OK })
 }
 
+// LacksChecksum reports whether a file decodes, but its deciding checksum is 0 or absent.
+func LacksChecksum(checksums []Checksum) bool {
+	return len(checksums) > 0 && checksums[decidingSum].Stored == 0 && !checksums[decidingSum].OK
+}
+
 // judging is the state of one call of Judge.
 type judging[S any] struct {
 	*File[S]

@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -137,6 +138,8 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 	}
 	step := ch.restoreStep(p.File)
 	switch {
+	case step == nil && format.LacksChecksum(ch.Node.Verdict(p.File).Checksums):
+		return "the checksum is 0 or missing, so the file was probably edited"
 	case step == nil && p.Cause == problem.FileCorrupt && ch.Node.SearchWasCutShort(p.File):
 		return "the checksum does not match, and the search for the change was cut short"
 	case step == nil && p.Cause == problem.FileCorrupt:

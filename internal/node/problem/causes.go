@@ -37,7 +37,7 @@ func (f *finder) problemOf(g *group) Problem {
 		f.addPolicyDetails(&p)
 	case finding.FileRefused.Code, finding.StateIgnored.Code, finding.DevicesIgnored.Code:
 		p.File, p.Pods = first.Path, f.holdersIn(first.Path)
-		p.Cause = f.damageOf(p.File)
+		p.Cause = f.damageOf(p.File, p.Stops)
 	case finding.CPUsChanged.Code:
 		p.File = startup.CPUManagerState
 		f.addCPUDetails(&p, cpulist.Of(found), cpulist.Of(expected))
@@ -248,7 +248,7 @@ func holdersOfCPUs(held []startup.Holder, cpus cpulist.List) (some []startup.Hol
 
 // damageOf returns what is wrong with a state file that the kubelet refuses or ignores: it is a directory, empty,
 // truncated or corrupt. If it is none of these, it is from another release.
-func (f *finder) damageOf(name string) Cause {
+func (f *finder) damageOf(name string, isRefused bool) Cause {
 	if f.input.Directories[name] {
 		return FileDirectory
 	}
@@ -259,6 +259,8 @@ func (f *finder) damageOf(name string) Cause {
 	case verdict.Damage != nil && verdict.Damage.Reason == kubelet.DamageTruncated:
 		return FileTruncated
 	case format.IsCorruptOrDamaged(verdict.State):
+		return FileCorrupt
+	case isRefused && verdict.State == kubelet.StateUnsigned: // only other releases accept it without a checksum
 		return FileCorrupt
 	}
 	return FileForeign

@@ -1,14 +1,18 @@
 package remedy
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
 // convert proposes the same state in the format of the selected release. It returns nil if the planner may only undo
-// damage, or if the conversion fails.
+// damage, if the file may not be converted, or if the conversion fails.
 func (p *planner) convert(file string) *Step {
-	if p.restoreOnly {
+	if p.restoreOnly || !mayConvert(p.input.Verdict(file)) {
 		return nil
 	}
 	blob, err := p.input.Convert(file, p.formatGates())
@@ -16,6 +20,12 @@ func (p *planner) convert(file string) *Step {
 		return nil
 	}
 	return conversionTo(blob)
+}
+
+// mayConvert reports whether a checksum confirms a file's content. Otherwise the new checksum would hide an edit.
+func mayConvert(v kubelet.Verdict) bool {
+	hasKubeletBug := finding.First(v.Findings, finding.KubeletsFault("")) != nil
+	return v.Content != nil && (v.Checksums[0].OK || hasKubeletBug)
 }
 
 func conversionTo(blob []byte) *Step {
@@ -33,6 +43,24 @@ func (p *planner) replaceWithEmpty(file string) *Step {
 	step := &Step{Does: Renew}
 	step.losers, step.lossUnknown, step.Basis = p.lossByEmptying(file)
 	return p.propose(step, empty)
+}
+
+// dropUnsigned proposes an empty file in place of one without a checksum, if no container needs its entries. People remove
+// the checksum when they edit a file. A salvage would keep that edit, and would not ask, because it harms no running pod.
+func (p *planner) dropUnsigned(file string) *Step {
+	if !format.LacksChecksum(p.input.Verdict(file).Checksums) || slices.Contains(mattersWhenIdle, file) {
+		return nil
+	}
+	step := p.replaceWithEmpty(file)
+	if step == nil || p.input.Running.Idle() {
+		return step
+	}
+	trial := Change{File: file, Old: p.input.Files[file], New: step.newBytes, Steps: []Step{*step}, Unread: true}
+	p.computeLosses(&trial)
+	if trial.Lossy() {
+		return nil
+	}
+	return step
 }
 
 // lossByEmptying returns the pods that lose assignments if a state file is replaced by an empty one, whether further

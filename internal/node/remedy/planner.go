@@ -40,7 +40,7 @@ func (p *planner) planChange(file string) *Change {
 	if p.mayAdapt {
 		// A rebuild is tried even if the file is not faulty, because a kubelet accepts a file that lacks a pod's entry.
 		p.acceptStep(change, p.rebuild(file))
-		p.tryWhileFaulty(change, p.adaptToNode, p.salvage, p.replaceWithEmpty)
+		p.tryWhileFaulty(change, p.adaptToNode, p.dropUnsigned, p.salvage, p.replaceWithEmpty)
 	}
 	return change
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
-	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
@@ -86,8 +85,7 @@ func (f *SingleFile) Restore(explanations []kubelet.Explanation) {
 // confirms, because the new checksum would hide that. It returns a refusal if the kubelet would lose something.
 func (f *SingleFile) Convert(release string, gates map[string]bool) *Refusal {
 	v := f.judge(f.New)
-	hasKubeletBug := finding.First(v.Findings, finding.KubeletsFault("")) != nil
-	if v.Content == nil || !(v.Checksums[0].OK || hasKubeletBug) {
+	if !mayConvert(v) {
 		return nil
 	}
 	blob, err := kubelet.Convert(f.New, release, gates, f.options)
