@@ -56,7 +56,10 @@ func Of(blob []byte, q Question) File {
 		f.findEmbedded(blob, q)
 	}
 	if v.Damage != nil && v.Damage.Reason == kubelet.DamageSyntax {
-		f.Excerpt = secret.Around(blob, int(v.Damage.Offset), q.ShowSecrets)
+		offset := min(int(v.Damage.Offset), len(blob))
+		if isWithinJSON := bytes.ContainsAny(blob[:offset], `{"`); isWithinJSON { // a prompt may start like null or like a list
+			f.Excerpt = secret.Around(blob, offset, q.ShowSecrets)
+		}
 	}
 
 	// What has happened to it, and how can it be repaired?

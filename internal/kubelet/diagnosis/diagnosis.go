@@ -110,8 +110,13 @@ type Explanation struct {
 	// BothHalves is set if the legacy half had the same damage. Was has both halves repaired.
 	BothHalves bool `json:"-"`
 
-	cutShort bool
+	cutShort   bool
+	halfMended []byte
 }
+
+// HalfMended returns the file with only the damage undone that x describes, if x.Was also has a new legacy half.
+// Otherwise it returns nil.
+func HalfMended(x *Explanation) []byte { return x.halfMended }
 
 // WasCutShort tells the user that [CutShort] applies.
 const WasCutShort = "the search for the damage was cut short by its limit on time or memory"
@@ -325,6 +330,12 @@ func (e *explainer) propose(original []byte, description, evidence string) bool 
 		x.Was = original
 	} else { // the file's second copy of the state, for older kubelets, may have the same damage
 		x.Was, x.BothHalves = e.repairLegacyHalf(original)
+	}
+	if x.BothHalves {
+		x.halfMended = original
+		if jsonfault.Find(e.blob) != nil { // a syntax error cannot be the same damage in both halves
+			x.Text += ", and the copy for older kubelets was changed too"
+		}
 	}
 	x.Tried = e.tried
 	x.Confidence = e.confidence()

@@ -203,18 +203,21 @@ func (e *explainer) explainRespelling(versions []Version) {
 		embedded := e.parts(v)[1:] // the first part is the file itself
 		for _, p := range embedded {
 			for _, t := range v.Within {
-				doc := reflect.New(t)
-				if json.Unmarshal(p.Text, doc.Interface()) != nil {
-					continue
-				}
-				text, err := json.Marshal(doc.Interface())
-				if err != nil {
-					continue
-				}
-				if e.proposeOriginal(p.wholeFile(text), "the checksum matches when the JSON is formatted as a kubelet writes it") {
+				text := respelled(p.Text, t)
+				if text != nil && e.proposeOriginal(p.wholeFile(text), "the checksum matches when the JSON is formatted as a kubelet writes it") {
 					return
 				}
 			}
 		}
 	}
+}
+
+// respelled returns JSON as a kubelet writes it for a value of type t, or nil if it does not decode.
+func respelled(text []byte, t reflect.Type) []byte {
+	doc := reflect.New(t).Interface()
+	if json.Unmarshal(text, doc) != nil {
+		return nil
+	}
+	text, _ = json.Marshal(doc) // nil after an error
+	return text
 }

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"bytes"
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,6 +25,7 @@ type twoHalves struct {
 	sharedMembers      string // the members of data that the legacy half has too
 	dataOnlyMembers    string // the other members of data
 	dataParses         bool   // data is complete JSON
+	isReformatted      bool   // the file is valid JSON, but a tool has changed its white space or sorted its keys
 }
 
 var (
@@ -44,6 +46,8 @@ func halvesOf(blob []byte, v Version) (h twoHalves, ok bool) {
 		h.readBehindDamage(blob)
 	}
 	h.splitData()
+	kubeletsStart := `{"` + jsonfields.Of(v.Within[0])[0].Name + `":"`
+	h.isReformatted = file.Complete() && !bytes.HasPrefix(blob, []byte(kubeletsStart))
 	return h, true
 }
 
@@ -99,8 +103,17 @@ func (h *twoHalves) readMembers(t *jsontree.Tree) {
 		}
 	}
 	if len(members) > 0 {
-		h.legacyMembers = strings.Join(members, ",")
+		h.legacyMembers = compactMembers(strings.Join(members, ","))
 	}
+}
+
+// compactMembers removes the white space that a tool such as jq has put between the members of an object.
+func compactMembers(members string) string {
+	var object bytes.Buffer
+	if !strings.ContainsAny(members, " \t\n") || json.Compact(&object, []byte("{"+members+"}")) != nil {
+		return members
+	}
+	return string(object.Bytes()[1 : object.Len()-1])
 }
 
 // file returns the JSON file that has the parts in h, in the kubelet's order: the members for older kubelets, their
@@ -139,6 +152,9 @@ func (e *explainer) proposeDataFromLegacy(h twoHalves) bool {
 	for _, data := range []string{withExtraMembers, sameAsLegacy} {
 		rebuilt := h
 		rebuilt.data = data
+		if h.isReformatted {
+			rebuilt.data = string(respelled([]byte(data), h.version.Within[0]))
+		}
 		// The rebuilt file can be tested only if the stored checksum of the newer copy was found.
 		if h.dataSum != "" && propose(rebuilt.file(), evidence) {
 			return true

@@ -80,6 +80,9 @@ func KubeletsFault(releases string) Row {
 		"this is a bug in kubelet " + releases + ", and the file is not damaged; run ckpt fix"}
 }
 
+// EditIsIgnored is for a file in which only the copy for older kubelets was changed.
+const EditIsIgnored = `kubelets 1.37 and later read only the field "data", so they ignore an edit of the other fields`
+
 const legacy = "the newest kubelet ignores the copy for older kubelets, but an older release reads only that copy; " +
 	"before a rollback, run ckpt fix with --kubelet and that release"
 

@@ -1,8 +1,10 @@
 // Package paste finds state files in text that was copied from a terminal or a web page, or
 // saved by an editor, and says what was done to them.
 //
-// It knows no kind of file: any JSON object with a checksum counts, and the caller verifies
-// it. It is pure, and takes time and memory in proportion to its input.
+// Any JSON object with a checksum counts as a state file, and the caller verifies it. In a text
+// without any checksum, an object with a policy counts.
+//
+// The package is pure, and takes time and memory in proportion to its input.
 package paste
 
 import (
@@ -64,13 +66,17 @@ func Find(blob []byte) *Text {
 	return t
 }
 
-// collectFiles finds the state files in text, and adds them to t.Files. Any JSON object with a checksum counts as one.
+// collectFiles finds the state files in text, and adds them to t.Files.
 // It returns the text that surrounds them: the piece before each file, and then the piece after the last.
 //
 // It sets t.Incomplete if it meets broken JSON or reaches its limits, because it may then have missed a file. Broken
 // JSON before the first file ends the search.
 func (t *Text) collectFiles(text []byte) (around [][]byte) {
 	position, lastFileEnd := 0, 0
+	isStateFile := hasChecksum
+	if !bytes.Contains(text, []byte("hecksum")) { // guides often shorten a file in this way
+		isStateFile = func(object []byte) bool { return hasChecksum(object) || hasPolicy(object) }
+	}
 	rescanBudget := len(text) + maxRescan
 	for objects := 0; ; objects++ {
 		match := objectStart.FindIndex(text[position:])
@@ -95,7 +101,7 @@ func (t *Text) collectFiles(text []byte) (around [][]byte) {
 			continue
 		}
 		position = start + length
-		if hasChecksum(object) {
+		if isStateFile(object) {
 			t.Files = append(t.Files, object)
 			around = append(around, text[lastFileEnd:start])
 			lastFileEnd = position
@@ -139,6 +145,12 @@ func objectAt(text, margin []byte) (object []byte, length int, undone edits) {
 func hasChecksum(object []byte) bool {
 	var sums struct{ Checksum, DataChecksum json.RawMessage }
 	return json.Unmarshal(object, &sums) == nil && (sums.Checksum != nil || sums.DataChecksum != nil)
+}
+
+// hasPolicy reports whether the JSON object has the policy and the state of the CPU or memory manager.
+func hasPolicy(object []byte) bool {
+	var file struct{ PolicyName, DefaultCPUSet, MachineState json.RawMessage }
+	return json.Unmarshal(object, &file) == nil && file.PolicyName != nil && (file.DefaultCPUSet != nil || file.MachineState != nil)
 }
 
 // decode returns blob as plain UTF-8 without terminal control sequences, and counts what it has undone in t.edits.

@@ -31,12 +31,17 @@ func FileWarnings(in startup.Input, results []startup.Result, onlyFile string) (
 		if !f.acceptedCleanly(name) {
 			continue
 		}
+		saidIgnored := false
 		for _, fault := range in.Findings(name) {
 			if fault.Severity == kubelet.SeverityInfo || f.isLeftToFind(fault) {
 				continue
 			}
 			fault.Severity = kubelet.SeverityWarning
 			fault.Message = name + ": " + fault.Message
+			if fault.Code == finding.HalvesDiffer.Code && !saidIgnored {
+				fault.Message += "; " + finding.EditIsIgnored
+				saidIgnored = true
+			}
 			all = append(all, fault)
 		}
 	}

@@ -9,6 +9,7 @@ func CloseTruncated(text []byte) []byte {
 	cut, quoted, escaped := 0, false, false
 	for i, c := range text {
 		switch {
+		case !quoted && (c == '\n' || c == '\r' || c == '\t'): // the text is indented
 		case c < ' ': // blocks that were never written
 			return appendClosingBrackets(text[:cut], open)
 		case escaped:

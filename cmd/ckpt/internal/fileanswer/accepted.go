@@ -31,6 +31,7 @@ func (b *builder) describeAccepted() {
 		if !b.addDiagnosis() {
 			b.addCause("the file's two copies of " + b.finding(finding.HalvesDiffer).Path + " differ")
 		}
+		b.addNote(finding.EditIsIgnored)
 		b.answer.Next = beforeRollback
 	case b.Strict && b.hasSeverity(kubelet.SeverityWarning):
 		b.say("is intact, but it has a warning, which --strict counts as a fault")

@@ -38,7 +38,7 @@ func (b *builder) describeMissingOlderChecksum() {
 	if allKubeletsStart := len(r.notStarting) == 0; allKubeletsStart { // so there is nothing to repair
 		b.say("is usable, although it lacks the checksum for older kubelets: " + r.whoCanRead() + b.scopeSuffix())
 		if differ := b.finding(finding.HalvesDiffer); differ != nil {
-			b.answer.Warnings = append(b.answer.Warnings, differ.Message)
+			b.answer.Warnings = append(b.answer.Warnings, differ.Message, finding.EditIsIgnored)
 			b.answer.Next = b.stepToKeepEdit()
 		}
 		return
@@ -73,7 +73,11 @@ func (b *builder) sayPartlyCorrupt() {
 
 // adviseOnOlderCopy adds the impact and the fix for a file in which only the copy for older kubelets is broken.
 func (b *builder) adviseOnOlderCopy() {
-	if b.answer.Outcome == assess.Good {
+	mayBeEdited := b.finding(finding.HalvesDiffer) != nil
+	switch isGood := b.answer.Outcome == assess.Good; {
+	case isGood && mayBeEdited:
+		b.answer.Costs = []string{finding.EditIsIgnored, "a rollback to an older kubelet would fail"}
+	case isGood:
 		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so you do not need to act until then"}
 	}
 	release := newestFixable(b.readers.cannotDecode)
