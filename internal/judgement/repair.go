@@ -20,13 +20,16 @@ func (f *File) planRepairs(blob []byte, q Question) {
 
 	restored := remedy.NewSingleFile(blob, o, names)
 	restored.Restore(f.Explanations)
+	resealed := remedy.NewSingleFile(blob, o, names)
+	if restored.Steps != nil {
+		resealed.Original = restored.New
+	}
 	f.Fix = f.complete(restored, q)
 
 	if f.Verdict.Kind == kubelet.Unknown {
 		f.Reseal = remedy.Refused(f.refusal())
 		return
 	}
-	resealed := remedy.NewSingleFile(blob, o, names)
 	if refusal := resealed.Reseal(q.OnNode); refusal != nil {
 		f.Reseal = remedy.Refused(refusal)
 		return

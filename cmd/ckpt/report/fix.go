@@ -212,15 +212,17 @@ func (c *Fixed) addChangeRows(rows *output.Rows, node *assess.Fix) {
 	}
 }
 
-// stepRows returns two rows for each step of the change: what the step does, and what it is based on. The steps get
+// stepRows returns the rows for each step of the change: what it does to the content, and what it is based on. The steps get
 // rows of their own because a later step may revise an earlier one. prefix is put before the text of each step.
 func (c *Fixed) stepRows(prefix string) (rows output.Rows) {
-	for i, step := range c.Steps {
+	for i, step := range remedy.WithAccounts(c.Change).Steps {
 		what := step.What
 		if i > 0 {
 			what = "then " + what
 		}
 		rows.Add("change", prefix+what)
+		rows.Add("edit", step.Edit...)
+		rows.Add("effect", step.Effect...)
 		rows.Add(c.basisLabel(step), step.Basis)
 	}
 	return rows

@@ -161,7 +161,7 @@ func WriteFixJSON(w io.Writer, f Fix, _ Options) error {
 		out.Release, out.Before, out.After = node.Before.Main.Release, &node.Before.Main.Start, &node.After.Main.Start
 	}
 	for _, c := range f.Files {
-		j := file{Change: c.Change, Backup: c.Backup, Left: c.Left}
+		j := file{Change: remedy.WithAccounts(c.Change), Backup: c.Backup, Left: c.Left}
 		if f.Written {
 			j.Out = c.Path
 		}

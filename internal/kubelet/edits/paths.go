@@ -19,7 +19,7 @@ var (
 // subject names the value at a path, such as "the free memory of NUMA node 1". A path that it has no words for only
 // loses its prefix "data.".
 func (f File) subject(path string) string {
-	if at := splitPodPath(path); at != nil {
+	if at := splitPodPath(path); at != nil && f.Kind != kubelet.DRA { // the entries of that file are claims
 		return "the " + f.fieldOfEntry(at.field) + " of " + f.owner(at)
 	}
 	if m := numaAmount.FindStringSubmatch(path); m != nil {

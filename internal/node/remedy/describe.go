@@ -23,7 +23,7 @@ func (s *Step) describe(file string, releases []string) string {
 	}
 	switch s.Does {
 	case Restore:
-		return s.describeRestore(edits.File{Kind: kubelet.KindOfName(file)})
+		return s.describeRestore()
 	case Convert:
 		return "convert it to the format of kubelet " + releases[0]
 	case Rebuild:
@@ -46,23 +46,50 @@ func (s *Step) describe(file string, releases []string) string {
 }
 
 // describeRestore lists the values that are set back, or says in words what is undone.
-func (s *Step) describeRestore(file edits.File) string {
-	damage := s.Undone
-	switch damage.Kind {
+func (s *Step) describeRestore() string {
+	switch s.Undone.Kind {
 	case kubelet.KindTrailing:
 		return "remove the extra data after the end of the JSON"
 	case kubelet.KindTruncated:
 		return "recreate the end that was cut off"
 	}
-	changes := s.Changes
+	if values := s.valuesSetBack(); len(values) > 0 {
+		return strings.Join(collections.MapSlice(values, s.file.SetBack), "; ")
+	}
+	if s.Undone.Kind == kubelet.KindPair { // the step's account lists them
+		return "undo several changes"
+	}
+	return "undo this damage: " + s.file.Cause(*s.Undone)
+}
+
+// valuesSetBack returns the changes of a Restore step, if its line in the plan can list them.
+func (s *Step) valuesSetBack() []kubelet.Change {
+	damage, changes := s.Undone, s.Changes
 	if damage.Kind == kubelet.KindValue && len(changes) == 0 {
 		// s.Changes covers neither the checksums nor the copy for older kubelets, so take the value from the diagnosis.
 		changes = []kubelet.Change{{Path: damage.Path, Old: damage.New, New: damage.Old}}
 	}
-	if len(changes) == 0 || damage.Kind == kubelet.KindKey || slices.ContainsFunc(changes, cannotBeListed) {
-		return "undo this damage: " + file.Cause(*damage)
+	const maxInLine = 3
+	if len(changes) > maxInLine || damage.Kind == kubelet.KindKey || slices.ContainsFunc(changes, cannotBeListed) {
+		return nil
 	}
-	return strings.Join(collections.MapSlice(changes, file.SetBack), "; ")
+	return changes
+}
+
+// names reports whether the step's line in the plan already tells of this change of the file's content.
+func (s *Step) names(c kubelet.Change) bool {
+	switch {
+	case s.Does == Restore:
+		return slices.Contains(s.valuesSetBack(), c)
+	case s.Does == Convert: // the same content may get other paths
+		return true
+	case s.Does == Adapt || s.freedPods != nil:
+		pod := edits.PodOf(c.Path)
+		losesCPUs := slices.ContainsFunc(s.losers, func(h startup.Holder) bool { return h.Pod == pod && h.CPUs != "" })
+		isUnassigned := c.Path == "defaultCpuSet" || strings.HasPrefix(c.Path, "machineState")
+		return isUnassigned || losesCPUs || slices.Contains(s.freedPods, pod)
+	}
+	return false
 }
 
 // cannotBeListed reports whether the two values of a change would tell a reader nothing.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -85,6 +87,7 @@ func (p *planner) acceptStep(change *Change, step *Step) {
 	if step.Undone != nil {
 		step.Undone = new(secret.Explanation(*step.Undone))
 	}
+	step.file = edits.File{Kind: kubelet.KindOfName(file)}
 	step.What = step.describe(file, p.input.Releases)
 	if change.Idle && (step.lossUnknown || len(step.losers) > 0) {
 		step.Basis = "no pod runs at the moment, so none is affected"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
@@ -112,7 +113,13 @@ type Step struct {
 	Undone *kubelet.Explanation `json:"undone,omitempty"`
 	// Evidence names the source of each entry that a Rebuild or Assign step writes.
 	Evidence []Evidence `json:"evidence,omitempty"`
+	// Edit describes the edit that the step keeps. Effect describes the changes of content that What does not name. Only
+	// WithAccounts sets these two.
+	Edit   []string `json:"edit,omitempty"`
+	Effect []string `json:"effect,omitempty"`
 
+	file        edits.File       // has the words for the file's values
+	original    []byte           // for Reseal, the file before the edit; nil if it is unknown
 	newBytes    []byte           // the file after this step
 	losers      []startup.Holder // the pods that may lose assignments by this step
 	lossUnknown bool             // further pods, which cannot be named, may lose theirs

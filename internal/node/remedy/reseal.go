@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -8,14 +9,17 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/cpumanager"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
+	"github.com/kubeckpt/ckpt/internal/kubelet/memorymanager"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/charset"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -43,13 +47,22 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	if len(f.New) > maxResealSize {
 		return notResealed("the file is larger than " + words.Size(maxResealSize))
 	}
-	v := f.judge(f.New)
+	edited := f.New
+	encoding := charset.Detect(edited)
+	isReencoded := encoding.IsUTF16() || encoding == charset.MarkedUTF8 // as by an editor on Windows
+	if isReencoded {
+		edited = bytes.TrimSpace(charset.Decode(edited))
+	}
+	v := f.judge(edited)
 	halvesDiffer := finding.First(v.Findings, finding.HalvesDiffer) != nil
-	if format.AllMatch(v.Checksums) && !halvesDiffer {
+	if format.AllMatch(v.Checksums) && !halvesDiffer && !isReencoded {
 		return nil
 	}
 	if format.IsTooLargeToDecode(v.Damage) && v.State == kubelet.StateCorrupt {
 		return notResealed(v.Damage.Error)
+	}
+	if v.Damage != nil && v.Damage.Reason == kubelet.DamageSyntax {
+		return NotResealed("the file is not JSON: " + locateSyntaxError(edited, v.Damage))
 	}
 	if v.Content == nil || finding.First(v.Findings, finding.WrongKind) != nil {
 		return NotResealed(v.Findings[0].Message)
@@ -61,7 +74,8 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 		Does:     Reseal,
 		What:     "keep the content, and compute " + words.Plural(len(v.Checksums), "a new checksum", "new checksums"),
 		Basis:    "the content is consistent, but ckpt cannot tell your edit from damage",
-		newBytes: f.withComputedChecksums(v.Format),
+		newBytes: f.withComputedChecksums(edited, v.Format),
+		original: f.Original,
 	}
 	if halvesDiffer {
 		if refusal := f.carryEdit(step, v); refusal != nil {
@@ -76,11 +90,7 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	result := f.judge(step.newBytes)
 	sharesCPUs := finding.First(result.Findings, finding.CPUHeldTwice, finding.CPUInDefault)
 	if fault := cmp.Or(finding.FirstOfSeverity(result.Findings, finding.Error), sharesCPUs); fault != nil {
-		if fault.Code == finding.Interrupted.Code { // its message blames the kubelet
-			return notResealed("the content does not add up: "+finding.WrongTotals.Message,
-				"in machineState, also correct free, reserved and numberOfAssignments for each block that you have added or removed")
-		}
-		return NotResealed("the content does not add up: " + fault.Message)
+		return refuseInconsistent(result, fault)
 	}
 	if !format.AllMatch(result.Checksums) {
 		return NotResealed("the file has none of the kubelet's fields")
@@ -88,28 +98,64 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	if known := config.PoliciesOf[v.Kind]; known != nil && !slices.Contains(known, result.Policy) {
 		return NotResealed(fmt.Sprintf("the policy is %q, but the kubelet knows only %s", result.Policy, words.And(known...)))
 	}
-	if lost := lostCPUs(v, result); lost != "" && !checkedOnNode {
-		return notResealed(lost, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
+	if !checkedOnNode {
+		step.Basis += "; the file was not checked against a node"
+	}
+	// The kubelet fills an empty state with all CPUs.
+	if cpu, isCPU := result.Content.(*kubelet.CPUState); isCPU && !checkedOnNode && cpu.DefaultCPUSet != "" {
+		listed := allCPUs(cpu)
+		if lost := lostCPUs(intactCopyOf(edited, v), result, listed); lost != "" {
+			return notResealed(lost, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
+		}
+		step.Basis += ", and now lists " + words.CPUs(listed.String())
+	}
+	if isReencoded {
+		step.What = "save the file as plain UTF-8, " + step.What
 	}
 	f.apply(step)
 	return nil
 }
 
-// lostCPUs says which CPUs a resealed file leaves out, or returns "". Such CPUs show as a gap between its cpusets. If the
+// locateSyntaxError describes a syntax error with its line and column, as an editor shows them.
+func locateSyntaxError(blob []byte, d *kubelet.Damage) string {
+	offset := min(int(d.Offset), len(blob))
+	fault, before := d.Error, blob[:offset]
+	isAtClosingBracket := bytes.IndexAny(blob[offset:], "}]") == 0
+	if beforeComma, hasComma := bytes.CutSuffix(bytes.TrimRight(before, " \t\r\n"), []byte(",")); hasComma && isAtClosingBracket {
+		fault, before = "there is a comma before a closing bracket", beforeComma
+	}
+	line, column := 1+bytes.Count(before, []byte("\n")), len(before)-bytes.LastIndexByte(before, '\n')
+	return fmt.Sprintf("%s (line %d, column %d)", fault, line, column)
+}
+
+// refuseInconsistent returns the refusal for a fault in the edited content. For a memory file, it has the right totals.
+func refuseInconsistent(edited kubelet.Verdict, fault *kubelet.Finding) *Refusal {
+	message := fault.Message
+	if fault.Code == finding.Interrupted.Code { // its message blames the kubelet
+		message = finding.WrongTotals.Message
+	}
+	refusal := NotResealed("the content does not add up: " + message)
+	memory, isMemory := edited.Content.(*kubelet.MemoryState)
+	if !isMemory {
+		return refusal
+	}
+	expected := kubelet.MemoryState{MachineState: memorymanager.ExpectedMachine(memory)}
+	corrections := kubelet.Changes(kubelet.MemoryState{MachineState: memory.MachineState}, expected)
+	if expected.MachineState != nil && len(corrections) > 0 {
+		steps := summarise(corrections, func(c kubelet.Change) string { return "set " + c.Path + " to " + c.New })
+		refusal.WayOut = append(steps, "run the command again")
+	}
+	return refusal
+}
+
+// lostCPUs says which CPUs a resealed file leaves out, or returns "". Such CPUs show as a gap between the listed ones. If the
 // edited file has a copy of its state that is still intact, that copy also shows the highest CPUs.
-func lostCPUs(edited, resealed kubelet.Verdict) string {
+func lostCPUs(intact any, resealed kubelet.Verdict, listed cpuset.CPUSet) string {
 	if gap := finding.First(resealed.Findings, finding.CPUsUnassigned); gap != nil {
 		return gap.Message
 	}
-	now, isCPU := resealed.Content.(*kubelet.CPUState)
-	if !isCPU || now.DefaultCPUSet == "" { // the kubelet fills an empty state with all CPUs
-		return ""
-	}
-	for _, reader := range edited.Kubelets {
-		if reader.Verdict == kubelet.Refused {
-			continue
-		}
-		if lost := allCPUs(reader.State().(*kubelet.CPUState)).Difference(allCPUs(now)); !lost.IsEmpty() {
+	if before, isKnown := intact.(*kubelet.CPUState); isKnown {
+		if lost := allCPUs(before).Difference(listed); !lost.IsEmpty() {
 			return "after the edit, " + words.CPUsAre(lost.String()) + " in no cpuset"
 		}
 	}
@@ -124,9 +170,8 @@ func allCPUs(s *kubelet.CPUState) cpuset.CPUSet {
 	return cpulist.Set(s.DefaultCPUSet).Union(assigned...)
 }
 
-// withComputedChecksums returns the file with the checksums that it needs in this format.
-func (f *SingleFile) withComputedChecksums(formatID string) []byte {
-	blob := f.New
+// withComputedChecksums returns blob with the checksums that it needs in this format.
+func (f *SingleFile) withComputedChecksums(blob []byte, formatID string) []byte {
 	texts, _ := kubelet.Texts(blob, formatID, f.options) // the file is known to decode
 	for _, t := range slices.Backward(texts) {           // the first text of each checksum has the type name that kubelets write
 		blob = jsontree.WithNumber(blob, t.Field, t.Sum)
@@ -140,7 +185,10 @@ func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
 	const editBoth = `make the same edit at the top level of the file and in its field "data"`
 	newerIsEdited, olderIsEdited := !v.Checksums[0].OK, !v.Checksums[1].OK
 	hasBothChecksums := v.Checksums[0].Stored != 0 && v.Checksums[1].Stored != 0
+	olderCopy := olderCopyOf(step.newBytes, v)
 	switch {
+	case len(kubelet.Changes(olderCopy, withoutNewerFields(v.Content))) == 0: // only the spelling differs, as in 0,1 and 0-1
+		olderIsEdited = false
 	case newerIsEdited && olderIsEdited && hasBothChecksums:
 		return notResealed("the copies for older and for newer kubelets have different edits", editBoth)
 	case newerIsEdited == olderIsEdited:
@@ -171,6 +219,12 @@ func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
 			}
 		}
 		step.What = "make the same edit in the copy for newer kubelets, and compute new checksums"
+	}
+	if invalid := finding.First(v.Findings, finding.CPUSetInvalid); invalid != nil && !olderIsEdited {
+		return NotResealed(invalid.Message)
+	}
+	if cpu, isCPU := content.(*kubelet.CPUState); isCPU {
+		content = cpumanager.Kind{}.Canonical(cpu) // people list CPUs in any order
 	}
 	blob, err := kubelet.Encode(content, newer.Release, newer.Gates)
 	if err != nil {
@@ -219,6 +273,7 @@ func (f *SingleFile) carryEditToPodList(step *Step) *Refusal {
 	if err != nil {
 		return NotResealed(err.Error())
 	}
+	step.original = step.newBytes // its podList still has the removed pods
 	step.What, step.newBytes = "remove the same pods from the field podList, and compute a new checksum", blob
 	return nil
 }

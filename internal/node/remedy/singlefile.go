@@ -20,6 +20,8 @@ import (
 // file needs, and judges the result.
 type SingleFile struct {
 	Change // New is the file after the steps so far
+	// Original is the file before it was edited, if a checksum proves that. The plan of a reseal takes the edit from it.
+	Original []byte
 
 	options kubelet.Options
 	names   edits.File
@@ -63,6 +65,7 @@ func (f *SingleFile) apply(step *Step) *Step {
 	if before != nil && after != nil {
 		step.Changes = secret.Changes(kubelet.Changes(before, after)) // plans go to logs and the journal
 	}
+	step.file = f.names
 	f.New = step.newBytes
 	f.Steps = append(f.Steps, *step)
 	return &f.Steps[len(f.Steps)-1]
@@ -75,10 +78,10 @@ func (f *SingleFile) Restore(explanations []kubelet.Explanation) {
 	if step == nil {
 		return
 	}
+	f.names.Kind = f.judge(step.newBytes).Kind // the damage may have hidden the kind
 	step = f.apply(step)
 	step.Undone = new(secret.Explanation(*step.Undone))
-	f.names.Kind = f.judge(f.New).Kind // the damage may have hidden the kind
-	step.What = step.describeRestore(f.names)
+	step.What = step.describeRestore()
 }
 
 // Convert writes the file as a kubelet with this release and these gates does. It leaves a file alone that no checksum
