@@ -49,7 +49,7 @@ func (n *npdPrinter) summaryLine() string {
 	case n.bad == 0:
 		return page.Count(n.files, "kubelet checkpoint file is good", "kubelet checkpoint files are good")
 	}
-	sentence := strings.TrimSuffix(npdSentence(n.worst), ".")
+	sentence := strings.TrimSuffix(npdSentence(n.worst, n.strict), ".")
 	if n.bad > 1 {
 		sentence += fmt.Sprintf(" (+%d more)", n.bad-1)
 	}
@@ -57,14 +57,14 @@ func (n *npdPrinter) summaryLine() string {
 }
 
 // npdSentence returns the answer for f in one line. If the file was checked on its node, that is the node's answer.
-func npdSentence(f File) string {
+func npdSentence(f File, strict bool) string {
 	if f.OnNode != nil {
 		nodeAnswer := AnswerOf(f.OnNode)
 		return nodeAnswer.Line()
 	}
 	f.Name = baseName(f.Name) // the line should be short
-	_, sentence := f.Sentence()
-	return sentence
+	answer := f.answer(Options{Strict: strict}, brief)
+	return f.firstLine(&answer)
 }
 
 // The ranks of urgency, with the most urgent first.
@@ -81,6 +81,8 @@ const (
 func (n *npdPrinter) urgencyRank(f File) int {
 	outcome := f.Outcome(n.strict)
 	switch {
+	case f.OnNode == nil && f.isUnreadable():
+		return rankUnchecked
 	case outcome == assess.Good && f.OnNode == nil && f.Verdict.State == kubelet.StateUnsigned:
 		return rankNoChecksum
 	case outcome == assess.Good:

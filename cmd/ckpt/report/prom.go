@@ -45,7 +45,7 @@ func (m *promPrinter) addFile(f File) error {
 	isUnusable := f.OnNode == nil && (f.isUnreadable() || f.hasErrors())
 	isDecided := outcome != assess.Unknown || isUnusable
 	if v.State != kubelet.StateMissing && isDecided { // otherwise the file is neither valid nor invalid
-		m.valid.addBool(outcome == assess.Good, "file", f.Name)
+		m.valid.addBool(outcome == assess.Good && !isUnusable, "file", f.Name)
 	}
 	m.info.addInt(1, "file", f.Name, "kind", string(cmp.Or(v.Kind, kubelet.Unknown)),
 		"format", v.Format, "state", string(v.State), "policy", v.Policy)

@@ -39,6 +39,8 @@ func TestRead(t *testing.T) {
 	}{
 		{"NVIDIA, v1", v1, &Checkpoint{"gpu.nvidia.com", "v1", false, []Claim{prepared}}},
 		{"NVIDIA, both versions", both, &Checkpoint{"gpu.nvidia.com", "v2", false, []Claim{started, named}}},
+		{"an unknown version", strings.TrimSuffix(both, "}") + `,"v3":{"data":"{}","checksum":7}}`,
+			&Checkpoint{"gpu.nvidia.com", "v2", false, []Claim{started, named}}},
 		{"edited in v2", strings.Replace(both, "PrepareStarted", "PrepareCompleted", 1), &Checkpoint{"gpu.nvidia.com", "v2", true,
 			[]Claim{{UID: "c2", Name: "prod/eval", State: Prepared, Devices: []string{}}, named}}},
 		{"example driver", sealed(`{"checksum":0,"v1":{"preparedClaims":{"c1":[` + device + `]}}}`), &Checkpoint{"gpu.nvidia.com", "v1", false, []Claim{prepared}}},

@@ -44,6 +44,15 @@ func (s *Step) setAccount(old []byte) {
 		s.Edit = []string{"no checksum confirms these entries, so any edit of them is kept"}
 	}
 	s.Effect = s.describeEffect(before, after)
+	if s.Does != Restore {
+		return
+	}
+	switch damage := s.Undone; {
+	case damage.Kind == kubelet.KindPair && len(s.Effect) == 0 && len(s.valuesSetBack()) == 0: // decoding hides these changes
+		s.Effect = []string{"undo this damage: " + s.file.Cause(*damage)}
+	case damage.Kind == kubelet.KindHalves && (before.content == nil || before.older == nil):
+		s.Effect = append(s.Effect, "any edit of the damaged copy is lost; ckpt cannot read that copy to show the edit")
+	}
 }
 
 // describeEffect lists the changes of both copies of the state, apart from those that the step's own line names.

@@ -3,6 +3,7 @@ package remedy
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/paste"
@@ -35,6 +36,9 @@ func readableJSON(blob []byte, fault *jsonfault.Fault) (text []byte, isPartial b
 		return pasted.Files[0], false
 	}
 	start := blob[:min(int(fault.Offset), len(blob))]
+	if withComma := slices.Concat(start, []byte(","), blob[len(start):]); json.Valid(withComma) { // a common slip in an edit
+		return withComma, false
+	}
 	start = start[:bytes.LastIndexByte(start, '}')+1]
 	return jsonfault.CloseTruncated(start), !json.Valid(start)
 }
