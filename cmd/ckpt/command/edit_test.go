@@ -132,10 +132,9 @@ func TestMonitoringFollowsTheOutcome(t *testing.T) {
 }
 
 func TestIdleNodeDropsEditWithoutChecksum(t *testing.T) {
-	n := newFakeNode(t)
-	n.MakeIdle()
-	n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Recorded(twoHalves), []byte(`hecksum":0`))
-	t.Chdir(t.TempDir())
+	n := madeHere(t)
+	n.Files[fakenode.CPUFile] = regexp.MustCompile(`hecksum":\d+`).ReplaceAll(n.Files[fakenode.CPUFile], []byte(`hecksum":0`))
+	afterBoot(n)
 	n.Write("n")
 	says(t, "fix --yes --root n", exitGood, "the checksum is 0 or missing", "write a valid file without assignments")
 }

@@ -83,6 +83,8 @@ func (n *npdPrinter) urgencyRank(f File) int {
 	switch {
 	case f.OnNode == nil && f.isUnreadable():
 		return rankUnchecked
+	case f.OnNode == nil && f.Verdict.State == kubelet.StateDamaged:
+		return rankDamaged
 	case outcome == assess.Good && f.OnNode == nil && f.Verdict.State == kubelet.StateUnsigned:
 		return rankNoChecksum
 	case outcome == assess.Good:

@@ -16,6 +16,9 @@ import (
 // IsAddition reports whether only the new content has a value at the path of c.
 func IsAddition(c kubelet.Change) bool { return isBlank(c.Old) && !isBlank(c.New) }
 
+// IsOfTotals reports whether c changes the NUMA nodes in a memory file, and no pod's entry.
+func IsOfTotals(c kubelet.Change) bool { return strings.HasPrefix(c.Path, "machineState") }
+
 func isRemoval(c kubelet.Change) bool { return isBlank(c.New) && !isBlank(c.Old) }
 
 func isBlank(value string) bool {
@@ -27,7 +30,7 @@ func isBlank(value string) bool {
 func (f File) ByEntry(changes []kubelet.Change) []kubelet.Change {
 	var entries, totals []kubelet.Change
 	for _, c := range changes {
-		if strings.HasPrefix(c.Path, "machineState") {
+		if IsOfTotals(c) {
 			totals = append(totals, c)
 		} else {
 			entries = append(entries, f.split(c)...)

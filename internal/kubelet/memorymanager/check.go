@@ -235,8 +235,15 @@ func isStrictlyAscending(list []int) bool {
 // checkAssignments assigns all blocks on an empty machine, as the static policy does when it starts. It then
 // reports where the result differs from the file's machine state.
 func (s *State) checkAssignments(report func(finding.Finding)) {
-	expected := s.expectedMachine(report)
-	if expected == nil {
+	expected := make(Nodes, len(s.MachineState))
+	for id, node := range s.MachineState {
+		if node == nil {
+			report(finding.NullNode.At(fmt.Sprintf("machineState.%d", id)))
+			return
+		}
+		expected[id] = node.withoutAssignments(id)
+	}
+	if !expected.assignAll(s, report) {
 		return
 	}
 	var differences []finding.Finding
@@ -252,30 +259,6 @@ func (s *State) checkAssignments(report func(finding.Finding)) {
 	for _, f := range differences {
 		report(f)
 	}
-}
-
-// ExpectedMachine returns the machine state that agrees with the entries of s, or nil if there is none.
-func ExpectedMachine(s *State) Nodes {
-	if s.hasNullTable() || len(s.MachineState) > maxNodes {
-		return nil
-	}
-	return s.expectedMachine(func(finding.Finding) {})
-}
-
-// expectedMachine assigns all blocks on an empty machine. If that fails, it reports why and returns nil.
-func (s *State) expectedMachine(report func(finding.Finding)) Nodes {
-	expected := make(Nodes, len(s.MachineState))
-	for id, node := range s.MachineState {
-		if node == nil {
-			report(finding.NullNode.At(fmt.Sprintf("machineState.%d", id)))
-			return nil
-		}
-		expected[id] = node.withoutAssignments(id)
-	}
-	if !expected.assignAll(s, report) {
-		return nil
-	}
-	return expected
 }
 
 // withoutAssignments returns a copy of the NUMA node id in which all allocatable memory is free, and which is in a group

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/diagnosis"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
 )
 
@@ -69,7 +70,21 @@ func (s *Step) describeEffect(before, after copies) []string {
 	// Only a restoration looks at the older copy. Any other step overwrites it without a word.
 	ofOlderCopy = slices.DeleteFunc(ofOlderCopy, func(c kubelet.Change) bool { return isKnown[c] || (s.Does == Restore && s.names(c)) })
 	inOlderCopy := func(c kubelet.Change) string { return "in the copy for older kubelets, " + s.file.Planned(c) }
-	return append(summarise(slices.DeleteFunc(changes, s.names), s.file.Planned), summarise(ofOlderCopy, inOlderCopy)...)
+	changes = slices.DeleteFunc(changes, s.names)
+	if (s.Does == Rebuild || s.Does == Assign) && before.confirmed {
+		changes = slices.DeleteFunc(changes, edits.IsOfTotals) // they follow from the entries
+		if s.Does == Rebuild && !hasEntries(before.content) {  // as for a missing file, the step's basis counts the new entries
+			changes = nil
+		}
+	}
+	return append(summarise(changes, s.file.Planned), summarise(ofOlderCopy, inOlderCopy)...)
+}
+
+func hasEntries(content any) bool {
+	for range holdings.Entries(content) {
+		return true
+	}
+	return false
 }
 
 // describeEdit lists how a resealed file differs from the part of the earlier file that a checksum confirms.

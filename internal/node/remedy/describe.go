@@ -86,7 +86,7 @@ func (s *Step) names(c kubelet.Change) bool {
 	case s.Does == Adapt || s.freedPods != nil:
 		pod := edits.PodOf(c.Path)
 		losesCPUs := slices.ContainsFunc(s.losers, func(h startup.Holder) bool { return h.Pod == pod && h.CPUs != "" })
-		isUnassigned := c.Path == "defaultCpuSet" || strings.HasPrefix(c.Path, "machineState")
+		isUnassigned := c.Path == "defaultCpuSet" || edits.IsOfTotals(c)
 		return isUnassigned || losesCPUs || slices.Contains(s.freedPods, pod)
 	}
 	return false

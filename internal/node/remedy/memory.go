@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
 // adaptMemory proposes the memory state st with its NUMA tables recomputed for the machine as it is now. Pods keep
@@ -40,4 +42,57 @@ func (p *planner) adaptMemory(st *kubelet.MemoryState) *Step {
 		step.Basis = "every pod keeps its memory"
 	}
 	return p.propose(step, rebuilt)
+}
+
+// impliedTotals returns the file's NUMA nodes with the totals that follow from its entries. Unlike
+// [startup.RebuildMemoryState], it needs no machine. It returns nil if the entries do not fit those nodes.
+func impliedTotals(st *kubelet.MemoryState) map[int]*kubelet.NUMANode {
+	nodes := map[int]*kubelet.NUMANode{}
+	for id, node := range st.MachineState {
+		if node == nil {
+			return nil
+		}
+		nodes[id] = &kubelet.NUMANode{Cells: []int{id}, MemoryMap: collections.MapValues(node.MemoryMap, unusedTable)}
+	}
+	for pod, containers := range sorted.All(st.Entries) {
+		blocks := slices.Clone(st.PodEntries[pod].MemoryBlocks) // if there are any, the containers' blocks are parts of them
+		if len(blocks) == 0 {
+			for _, own := range sorted.All(containers) {
+				blocks = append(blocks, own...)
+			}
+		}
+		for _, block := range blocks {
+			if !reserve(nodes, block) {
+				return nil
+			}
+		}
+	}
+	return nodes
+}
+
+func unusedTable(t *kubelet.MemoryTable) *kubelet.MemoryTable {
+	if t == nil {
+		return nil
+	}
+	unused := *t
+	unused.Reserved, unused.Free = 0, t.Allocatable
+	return &unused
+}
+
+// reserve counts a block on its NUMA nodes, filling one after the other. It reports whether the block fits.
+func reserve(nodes map[int]*kubelet.NUMANode, block kubelet.Block) bool {
+	for _, id := range block.NUMAAffinity {
+		node := nodes[id]
+		if node == nil || node.MemoryMap[block.Type] == nil {
+			return false
+		}
+		node.NumberOfAssignments++
+		node.Cells = block.NUMAAffinity
+		table := node.MemoryMap[block.Type]
+		taken := min(block.Size, table.Free)
+		table.Reserved += taken
+		table.Free -= taken
+		block.Size -= taken
+	}
+	return block.Size == 0
 }

@@ -9,12 +9,10 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/kubelet/cpumanager"
 	"github.com/kubeckpt/ckpt/internal/kubelet/edits"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
 	"github.com/kubeckpt/ckpt/internal/kubelet/jsontree"
-	"github.com/kubeckpt/ckpt/internal/kubelet/memorymanager"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -139,7 +137,7 @@ func refuseInconsistent(edited kubelet.Verdict, fault *kubelet.Finding) *Refusal
 	if !isMemory {
 		return refusal
 	}
-	expected := kubelet.MemoryState{MachineState: memorymanager.ExpectedMachine(memory)}
+	expected := kubelet.MemoryState{MachineState: impliedTotals(memory)}
 	corrections := kubelet.Changes(kubelet.MemoryState{MachineState: memory.MachineState}, expected)
 	if expected.MachineState != nil && len(corrections) > 0 {
 		steps := summarise(corrections, func(c kubelet.Change) string { return "set " + c.Path + " to " + c.New })
@@ -223,8 +221,13 @@ func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
 	if invalid := finding.First(v.Findings, finding.CPUSetInvalid); invalid != nil && !olderIsEdited {
 		return NotResealed(invalid.Message)
 	}
-	if cpu, isCPU := content.(*kubelet.CPUState); isCPU {
-		content = cpumanager.Kind{}.Canonical(cpu) // people list CPUs in any order
+	if read, isCPU := newer.State().(*kubelet.CPUState); isCPU && read != nil && !olderIsEdited {
+		// People list CPUs in any order, so take the cpusets as a kubelet has parsed them.
+		parsed := *read
+		if len(v.Content.(*kubelet.CPUState).Baselines) == 0 {
+			parsed.Baselines = nil // that kubelet has made them up
+		}
+		content = &parsed
 	}
 	blob, err := kubelet.Encode(content, newer.Release, newer.Gates)
 	if err != nil {

@@ -76,7 +76,7 @@ func (b *builder) adviseOnOlderCopy() {
 	mayBeEdited := b.finding(finding.HalvesDiffer) != nil
 	switch isGood := b.answer.Outcome == assess.Good; {
 	case isGood && mayBeEdited:
-		b.answer.Costs = []string{finding.EditIsIgnored, "a rollback to an older kubelet would fail"}
+		b.answer.Costs = []string{finding.EditIsIgnored, "only a rollback to an older kubelet would fail"}
 	case isGood:
 		b.answer.Costs = []string{"only a rollback to an older kubelet would fail, so you do not need to act until then"}
 	}
