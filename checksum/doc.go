@@ -8,8 +8,12 @@
 //
 //	value ──dump.ForHash──▶ (*state.T){Name:(string)x M:(map[string]int)map[a:1 b:2]} ──FNV-1a, 32 bit──▶ Checksum
 //
-// This has three consequences. The names of Go types and fields affect the checksum. Strings are not quoted, so different values can
-// have the same text. And a 32-bit sum detects accidental damage, but not deliberate changes.
+// This has three consequences:
+//
+//   - The names of Go types, and the names and the order of their fields, affect the checksum. [Names] can make up only for a
+//     renamed type, so never rename or reorder the fields that a stored sum covers.
+//   - Strings are not quoted, so different values can have the same text.
+//   - A 32-bit sum detects accidental damage, but not deliberate changes.
 //
 // Newer formats sum a single string (see [OfString]). The formats of dynamic resource allocation sum bytes (see [CRC32]).
 //

@@ -3,8 +3,10 @@ package checksum
 // Seal stores the checksum of doc in *sum, as the kubelet does before it writes a file. If doc is a pointer, sum may point to one of
 // its fields. That field is set to 0 while the checksum is computed.
 //
-// A nil map or slice has another checksum than an empty one, but the tag omitempty leaves both out of the JSON. Set such empty
-// fields to nil before you call Seal. Otherwise the checksum may not match when the file is read.
+// A nil map or slice has a different checksum from an empty one, but the tag omitempty leaves both out of the JSON. Before you call
+// Seal, give such a field the value that it will have after the reader has decoded the file. That is an empty map if the reader makes
+// its maps before it decodes, as the kubelet does, and nil otherwise. With the wrong value, the reader rejects the file. Remember
+// that after a rollback, the reader is an older release of your program.
 func (names Names) Seal(doc any, sum *Checksum) (err error) {
 	*sum = 0
 	*sum, err = Sum(doc, names)

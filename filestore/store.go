@@ -66,8 +66,11 @@ type Store struct {
 	syncFailed atomic.Bool // an fsync of dir has failed, so that the next one proves nothing by itself
 }
 
-// Open returns the store in a directory, and creates the directory if needed. The file system is OS{} or any afero.Fs, such as
+// Open returns the store in a directory, and creates the directory if needed. The file system is OS{} or an afero.Fs, such as
 // afero's in-memory file system.
+//
+// Open refuses a file system that wraps real files and hides their descriptors, because it cannot lock such files. An example is
+// afero's BasePathFs over OsFs. Use OS{} and the full path instead.
 func Open[F File](fsys FS[F], dir string) (*Store, error) {
 	if !reflect.ValueOf(fsys).Comparable() {
 		return nil, fmt.Errorf("file system %T is not comparable; use a pointer to it", fsys)

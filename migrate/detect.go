@@ -18,6 +18,9 @@ import (
 // it is called again with all nil maps made empty. It may change the document. [Version.Decode] returns the form that passed, so the
 // maps of such a version can be nil.
 //
+// Encode accepts both forms too, so it cannot tell whether an older release will accept the file. The comment of Names.Seal says
+// which form to write, and the example of [Version.Detect] shows it.
+//
 // [checksum.Names.Verify]: https://pkg.go.dev/github.com/kubeckpt/ckpt/checksum#Names.Verify
 func (v Version[T]) Verified(verify func(*T) error) Version[T] {
 	return Version[T](v.chain().Verified(verify))

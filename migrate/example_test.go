@@ -14,8 +14,16 @@ import (
 
 // V1 is the checkpoint of release 1 of a program.
 type V1 struct {
-	Devices  map[string]string
+	Devices  map[string]string `json:",omitempty"`
 	Checksum checksum.Checksum
+}
+
+// makeMaps must be called before a checksum is computed. Release 1 makes its map before it decodes.
+// So if the JSON omits the map, release 1 expects the checksum of an empty map, not that of nil.
+func (c *V1) makeMaps() {
+	if c.Devices == nil {
+		c.Devices = map[string]string{}
+	}
 }
 
 // V2 adds a field to the checksum, so release 1 rejects its files.
@@ -42,7 +50,10 @@ func upgrade(file []byte) (upgraded []byte, from string, err error) {
 	v2 := migrate.Next(v1, "v2", func(c V1) (V2, error) { return V2{Devices: c.Devices}, nil }, nil).
 		Verified(func(c *V2) error { return names.Verify(c, &c.Checksum) })
 	v3 := migrate.Next(v2, "v3", func(c V2) (V3, error) { return V3{V1: V1{Devices: c.Devices}, Shared: c.Shared}, nil }, nil).
-		Verified(func(c *V3) error { return names.Verify(c, &c.FullChecksum) })
+		Verified(func(c *V3) error {
+			c.makeMaps()
+			return names.Verify(c, &c.FullChecksum)
+		})
 
 	doc, err := v3.Detect(file)
 	if err != nil {
@@ -53,6 +64,7 @@ func upgrade(file []byte) (upgraded []byte, from string, err error) {
 		return nil, "", err
 	}
 
+	c.makeMaps()
 	// The full checksum covers the checksum for release 1, so it is set last.
 	if err := names.Seal(&c.V1, &c.Checksum); err != nil {
 		return nil, "", err
@@ -74,6 +86,8 @@ func ExampleVersion_Detect() {
 	for _, file := range []string{
 		`{"Devices":{"a":"gpu-0"},"Checksum":821907850}`,
 		`{"Devices":{"a":"gpu-0"},"Shared":{"a":true},"Checksum":774047272}`,
+		`{"Checksum":311702468}`, // no devices
+		`{"Devices":null,"Shared":null,"Checksum":3436153217}`,
 	} {
 		upgraded, from, err := upgrade([]byte(file))
 		if err != nil {
@@ -88,12 +102,14 @@ func ExampleVersion_Detect() {
 	// Output:
 	// release 1 accepts v1: true, and as v3: true
 	// release 1 accepts v2: false, and as v3: true
+	// release 1 accepts v1: true, and as v3: true
+	// release 1 accepts v2: false, and as v3: true
 }
 
-// release1Accepts is the old program, which computes its checksum as the kubelet does.
+// release1Accepts is the old program, which decodes and computes its checksum as the kubelet does.
 func release1Accepts(file []byte) bool {
 	type Checkpoint V1
-	var c Checkpoint
+	c := Checkpoint{Devices: map[string]string{}}
 	err := json.Unmarshal(file, &c)
 	hash := fnv.New32a()
 	fmt.Fprint(hash, dump.ForHash(&Checkpoint{Devices: c.Devices}))

@@ -1,6 +1,7 @@
 package migrate_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -8,24 +9,37 @@ import (
 	"github.com/kubeckpt/ckpt/migrate"
 )
 
-func TestEncodeOfAnEmptyAndANilMap(t *testing.T) {
+// The old program makes only one of its two maps before it decodes.
+func TestAdviceOnEmptyMapsSurvivesARollback(t *testing.T) {
 	type state struct {
 		Devices, Shared map[string]string `json:",omitempty"`
 		Checksum        checksum.Checksum
 	}
 	var names checksum.Names
-	v1 := migrate.First[state]("v1").Verified(func(s *state) error { return names.Verify(s, &s.Checksum) })
-	write := func(s state) error {
-		if err := names.Seal(&s, &s.Checksum); err != nil {
-			t.Fatal(err)
+	written := state{Devices: map[string]string{}}
+	if err := names.Seal(&written, &written.Checksum); err != nil {
+		t.Fatal(err)
+	}
+	v1 := migrate.First[state]("v1")
+	verify := func(s *state) error { return names.Verify(s, &s.Checksum) }
+	if _, err := v1.Verified(verify).Encode(written); err == nil || !strings.Contains(err.Error(), "initialize the same fields") {
+		t.Errorf("got %v, want the advice to initialize the map as the old program does", err)
+	}
+
+	docs, err := v1.Verified(func(s *state) error {
+		if s.Devices == nil {
+			s.Devices = map[string]string{}
 		}
-		_, err := v1.Encode(s)
-		return err
+		return verify(s)
+	}).Encode(written)
+	if err != nil {
+		t.Fatalf("the advice does not help: %v", err)
 	}
-	if err := write(state{Devices: map[string]string{}}); err == nil || !strings.Contains(err.Error(), "omitempty to nil") {
-		t.Errorf("got %v, want the advice to set the empty map to nil", err)
+	read := state{Devices: map[string]string{}}
+	if err := json.Unmarshal(docs[0].JSON, &read); err != nil {
+		t.Fatal(err)
 	}
-	if err := write(state{}); err != nil {
-		t.Errorf("the advice does not help: %v", err)
+	if err := verify(&read); err != nil {
+		t.Errorf("the old program rejects the file: %v", err)
 	}
 }

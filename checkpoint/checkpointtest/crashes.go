@@ -15,7 +15,7 @@ import (
 
 // Crashes simulates a power cut at every point of work. It runs prepare and then work on an in-memory disk. Then it calls check for
 // each state in which a power cut could have left the disk. These states include those that a killed process leaves. The argument
-// done says whether work had returned before the power cut.
+// done says whether work had returned before the power cut. If prepare is nil, work starts with an empty disk.
 //
 // Crashes returns the number of disk states that it checked, and the first error.
 //
@@ -25,8 +25,8 @@ import (
 // The disk ignores O_SYNC, so only a call of Sync makes data durable.
 func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, done bool) error) (disks int, err error) {
 	disk := crashfs.New()
-	if err := prepare(disk); err != nil {
-		return 0, fmt.Errorf("prepare: %w", err)
+	if err := prepareDisk(disk, prepare); err != nil {
+		return 0, err
 	}
 	disk.Checkpoint()
 	if err := work(disk); err != nil {
@@ -45,7 +45,7 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 
 // Faults injects an I/O error into each disk operation of work in turn. It runs prepare and then work on a new in-memory disk, first
 // with the first operation failing, then with the second, and so on. After each run, it calls check with the disk, which works
-// normally again, and with the error that work returned.
+// normally again, and with the error that work returned. If prepare is nil, work starts with an empty disk.
 //
 // Faults returns the number of runs in which an operation failed, and the first error.
 //
@@ -56,8 +56,8 @@ func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, e
 	} {
 		for rule.From = 1; ; rule.From++ {
 			disk := faultfs.Wrap(crashfs.New())
-			if err := prepare(disk); err != nil {
-				return faults, fmt.Errorf("prepare: %w", err)
+			if err := prepareDisk(disk, prepare); err != nil {
+				return faults, err
 			}
 			before := len(disk.Calls())
 			disk.Inject(rule)
@@ -74,4 +74,14 @@ func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, e
 		}
 	}
 	return faults, nil
+}
+
+func prepareDisk(disk afero.Fs, prepare func(afero.Fs) error) error {
+	if prepare == nil {
+		return nil
+	}
+	if err := prepare(disk); err != nil {
+		return fmt.Errorf("prepare: %w", err)
+	}
+	return nil
 }
