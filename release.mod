@@ -1,5 +1,5 @@
-// The versions that releases of ckpt are built with: the newest that the Go of
-// tools/release/go.mod can build. Those in go.mod are minimums for importers.
+// The versions that releases of ckpt are built with: the newest that the older of the two
+// supported Go releases can build. Those in go.mod are minimums for importers.
 //
 //	go get -modfile=release.mod MODULE@latest && go mod tidy -modfile=release.mod
 
