@@ -1,56 +1,59 @@
 package command
 
 import (
-	"encoding/xml"
 	"fmt"
+	"html"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// TestPicture draws what the README shows first: docs/answer.svg.
-func TestPicture(t *testing.T) {
-	n, dir := newFakeNode(t), t.TempDir()
-	n.StartContainers()
-	n.MemoryKiB[1] -= 4
-	n.Write(dir)
-	var lines []string
-	for _, question := range []string{"verify", "fix --yes"} {
-		_, out, errs := run(0, nil, append(strings.Fields(question), "--root", dir)...)
-		out = strings.NewReplacer(" --root "+dir, "", dir, "").Replace(out + errs)
-		out = backupTime.ReplaceAllString(out, "20260301T031500Z")
-		lines = append(lines, "$ sudo ckpt "+question)
-		lines = append(lines, strings.Split(out, "\n")...)
-	}
-	golden(t, "../../../docs/answer.svg", drawing(lines[:len(lines)-1]))
-}
-
-// TestPictureOfMap draws docs/map.svg.
+// TestPictureOfMap draws docs/map.svg, which shows the example node after its repair.
 func TestPictureOfMap(t *testing.T) {
-	n, dir := newFakeNode(t), t.TempDir()
-	n.SMT = true
-	n.StartContainers()
-	n.Write(dir)
-	_, out, _ := run(0, nil, "explain", "--root", dir)
-	top, _, _ := strings.Cut(out, "\n\nPOD ") // the devices follow
-	golden(t, "../../../docs/map.svg", drawing(strings.Split("$ sudo ckpt explain\n"+top, "\n")))
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../../../examples/broken-node")); err != nil {
+		t.Fatal(err)
+	}
+	if code, out, errs := runCkpt("fix", "--yes", "--root", dir); code != exitGood {
+		t.Fatalf("fix: exit code %d: %s%s", code, out, errs)
+	}
+	_, out, _ := run(100, nil, "explain", "--root", dir)
+	golden(t, "../../../docs/map.svg", drawing(t, strings.Split("$ ckpt explain /tmp/node\n"+strings.TrimSpace(out), "\n")))
 }
 
-var backupTime = regexp.MustCompile(`\d{8}T\d{6}Z`)
+// styledText matches an ANSI style and the text that has it.
+var styledText = regexp.MustCompile(`\x1b\[([0-9;]+)m(.*?)\x1b\[0m`)
 
-func drawing(lines []string) string {
-	const width, high, margin = 8.4, 20, 16
+// svgStyles has the SVG attribute for each parameter of an ANSI style.
+var svgStyles = map[string]string{
+	"1": `font-weight="bold"`, "2": `fill="#8b949e"`,
+	"31": `fill="#ff7b72"`, "32": `fill="#7ee787"`, "33": `fill="#e3b341"`,
+	"34": `fill="#79c0ff"`, "35": `fill="#d2a8ff"`, "36": `fill="#56d4dd"`,
+}
+
+// svgText converts a line of terminal output to the content of an SVG text element.
+func svgText(t *testing.T, line string) string {
+	return styledText.ReplaceAllStringFunc(html.EscapeString(line), func(styled string) string {
+		match := styledText.FindStringSubmatch(styled)
+		var attributes []string
+		for parameter := range strings.SplitSeq(match[1], ";") {
+			if svgStyles[parameter] == "" {
+				t.Errorf("svgStyles lacks the style %s", parameter)
+			}
+			attributes = append(attributes, svgStyles[parameter])
+		}
+		return fmt.Sprintf("<tspan %s>%s</tspan>", strings.Join(attributes, " "), match[2])
+	})
+}
+
+func drawing(t *testing.T, lines []string) string {
+	const width, high, margin = 8.5, 18, 16
 	columns := 0
 	var text strings.Builder
 	for i, line := range lines {
-		columns = max(columns, len([]rune(line)))
-		class := ""
-		if strings.HasPrefix(line, "$ ") {
-			class = ` fill="#7ee787"`
-		}
-		fmt.Fprintf(&text, `<text x="%d" y="%d"%s xml:space="preserve">`, margin, margin+(i+1)*high-6, class)
-		_ = xml.EscapeText(&text, []byte(line))
-		text.WriteString("</text>\n")
+		columns = max(columns, len([]rune(styledText.ReplaceAllString(line, "$2"))))
+		fmt.Fprintf(&text, `<text x="%d" y="%d" xml:space="preserve">%s</text>`+"\n", margin, margin+(i+1)*high-6, svgText(t, line))
 	}
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%.0f" height="%d" font-family="ui-monospace, Menlo, Consolas, monospace" font-size="14" fill="#e6edf3">
 <rect width="100%%" height="100%%" rx="8" fill="#0d1117"/>
