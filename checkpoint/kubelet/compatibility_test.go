@@ -29,6 +29,9 @@ func TestCompatibilityDocument(t *testing.T) {
 	for _, kind := range []kubelet.Kind{kubelet.CPU, kubelet.Memory, kubelet.Device, kubelet.DRA, kubelet.Allocated} {
 		readers, rows := compatibilityRows(t, kind)
 		text += "\n" + compatibilityTable(kind, readers, rows)
+		if kind == kubelet.Device {
+			text += "\n¹ From 1.34, a kubelet drops an entry in the rare case that the device plugin's response in it has\ninvalid UTF-8.\n"
+		}
 	}
 	var versions []string
 	for _, r := range release.All() {
@@ -154,6 +157,9 @@ func worstResult(files [][]reading, reader int) string {
 			return "refuses"
 		}
 		lost = append(lost, r.lost...)
+	}
+	if slices.Equal(lastNames(lost), []string{"PodDeviceEntries[0]"}) { // the recorded entry with invalid UTF-8
+		return "reads¹"
 	}
 	if len(lost) > 0 {
 		return "loses `" + strings.Join(lastNames(lost), "`, `") + "`"
