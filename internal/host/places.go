@@ -30,7 +30,9 @@ type Place struct {
 	// Path is the node's directory. For a node in an archive, it starts with the archive's path. The last element is
 	// used as the node's name if the node's files do not give one.
 	Path string
-	Err  error
+	// ArchivePath is the archive that contains the node, "-" for standard input, or "" for a node in a directory.
+	ArchivePath string
+	Err         error
 }
 
 // Places are the nodes that the path arguments of a command stand for.
@@ -246,7 +248,7 @@ func (p *Places) All(yield func(Place) bool) {
 			if err != nil {
 				err = archiveError(m.archive, err)
 			}
-			if !yield(Place{Options: opts, Path: path.Join(m.archive, opts.nodeDir()), Err: err}) {
+			if !yield(Place{Options: opts, Path: path.Join(m.archive, opts.nodeDir()), ArchivePath: m.archive, Err: err}) {
 				return
 			}
 		}
@@ -266,29 +268,30 @@ func archiveError(archive string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// ErrSeveral is the error of [Places.Only] for more than one node.
-var ErrSeveral = errors.New("several nodes were found")
+// SeveralError is the error of [Places.Only] for more than one node. It has the first two nodes.
+type SeveralError struct{ First, Second Place }
+
+func (*SeveralError) Error() string { return "several nodes were found" }
 
 // Only returns the single node that the paths contain. It fails if there is no node, if there are several, or if a part of
 // the paths could not be searched. It stops reading archive files when ctx ends.
-func (p *Places) Only(ctx context.Context) (only Options, err error) {
+func (p *Places) Only(ctx context.Context) (Options, error) {
 	unregister := context.AfterFunc(ctx, func() { p.stopped.Store(true) })
 	defer unregister()
-	found := false
+	var only *Place
 	for place := range p.All {
 		switch {
 		case place.Err != nil:
 			return Options{}, place.Err
-		case found:
-			return Options{}, ErrSeveral
+		case only != nil:
+			return Options{}, &SeveralError{First: *only, Second: place}
 		}
-		only = place.Options
-		found = true
+		only = &place
 	}
-	if !found {
+	if only == nil {
 		return Options{}, errors.New("no node was found")
 	}
-	return only, nil
+	return only.Options, nil
 }
 
 // nodeDir returns the directory whose name serves as the node's name. That is the node's root. But if only the kubelet's

@@ -42,7 +42,8 @@ func TestAnswers(t *testing.T) {
 		t.Fatal(err, string(out))
 	}
 	_, want, _ := run(0, nil, "verify", several)
-	if _, got, errs := run(0, nil, "verify", packed); got != want {
+	want, _, _ = strings.Cut(want, "ckpt explain "+several) // an archive must be unpacked before this last step
+	if _, got, errs := run(0, nil, "verify", packed); !strings.HasPrefix(got, want+"mkdir unpacked") {
 		t.Errorf("of the same nodes in an archive: %s%s", got, errs)
 	}
 	t.Chdir("../../../testdata/edited")

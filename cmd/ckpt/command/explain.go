@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -107,6 +108,11 @@ func (o *explainOptions) run(cmd *cobra.Command, paths []string) error {
 	}
 	if place != nil {
 		return o.explainNode(cmd, *place)
+	}
+	if len(paths) > 1 && slices.ContainsFunc(paths, host.IsArchive) { // an archive of nodes is not a compressed state file
+		if _, err := onlyNode(cmd, o.root, paths...); err != nil {
+			return err
+		}
 	}
 	return o.explainFiles(cmd, host.WithNodesBelow(host.Options{Root: o.root}, paths))
 }

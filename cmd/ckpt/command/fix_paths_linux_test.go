@@ -41,7 +41,7 @@ func TestFixOfOtherDirectories(t *testing.T) {
 		{"state files", "mkdir x; cp bad/var/lib/kubelet/*_state x", "x", 0, "Done: wrote x/cpu_manager_state."},
 		{"a kubelet's directory", "cp -a bad/var/lib/kubelet x", "x", 0, "Done: wrote x/cpu_manager_state."},
 		{"undo of state files", "cp -a bad/var/lib/kubelet x", "--undo x", 3, "ckpt fix --undo x/FILE"},
-		{"several nodes", "true", "all", 2, "all has several; name one"},
+		{"several nodes", "true", "all", 2, "has several; name one of them, such as all/a"},
 		{"two directories", "true", "all/a bad", 3, "as the only PATH"},
 		{"an archive", "tar cf x.tar bad", "x.tar", 2, "is an archive"},
 		{"an archive in a directory", "mkdir x; tar cf x/x.tar bad", "x", 2, "is in an archive"},

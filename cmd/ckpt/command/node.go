@@ -151,23 +151,6 @@ func readError(err error) error {
 	return asUndecided(err)
 }
 
-// onlyNode returns the options for reading the one node in the directory or archive at path, which is below root. It
-// returns nil if path has no node, and an error if it has several.
-func onlyNode(cmd *cobra.Command, root, path string) (*host.Options, error) {
-	found := findNodes(cmd, host.Options{Root: root}, []string{path})
-	if found == nil {
-		return nil, nil
-	}
-	only, err := found.Only(cmd.Context())
-	switch {
-	case errors.Is(err, host.ErrSeveral):
-		return nil, fmt.Errorf("%s takes one node, but %s has several; name one of them", cmd.Name(), path)
-	case err != nil:
-		return nil, asUndecided(err)
-	}
-	return &only, nil
-}
-
 // sameNodeArgs returns the flags that a suggested command needs to read the same node, such as " --root /host". Each
 // flag has a space before it. --pods is left out, because its value may have come through a pipe.
 func (o *nodeFlags) sameNodeArgs() string {

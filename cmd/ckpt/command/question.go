@@ -155,9 +155,15 @@ func parseRelease(text string) (string, error) {
 		return r.Name, nil
 	}
 	if text == host.Current || text == host.Next {
-		return "", fmt.Errorf("--kubelet: %q needs a node; for a single file, use one of %s", text, strings.Join(releaseNames(), ", "))
+		return "", fmt.Errorf("--kubelet: %q needs a node; for a single file, use one of %s", text, strings.Join(releaseChoices(), ", "))
 	}
-	return "", unknownValueError("--kubelet", text, releaseNames())
+	return "", unknownValueError("--kubelet", text, releaseChoices())
+}
+
+// releaseChoices lists the values of --kubelet for a single file. It explains the one release that is far older than the rest.
+func releaseChoices() []string {
+	names := releaseNames()
+	return append(names[1:], "or "+names[0]+" for the oldest CPU and device formats")
 }
 
 // parseGates turns the values of --gates, such as Name=true, into a map, which is nil for an empty list. checkName

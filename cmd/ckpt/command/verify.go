@@ -48,7 +48,8 @@ PATH is a state file, a directory or archive with the files of one or more
 nodes, or - for standard input. Without PATH, verify checks this node.
 
 Use --kubelet before an upgrade or a rollback, and --set before you change the
-kubelet's configuration. verify never changes the node.
+kubelet's configuration. With --kubelet, "current" is the node's release, and
+"next" is the release after it. verify never changes the node.
 
 With -o json, a script needs three fields: "outcome" (good, bad or unknown),
 "answer" and "fix". For files, the output is an array with one object for each.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/report"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/setup"
@@ -62,7 +63,7 @@ func (o *verifyOptions) verifyNodes(cmd *cobra.Command, found *host.Places, form
 	defer status.clearLine()
 
 	assessOne := func(_ *worker, p place) nodeResult { return o.assessPlace(cmd, flags, p) }
-	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions())
+	out := newNodePrinter(cmd.OutOrStdout(), format, o.reportOptions(), o.root)
 	code := assess.Good
 	var unread unreadError
 	for result, interrupted := range inOrder(cmd.Context(), markIfSeveralNodes(places), workerCount(), assessOne) {
@@ -126,10 +127,15 @@ type nodePrinter struct {
 	hasNode, hasSeveral bool
 	only                report.NodeAnswer // the answer if there is one node
 	summary             *report.Nodes     // takes the answers if there are several
+
+	nodes nodeLocator
+	// worst is the first of the nodes with the worst answer, which is worstCode.
+	worst     host.Place
+	worstCode exitCode
 }
 
-func newNodePrinter(w io.Writer, format report.Format, show report.Options) *nodePrinter {
-	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show)}
+func newNodePrinter(w io.Writer, format report.Format, show report.Options, root string) *nodePrinter {
+	return &nodePrinter{w: w, format: format, show: show, summary: report.NewNodes(w, format, show), nodes: newNodeLocator(root)}
 }
 
 // add takes the result for one node. One of several nodes goes into the summary. The answer for the only node is kept
@@ -138,6 +144,10 @@ func (p *nodePrinter) add(result nodeResult) error {
 	result.answer.Partial(result.assessErr) // marks the answer as incomplete if there is an error
 	p.hasNode, p.hasSeveral = true, result.several
 	if p.hasSeveral {
+		p.nodes.add(result.Place)
+		if assess.Worse(p.worstCode, result.code) != p.worstCode {
+			p.worst, p.worstCode = result.Place, result.code
+		}
 		return p.summary.Add(result.answer, result.Path)
 	}
 	p.only = result.answer
@@ -147,10 +157,32 @@ func (p *nodePrinter) add(result nodeResult) error {
 // close prints the rest of the output. unread says why a part of the input could not be read, or is nil.
 func (p *nodePrinter) close(unread error) error {
 	if p.hasSeveral {
-		return p.summary.Close(unread)
+		return p.closeSummary(unread)
+	}
+	if unread != nil && p.format == report.Text { // otherwise a good answer would seem to cover the whole input
+		warning := page.New(p.show.Width, p.show.Color)
+		warning.Answer(page.Caution, fmt.Sprintf("Only one node, %s, was checked: %v.", p.only.Name, unread))
+		if _, err := warning.WriteTo(p.w); err != nil {
+			return err
+		}
 	}
 	p.only.Partial(unread)
 	return report.WriteNode(p.w, p.format, p.only, p.show)
+}
+
+// closeSummary ends the output for several nodes. If a node needs attention, the text ends with how to look at it.
+func (p *nodePrinter) closeSummary(unread error) error {
+	if err := p.summary.Close(unread); err != nil {
+		return err
+	}
+	if p.format != report.Text || p.worstCode == exitGood {
+		return nil
+	}
+	hint := page.New(p.show.Width, p.show.Color)
+	hint.Line()
+	hint.Answer(page.Plain, "You can look at one node in detail.", p.nodes.stepsToExplain(p.worst)...)
+	_, err := hint.WriteTo(p.w)
+	return err
 }
 
 // unreadError counts the parts of the input that could not be read, and keeps the error of the last one.
