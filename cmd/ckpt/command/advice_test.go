@@ -137,7 +137,7 @@ func TestAdvice(t *testing.T) {
 			delete(n.Files, fakenode.CPUFile)
 			n.Files[fakenode.CPUFile+"/old"] = nil
 		}}, exitBad, "move the directory away\n  then   sudo ckpt fix --root"},
-		{fakenode.Situation{Title: "old claims of running pods", Make: withOldClaims(false), Args: "--kubelet 1.31"}, exitBad, "fix    kubectl drain"},
+		{fakenode.Situation{Title: "old claims of running pods", Make: withOldClaims(false), Args: "--kubelet 1.31"}, exitBad, "then   kubectl drain"},
 		{fakenode.Situation{Title: "old claims after a drain", Make: withOldClaims(true), Args: "--kubelet 1.31"}, exitBad, "--kubelet 1.31 --allow-loss\n"},
 		{fakenode.Situation{Title: "more CPUs reserved than there are", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-99" }}, exitBad, `set reservedSystemCPUs: "0"`},
 		{fakenode.Situation{Title: "all CPUs reserved", Make: func(n *fakenode.Node) { n.Config["reservedSystemCPUs"] = "0-15" }}, exitBad, `set reservedSystemCPUs: "0"`},

@@ -159,7 +159,7 @@ func generatedConfig(file, marker, text string) distribution {
 }
 
 func TestDrainLeavesDaemonSets(t *testing.T) {
-	const drain = "  fix    kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data\n"
+	const drain = "until the node is Ready\n  then   kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data\n"
 	for name, want := range map[string]string{
 		"cache-0":              drain + "  then   apply your change: in /var/lib/kubelet/config.yaml set",
 		"web-5d8f7c9b6d-x7k2p": drain + "  then   apply your change: in /var/lib/kubelet/config.yaml set",
@@ -175,8 +175,8 @@ func TestDrainLeavesDaemonSets(t *testing.T) {
 // kubectl refuses to drain a pod without a controller, deletes it for good, and cannot restart a static pod.
 func TestKubectlCommandsFitThePods(t *testing.T) {
 	const drain, owned = "kubectl drain node-07 --ignore-daemonsets --delete-emptydir-data", `"ownerReferences":[{"kind":"StatefulSet","controller":true}],`
-	const cost, risk = "  impact  kubectl deletes prod/cache-0 for good, because it has no controller\n", "  note   a deleted pod comes back only if it has a controller\n"
-	const deletes = "  then   kubectl delete pod -n prod cache-0 upf-0\n"
+	const cost = "  impact  kubectl refuses to drain prod/cache-0, because it has no controller; first decide whether to delete it for good\n"
+	const decide = "  then   decide whether to recreate "
 	for _, test := range []struct {
 		title, name, metadata string // of the first pod; no metadata: no specs
 		drains                bool
@@ -184,15 +184,14 @@ func TestKubectlCommandsFitThePods(t *testing.T) {
 	}{
 		{"drain without specs", "prod_cache-0", "", true, drain + "\n", "impact"},
 		{"drain with controllers", "prod_cache-0", owned, true, drain + "\n", "impact"},
-		{"drain of a bare pod", "prod_cache-0", " ", true, cost + "  fix     " + drain + " --force\n", risk},
-		{"restart without specs", "prod_cache-0", "", false, deletes + risk, "impact"},
-		{"restart with a controller", "prod_cache-0", owned, false, deletes, "for good"},
-		{"restart of a bare pod", "prod_cache-0", " ", false, cost + "  fix     start the kubelet\n  then    kubectl delete pod -n prod cache-0 upf-0\n", "--force"},
-		{"two namespaces", "dev_cache-0", "", false, "-n dev cache-0\n  then   kubectl delete pod -n prod upf-0\n", "impact"},
-		{"a name that is a flag", "prod_--all", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
-		{"a namespace that is a flag", "--all_cache-0", "", false, "-n prod upf-0\n  then   restart " + fakenode.CachePod, " --all"},
+		{"drain of a bare pod", "prod_cache-0", " ", true, cost, "--force"},
+		{"restart without specs", "prod_cache-0", "", false, decide + "prod/cache-0 and prod/upf-0, one pod at a time", "kubectl delete"},
+		{"restart with a controller", "prod_cache-0", owned, false, "  then   kubectl delete pod -n prod cache-0\n", "for good"},
+		{"restart of a bare pod", "prod_cache-0", " ", false, decide + "prod/cache-0; nothing replaces", "kubectl delete"},
+		{"a name that is a flag", "prod_--all", "", false, decide + fakenode.CachePod, " --all"},
+		{"a namespace that is a flag", "--all_cache-0", "", false, decide + fakenode.CachePod, " --all"},
 		{"a static pod", "prod_cache-0", `"annotations":{"kubernetes.io/config.hash":"` + fakenode.CachePod + `"},`, false,
-			"-n prod upf-0\n  then   move the manifest of prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "impact"},
+			"  then   move the manifest of static pod prod/cache-0 out of the staticPodPath, and back once the pod has stopped\n", "impact"},
 	} {
 		n := newFakeNode(t)
 		n.Pods[fakenode.CachePod] = test.name
@@ -216,14 +215,15 @@ func TestKubectlCommandsFitThePods(t *testing.T) {
 }
 
 // Two pods of this real node have no controller. Only the API server knows that: 1.38 records specs without owners.
-func TestDrainIsForcedOnlyByListedPods(t *testing.T) {
+func TestDrainNamesListedPodsWithoutController(t *testing.T) {
 	release.KnowUpTo(38)
 	defer release.KnowUpTo(37)
 	const trial = "../../../testdata/trials/5-009-3/"
 	for flags, want := range map[string]string{
 		"": "exclusive CPUs\n  fix    kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",
-		"--pods " + trial + "pods.json": "  impact  kubectl deletes node-4/deferred-3a and node-4/init-0 for good, because they have no controller\n" +
-			"  fix     kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data --force\n",
+		"--pods " + trial + "pods.json": "  impact  kubectl refuses to drain node-4/deferred-3a and node-4/init-0, because they have no controller; " +
+			"first decide whether to delete them for good\n" +
+			"  fix     kubectl drain node-4 --ignore-daemonsets --delete-emptydir-data\n",
 	} {
 		if _, out, _ := runCkpt(strings.Fields("verify " + trial + "node.tar.gz --set cpuManagerPolicy=none " + flags)...); !strings.Contains(out, want) {
 			t.Errorf("verify %s says\n%swant\n%s", flags, out, want)

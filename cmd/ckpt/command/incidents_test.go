@@ -68,7 +68,7 @@ func TestGoodFileNamesOtherFailure(t *testing.T) {
 	}
 }
 
-func TestLostClaimsAreAdvisedWithCommands(t *testing.T) {
+func TestLostClaimsAreAdvisedByPod(t *testing.T) {
 	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
 		n.StartContainers()
 		n.Files["dra_manager_state"] = []byte{}
@@ -82,6 +82,6 @@ func TestLostClaimsAreAdvisedWithCommands(t *testing.T) {
 	}}.Tree(t, runCkpt)
 	_, out, _ := runCkpt("verify", "--root", dir)
 	if !strings.Contains(out, "stop the sandbox of prod/cache-0 ") || strings.Contains(out, "dpdk") {
-		t.Errorf("verify says\n%swant a command for prod/cache-0, and none for the pod without claims", out)
+		t.Errorf("verify says\n%swant a step for prod/cache-0, and none for the pod without claims", out)
 	}
 }

@@ -70,7 +70,7 @@ func TestLossesThatNoFileShows(t *testing.T) {
 	}{
 		{fakenode.Situation{Title: "memory policy off, file deleted", Make: fakenode.WithoutPolicy(fakenode.MemoryFile, false)}, exitBad, "set memoryManagerPolicy: Static\n  then   sudo ckpt fix --root"},
 		{fakenode.Situation{Title: "memory policy off, file empty", Make: fakenode.WithoutPolicy(fakenode.MemoryFile, true)}, exitBad, "set memoryManagerPolicy: Static\n  then   sudo ckpt fix --root"},
-		{fakenode.Situation{Title: "turning the policy off, file deleted", Make: func(n *fakenode.Node) { n.StartContainers(); delete(n.Files, fakenode.CPUFile) }, Args: "--set cpuManagerPolicy=none"}, exitBad, "fix    kubectl drain"},
+		{fakenode.Situation{Title: "turning the policy off, file deleted", Make: func(n *fakenode.Node) { n.StartContainers(); delete(n.Files, fakenode.CPUFile) }, Args: "--set cpuManagerPolicy=none"}, exitBad, "then   kubectl drain"},
 		{fakenode.Situation{Title: "policy off, nothing pinned", Make: func(n *fakenode.Node) { fakenode.WithoutPolicy(fakenode.CPUFile, false)(n); moveToCPUs(n, "") }}, exitGood, "will start"},
 		{fakenode.Situation{Title: "policy off, cpusets inherited", Make: func(n *fakenode.Node) { fakenode.WithoutPolicy(fakenode.CPUFile, false)(n); moveToCPUs(n, "0-15") }}, exitGood, "will start"},
 		{fakenode.Situation{Title: "policy off, pinned by another program", Make: func(n *fakenode.Node) {

@@ -125,7 +125,7 @@ func nodeWithoutPodCgroups(t *testing.T, change func(files map[string][]byte)) (
 
 func TestResizeWithoutPodCgroups(t *testing.T) {
 	wantVerify(t, nodeWithoutPodCgroups(t, func(map[string][]byte) {}), exitGood, "will start")
-	wantVerify(t, nodeWithoutPodCgroups(t, func(files map[string][]byte) { clear(files) }), exitUndecided, "crictl stop")
+	wantVerify(t, nodeWithoutPodCgroups(t, func(files map[string][]byte) { clear(files) }), exitUndecided, "reboot the node")
 
 	missing := nodeWithoutPodCgroups(t, func(files map[string][]byte) { delete(files, fakenode.ActuatedFile) })
 	wantVerify(t, missing, exitUndecided, "sudo cp ")
@@ -150,7 +150,7 @@ func TestAcceptedLossDoesNotHideResizeCrash(t *testing.T) {
 		for _, command := range []string{"verify", "fix --yes --allow-loss", "verify"} {
 			code, out, errs := runCkpt(append(strings.Fields(command), "--root", root)...)
 			beforeWriting, _, _ := strings.Cut(out, "Done:")
-			warns := strings.Contains(beforeWriting, "may crash") && strings.Contains(out, "crictl stop")
+			warns := strings.Contains(beforeWriting, "may crash") && strings.Contains(out, "reboot the node")
 			reassures := strings.Contains(out, "should start")
 			if code != exitBad || !warns || reassures {
 				t.Errorf("%s, %s: exit code %d, want 1 and advice on the crash:\n%s%s", name, command, code, out, errs)

@@ -119,6 +119,9 @@ func (o *operator) cpuPolicy() string {
 func (o *operator) requireNoNewWarning(said advice, warned []string) {
 	o.inTree(o.kubeletRuns, func(dir string) {
 		code, out, _ := runCkpt(append([]string{"verify", "--root", dir, "--strict"}, o.question...)...)
+		if strings.Contains(out, "is not pinned to NUMA nodes until") { // no step recreates a pod only to pin it
+			warned = append(warned, "assignment-missing")
+		}
 		isNew := func(warning string) bool { return !slices.Contains(warned, warning) }
 		if code != exitGood && (said.warnings == nil || slices.ContainsFunc(said.warnings, isNew)) {
 			o.T.Errorf("after the advice, verify --strict exits with %d and says\n%s\nwant no warning but %q:\n%s", code, out, warned, &o.log)

@@ -83,9 +83,9 @@ func TestLostReservationsComeFromTheStateFile(t *testing.T) {
 	}}, "set reservedMemory: [{numaNode: 0, limits: {memory: 1Gi}}, {numaNode: 1, limits: {memory: 1Gi}}]\n", "ckpt fix")
 }
 
-func TestSwitchToStaticMemoryRecreatesPods(t *testing.T) {
+func TestSwitchToStaticMemoryOnlyNamesPods(t *testing.T) {
 	wantAnswer(t, fakenode.Situation{Args: "--set memoryManagerPolicy=Static", Make: func(n *fakenode.Node) {
 		n.Config["memoryManagerPolicy"], n.Files[fakenode.MemoryFile] = "None", n.Recorded("memory/1.37/created-at-start-None")
 		n.StartContainers()
-	}}, "\n  then   kubectl delete pod -n prod cache-0 dpdk-7x upf-0\n", "kubectl drain")
+	}}, "the memory of prod/cache-0, prod/dpdk-7x and prod/upf-0 is not pinned", "kubectl d")
 }

@@ -185,9 +185,11 @@ func (c *Fixed) writeRefusal(p *page.Page, o Options) {
 	if refusal.CutShort {
 		rows.Add("cause", diagnosis.WasCutShort)
 	}
-	if len(refusal.WayOut) > 0 {
-		rows.Add("next", refusal.WayOut[0])
-		rows.Add("then", refusal.WayOut[1:]...)
+	if steps := assess.ActionsAfterRefusal(refusal); len(steps) > 0 {
+		rows.Add("next", steps[0].Text)
+		for _, step := range steps[1:] {
+			rows.Add("then", step.Text)
+		}
 	} else if !c.Foreign { // a fix on the node repairs only the kubelet's files
 		rows.Add("next", "to repair the file, run on the node: sudo ckpt fix"+o.kubeletFlag())
 	}

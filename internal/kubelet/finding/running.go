@@ -34,7 +34,7 @@ var (
 var (
 	ClaimDropped = Row{"claim-dropped", Warning,
 		"DRA driver %s has prepared claim %s, which is missing from %s: its pods cannot restart a container, and %s never released",
-		"if such a pod still exists, stop its sandbox with crictl stopp, so that the kubelet prepares the claim again"}
+		"if such a pod still exists, a new sandbox makes the kubelet prepare the claim again; let a pod with restartPolicy: Never finish"}
 	DriverUnwatched = Row{"claim-driver-unwatched", Warning,
 		"DRA driver %s registers in %s, but the kubelet watches %s: no pod with one of its claims can start",
 		"configure the driver with the kubelet's --root-dir"}

@@ -79,7 +79,7 @@ type Action struct {
 	fixLine, where string
 	// runsOnNode is set if fixLine runs in the node's own file system, and not beside a mount of it.
 	runsOnNode bool
-	// cost warns of pods that the action deletes permanently. note is anything else to know before taking the action.
+	// cost warns of pods that have to go for good. note is anything else to know before taking the action.
 	cost, note string
 }
 

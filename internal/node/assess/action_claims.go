@@ -9,25 +9,29 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
+// listClaims lists each claim with its pods. Unlike a pod's spec, it includes a claim that meets an extended resource.
+const listClaims = "kubectl get resourceclaims -A -o 'custom-columns=CLAIM:.metadata.name,UID:.metadata.uid," +
+	"POD:.status.reservedFor[*].name,POD_UID:.status.reservedFor[*].uid'"
+
+const effectOfStoppingSandbox = "stopping a sandbox kills its containers at once. " +
+	"The kubelet then prepares the pod's claims again, unless the pod has restartPolicy: Never"
+
 // prepareClaimsAgain returns the actions for pods whose claims are missing from dra_manager_state. The kubelet prepares
 // claims only for a new sandbox. If pods is empty, the file does not show which pods it has lost.
-func (ev evictor) prepareClaimsAgain(pods []startup.Holder) (actions []Action) {
-	const note = "the kubelet prepares the claims again when it replaces a stopped sandbox. " +
-		"Do not delete such a pod before that, or its devices stay prepared"
+func (ev evictor) prepareClaimsAgain(pods []startup.Holder) []Action {
 	if len(pods) == 0 {
 		pods = ev.podsWithUnlistedClaims()
 	}
-	for _, h := range pods {
-		text := "stop the sandbox of " + podName(ev.Node, h.Pod) + " " + onNode + stopSandbox(h.Pod)
-		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf([]startup.Holder{h}), note: note})
+	actions := ev.stopSandboxes(pods)
+	if actions == nil {
+		text := mayNotReturn.instruction("stop the sandbox of each pod on this node that has a claim") + ". To list the claims: " + listClaims
+		actions = []Action{{Kind: RestartPods, Text: text}}
 	}
-	if actions != nil {
-		return actions
+	for i := range actions {
+		actions[i].note = effectOfStoppingSandbox + ". If you delete a pod before that, its devices stay prepared. " +
+			"ckpt prints the command only if --pods shows that the pod comes back"
 	}
-	list := "kubectl get pods -A --field-selector spec.nodeName=" + nodeArgument(ev.Node) +
-		" -o 'custom-columns=POD:.metadata.name,POD_UID:.metadata.uid,CLAIMS:.spec.resourceClaims[*].name'"
-	text := "list the pods and their claims: " + list + "; then stop the sandbox of each pod with a claim " + onNode + stopSandbox("POD_UID")
-	return []Action{{Kind: RestartPods, Text: text, note: note}}
+	return actions
 }
 
 // podsWithUnlistedClaims returns the pods whose containers are known to use more claims than dra_manager_state lists for them.
@@ -48,10 +52,6 @@ func (ev evictor) podsWithUnlistedClaims() (pods []startup.Holder) {
 	return pods
 }
 
-func stopSandbox(podUID string) string {
-	return "sudo crictl stopp $(sudo crictl pods -q --label " + termtext.ShellWord("io.kubernetes.pod.uid="+podUID) + ")"
-}
-
 // driverCheckpointPath returns the path that the checkpoint of a claim's driver has on the node.
 func driverCheckpointPath(n *node.Snapshot, claim dradriver.Status) string {
 	dir, name := path.Split(claim.CheckpointFile)
@@ -61,9 +61,7 @@ func driverCheckpointPath(n *node.Snapshot, claim dradriver.Status) string {
 // droppedClaimHint says what to do about a claim that only the driver's checkpoint at this path still has. It does not
 // advise an edit of that file, because most drivers protect it with a checksum.
 func droppedClaimHint(checkpoint string) string {
-	const list = "kubectl get resourceclaims -A -o 'custom-columns=CLAIM:.metadata.name,UID:.metadata.uid," +
-		"POD:.status.reservedFor[*].name,POD_UID:.status.reservedFor[*].uid'"
-	return "find the claim's pods: " + list + "; then stop the sandbox of each " + onNode + stopSandbox("POD_UID") +
-		"; the kubelet then prepares the claim again. If the claim has no pod, wait until no pod on this node uses the driver. " +
+	return "find the claim's pods: " + listClaims + "; then decide whether to stop the sandbox of each; " + effectOfStoppingSandbox +
+		". If the claim has no pod, wait until no pod on this node uses the driver. " +
 		"Then stop the driver, move " + termtext.ShellWord(checkpoint) + " away, and start the driver"
 }

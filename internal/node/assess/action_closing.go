@@ -9,7 +9,8 @@ func (ev evictor) closingActions(actions []Action) []Action {
 	closing := undoingActions(actions)
 	restartsPods := func(a Action) bool { return a.Kind == RestartPods && !a.Instead }
 	movesPods := slices.ContainsFunc(actions, Action.evicts) || slices.ContainsFunc(actions, restartsPods)
-	if !movesPods || slices.ContainsFunc(actions, ev.startsKubelet) {
+	changesNode := ev.Planned || slices.ContainsFunc(actions, func(a Action) bool { return a.Kind != RestartPods && !a.Instead })
+	if !movesPods || !changesNode || slices.ContainsFunc(actions, ev.startsKubelet) {
 		return closing
 	}
 	return append([]Action{ev.restartKubeletAction()}, closing...)
@@ -86,7 +87,7 @@ func withoutRepeats(actions []Action) (distinct []Action) {
 // of their own. The operator would otherwise miss that step before kubectl uncordon. It returns "" for other steps.
 func noteOnRestartByFix(actions []Action) string {
 	has := func(kind Kind) bool {
-		return slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == kind && !a.Instead })
+		return slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == kind && !a.Instead && !a.beforeDrain })
 	}
 	hasOwnRestart := has(StartService) || has(RestartService)
 	if !has(Drain) || !has(RunFix) || hasOwnRestart {

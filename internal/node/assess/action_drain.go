@@ -93,38 +93,26 @@ func (ev evictor) drainEffect(uid string) inventory.DrainEffect {
 	return ev.podBeforeActions(uid).DrainEffect(ev.Node.Pods[uid].Name)
 }
 
-// drain returns the action that runs kubectl drain for this node. The command has --force only if a pod is known to
-// have no controller, because kubectl would otherwise refuse to evict it. In a simulation, the action removes only the
-// pods that a drain is certain to evict.
+// drain returns the action that runs kubectl drain for this node. In a simulation, it removes the pods that a drain is
+// certain to evict, and those without a controller, which have to go before the drain succeeds.
 func (ev evictor) drain() Action {
-	command := "kubectl drain " + nodeArgument(ev.Node) + " --ignore-daemonsets --delete-emptydir-data"
 	var withoutController []startup.Holder
 	for _, pod := range ev.original().pods().Pods {
 		if pod.Controller() == inventory.NoController && pod.MayExist() {
 			withoutController = append(withoutController, startup.Holder{Pod: pod.UID})
 		}
 	}
-	if withoutController != nil {
-		command += " --force"
-	}
-	drain := commandAction(Drain, command, func(n *node.Snapshot) {
+	drain := drainAction(nodeArgument(ev.Node))
+	drain.effect = func(n *node.Snapshot) {
 		ev.removePods(n, func(uid string) bool { return ev.drainEffect(uid) == inventory.Evicts })
-	})
-	// The action lists only the pods that the drain deletes for good, and not all that it evicts.
-	drain.Pods = ev.podsOf(withoutController)
-	drain.cost = costOfDeleting(ev.Node, withoutController)
-	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeArgument(ev.Node), nil))
-	return drain
-}
-
-// costOfDeleting returns the sentence which warns that the given pods, which have no controller, will not come back
-// once kubectl deletes them. It is "" without pods.
-func costOfDeleting(n *node.Snapshot, pods []startup.Holder) string {
-	if len(pods) == 0 {
-		return ""
 	}
-	theyHave := words.Plural(len(pods), "it has", "they have")
-	return "kubectl deletes " + namedPods(n, pods) + " for good, because " + theyHave + " no controller"
+	// The action lists only the pods that block the drain, and not all that it evicts.
+	drain.Pods = ev.podsOf(withoutController)
+	drain.cost = ev.costOfDraining(withoutController)
+	if !ev.Planned && !ev.Node.Kubelet.Running { // a copy of the files does not show whether the kubelet works
+		drain.Text = "only if the node is Ready: " + drain.Run
+	}
+	return drain
 }
 
 // stop returns the actions that stop pods by hand. It covers those of the given pods that a drain may leave running,
@@ -150,7 +138,7 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 	names, count := namedPods(ev.Node, pods), len(pods)
 	switch effect {
 	case inventory.LeavesStatic:
-		manifests := words.Plural(count, "the manifest of ", "the manifests of ") + names
+		manifests := ev.manifestsOf(pods)
 		return "move " + manifests + " out of " + ev.manifestDir(), "move " + manifests + " back"
 	case inventory.LeavesDaemonSet:
 		daemonSets := words.Plural(count, "the DaemonSet of ", "the DaemonSets of ") + names
@@ -162,6 +150,11 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 			names + " off this node"
 	}
 	return stop, "if you kept a DaemonSet off this node, let it run there again"
+}
+
+// manifestsOf names the manifests of static pods. It says what they are, because a pod may be known only by its UID.
+func (ev evictor) manifestsOf(pods []startup.Holder) string {
+	return words.Plural(len(pods), "the manifest of static pod ", "the manifests of static pods ") + namedPods(ev.Node, pods)
 }
 
 // manifestDir names the directory that has the manifests of static pods.

@@ -1,11 +1,7 @@
 package assess
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/kubeckpt/ckpt/internal/node"
-	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
@@ -50,7 +46,7 @@ func (ev evictor) removeRejected(pods []startup.Holder) (actions []Action) {
 		actions = append(actions, ev.lookForRejected(groups.unnamed))
 	}
 	for _, h := range groups.static {
-		text := "if the kubelet rejects " + podName(ev.Node, h.Pod) + ", move its manifest out of " + ev.manifestDir() +
+		text := "if the kubelet rejects static pod " + podName(ev.Node, h.Pod) + ", move its manifest out of " + ev.manifestDir() +
 			", and back once the pod is gone"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf([]startup.Holder{h}), IfRejected: true})
 	}
@@ -85,46 +81,14 @@ func (ev evictor) recreateIfUnpinned(pods []startup.Holder) []Action {
 	return []Action{{Kind: RestartPods, Text: text, Pods: ev.podsOf(pods)}}
 }
 
-// recreateEach returns the actions that recreate the given pods, so that the kubelet admits them as new pods. Ordinary
-// pods are deleted with one kubectl command for each namespace. Static pods, and pods whose names are unknown, get
-// instructions in words.
-func (ev evictor) recreateEach(pods []startup.Holder) (actions []Action) {
-	groups := ev.byAccess(pods)
-	for namespace, named := range sorted.All(groups.byNamespace) {
-		actions = append(actions, ev.deletePods(namespace, named))
-	}
-	if unnamed := groups.unnamed; unnamed != nil {
-		actions = append(actions, Action{Kind: RestartPods, Text: "restart " + namedPods(ev.Node, unnamed), Pods: ev.podsOf(unnamed)})
-	}
+// recreateEach returns the actions that recreate the given pods, so that the kubelet admits them as new pods.
+func (ev evictor) recreateEach(pods []startup.Holder) []Action {
+	actions := ev.deletePods(filter(pods, func(h startup.Holder) bool { return !ev.podBeforeActions(h.Pod).IsStatic() }))
 	// A static pod is admitted anew only if its manifest goes away and comes back. kubectl would delete only its mirror pod.
-	if static := groups.static; static != nil {
-		text := "move the " + words.Plural(len(static), "manifest", "manifests") + " of " + namedPods(ev.Node, static) +
-			" out of " + ev.manifestDir() +
+	if static := ev.byAccess(pods).static; static != nil {
+		text := "move " + ev.manifestsOf(static) + " out of " + ev.manifestDir() +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(static)})
 	}
 	return actions
-}
-
-// deletePods returns the command that deletes pods of one namespace, so that their controllers create them again. The
-// command also deletes pods without a controller, so the action warns of pods that will not or may not come back.
-func (ev evictor) deletePods(namespace string, pods []startup.Holder) Action {
-	var names []string
-	var withoutController []startup.Holder
-	warning := ""
-	for _, h := range pods {
-		names = append(names, ev.Node.Pods[h.Pod].Name)
-		switch ev.podBeforeActions(h.Pod).Controller() {
-		case inventory.NoController:
-			withoutController = append(withoutController, h)
-		case "": // it is not known whether the pod has a controller
-			warning = "a deleted pod comes back only if it has a controller"
-		}
-	}
-	slices.Sort(names)
-	a := commandAction(RestartPods, "kubectl delete pod -n "+namespace+" "+strings.Join(names, " "), nil)
-	a.Pods = ev.podsOf(pods)
-	a.cost = costOfDeleting(ev.Node, withoutController)
-	a.note = warning
-	return a
 }

@@ -50,8 +50,8 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 	w.FirstLine = an.firstLine(a)
 	w.Notes = addOnce(w.Notes, an.noteOnOtherFailure(a))
 	w.Notes = addOnce(w.Notes, an.restartNotes()...)
-	if a.Outcome != Bad { // a bad answer has this advice among its actions
-		w.Notes = addOnce(w.Notes, an.evict.pinningNotes()...)
+	if a.Outcome != Bad { // a bad answer gets this note from its solution
+		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
 	if a.AdvisesFix() && an.Plan != nil {

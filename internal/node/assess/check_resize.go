@@ -61,7 +61,7 @@ func (e evidence) crashGap() *gap.Gap {
 // stepAgainstResizeCrash returns an instruction that either lists the running pods in actuated_pods_state, or stops them.
 func (ch checker) stepAgainstResizeCrash() string {
 	if !listsPods(&ch.Node.Input, startup.AllocatedPods) {
-		return "before this kubelet starts, reboot the node or stop its containers with crictl stop"
+		return "before this kubelet starts, decide whether to reboot the node; that avoids the crash, but ends all running containers"
 	}
 	// The files have the same format, and 1.37 fills in missing records in this way.
 	command := "sudo cp " + ch.command.statePath(startup.AllocatedPods) + " " + ch.command.statePath(startup.ActuatedPods)

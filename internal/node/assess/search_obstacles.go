@@ -111,8 +111,12 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 // by starting the kubelet.
 func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
-	if installed == nil || installed.Start.Error == "" { // nothing shows that it is down
-		return nil, true
+	if installed == nil || installed.Start.Error == "" { // it needs no repair
+		if x.node.lacksLiveEvidence() { // nothing shows that it is down
+			return nil, true
+		}
+		start := Action{Kind: StartService, Text: "start the installed kubelet with its current settings, and wait until the node is Ready", beforeDrain: true}
+		return []Action{start}, true
 	}
 	costless := newSearch(installed)
 	costless.onlyFree = true

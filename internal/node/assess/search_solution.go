@@ -98,7 +98,9 @@ func (out *solution) addActions(t *trial, fix []Action) (closing []Action) {
 	if fix == nil && len(withoutFix) > 0 && t.isPodListWorthAsking() {
 		out.actions = append(out.actions, unchangedNode.command.askAgainWithPodList())
 	}
-	out.addPinningAdvice(t)
+	if t.isVerifiable() {
+		out.notes = addOnce(out.notes, t.fixed.evict.pinningNote())
+	}
 	out.actions = unchangedNode.evict.withoutNeedlessRestart(out.actions)
 	closing = unchangedNode.evict.closingActions(out.actions)
 	out.actions = append(out.actions, closing...)
@@ -116,18 +118,6 @@ func (out *solution) addProblems(t *trial, fix, closing []Action) {
 		}
 		out.problems = append(out.problems, described)
 	}
-}
-
-// addPinningAdvice adds a note that names the pods whose memory is still not pinned to NUMA nodes after the simulated
-// plan t. It also adds the actions that recreate those pods. It adds nothing if the plan has a step whose result could
-// not be simulated.
-func (out *solution) addPinningAdvice(t *trial) {
-	if !t.isVerifiable() {
-		return
-	}
-	note, actions := t.fixed.evict.pinningAdvice()
-	out.notes = addOnce(out.notes, note)
-	out.actions = append(out.actions, actions...)
 }
 
 // problemOf returns the solution's description of the problem that a step of its plan deals with.

@@ -34,6 +34,15 @@ func (p *Pod) Controller() string {
 	return p.Spec.Controller
 }
 
+// IsReplicaOf reports whether p and other are two pods that are known to have the same controller.
+func (p *Pod) IsReplicaOf(other *Pod) bool {
+	kind := p.Controller()
+	if p.UID == other.UID || kind == "" || kind == NoController || kind != other.Controller() {
+		return false
+	}
+	return p.Spec.Namespace == other.Spec.Namespace && p.Spec.ControllerName == other.Spec.ControllerName
+}
+
 // DrainEffect returns what kubectl drain does to the pod. If the pod's controller is not known, it guesses from name,
 // the name of the pod, whether it may belong to a DaemonSet, whose pods a drain leaves on the node.
 func (p *Pod) DrainEffect(name string) DrainEffect {
@@ -66,12 +75,12 @@ func (inv *Inventory) MayRun(uid string) bool {
 	return p.MayExist()
 }
 
-// controller returns the kind of the pod's controller, or NoController.
-func (m Metadata) controller() string {
+// controller returns the kind and name of the pod's controller, or NoController.
+func (m Metadata) controller() (kind, name string) {
 	for _, owner := range m.OwnerReferences {
 		if owner.Controller {
-			return owner.Kind
+			return owner.Kind, owner.Name
 		}
 	}
-	return NoController
+	return NoController, ""
 }

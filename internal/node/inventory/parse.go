@@ -46,7 +46,7 @@ type Metadata struct {
 	Namespace, Name, UID                 string
 	CreationTimestamp, DeletionTimestamp time.Time
 	OwnerReferences                      []struct {
-		Kind       string
+		Kind, Name string
 		Controller bool
 	}
 	Annotations struct {
@@ -66,6 +66,11 @@ type podSpec struct {
 	Overhead                   kubelet.ResourceList
 	Priority                   int64
 	ResourceClaims             []podClaim
+}
+
+func (s *podSpec) runsToCompletion() bool {
+	mayEnd := func(policy string) bool { return policy != "" && policy != "Always" }
+	return mayEnd(s.RestartPolicy) || slices.ContainsFunc(s.Containers, func(c containerObject) bool { return mayEnd(c.RestartPolicy) })
 }
 
 // containerObject is the part of a container's spec that is read.
@@ -106,7 +111,8 @@ func ParsePod(text []byte) (*Spec, error) {
 	spec.Static = meta.Annotations.Hash != ""
 	// These facts of a mirror pod do not apply to its static pod, which outlives it and can run again with the same UID.
 	if !spec.Static {
-		spec.Controller = meta.controller()
+		spec.Controller, spec.ControllerName = meta.controller()
+		spec.RunsToCompletion = object.Spec.runsToCompletion()
 		spec.Critical = object.Spec.Priority >= criticalPriority
 		spec.Created = meta.CreationTimestamp
 		spec.Terminating = !meta.DeletionTimestamp.IsZero()

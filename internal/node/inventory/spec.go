@@ -24,6 +24,11 @@ type Spec struct {
 	Manifest ManifestState
 	// Controller is the kind of the object that manages the pod, such as "DaemonSet"; "": unknown.
 	Controller string
+	// ControllerName is the name of that object.
+	ControllerName string
+	// RunsToCompletion is set if the pod or an app container has another restartPolicy than Always. It is known only if
+	// Controller is.
+	RunsToCompletion bool
 	// Created is the pod's creationTimestamp, or zero if unknown. The kubelet admits the API server's pods in this order.
 	Created time.Time
 	// Finished is set in the phases Succeeded and Failed, and Terminating once the pod is being deleted.

@@ -35,6 +35,9 @@ type Refusal struct {
 	CutShort    bool     // the search for the damage has reached its limit
 	WayOut      []string // the user's steps, in order; if there are none, ckpt fix on the node may help
 	Alternative string   // another way out; may be empty
+	// LossyRelease is the release for which a conversion would lose data. The pods then have to leave the node, and
+	// package assess has those steps. No step in WayOut ends a pod.
+	LossyRelease string
 }
 
 // Refused returns a change without steps that has this refusal. With nil, the change has nothing to do.
@@ -110,13 +113,9 @@ func (f *SingleFile) refuseConversion(v kubelet.Verdict, release string, err err
 		return nil
 	}
 	return &Refusal{
-		Condition: "from another release, and contains data that kubelet " + release + " does not support",
-		Cause:     "a conversion would lose data of " + f.ownersOf(v.Content, loss.Paths),
-		WayOut: []string{
-			"while the current kubelet runs: kubectl drain NODE --ignore-daemonsets",
-			"on the node: sudo ckpt fix --kubelet " + release,
-			"start kubelet " + release + ", and run: kubectl uncordon NODE",
-		},
+		Condition:    "from another release, and contains data that kubelet " + release + " does not support",
+		Cause:        "a conversion would lose data of " + f.ownersOf(v.Content, loss.Paths),
+		LossyRelease: release,
 	}
 }
 

@@ -351,15 +351,15 @@ func (b *builder) adviseConversion(gates string) {
 	release := newestFixable(refusing)
 	allAreTooOldForFix := len(refusing) > 0 && release == ""
 	refusal := remedy.RefusalOf(b.Fix)
-	conversionLoses := refusal != nil && refusal.WayOut != nil
+	conversionLoses := refusal != nil && refusal.LossyRelease != ""
 	switch {
 	case conversionLoses && gates != "":
 		b.adviseManual("start the kubelet with " + gates)
 		b.addNote(refusal.Cause)
 	case conversionLoses:
 		b.addCause(refusal.Cause)
-		for _, step := range refusal.WayOut {
-			b.adviseManual(step)
+		for _, step := range assess.ActionsAfterRefusal(refusal) {
+			b.advise(step)
 		}
 	case b.readers.askedAllReleases: // the user named no release, so ckpt fix uses the node's own
 		b.adviseFix(toConvert, "" /* release */)

@@ -1,0 +1,175 @@
+package command
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// endingCommand matches a command that can end a pod, up to the end of its clause.
+var endingCommand = regexp.MustCompile(`(kubectl (delete|drain)|crictl (stop|rm)p?) [^;"\n]*`)
+
+// ownedPod is the part of a listed pod that shows whether it comes back.
+type ownedPod struct {
+	Metadata struct {
+		UID, Namespace, Name string
+		OwnerReferences      []struct{ Kind, Name string }
+	}
+	Spec struct{ RestartPolicy string }
+}
+
+func (p ownedPod) isOnlyTargetOf(command string) bool {
+	return command == "kubectl delete pod -n "+p.Metadata.Namespace+" "+p.Metadata.Name ||
+		command == "crictl stopp $(sudo crictl pods -q --label io.kubernetes.pod.uid="+p.Metadata.UID+")"
+}
+
+// checkEndingCommands checks the rule of docs/safety.md on the text and the JSON of an answer. podsFile is the value of
+// --pods, or "". It returns the number of running pods that a command other than a drain ends.
+func checkEndingCommands(t *testing.T, args []string, podsFile string) int {
+	t.Helper()
+	var listed struct{ Items []ownedPod }
+	if podsFile != "" {
+		decodeJSON(t, readAll(t, openFile(t, podsFile)), &listed)
+		args = slices.Concat(args, []string{"--pods", podsFile})
+	}
+	_, text, _ := runCkpt(args...)
+	_, asJSON, errs := runCkpt(slices.Concat(args, []string{"-o", "jsonl"})...)
+	if asJSON == "" {
+		t.Fatalf("%q has no answer: %s", args, errs)
+	}
+	var result struct{ Answers []advice }
+	decodeJSON(t, []byte(asJSON), &result)
+	var typed []string
+	for _, answer := range result.Answers {
+		for _, a := range answer.Actions {
+			if a.Kind == assess.Drain || a.Kind == assess.RestartPods {
+				typed = append(typed, endingCommand.FindString(a.Text))
+			}
+		}
+	}
+	endedByOwner := map[string]string{}
+	for _, command := range endingCommand.FindAllString(text+asJSON, -1) {
+		if !slices.Contains(typed, command) || strings.Contains(command, "--force") {
+			t.Errorf("%q advises %q, want a typed action without --force", args, command)
+		}
+		if strings.HasPrefix(command, "kubectl drain") || strings.Contains(command, "status.phase=Failed") {
+			continue
+		}
+		i := slices.IndexFunc(listed.Items, func(p ownedPod) bool { return p.isOnlyTargetOf(command) })
+		if i < 0 || len(listed.Items[i].Metadata.OwnerReferences) == 0 || listed.Items[i].Spec.RestartPolicy != "Always" {
+			t.Errorf("%q advises %q, want a command only for one pod that is known to come back", args, command)
+			continue
+		}
+		pod := listed.Items[i].Metadata
+		owner := fmt.Sprint(pod.Namespace, pod.OwnerReferences)
+		if other, exists := endedByOwner[owner]; exists && other != pod.Name {
+			t.Errorf("%q ends the replicas %s and %s, want at most one", args, other, pod.Name)
+		}
+		endedByOwner[owner] = pod.Name
+	}
+	return len(endedByOwner)
+}
+
+// workloads are the ways in which the pods of a fake node may be managed. POD stands for the name of each pod.
+var workloads = map[string]struct{ owners, restartPolicy string }{
+	"servers":  {`{"kind":"StatefulSet","name":"POD","controller":true}`, "Always"},
+	"replicas": {`{"kind":"StatefulSet","name":"db","controller":true}`, "Always"},
+	"jobs":     {`{"kind":"Job","name":"POD","controller":true}`, "Never"},
+	"bare":     {"", "Always"},
+}
+
+// writeWorkload writes a list of the usual pods of a fake node, and returns its path.
+func writeWorkload(t *testing.T, workload string) string {
+	const pod = `{"kind":"Pod","metadata":{"namespace":"prod","name":"POD","uid":%q,"ownerReferences":[%s]},
+		"spec":{"nodeName":"node-07","restartPolicy":%q,"containers":[{"name":"app"},{"name":"sidecar"}]}}`
+	var items []string
+	for uid, name := range newFakeNode(t).Pods {
+		item := fmt.Sprintf(pod, uid, workloads[workload].owners, workloads[workload].restartPolicy)
+		items = append(items, strings.ReplaceAll(item, "POD", strings.TrimPrefix(name, "prod_")))
+	}
+	path := filepath.Join(t.TempDir(), workload+".json")
+	if err := os.WriteFile(path, []byte(`{"kind":"List","items":[`+strings.Join(items, ",")+`]}`), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestEndingCommandsOnFakeNodes(t *testing.T) {
+	podsFiles := []string{""}
+	for workload := range workloads {
+		podsFiles = append(podsFiles, writeWorkload(t, workload))
+	}
+	for _, s := range fakenode.Situations {
+		t.Run(s.Title, func(t *testing.T) {
+			t.Parallel()
+			args := s.CommandLine(s.Tree(t, runCkpt), "verify")
+			for _, podsFile := range podsFiles {
+				checkEndingCommands(t, args, podsFile)
+			}
+		})
+	}
+}
+
+func TestEndingCommandsOnRecordings(t *testing.T) {
+	release.KnowUpTo(38)
+	t.Cleanup(func() { release.KnowUpTo(37) })
+	for _, pattern := range []string{"../../../testdata/trials/*/", "../../../testdata/incidents/", "testdata/", "testdata/*/"} {
+		archives, _ := filepath.Glob(pattern + "*.tar.gz")
+		if len(archives) == 0 {
+			t.Fatalf("found no archives in %s", pattern)
+		}
+		for _, archive := range archives {
+			t.Run(archive, func(t *testing.T) {
+				t.Parallel()
+				dir, args := filepath.Dir(archive), []string{"verify", archive}
+				if strings.Contains(pattern, "trials") && filepath.Base(archive) == "node.tar.gz" {
+					args = append(args, trialOperator(t, dir, false).question...)
+				}
+				podsFiles, _ := filepath.Glob(dir + "/*pods.json")
+				for _, podsFile := range append(podsFiles, "") {
+					checkEndingCommands(t, args, podsFile)
+				}
+			})
+		}
+	}
+}
+
+func TestEndingCommandsAreOnlyForPodsThatComeBack(t *testing.T) {
+	for fault, change := range map[string]func(*fakenode.Node){
+		"shared CPUs": fakenode.AssignCPUsTwice,
+		"lost claims": func(n *fakenode.Node) { delete(n.Files, "dra_manager_state") },
+	} {
+		dir := fakenode.Situation{Make: change}.Tree(t, runCkpt)
+		for workload := range workloads {
+			ended := checkEndingCommands(t, []string{"verify", "--root", dir}, writeWorkload(t, workload))
+			if want := workload == "servers"; (ended > 0) != want {
+				t.Errorf("%s, %s: commands end %d pods, want any: %t", fault, workload, ended, want)
+			}
+		}
+	}
+}
+
+func TestRefusedConversionHasTypedSteps(t *testing.T) {
+	_, out, _ := runCkpt("verify", "-o", "jsonl", "--kubelet", "1.35", "../../../examples/format-v2/memory_manager_state")
+	var said advice
+	decodeJSON(t, []byte(out), &said)
+	var got []string
+	for _, a := range said.Actions {
+		got = append(got, string(a.Kind)+": "+a.Run)
+	}
+	want := []string{
+		"drain: kubectl drain NODE --ignore-daemonsets --delete-emptydir-data",
+		"run-fix: sudo ckpt fix --kubelet 1.35", "start-service: ", "uncordon: kubectl uncordon NODE",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the steps are %q, want %q", got, want)
+	}
+}

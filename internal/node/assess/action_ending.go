@@ -1,0 +1,130 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+	"github.com/kubeckpt/ckpt/internal/text/words"
+)
+
+// This file has every command that ends a running pod, and decides which pods get one. docs/safety.md states the rule.
+
+// A stake is a reason to leave it to the operator whether a running pod ends.
+type stake int
+
+const (
+	nothingAtStake stake = iota
+	hasOtherReplica
+	mayNotReturn
+	hasNoController
+	losesWork
+)
+
+// stakeOf decides whether a command may end the pod with this UID. ending are all pods that the advice ends.
+func (ev evictor) stakeOf(uid string, ending []startup.Holder) stake {
+	pod := ev.podBeforeActions(uid)
+	isOtherReplica := func(h startup.Holder) bool { return pod.IsReplicaOf(ev.podBeforeActions(h.Pod)) }
+	switch {
+	case pod.Controller() == "", ev.Node.Pods[uid].Name == "":
+		return mayNotReturn
+	case pod.Spec.RunsToCompletion:
+		return losesWork
+	case pod.Controller() == inventory.NoController:
+		return hasNoController
+	case slices.ContainsFunc(ending, isOtherReplica): // pasted commands would not wait for a replacement
+		return hasOtherReplica
+	}
+	return nothingAtStake
+}
+
+// instruction tells the operator what is at stake. task is what the pods need, such as "recreate prod/db-0".
+func (s stake) instruction(task string) string {
+	switch s {
+	case hasOtherReplica:
+		return task + " one at a time, and wait until each replica is Ready again"
+	case hasNoController:
+		return "decide whether to " + task + "; nothing replaces a pod that has no controller"
+	case losesWork:
+		return "decide whether to " + task + "; a pod that runs to completion loses its work, so let it finish if you can"
+	}
+	return "decide whether to " + task + ", one pod at a time; a pod without a controller or with restartPolicy: Never may not come back"
+}
+
+// endPods returns a command for each pod that is known to come back, and instructions in words for the others. verb says
+// what the command does to a pod.
+func (ev evictor) endPods(pods []startup.Holder, verb string, command func(uid string) Action) (actions []Action) {
+	byStake := map[stake][]startup.Holder{}
+	for _, h := range pods {
+		s := ev.stakeOf(h.Pod, pods)
+		byStake[s] = append(byStake[s], h)
+	}
+	for s, group := range sorted.All(byStake) {
+		if s != nothingAtStake {
+			text := s.instruction(verb + " " + namedPods(ev.Node, group))
+			actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(group)})
+			continue
+		}
+		for _, pod := range ev.podsOf(group) {
+			a := command(pod.UID)
+			a.Pods = []Pod{pod}
+			actions = append(actions, a)
+		}
+	}
+	return actions
+}
+
+// deletePods returns the actions that have running pods replaced by new ones. None of the pods may be static.
+func (ev evictor) deletePods(pods []startup.Holder) []Action {
+	return ev.endPods(pods, "recreate", func(uid string) Action {
+		pod := ev.Node.Pods[uid]
+		return commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)
+	})
+}
+
+// stopSandboxes returns the actions that make the kubelet replace the sandboxes of running pods.
+func (ev evictor) stopSandboxes(pods []startup.Holder) []Action {
+	return ev.endPods(pods, "stop the sandbox of", func(uid string) Action {
+		command := "sudo crictl stopp $(sudo crictl pods -q --label " + termtext.ShellWord("io.kubernetes.pod.uid="+uid) + ")"
+		return Action{Kind: RestartPods, Text: "stop the sandbox of " + podName(ev.Node, uid) + " " + onNode + command}
+	})
+}
+
+// drainAction returns the command that drains a node. It never has --force, so the safeguards of Kubernetes apply.
+func drainAction(nodeName string) Action {
+	drain := commandAction(Drain, "kubectl drain "+nodeName+" --ignore-daemonsets --delete-emptydir-data", nil)
+	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeName, nil))
+	return drain
+}
+
+// costOfDraining returns the warning for pods that block a drain because they have no controller. It is "" without pods.
+func (ev evictor) costOfDraining(pods []startup.Holder) string {
+	if len(pods) == 0 {
+		return ""
+	}
+	theyHave := words.Plural(len(pods), "it has", "they have")
+	return "kubectl refuses to drain " + namedPods(ev.Node, pods) + ", because " + theyHave + " no controller; " +
+		"first decide whether to delete " + words.Plural(len(pods), "it", "them") + " for good"
+}
+
+// ActionsAfterRefusal returns the steps that lead on from the refusal to fix a single file.
+func ActionsAfterRefusal(r *remedy.Refusal) (actions []Action) {
+	if r.LossyRelease == "" {
+		for _, text := range r.WayOut {
+			actions = append(actions, Action{Kind: Manual, Text: text})
+		}
+		return actions
+	}
+	drain := drainAction("NODE")
+	drain.Text = "while the current kubelet runs: " + drain.Run
+	fix := "ckpt fix --kubelet " + termtext.ShellWord(r.LossyRelease)
+	return []Action{
+		drain,
+		{Kind: RunFix, Text: onNode + "sudo " + fix, Run: "sudo " + fix, Command: fix},
+		{Kind: StartService, Text: "start kubelet " + r.LossyRelease},
+		*drain.undo,
+	}
+}
