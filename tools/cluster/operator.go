@@ -209,6 +209,9 @@ func (op *operator) do(step action) error {
 
 // drain takes a drain step, and records the pods without a controller that the step deletes.
 func (op *operator) drain(step action) error {
+	if err := op.deletePodsThatBlock(step); err != nil {
+		return err
+	}
 	before := maps.Clone(op.remaining.pods)
 	if err := op.runKubectl(step); err != nil {
 		return err
@@ -220,6 +223,22 @@ func (op *operator) drain(step action) error {
 		}
 	}
 	return err
+}
+
+// deletePodsThatBlock takes the decision that ckpt leaves to the operator: it deletes the pods that a drain step names,
+// because kubectl refuses to drain them. Nothing blocks a forced drain.
+func (op *operator) deletePodsThatBlock(drain action) error {
+	if len(drain.Pods) == 0 || strings.Contains(drain.Run, " --force") {
+		return nil
+	}
+	command := "kubectl delete pod --ignore-not-found -n " + op.node
+	for _, named := range drain.Pods {
+		command += " " + named.Name
+	}
+	if err := op.runKubectl(action{Run: command}); err != nil {
+		return err
+	}
+	return op.forgetRemovedPods()
 }
 
 // asRoot is a printed command for a shell that needs no sudo.
