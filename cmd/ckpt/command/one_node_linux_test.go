@@ -37,7 +37,7 @@ func TestSeveralNodesInPlaceOfOne(t *testing.T) {
 	says(t, "explain all.tgz", exitUsage, "such as unpacked/all/a", "-xf all.tgz")
 	says(t, "explain all.tgz a", exitUsage, "-xf all.tgz")
 	says(t, "explain bad.tgz all.tgz", exitUsage, "such as bad.tgz")
-	says(t, "explain all.tgz/all/a", exitUndecided, "ckpt explain all.tgz\n")
+	says(t, "explain all.tgz/all/a", exitUndecided, "name only the archive")
 	// Unpacking would mix the files of the two nodes.
 	says(t, "explain twins.tgz", exitUsage, "sudo ckpt collect")
 	says(t, "verify twins.tgz", exitBad, "on the node: sudo ckpt explain")

@@ -4,8 +4,6 @@ import (
 	"path"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
@@ -49,9 +47,8 @@ func (b *builder) adviseOnUnreadable() {
 		b.adviseFix("to replace the missing file", b.Release)
 	case b.ReadReason == "permission": // suggest the same command with sudo
 		b.answer.Next = b.Sudo + " " + termtext.ShellPath(b.Name)
-	case b.ReadReason == string(input.NotDirectory) && archiveAbove(b.Name) != "":
-		b.answer.Next = "a path cannot lead into an archive; name the archive itself: ckpt explain" + b.RootFlag + " " +
-			termtext.ShellPath(archiveAbove(b.Name))
+	case b.ReadReason == "not-directory": // such as nodes.tar.gz/node-1
+		b.answer.Next = "check the path; if it leads into an archive, name only the archive"
 	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
 		b.answer.Next = "check the spelling; the kubelet's file is called " + intendedName(b.Name)
 	case b.Verdict.State == kubelet.StateMissing:
@@ -60,16 +57,6 @@ func (b *builder) adviseOnUnreadable() {
 	default:
 		b.adviseFindingStateFiles()
 	}
-}
-
-// archiveAbove returns the archive in a path such as nodes.tar.gz/node-1, or "" if there is none.
-func archiveAbove(name string) string {
-	for dir := path.Dir(name); dir != path.Dir(dir); dir = path.Dir(dir) {
-		if host.IsArchive(dir) {
-			return dir
-		}
-	}
-	return ""
 }
 
 // intendedName returns the name of the state file that a mistyped path probably means. It returns "" if the path ends
@@ -142,7 +129,7 @@ func (b *builder) describeForeign() {
 	case b.finding(finding.KubeletConfig) != nil:
 		b.say("is a kubelet configuration, not a state file")
 		b.answer.Next = "to check this node with that configuration, run: sudo ckpt verify" + b.RootFlag + " --config " + termtext.ShellWord(b.Name)
-	case b.Name == input.Stdin && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
+	case b.Name == "-" && b.Verdict.Damage != nil && b.Verdict.Damage.Reason == kubelet.DamageEmpty:
 		b.say("is empty")
 		b.answer.Next = "check the command before the pipe; if the state file itself is empty, run on its node: sudo ckpt verify"
 	case b.Verdict.Damage != nil && fault != nil:
