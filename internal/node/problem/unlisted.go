@@ -63,7 +63,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	if settings.StaticCPU() {
 		if f.input.IsMissing(cpuFile) {
 			add(finding.FileMissing, cpuFile, f.podsLosingCPUFile())
-		} else if st := f.input.IntactCPUState(); st != nil && f.shouldListAllPods(cpuFile) {
+		} else if st := f.input.CPUState(); st != nil && f.shouldListAllPods(cpuFile) {
 			add(finding.EntryMissing, cpuFile, f.podsMissingCPUs(st))
 		}
 	}
@@ -71,7 +71,7 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 		// Unlike the CPU file, this one is checked for missing entries only while pods run: podsMissingMemory has no other evidence.
 		if f.input.IsMissing(memoryFile) {
 			add(finding.FileMissing, memoryFile, f.podsLosingMemoryFile())
-		} else if st := f.input.IntactMemoryState(); st != nil && f.input.Running.HasRunningPods() && f.shouldListAllPods(memoryFile) {
+		} else if st := f.input.MemoryState(); st != nil && f.input.Running.HasRunningPods() && f.shouldListAllPods(memoryFile) {
 			add(finding.EntryMissing, memoryFile, f.podsMissingMemory(st))
 		}
 	}
@@ -97,7 +97,9 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 // or warns about is reported for that reason instead. So is a file from which ckpt fix has dropped entries with the
 // user's consent.
 func (f *finder) shouldListAllPods(file string) bool {
-	return f.acceptedCleanly(file) && f.input.Accepted[file] == nil
+	state := f.input.Verdict(file).State
+	isUsable := state == kubelet.StateOK || state == kubelet.StateUnsigned // some kubelets accept a checksum of 0
+	return isUsable && f.acceptedCleanly(file) && f.input.Accepted[file] == nil
 }
 
 // podsLosingCPUFile returns the pods that lose their exclusive CPUs because cpu_manager_state is missing.
