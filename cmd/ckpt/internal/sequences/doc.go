@@ -1,0 +1,17 @@
+// Package sequences has only tests. They play random sequences of damage, edits, repairs, undos, kills and restarts on a
+// fake node, and check the laws for a repair after each run of ckpt fix:
+//
+//  1. The plan is what happens. fix changes no content that its plan does not mention, and takes every step that it lists.
+//  2. Consent is asked once. Every risk is named before the kubelet is stopped, and an accepted risk never ends the repair.
+//  3. A kubelet that fix stopped is started again, unless the plan said otherwise. After a kill, the same command finishes
+//     the job.
+//  4. A node has one history. Each undo takes back the latest fix, however that fix named its files.
+//  5. An edit is neither kept nor dropped silently.
+//
+// A fix that always refused would obey these laws, so the tests also demand each repair that they know to be possible.
+//
+// The tests see only the command's output, its calls of systemctl, and the files. They share no code with the planner. Only
+// checksums are left to package kubelet, which is tested against real kubelets. A seed reproduces a sequence:
+//
+//	go test ./cmd/ckpt/internal/sequences -v -first 513 -cases 1
+package sequences
