@@ -12,21 +12,23 @@ import (
 
 // storedSpec is a pod's spec. Format 1 has none.
 type storedSpec struct {
-	UID         string                  `json:"uid"`
-	Namespace   string                  `json:"namespace,omitzero"`
-	Name        string                  `json:"name,omitzero"`
-	Node        string                  `json:"node,omitzero"`
-	Static      bool                    `json:"static,omitzero"`
-	Manifest    inventory.ManifestState `json:"manifest,omitzero"`
-	Controller  string                  `json:"controller,omitzero"`
-	Created     time.Time               `json:"created,omitzero"`
-	Finished    bool                    `json:"finished,omitzero"`
-	Terminating bool                    `json:"terminating,omitzero"`
-	Containers  []storedContainerSpec   `json:"containers"`
-	Resources   *storedResources        `json:"resources,omitzero"`
-	Overhead    kubelet.ResourceList    `json:"overhead,omitzero"`
-	Critical    bool                    `json:"critical,omitzero"`
-	Claims      int                     `json:"claims,omitzero"`
+	UID              string                  `json:"uid"`
+	Namespace        string                  `json:"namespace,omitzero"`
+	Name             string                  `json:"name,omitzero"`
+	Node             string                  `json:"node,omitzero"`
+	Static           bool                    `json:"static,omitzero"`
+	Manifest         inventory.ManifestState `json:"manifest,omitzero"`
+	Controller       string                  `json:"controller,omitzero"`
+	ControllerID     string                  `json:"controllerID,omitzero"`
+	RunsToCompletion bool                    `json:"runsToCompletion,omitzero"`
+	Created          time.Time               `json:"created,omitzero"`
+	Finished         bool                    `json:"finished,omitzero"`
+	Terminating      bool                    `json:"terminating,omitzero"`
+	Containers       []storedContainerSpec   `json:"containers"`
+	Resources        *storedResources        `json:"resources,omitzero"`
+	Overhead         kubelet.ResourceList    `json:"overhead,omitzero"`
+	Critical         bool                    `json:"critical,omitzero"`
+	Claims           int                     `json:"claims,omitzero"`
 }
 
 type storedContainerSpec struct {
@@ -79,42 +81,46 @@ func setByName[T ~int](value *T, names []string, name []byte) error {
 // storeSpec converts a pod's spec to the form that is stored in ckpt-collect.json.
 func storeSpec(v inventory.Spec) storedSpec {
 	return storedSpec{
-		UID:         v.UID,
-		Namespace:   v.Namespace,
-		Name:        v.Name,
-		Node:        v.Node,
-		Static:      v.Static,
-		Manifest:    v.Manifest,
-		Controller:  v.Controller,
-		Created:     v.Created,
-		Finished:    v.Finished,
-		Terminating: v.Terminating,
-		Containers:  collections.MapSlice(v.Containers, storeContainerSpec),
-		Resources:   convertPointer(v.Resources, storeResources),
-		Overhead:    v.Overhead,
-		Critical:    v.Critical,
-		Claims:      v.Claims,
+		UID:              v.UID,
+		Namespace:        v.Namespace,
+		Name:             v.Name,
+		Node:             v.Node,
+		Static:           v.Static,
+		Manifest:         v.Manifest,
+		Controller:       v.Controller,
+		ControllerID:     v.ControllerID,
+		RunsToCompletion: v.RunsToCompletion,
+		Created:          v.Created,
+		Finished:         v.Finished,
+		Terminating:      v.Terminating,
+		Containers:       collections.MapSlice(v.Containers, storeContainerSpec),
+		Resources:        convertPointer(v.Resources, storeResources),
+		Overhead:         v.Overhead,
+		Critical:         v.Critical,
+		Claims:           v.Claims,
 	}
 }
 
 // loadSpec converts a pod's spec from the form that is stored in ckpt-collect.json.
 func loadSpec(s storedSpec) inventory.Spec {
 	return inventory.Spec{
-		UID:         s.UID,
-		Namespace:   s.Namespace,
-		Name:        s.Name,
-		Node:        s.Node,
-		Static:      s.Static,
-		Manifest:    s.Manifest,
-		Controller:  s.Controller,
-		Created:     s.Created,
-		Finished:    s.Finished,
-		Terminating: s.Terminating,
-		Containers:  collections.MapSlice(s.Containers, loadContainerSpec),
-		Resources:   convertPointer(s.Resources, loadResources),
-		Overhead:    s.Overhead,
-		Critical:    s.Critical,
-		Claims:      s.Claims,
+		UID:              s.UID,
+		Namespace:        s.Namespace,
+		Name:             s.Name,
+		Node:             s.Node,
+		Static:           s.Static,
+		Manifest:         s.Manifest,
+		Controller:       s.Controller,
+		ControllerID:     s.ControllerID,
+		RunsToCompletion: s.RunsToCompletion,
+		Created:          s.Created,
+		Finished:         s.Finished,
+		Terminating:      s.Terminating,
+		Containers:       collections.MapSlice(s.Containers, loadContainerSpec),
+		Resources:        convertPointer(s.Resources, loadResources),
+		Overhead:         s.Overhead,
+		Critical:         s.Critical,
+		Claims:           s.Claims,
 	}
 }
 

@@ -35,6 +35,8 @@ func (ev evictor) stakeOf(uid string, ending []startup.Holder) stake {
 		return losesWork
 	case pod.Controller() == inventory.NoController:
 		return hasNoController
+	case pod.Spec.ControllerID == "": // older archives record neither this ID nor the restart policy
+		return mayNotReturn
 	case slices.ContainsFunc(ending, isOtherReplica): // pasted commands would not wait for a replacement
 		return hasOtherReplica
 	}

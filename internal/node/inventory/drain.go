@@ -1,6 +1,10 @@
 package inventory
 
-import "regexp"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"regexp"
+)
 
 // NoController is the Controller of a pod that has none.
 const NoController = "None"
@@ -40,7 +44,7 @@ func (p *Pod) IsReplicaOf(other *Pod) bool {
 	if p.UID == other.UID || kind == "" || kind == NoController || kind != other.Controller() {
 		return false
 	}
-	return p.Spec.Namespace == other.Spec.Namespace && p.Spec.ControllerName == other.Spec.ControllerName
+	return p.Spec.Namespace == other.Spec.Namespace && p.Spec.ControllerID == other.Spec.ControllerID
 }
 
 // DrainEffect returns what kubectl drain does to the pod. If the pod's controller is not known, it guesses from name,
@@ -75,11 +79,12 @@ func (inv *Inventory) MayRun(uid string) bool {
 	return p.MayExist()
 }
 
-// controller returns the kind and name of the pod's controller, or NoController.
-func (m Metadata) controller() (kind, name string) {
+// controller returns the kind and the ID of the pod's controller, or NoController.
+func (m Metadata) controller() (kind, id string) {
 	for _, owner := range m.OwnerReferences {
 		if owner.Controller {
-			return owner.Kind, owner.Name
+			hash := sha256.Sum256([]byte(owner.Name))
+			return owner.Kind, hex.EncodeToString(hash[:8])
 		}
 	}
 	return NoController, ""

@@ -111,7 +111,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	spec.Static = meta.Annotations.Hash != ""
 	// These facts of a mirror pod do not apply to its static pod, which outlives it and can run again with the same UID.
 	if !spec.Static {
-		spec.Controller, spec.ControllerName = meta.controller()
+		spec.Controller, spec.ControllerID = meta.controller()
 		spec.RunsToCompletion = object.Spec.runsToCompletion()
 		spec.Critical = object.Spec.Priority >= criticalPriority
 		spec.Created = meta.CreationTimestamp
