@@ -94,7 +94,7 @@ func Texts(blob []byte, id string, o Options) ([]Text, error) {
 	}
 	k := kindNamed(o.kind())
 	if k == nil {
-		k = kindOfContent(blob)
+		k = kindNamed(Judge(blob, o).Kind)
 	}
 	if k == nil {
 		return nil, fmt.Errorf("not a kubelet checkpoint file")

@@ -17,6 +17,7 @@ func FuzzJudge(f *testing.F) {
 	for name := range editedFiles {
 		f.Add(editedFile(f, name), "")
 	}
+	f.Add([]byte(`{"data":"{\"ofAnotherProgram\":{}}","checksum":1}`), "")
 	f.Fuzz(func(t *testing.T, blob []byte, kind string) {
 		o := Options{Kind: Kind(kind)}
 		v := Judge(blob, o)
