@@ -102,11 +102,11 @@ func (r *reader) readResealed() {
 	}
 }
 
-// readFixLog returns the content of the log that ckpt fix keeps in the kubelet's directory. It is empty if the log cannot
+// readFixLog returns the entries of the log that ckpt fix keeps in the kubelet's directory. There are none if the log cannot
 // be read.
-func (r *reader) readFixLog() []byte {
+func (r *reader) readFixLog() []rewrite.Entry {
 	log, _ := r.files.readFile(path.Join(r.snap.Dir, rewrite.Log))
-	return log
+	return rewrite.ParseLog(log)
 }
 
 // lossesInFixLog returns the pods that may lose their CPUs, memory or devices because ckpt fix has rewritten a state file with the

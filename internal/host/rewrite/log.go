@@ -35,10 +35,10 @@ type Change struct {
 	Resealed bool `json:"resealed,omitempty"`
 }
 
-// LastFixOf returns the last change that ckpt fix made to the file with this base name. log is the content of ckpt-fix.log, and
+// LastFixOf returns the last change that ckpt fix made to the file with this base name. log has the entries of ckpt-fix.log, and
 // current is the content of the file now. The result is zero if that change was an undo, or if the file has changed since.
-func LastFixOf(log []byte, name string, current []byte) Change {
-	for _, entry := range slices.Backward(parseLog(log)) {
+func LastFixOf(log []Entry, name string, current []byte) Change {
+	for _, entry := range slices.Backward(log) {
 		for _, change := range entry.Files {
 			if filepath.Base(change.File) != name {
 				continue
@@ -132,7 +132,7 @@ func (d *Dir) readLogIn(dir string) ([]Entry, error) {
 	if errors.Is(err, filestore.ErrKeyNotFound) {
 		return nil, nil
 	}
-	all := parseLog(blob)
+	all := ParseLog(blob)
 	return all[max(0, len(all)-maxEntries):], err
 }
 
@@ -150,8 +150,8 @@ func (d *Dir) newEntry(files []File) (Entry, error) {
 	return entry, nil
 }
 
-// parseLog decodes the log's lines of JSON, and skips those that are invalid.
-func parseLog(log []byte) (all []Entry) {
+// ParseLog decodes the log's lines of JSON, and skips those that are invalid.
+func ParseLog(log []byte) (all []Entry) {
 	for line := range bytes.Lines(log) {
 		var e Entry
 		if json.Unmarshal(line, &e) == nil {
