@@ -11,6 +11,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/message"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -171,5 +172,37 @@ func TestRefusedConversionHasTypedSteps(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the steps are %q, want %q", got, want)
+	}
+}
+
+func TestDrainDoesNotBeginWithHarmfulStart(t *testing.T) {
+	lacksMemoryFile := func(n *fakenode.Node) {
+		n.StartContainers()
+		delete(n.Files, fakenode.MemoryFile)
+	}
+	dir := fakenode.Situation{Make: lacksMemoryFile}.Tree(t, runCkpt)
+	_, out, _ := runCkpt("verify", "--root", dir, "--set", "cpuManagerPolicy=none")
+	if strings.Contains(out, "start the installed kubelet") || !strings.Contains(out, "run ckpt verify without the change") {
+		t.Errorf("want a repair before the start:\n%s", out)
+	}
+}
+
+// A log does not show whether a pod comes back, or whether the kubelet works.
+func TestAdviceOnLogsEndsNoRunningPod(t *testing.T) {
+	answers := map[string]string{}
+	for _, topic := range message.Topics() {
+		for _, entry := range topic.Entries {
+			answers[entry.ID] = fmt.Sprintf("%s\n%s\n%s", entry.Cause, entry.Next, topic.Next)
+		}
+	}
+	for _, line := range []string{emptyState, denial, noDriver, rejection} {
+		_, answers[line] = runWithInput(line, "explain", "-")
+	}
+	for subject, text := range answers {
+		for _, command := range endingCommand.FindAllString(text, -1) {
+			if !strings.Contains(command, "status.phase=Failed") {
+				t.Errorf("%s: the advice has %q", subject, command)
+			}
+		}
 	}
 }

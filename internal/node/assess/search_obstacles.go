@@ -111,11 +111,16 @@ func (x *search) findAccessForDrain() (needs []Action, possible bool) {
 // by starting the kubelet.
 func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) {
 	installed := x.node.installedScenario()
-	if installed == nil || installed.Start.Error == "" { // it needs no repair
+	if installed == nil || installed.Start.Error == "" {
 		if x.node.lacksLiveEvidence() { // nothing shows that it is down
 			return nil, true
 		}
 		start := Action{Kind: StartService, Text: "start the installed kubelet with its current settings, and wait until the node is Ready", beforeDrain: true}
+		if installed != nil && len(newChecker(installed).harmfulProblems()) > 0 {
+			start.Kind = Manual
+			start.Text = "the kubelet is down, and its start would affect pods even without your change; " +
+				"run ckpt verify without the change, and follow its advice until the node is Ready"
+		}
 		return []Action{start}, true
 	}
 	costless := newSearch(installed)
