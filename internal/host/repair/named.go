@@ -33,8 +33,10 @@ type Request struct {
 	Flags func(root string) string
 }
 
-// ForFiles plans the changes of named files, and writes nothing. The files of each node are assessed together on that node.
-// A job controls only this machine's kubelet, so its node supplies the forecast if there are several. files must not be empty.
+// ForFiles plans the changes of named files, and writes nothing. files must not be empty.
+//
+// Files of the same node are assessed together. If the files belong to several nodes, the plan's forecast is for this
+// machine, because a job can stop and start only this machine's kubelet.
 func ForFiles(ctx context.Context, r Request, files []NamedFile) (Plan, error) {
 	var owners []owner
 	filesOf := map[owner][]NamedFile{}

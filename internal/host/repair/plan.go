@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"bytes"
 	"context"
 	"reflect"
 	"slices"
@@ -116,6 +117,18 @@ func (p *Plan) isConfirmedBy(newer Plan) bool {
 	}
 	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
 		return a.Path == b.Path && a.Why == b.Why && reflect.DeepEqual(a.Cost, b.Cost)
+	})
+}
+
+// hasSameEffectAs reports whether both plans show the same changes of content. Their bytes may still differ, because a running
+// kubelet goes on writing entries that neither plan changes.
+func (p *Plan) hasSameEffectAs(newer Plan) bool {
+	return slices.EqualFunc(p.Items, newer.Items, func(a, b Item) bool {
+		if bytes.Equal(a.Old, b.Old) && bytes.Equal(a.New, b.New) {
+			return true
+		}
+		sameEffect := func(a, b remedy.Step) bool { return slices.Equal(a.Effect, b.Effect) }
+		return slices.EqualFunc(remedy.WithAccounts(a.Change).Steps, remedy.WithAccounts(b.Change).Steps, sameEffect)
 	})
 }
 

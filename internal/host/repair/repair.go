@@ -101,10 +101,13 @@ func (j *Job) Recheck(ctx context.Context) error {
 		return nil
 	}
 	now, err := j.planAgain(ctx)
-	if err == nil && !j.Plan.isConfirmedBy(now) {
+	if err != nil {
+		return err
+	}
+	if !j.Plan.isConfirmedBy(now) || !j.Plan.hasSameEffectAs(now) {
 		return ErrChanged
 	}
-	return err
+	return nil
 }
 
 // planAgain reads the node again, and makes a plan of the same scope.
@@ -310,7 +313,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	if !j.Plan.mayGiveWayTo(newPlan) {
 		return ErrChanged
 	}
-	j.Applied.Replanned = !j.Plan.isConfirmedBy(newPlan)
+	j.Applied.Replanned = !j.Plan.isConfirmedBy(newPlan) || !j.Plan.hasSameEffectAs(newPlan)
 	newPlan.Accepted = j.Plan.Accepted
 	j.Plan = newPlan
 	return nil

@@ -21,7 +21,8 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	if !isAsPlanned {
 		var harm error
 		recovery, harm = j.findNewRisks(ctx)
-		if harm == nil && j.Steps.StartIsHeld && j.Applied.Written {
+		hasPlannedFiles := j.Applied.Written || len(j.Plan.Files) == 0
+		if harm == nil && j.Steps.StartIsHeld && hasPlannedFiles {
 			harm = riskError(j.Plan.Risks) // the plan has said that the kubelet stays stopped
 		}
 		if harm != nil {

@@ -123,3 +123,18 @@ func TestAllowedLossDoesNotRestartIntoACrash(t *testing.T) {
 		t.Errorf("got %v, want a refusal that names the crash", err)
 	}
 }
+
+func TestResumedUndoHoldsTheStartAsPlanned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFakeNode(t, Stopped, "good")
+		j := n.job()
+		j.Plan.Scope, j.Plan.Risks = LastFix, unchecked // a later check finds no risk
+		if err := j.writePending(); err != nil {
+			t.Fatal(err)
+		}
+		err := fix(t.Context(), j)
+		if !j.Steps.StartIsHeld || n.starts > 0 {
+			t.Errorf("steps %+v, %d starts, %v; want the kubelet to stay stopped", j.Steps, n.starts, err)
+		}
+	})
+}
