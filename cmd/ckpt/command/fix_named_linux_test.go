@@ -149,3 +149,30 @@ func TestRefusedEditNamesTheLostCPUs(t *testing.T) {
 	}
 	wantVerbs(t, "")
 }
+
+func TestUndoDoesNotBlameTheChecksumForSyntax(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = append(n.Files[fakenode.CPUFile], '}') })
+	says(t, "fix --yes --root host", exitGood)
+	says(t, "fix --undo --dry-run --root host", exitBad, "the file cannot be decoded")
+}
+
+func TestEditWhileAskingIsNotDropped(t *testing.T) {
+	serviceNode(t, "active running", editOutPod)
+	edited := strings.ReplaceAll(string(readAll(t, openFile(t, "host"+namedCPUFile))), "sidecar", "sidecat")
+	var out strings.Builder
+	edit := answerer(func() { setContent(t, "host"+namedCPUFile, edited) })
+	Run(Env{Stdin: edit, Stdout: &out, Stderr: &out, Interactive: true}, []string{"fix", "--root", "host"})
+	if !strings.Contains(out.String(), "the node has changed since the plan was made") {
+		t.Errorf("want a refusal:\n%s", &out)
+	}
+	wantVerbs(t, "")
+}
+
+func TestUnsupportedNameGetsAdviceToRename(t *testing.T) {
+	corrupt := string(readAll(t, openFile(t, "../../../examples/corrupt/memory_manager_state")))
+	t.Chdir(t.TempDir())
+	setContent(t, "memory_manager_state(1)", corrupt)
+	says(t, "verify memory_manager_state(1)", exitBad, "give the file a plain name")
+	setContent(t, "plain", corrupt)
+	says(t, "fix --yes plain", exitGood)
+}

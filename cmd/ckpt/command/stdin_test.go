@@ -65,3 +65,9 @@ func TestZippedLog(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyInputIsNotBlamedOnAPowerCut(t *testing.T) {
+	if _, out := runWithInput("", "verify", "--kind", "cpu", "-"); !strings.Contains(out, "the command that should print it has failed") {
+		t.Errorf("want the pipe as a possible cause:\n%s", out)
+	}
+}

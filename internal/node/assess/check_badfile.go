@@ -129,7 +129,7 @@ func whyRefused(n *node.Snapshot, file string) string {
 }
 
 // damageCause explains how a state file was damaged: it was pasted, it is of the wrong kind, or it has the damage that
-// ckpt fix would undo. If no explanation is known, the result says so for a corrupt file, and is "" for any other.
+// ckpt fix would undo.
 func (ch badFileCheck) damageCause(p problem.Problem) string {
 	for _, f := range kubelet.Judge(ch.Node.Files[p.File], kubelet.Options{FileName: p.File}).Findings {
 		if f.Code == finding.Pasted.Code || f.Code == finding.WrongKind.Code {
@@ -137,21 +137,33 @@ func (ch badFileCheck) damageCause(p problem.Problem) string {
 		}
 	}
 	step := ch.restoreStep(p.File)
-	switch {
-	case step == nil && format.LacksChecksum(ch.Node.Verdict(p.File).Checksums):
-		return "the checksum is 0 or missing, so the file was probably edited"
-	case step == nil && p.Cause == problem.FileCorrupt && ch.Node.SearchWasCutShort(p.File):
-		return "the checksum does not match, and the search for the change was cut short"
-	case step == nil && p.Cause == problem.FileCorrupt:
-		return "the checksum does not match, and ckpt could not find out what was changed"
-	case step == nil:
-		return ""
+	if step == nil {
+		return ch.unexplainedDamage(p)
+	}
 	// step.Undone is the diagnosis of the damage that the step undoes.
-	case step.Undone.Kind == kubelet.KindTrailing:
+	if step.Undone.Kind == kubelet.KindTrailing {
 		return "the file has extra data at its end, possibly left from an older version after a power loss"
 	}
 	file := edits.File{Kind: kubelet.KindOfName(p.File), PodName: ch.Node.PodName}
 	return edits.Place(*step.Undone) + file.Cause(*step.Undone)
+}
+
+// unexplainedDamage describes a file for which no restoration is known. It returns "" if the problem's headline says it all.
+func (ch badFileCheck) unexplainedDamage(p problem.Problem) string {
+	v := ch.Node.Verdict(p.File)
+	switch {
+	case format.LacksChecksum(v.Checksums):
+		return "the checksum is 0 or missing, so the file was probably edited"
+	case p.Cause != problem.FileCorrupt:
+		return ""
+	case v.Damage != nil:
+		return "the file cannot be decoded"
+	case ch.fixPlan() == nil: // there was no search
+		return "the checksum does not match"
+	case ch.Node.SearchWasCutShort(p.File):
+		return "the checksum does not match, and the search for the change was cut short"
+	}
+	return "the checksum does not match, and ckpt could not find out what was changed"
 }
 
 // unverifiableField returns the name of a field in the file that ckpt does not know, and that may be why its checksum

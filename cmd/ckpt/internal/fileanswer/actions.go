@@ -2,9 +2,11 @@ package fileanswer
 
 import (
 	"bytes"
+	"path/filepath"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -62,9 +64,16 @@ func (b *builder) fixHere() assess.Action {
 	if b.Fix.Steps[0].Does == remedy.Restore {
 		purpose = toRestore
 	}
+	if !b.hasWritableName() {
+		return assess.Action{Kind: assess.Manual, Text: purpose + ", " + renameAndRun + "ckpt fix" + kubeletFlag(b.Release) + " on it", File: b.Name}
+	}
 	command := "ckpt fix" + b.fileArguments()
 	return assess.Action{Kind: assess.RunFix, Text: purpose + ", run: " + command, Run: command, Command: command, File: b.Name}
 }
+
+const renameAndRun = "give the file a plain name without spaces or symbols, and run "
+
+func (b *builder) hasWritableName() bool { return filestore.ValidateKey(filepath.Base(b.Name)) == nil }
 
 func (b *builder) fileArguments() string {
 	return b.NodeFlags + kubeletFlag(b.Release) + " " + termtext.ShellPath(b.Name)
@@ -91,6 +100,9 @@ func (b *builder) adviseRepair(release string) {
 func (b *builder) stepToKeepEdit() string {
 	if b.Reseal.Steps == nil || bytes.Equal(b.Reseal.New, b.Fix.New) || b.Name == "-" || b.OnNode {
 		return ""
+	}
+	if !b.hasWritableName() {
+		return "to keep your own edit, " + renameAndRun + "ckpt fix --reseal on it"
 	}
 	return remedy.ToKeepEdit + "ckpt fix --reseal" + b.fileArguments()
 }

@@ -83,6 +83,9 @@ func (b *builder) describeDamaged() {
 	}
 	condition, cause := damageInWords(b.Verdict.Damage, whyUndecodable(b.File))
 	b.say(condition + b.consequence())
+	if d := b.Verdict.Damage; b.Name == "-" && d != nil && d.Reason == kubelet.DamageEmpty {
+		cause = "either the file is empty, or the command that should print it has failed"
+	}
 	if !b.addDiagnosis() {
 		b.addCause(cause)
 	}
