@@ -123,7 +123,7 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 	for _, f := range kubelet.Files() {
 		name := path.Base(f.Name)
 		loss := rewrite.LastFixOf(log, name, r.snap.Input.Files[name]).Cost
-		if loss == nil { // the log records no loss for the file as it is now
+		if loss == nil || r.hasStartedSinceFix(f) {
 			continue
 		}
 		affected := []startup.Holder{}
@@ -139,6 +139,18 @@ func (r *reader) lossesInFixLog() map[string][]startup.Holder {
 		}
 	}
 	return accepted
+}
+
+// hasStartedSinceFix reports whether a kubelet is known to have started after ckpt fix wrote f. An accepted loss has then
+// happened, and is no risk of the next start.
+func (r *reader) hasStartedSinceFix(f kubelet.File) bool {
+	// Neither the file nor the log can be older than the fix, but each may have been written again since.
+	for _, name := range []string{f.Path(r.snap.RootDir), path.Join(r.snap.Dir, rewrite.Log)} {
+		if written := r.files.modTime(name); !written.IsZero() && lastStart(r.files).After(written) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkKubeletDir checks the kubelet's --root-dir after the state files have been read. If the directory does not exist and no
