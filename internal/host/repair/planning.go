@@ -31,6 +31,7 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 		plan.onceStopped = func(ctx context.Context) (Plan, error) {
 			return planForNode(ctx, root, node.WithKubeletStopped(&withoutOutage), o)
 		}
+		plan = plan.withChangesAfterStop(ctx)
 	}
 	if len(plan.Files) == 0 && snap.Kubelet.Outage != node.NoOutage {
 		// There is nothing to fix, but the kubelet is down. Assess the node with its outage, so that the report agrees with ckpt verify.

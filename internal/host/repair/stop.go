@@ -14,6 +14,20 @@ const (
 	settleInterval = 2 * time.Second
 )
 
+// withChangesAfterStop returns the plan that would replace p once the kubelet has stopped, so that the user agrees to that plan.
+// It returns p if the stop changes nothing, or if checkPlanSurvivesStop has yet to wait for pods or to refuse the stop.
+func (p *Plan) withChangesAfterStop(ctx context.Context) Plan {
+	if len(p.Files) == 0 || p.Refused() || p.unsettled {
+		return *p
+	}
+	stopped, err := p.onceStopped(ctx)
+	if err != nil || !p.mayGiveWayTo(stopped) || (p.isConfirmedBy(stopped) && p.hasSameEffectAs(stopped)) {
+		return *p
+	}
+	stopped.onceStopped = p.onceStopped
+	return stopped
+}
+
 // checkPlanSurvivesStop returns an error if the job would have to give up its plan once it has stopped a working kubelet.
 //
 // While a kubelet runs, ckpt excuses some differences between the files and the containers, such as those of a pod that has

@@ -55,7 +55,7 @@ func TestWorkingKubeletIsNotStranded(t *testing.T) {
 	}
 }
 
-// A container on other CPUs than its entry changes the plan only once no kubelet runs.
+// A container on other CPUs than its entry counts only once no kubelet runs. The plan before the stop must foresee that.
 func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
 	n, root := fakenode.New(t, nil), t.TempDir()
 	n.StartContainers()
@@ -82,8 +82,8 @@ func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
 	}
 	before, after := plan(true), plan(false)
 	predicted, err := before.onceStopped(t.Context())
-	if err != nil || before.isConfirmedBy(after) || !predicted.isConfirmedBy(after) {
-		t.Errorf("%d files are planned before the stop, %d are predicted (%v), and %d are planned after it; want a predicted change",
+	if err != nil || len(before.Files) != 2 || !before.isConfirmedBy(after) || !predicted.isConfirmedBy(after) {
+		t.Errorf("%d files are planned before the stop, %d are predicted (%v), and %d are planned after it; want the same two",
 			len(before.Files), len(predicted.Files), err, len(after.Files))
 	}
 }

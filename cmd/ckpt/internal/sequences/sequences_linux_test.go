@@ -30,16 +30,30 @@ func TestMain(m *testing.M) {
 func TestSequences(t *testing.T) {
 	counts := map[string]int{}
 	for seed := *firstSeed; seed < *firstSeed+*cases; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			n := newNode(t, seed, counts)
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			for range 3 {
-				n.playIncident()
-			}
-		})
+		playSequence(t, seed, counts)
 	}
 	t.Logf("%d sequences: %v", *cases, counts)
+}
+
+func TestRareSequences(t *testing.T) {
+	for _, seed := range []int{
+		323,  // a second repair, after the kubelet has started with an accepted loss
+		564,  // a file needs a rebuild only once the kubelet has stopped
+		1487, // an edited file with checksum 0 looks like one of another release
+	} {
+		playSequence(t, seed, map[string]int{})
+	}
+}
+
+func playSequence(t *testing.T, seed int, counts map[string]int) {
+	t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		n := newNode(t, seed, counts)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		for range 3 {
+			n.playIncident()
+		}
+	})
 }
 
 // playIncident breaks something, and lets an operator react.
