@@ -58,6 +58,10 @@ func (o *collectOptions) run(cmd *cobra.Command, _ []string) error {
 	if givenFile == "-" && stdoutIsTerminal {
 		return errors.New("collect does not write an archive to a terminal: name a file, or redirect the output")
 	}
+	if info, err := os.Stat(givenFile); err == nil && info.IsDir() && givenFile != "-" {
+		return asUndecided(fmt.Errorf("%q is a directory, but FILE names the archive to write\nto collect a copy of a node, use --root %s",
+			givenFile, termtext.ShellPath(givenFile)))
+	}
 	where, err := o.hostOptions(cmd, nil /* settings */)
 	if err != nil {
 		return err

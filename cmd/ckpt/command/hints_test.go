@@ -45,14 +45,14 @@ func TestHintsForFiles(t *testing.T) {
 	n := newFakeNode(t)
 	n.Files[fakenode.CPUFile] = n.Recorded("cpu/1.29/static-3pods")
 	n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
-	n.Others = map[string]string{"-edited": string(n.Files[fakenode.CPUFile])}
+	n.Others = map[string]string{"-old/edited": string(n.Files[fakenode.CPUFile])}
 	dir := t.TempDir()
 	n.Write(filepath.Join(dir, "n"))
 	t.Chdir(dir)
-	says(t, "verify n/-edited --kubelet 1.36", exitBad, " ckpt fix --kubelet 1.36 n/-edited\n")
-	says(t, "verify n/-edited --kubelet 1.36,1.37", exitBad, " ckpt fix n/-edited\n")
-	says(t, "verify n/-edited --kubelet 1.13", exitBad, "kubelet 1.13")
-	says(t, "explain --root n --kubelet 1.36 -- -edited", exitBad, " ckpt fix --root n --kubelet 1.36 ./-edited\n")
+	says(t, "verify n/-old/edited --kubelet 1.36", exitBad, " ckpt fix --kubelet 1.36 n/-old/edited\n")
+	says(t, "verify n/-old/edited --kubelet 1.36,1.37", exitBad, " ckpt fix n/-old/edited\n")
+	says(t, "verify n/-old/edited --kubelet 1.13", exitBad, "kubelet 1.13")
+	says(t, "explain --root n --kubelet 1.36 -- -old/edited", exitBad, " ckpt fix --root n --kubelet 1.36 ./-old/edited\n")
 	says(t, "explain --root n --kubelet current --only cpu /var/lib/kubelet/"+fakenode.CPUFile, exitBad, " sudo ckpt fix --root n --only cpu --kubelet 1.37\n")
 }
 
@@ -263,4 +263,17 @@ func TestAdviceForDamagedDeviceFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	says(t, "verify kubelet_internal_checkpoint", exitBad, "ckpt fix may advise a drain instead of a repair")
+}
+
+func TestCollectOfDirectoryHintsAtRoot(t *testing.T) {
+	says(t, "collect --root missing testdata", exitUndecided, "use --root testdata")
+}
+
+func TestUnknownUpgradeOfStaticPodsHasAWayOut(t *testing.T) {
+	node := t.TempDir()
+	if err := os.CopyFS(node, os.DirFS("../../../examples/broken-node")); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --yes "+node, exitGood)
+	says(t, "verify --kubelet next "+node, exitUndecided, "move its manifest away")
 }

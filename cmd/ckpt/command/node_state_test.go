@@ -172,7 +172,7 @@ func TestDoubtAboutStaticPodsNamesItsCause(t *testing.T) {
 	runCkpt("fix", "--yes", "--root", root)
 	wantVerify(t, root, exitGood, "will start", "--kubelet", "1.34")
 	for _, release := range []string{"1.33", "1.35", "1.37"} {
-		wantVerify(t, root, exitUndecided, "cause  an edit or a change of release gives static pods", "--kubelet", release)
+		wantVerify(t, root, exitUndecided, "cause  a static pod counts as a new pod", "--kubelet", release)
 	}
 }
 

@@ -180,7 +180,7 @@ func (p *nodePrinter) closeSummary(unread error) error {
 	}
 	hint := page.New(p.show.Width, p.show.Color)
 	hint.Line()
-	hint.Answer(page.Plain, "You can look at one node in detail.", p.nodes.stepsToExplain(p.worst)...)
+	hint.Answer(page.Plain, "A fix has to run on its own node. You can look at one node in detail.", p.nodes.stepsToExplain(p.worst)...)
 	_, err := hint.WriteTo(p.w)
 	return err
 }

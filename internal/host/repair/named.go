@@ -138,7 +138,7 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 		switch {
 		case reseals(f.Change) && ofFile.Main.Stops:
 			refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
-			refusal.Alternative = "if the edit is not the cause, undo it first; " + fixNode
+			refusal.Alternative = "if the node has another fault, take back your edit; then, " + fixNode
 			f.refuse(refusal)
 		case reseals(f.Change):
 			ofEdits = append(ofEdits, ofFile)

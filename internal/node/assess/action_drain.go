@@ -139,7 +139,8 @@ func (ev evictor) pauseInstructions(effect inventory.DrainEffect, pods []startup
 	switch effect {
 	case inventory.LeavesStatic:
 		manifests := ev.manifestsOf(pods)
-		return "move " + manifests + " out of " + ev.manifestDir(), "move " + manifests + " back"
+		wait := ", and wait until " + words.Plural(count, "the pod has", "the pods have") + " stopped"
+		return "move " + manifests + " out of " + ev.manifestDir() + wait, "move " + manifests + " back"
 	case inventory.LeavesDaemonSet:
 		daemonSets := words.Plural(count, "the DaemonSet of ", "the DaemonSets of ") + names
 		return "keep " + daemonSets + " off this node", "let " + daemonSets + " run on this node again"

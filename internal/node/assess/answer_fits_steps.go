@@ -108,6 +108,7 @@ func (f fitAdviser) onUnrecordedRequests() FitSteps {
 	switch {
 	case !newChecker(f.Scenario).evidence().mayGetSpecs():
 		steps.Next = "see how much the other pods request: kubectl describe node " + nodeArgument(f.Node)
+		steps.Then = "compare the pod's requests with what is left of the node's allocatable resources"
 	case f.Question == "": // standard input is in use, so the list of pods cannot be piped in
 		steps.Next = "save the specs of the pods: kubectl get pods -A -o json > pods.json"
 		steps.Then = "ask again with --pods pods.json"

@@ -192,11 +192,18 @@ func dependsOnPlugin(doubt admission.UnknownOutcome) bool {
 	return doubt.Rejection != nil && doubt.Rejection.Cause == admission.PluginLate
 }
 
-// adviseOnAdmissionDoubt gives an answer a next step if it is unknown because pods may be rejected, and no evidence that
-// the operator could supply would settle that. Only the start of the kubelet can then show the outcome.
+// adviseOnAdmissionDoubt adds advice to an answer that is unknown because pods may be rejected. If no evidence that the
+// operator could supply would settle that, only the start of the kubelet can show the outcome.
 func (an answerer) adviseOnAdmissionDoubt(w *Wording, a *Answer) {
-	hasNextStep := w.Next != "" || w.WithSpecs != ""
-	if !isAdmissionUnknown(a) || hasNextStep {
+	if !isAdmissionUnknown(a) {
+		return
+	}
+	isReplaced := func(doubt admission.UnknownOutcome) bool { return doubt.Replaced }
+	if an.Planned && slices.ContainsFunc(an.simulateAdmission().Unknown, isReplaced) {
+		w.Notes = append(w.Notes, "to free a static pod's old assignments, you can move its manifest away before the change, "+
+			"and back afterwards. The pod is down during that time")
+	}
+	if hasNextStep := w.Next != "" || w.WithSpecs != ""; hasNextStep {
 		return
 	}
 	w.Next = "after the kubelet's next start, look for rejected pods: " + listFailedPods(an.Node)

@@ -111,7 +111,7 @@ func rejectionMessages(n *node.Snapshot, p problem.Problem) (lines []string) {
 const (
 	emptyStatusCause = "up to 1.34, the kubelet reads requests from the pod's status; " +
 		"they are missing there if a container has not started, or if kubelet 1.32 wrote the status"
-	replacedCause = "an edit or a change of release gives static pods new assignments before their old ones are freed"
+	replacedCause = "a static pod counts as a new pod after an edit or a change of release, while its old assignments still take up room"
 )
 
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the

@@ -43,7 +43,7 @@ func (ch contradictionCheck) describe(p problem.Problem) Problem {
 func interruptionCause(n *node.Snapshot, p problem.Problem) string {
 	switch {
 	case len(p.Pods) > 0:
-		return "the kubelet was probably killed while it was starting or removing " + podsPhrase(n, p.Pods)
+		return "the kubelet was probably killed while it was starting or removing " + podsPhrase(n, p.Pods) + ", unless the file was edited"
 	case len(p.CPUs) > 0:
 		return "the file lacks " + cpusPhrase(p.CPUs) +
 			"; possibly the machine has changed, or the kubelet was killed while it wrote the file"

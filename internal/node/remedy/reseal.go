@@ -105,7 +105,7 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 		if lost := lostCPUs(intactCopyOf(edited, v), result, listed); lost != "" {
 			return notResealed(lost, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
 		}
-		step.Basis += ", and now lists " + words.CPUs(listed.String())
+		step.Basis += ". It now lists " + words.CPUs(listed.String()) + ", and the kubelet starts only if they match the node's CPUs"
 	}
 	if isReencoded {
 		step.What = "save the file as plain UTF-8, " + step.What
