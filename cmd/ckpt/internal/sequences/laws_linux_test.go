@@ -174,6 +174,9 @@ func (n *node) remember(r *run) {
 		if r.reseal || r.allowLoss {
 			n.approved = append(n.approved, r.after[name])
 		}
+		if r.allowLoss && r.plans("impact") && r.plansFor(name, "rebuild") {
+			n.lossy = append(n.lossy, r.after[name])
+		}
 	}
 	n.history = append(n.history, entry)
 }
@@ -292,8 +295,15 @@ func (n *node) checkPossibleRepair(r *run) {
 		}
 		broken = append(broken, name)
 	}
+	// Until a kubelet has started with an accepted loss, the node is not healthy, and a further repair needs consent too.
+	lossIsPending := slices.ContainsFunc(targets, func(name string) bool {
+		return r.unitBefore != running && slices.Contains(n.lossy, r.before[name])
+	})
+	if lossIsPending && !r.allowLoss {
+		return
+	}
 	n.counts["demanded repairs"] += len(broken)
-	if len(broken) > 0 && r.code != 0 {
+	if len(broken) > 0 && r.code != 0 && !lossIsPending {
 		n.t.Errorf("a repair of %v is possible, but fix exits %d", broken, r.code)
 		return
 	}

@@ -63,6 +63,7 @@ type node struct {
 
 	faults   map[file]fault // how each damaged or edited content came about
 	approved []file         // contents that the user has accepted with --reseal or --allow-loss
+	lossy    []file         // contents that a rebuild has written although it lacked evidence
 	history  []fix
 }
 
