@@ -2,11 +2,9 @@ package fileanswer
 
 import (
 	"bytes"
-	"path/filepath"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
-	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -64,7 +62,7 @@ func (b *builder) fixHere() assess.Action {
 	if b.Fix.Steps[0].Does == remedy.Restore {
 		purpose = toRestore
 	}
-	if !b.hasWritableName() {
+	if b.NeedsRename {
 		return assess.Action{Kind: assess.Manual, Text: purpose + ", " + renameAndRun + "ckpt fix" + kubeletFlag(b.Release) + " on it", File: b.Name}
 	}
 	command := "ckpt fix" + b.fileArguments()
@@ -72,8 +70,6 @@ func (b *builder) fixHere() assess.Action {
 }
 
 const renameAndRun = "give the file a plain name without spaces or symbols, and run "
-
-func (b *builder) hasWritableName() bool { return filestore.ValidateKey(filepath.Base(b.Name)) == nil }
 
 func (b *builder) fileArguments() string {
 	return b.NodeFlags + kubeletFlag(b.Release) + " " + termtext.ShellPath(b.Name)
@@ -101,7 +97,7 @@ func (b *builder) stepToKeepEdit() string {
 	if b.Reseal.Steps == nil || bytes.Equal(b.Reseal.New, b.Fix.New) || b.Name == "-" || b.OnNode {
 		return ""
 	}
-	if !b.hasWritableName() {
+	if b.NeedsRename {
 		return "to keep your own edit, " + renameAndRun + "ckpt fix --reseal on it"
 	}
 	return remedy.ToKeepEdit + "ckpt fix --reseal" + b.fileArguments()
