@@ -119,7 +119,9 @@ func (n *node) checkConsent(r *run) {
 		harmed := n.harmedBy(name, r.after[name])
 		// Nothing on the node shows which devices the containers have, so ckpt has to trust a missing or valid file.
 		isHidden := name == deviceFile && !slices.Contains(r.changed, name) && (!r.after[name].exists || n.reads(name, r.after[name]))
-		if len(harmed) == 0 || isHidden || slices.Contains(n.approved, r.after[name]) {
+		// A restoration may drop the final newline of an approved edit.
+		isSame := func(f file) bool { return strings.TrimSpace(f.text) == strings.TrimSpace(r.after[name].text) }
+		if len(harmed) == 0 || isHidden || slices.ContainsFunc(n.approved, isSame) {
 			continue
 		}
 		n.counts["harmful starts"]++
