@@ -33,6 +33,8 @@ func (n *node) checkLaws(r *run) {
 
 func matches(text, pattern string) bool { return regexp.MustCompile(pattern).MatchString(text) }
 
+func withoutSpace(text string) string { return strings.Join(strings.Fields(text), "") }
+
 func (r *run) plans(step string) bool { return strings.Contains("\n"+r.plan, "\n  "+step+" ") }
 
 func (r *run) plansFor(name, words string) bool { return matches(r.plan, path.Base(name)+": .*"+words) }
@@ -119,8 +121,8 @@ func (n *node) checkConsent(r *run) {
 		harmed := n.harmedBy(name, r.after[name])
 		// Nothing on the node shows which devices the containers have, so ckpt has to trust a missing or valid file.
 		isHidden := name == deviceFile && !slices.Contains(r.changed, name) && (!r.after[name].exists || n.reads(name, r.after[name]))
-		// A restoration may drop the final newline of an approved edit.
-		isSame := func(f file) bool { return strings.TrimSpace(f.text) == strings.TrimSpace(r.after[name].text) }
+		// A restoration may drop the indentation of an approved edit.
+		isSame := func(f file) bool { return withoutSpace(f.text) == withoutSpace(r.after[name].text) }
 		if len(harmed) == 0 || isHidden || slices.ContainsFunc(n.approved, isSame) {
 			continue
 		}
