@@ -69,7 +69,7 @@ systemctl stop companion
 check 'mv of a directory' '
 	systemctl stop kubelet; rm $CPU; mkdir $CPU
 	advice; pastes "sudo mv .*"; test -d $CPU.old
-	pastes "sudo ckpt fix.*" <<<y; systemctl start kubelet; healthy'
+	says "sudo ckpt fix"; exits 0 ckpt fix --yes; systemctl start kubelet; healthy'
 # ckpt advises rm only for a release whose files it cannot write.
 check 'rm' '
 	systemctl stop kubelet; echo damaged >$DRA
