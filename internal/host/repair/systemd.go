@@ -107,7 +107,7 @@ func isRunByStartOf(ctx context.Context, units []string) bool {
 // Constraints asks systemctl what would keep the unit from being stopped or started, and which active units stop with
 // it.
 func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
-	properties, err := unitProperties(ctx, s.unit, "LoadState,RefuseManualStart,NeedDaemonReload,UpheldBy")
+	properties, err := unitProperties(ctx, s.unit, "LoadState,UnitFileState,RefuseManualStart,NeedDaemonReload,UpheldBy")
 	if err != nil {
 		return c, err
 	}
@@ -130,6 +130,8 @@ func (s *systemd) Constraints(ctx context.Context) (c Constraints, err error) {
 func startObstacle(unit string, properties map[string]string) *Obstacle {
 	loadState := properties["LoadState"]
 	switch {
+	case loadState == "masked" && properties["UnitFileState"] == "masked-runtime":
+		return &Obstacle{Reason: unit + " is masked", Remedy: Systemctl("unmask --runtime", unit)}
 	case loadState == "masked":
 		return &Obstacle{Reason: unit + " is masked", Remedy: Systemctl("unmask", unit)}
 	case loadState != "loaded":

@@ -53,13 +53,14 @@ func TestSystemdPhases(t *testing.T) {
 
 func TestSystemdConstraints(t *testing.T) {
 	for properties, want := range map[string]string{
-		"UpheldBy=off.service RequiredBy=off.service": "<nil> <nil> []",
-		"UpheldBy=on.service":                         "sudo systemctl stop on,",
-		"LoadState=masked":                            "sudo systemctl unmask kubelet",
-		"LoadState=bad-setting":                       "cannot load",
-		"NeedDaemonReload=yes":                        "sudo systemctl daemon-reload",
-		"RefuseManualStart=yes":                       "RefuseManualStart",
-		"RequiredBy=on.service":                       `[on.service a\x2db.service]`,
+		"UpheldBy=off.service RequiredBy=off.service":   "<nil> <nil> []",
+		"UpheldBy=on.service":                           "sudo systemctl stop on,",
+		"LoadState=masked":                              "sudo systemctl unmask kubelet",
+		"LoadState=masked UnitFileState=masked-runtime": "sudo systemctl unmask --runtime kubelet",
+		"LoadState=bad-setting":                         "cannot load",
+		"NeedDaemonReload=yes":                          "sudo systemctl daemon-reload",
+		"RefuseManualStart=yes":                         "RefuseManualStart",
+		"RequiredBy=on.service":                         `[on.service a\x2db.service]`,
 	} {
 		c, err := fakeSystemd(t, properties).Constraints(t.Context())
 		if got := fmt.Sprint(c.NoStop, c.NoStart, c.Dependents); err != nil || !strings.Contains(got, want) {

@@ -52,7 +52,7 @@ var (
 	ReservationEmpty    = Row{"enforced-reservation-empty", Error, "enforceNodeAllocatable includes %s, but %s is empty", "reserve an amount, or stop enforcing the reservation"}
 	Announced           = Row{"change-announced", Info, "kubelet %s is planned to %s", ""}
 	PlainEnv            = Row{"env-in-plain-text", Info, "%s contains %s in plain text; %s", ""}
-	ExposedEnv          = Row{"env-exposed", Warning, "%s contains %s in plain text, and every user can read the file; run: sudo chmod 600 %s*", ""}
+	ExposedEnv          = Row{"env-exposed", Warning, "%s contains %s in plain text, and its mode lets every user read it; run: %s", ""}
 	NoDirectory         = Row{"no-state-directory", Warning, "%s does not exist, so ckpt found no state files of a kubelet",
 		"check that this is the node's root, and that --kubelet-flags has the kubelet's --root-dir; " +
 			"a kubelet that has never started has no files"}

@@ -31,7 +31,9 @@ func PlainEnvFindings(n *node.Snapshot, copied bool) []kubelet.Finding {
 	case copied && !n.Collected:
 		return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "keep this copy private")}
 	case n.Exposed != "": // the path of a file that every user can read
-		return []kubelet.Finding{finding.ExposedEnv.At(file, file, contents, termtext.ShellWord(n.Exposed))}
+		// The pattern includes the backups. Root has to expand it, because the user may be unable to list the directory.
+		chmod := "sudo sh -c " + termtext.ShellWord("chmod 600 "+termtext.ShellWord(n.Exposed)+"*")
+		return []kubelet.Finding{finding.ExposedEnv.At(file, file, contents, chmod)}
 	}
 	return []kubelet.Finding{finding.PlainEnv.At(file, file, contents, "only root can read it")}
 }

@@ -34,8 +34,8 @@ check 'SMT on' '
 if [[ $(kubelet --version) > 'Kubernetes v1.38' ]]; then # older kubelets record no variables
 	check 'chmod 600' '
 		backup=$ALLOCATED.ckpt-backup-20260101T000000Z
-		chmod 644 $ALLOCATED; cp -p $ALLOCATED $backup
-		exits 1 ckpt verify --strict; pastes "sudo chmod .*"
+		chmod 711 $K; chmod 644 $ALLOCATED; cp -p $ALLOCATED $backup
+		exits 1 ckpt verify --strict; pastes "sudo .*chmod .*"
 		[[ $(stat -c %a $ALLOCATED $backup | uniq) = 600 ]]; rm $backup; healthy'
 fi
 for scope in '' --runtime; do
@@ -43,6 +43,10 @@ for scope in '' --runtime; do
 		systemctl mask $scope kubelet
 		advice; pastes "sudo systemctl unmask .*"; [[ $(unit LoadState) = loaded ]]; healthy'
 done
+check 'systemctl unmask --runtime before the fix of a named file' '
+	echo } >>$CPU; systemctl mask --runtime kubelet
+	exits 3 ckpt fix --yes $CPU; pastes "sudo systemctl unmask [^,]*"; [[ $(unit LoadState) = loaded ]]
+	cp cpu_manager_state $K'
 
 check 'umount and chattr' '
 	: >$CPU; : >mounted; chattr +ia $CPU; mount --bind mounted $CPU
