@@ -126,6 +126,12 @@ func TestPasswords(t *testing.T) {
 			t.Errorf("ckpt %s: %s", test.args, out)
 		}
 	}
+	if err := os.Chmod(dir+"/allocated_pods_state", 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, out, _ := runCkpt("verify", "--root", root); !regexp.MustCompile(`sudo sh -c 'chmod 600 \S+/allocated_pods_state\*'`).MatchString(out) {
+		t.Errorf("want a chmod whose pattern root expands:\n%s", out)
+	}
 	// If a byte of the pods is damaged, the password can stand where a name should.
 	pods := regexp.MustCompile(`podList\\":\\"([^\\]*)`).FindSubmatch(blob)[1]
 	list, err := base64.StdEncoding.DecodeString(string(pods))
