@@ -120,9 +120,12 @@ func (p *Plan) isConfirmedBy(newer Plan) bool {
 	})
 }
 
-// hasSameEffectAs reports whether both plans show the same changes of content. Their bytes may still differ, because a running
-// kubelet goes on writing entries that neither plan changes.
-func (p *Plan) hasSameEffectAs(newer Plan) bool {
+// isSameAs reports whether newer confirms p, and also shows the same changes of content. The files' bytes may still differ,
+// because a running kubelet goes on writing entries that neither plan changes.
+func (p *Plan) isSameAs(newer Plan) bool {
+	if !p.isConfirmedBy(newer) {
+		return false
+	}
 	return slices.EqualFunc(p.Items, newer.Items, func(a, b Item) bool {
 		if bytes.Equal(a.Old, b.Old) && bytes.Equal(a.New, b.New) {
 			return true

@@ -160,8 +160,7 @@ func (j *Job) Outcome(err error) assess.Outcome {
 // files were in place. A timeout does not count, because the kubelet may still come up.
 func (j *Job) kubeletFailedToStart(err error) bool {
 	startErr, isStartErr := errors.AsType[*StartError](err)
-	filesInPlace := j.Applied.Written || len(j.Plan.Files) == 0
-	return isStartErr && !startErr.TimedOut && filesInPlace
+	return isStartErr && !startErr.TimedOut && j.filesAreInPlace()
 }
 
 // leavesProblem reports whether something remains for the operator to do after a job that has ended without an error.

@@ -94,6 +94,8 @@ func (j *Job) Needed() bool {
 	return !j.Plan.Refused() && (len(j.Plan.Files) > 0 || j.Steps.owesStart())
 }
 
+func (j *Job) filesAreInPlace() bool { return j.Applied.Written || len(j.Plan.Files) == 0 }
+
 // Recheck plans again, and returns ErrChanged if the result is no longer the plan that was shown. The node may have
 // changed while ckpt waited for confirmation. Recheck does nothing if the plan is refused, or is not for a node.
 func (j *Job) Recheck(ctx context.Context) error {
@@ -104,7 +106,7 @@ func (j *Job) Recheck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !j.Plan.isConfirmedBy(now) || !j.Plan.hasSameEffectAs(now) {
+	if !j.Plan.isSameAs(now) {
 		return ErrChanged
 	}
 	return nil
@@ -313,7 +315,7 @@ func (j *Job) refreshPlan(ctx context.Context) error {
 	if !j.Plan.mayGiveWayTo(newPlan) {
 		return ErrChanged
 	}
-	j.Applied.Replanned = !j.Plan.isConfirmedBy(newPlan) || !j.Plan.hasSameEffectAs(newPlan)
+	j.Applied.Replanned = !j.Plan.isSameAs(newPlan)
 	newPlan.Accepted = j.Plan.Accepted
 	j.Plan = newPlan
 	return nil

@@ -21,8 +21,7 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	if !isAsPlanned {
 		var harm error
 		recovery, harm = j.findNewRisks(ctx)
-		hasPlannedFiles := j.Applied.Written || len(j.Plan.Files) == 0
-		if harm == nil && j.Steps.StartIsHeld && hasPlannedFiles {
+		if harm == nil && j.Steps.StartIsHeld && j.filesAreInPlace() {
 			harm = riskError(j.Plan.Risks) // the plan has said that the kubelet stays stopped
 		}
 		if harm != nil {

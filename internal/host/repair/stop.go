@@ -15,13 +15,14 @@ const (
 )
 
 // withChangesAfterStop returns the plan that would replace p once the kubelet has stopped, so that the user agrees to that plan.
-// It returns p if the stop changes nothing, or if checkPlanSurvivesStop has yet to wait for pods or to refuse the stop.
+// It returns p if the stop changes nothing. It also returns p if pods are still changing, or if the new plan is unsafe.
+// checkPlanSurvivesStop handles those two cases.
 func (p *Plan) withChangesAfterStop(ctx context.Context) Plan {
 	if len(p.Files) == 0 || p.Refused() || p.unsettled {
 		return *p
 	}
 	stopped, err := p.onceStopped(ctx)
-	if err != nil || !p.mayGiveWayTo(stopped) || (p.isConfirmedBy(stopped) && p.hasSameEffectAs(stopped)) {
+	if err != nil || !p.mayGiveWayTo(stopped) || p.isSameAs(stopped) {
 		return *p
 	}
 	stopped.onceStopped = p.onceStopped
