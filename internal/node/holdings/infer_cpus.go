@@ -212,8 +212,8 @@ func (inf *Inferred) Stranded() cpuset.CPUSet {
 // entry, a kubelet would allocate anew for such a container, and reject its pod if nothing is free. admitted is the
 // content of allocated_pods_state.
 //
-// Each container gets the CPUs that it had and, if it will run again, its memory. If it cannot have those CPUs any more,
-// for example because another pod has them now, an ambiguity is recorded instead.
+// Each container gets the CPUs that it had and, if it will run again, its memory. If it can have neither those CPUs
+// nor a substitute, an ambiguity is recorded instead.
 func (inf *Inferred) addEnded(pods []running.Pod, admitted map[string]kubelet.PodResources) {
 	shared := inf.certainlyShared()
 	cpusByPod := map[string]cpuset.CPUSet{}
@@ -312,25 +312,22 @@ func (inf *Inferred) wereReusedByPod(count int, podCPUs cpuset.CPUSet) bool {
 // keepOrMoveEndedCPUs checks that a rebuilt state file can still give an ended container the CPUs that it had, a.CPUs.
 // It returns "" if the container can have an entry, and otherwise the reason why not.
 //
-// The container keeps its CPUs if they are online and nothing outside its pod uses them. If they have gone back to the
-// shared pool and the container will not run again, a.CPUs is replaced with some CPUs of its own pod.
+// The container keeps its CPUs if they are online and nothing outside its pod uses them. Otherwise, if the container
+// will not run again, a.CPUs is replaced with some CPUs of its own pod.
 //
 // podCPUs are the exclusive CPUs of the pod's other containers, and shared are CPUs that are known to be in the shared
 // pool.
 func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.CPUSet) (whyNot string) {
 	outsidePod := a.CPUs.Difference(podCPUs) // containers of one pod may have the same CPUs
-	if why := inf.whyUnavailable(outsidePod); why != "" {
-		return why
-	}
-	isBackInSharedPool := !outsidePod.Intersection(shared).IsEmpty()
-	if !isBackInSharedPool {
+	whyNot = inf.whyUnavailable(outsidePod, shared)
+	if whyNot == "" {
 		return "" // the container keeps its CPUs
 	}
 	// A container that will not run again needs no particular CPUs. The topology manager only wants an entry of the
 	// requested size, so take that many from the pod's own.
 	count := a.CPUs.Size()
 	if a.Restarts || podCPUs.Size() < count {
-		return "its CPUs are in the shared pool now"
+		return whyNot
 	}
 	a.CPUs = cpuset.New(podCPUs.List()[:count]...)
 	a.Source = "container of the same pod"
@@ -338,8 +335,8 @@ func (inf *Inferred) keepOrMoveEndedCPUs(a *Assignment, podCPUs, shared cpuset.C
 }
 
 // whyUnavailable returns the reason why an ended container cannot get its former CPUs back. It returns "" if all of
-// them are online, and no container has them exclusively.
-func (inf *Inferred) whyUnavailable(cpus cpuset.CPUSet) string {
+// them are online, and no container uses them.
+func (inf *Inferred) whyUnavailable(cpus, shared cpuset.CPUSet) string {
 	policyIsNone := inf.CPUs.IsEmpty()
 	missing := cpus.Difference(inf.CPUs)
 	switch {
@@ -349,6 +346,8 @@ func (inf *Inferred) whyUnavailable(cpus cpuset.CPUSet) string {
 		return fmt.Sprintf("its CPU %d is offline", missing.List()[0])
 	case !cpus.IsSubsetOf(inf.unassigned):
 		return "another pod has its CPUs now"
+	case !cpus.Intersection(shared).IsEmpty():
+		return "its CPUs are in the shared pool now"
 	}
 	return ""
 }

@@ -302,7 +302,7 @@ var evidenceSources = []struct{ by, phrase string }{
 	{"cgroup", "read from cgroups"},
 	{"runtime record", "read from the container runtime's records"},
 	{byOldEntry, "kept from the existing file"},
-	{bySamePod, "added with 0 bytes, so that completed init containers get no new memory"},
+	{bySamePod, "added so that the kubelet assigns nothing new to completed init containers"},
 	{byAdmission, "new, and made as the kubelet would make it"},
 	{byActuated, "read from " + startup.ActuatedPods},
 	{byAllocated, "read from " + startup.AllocatedPods},

@@ -52,3 +52,6 @@ check 'with --allow-loss, the kubelet starts with the risky edit' '
 	same; cpus=$(<$(cgroup db)/cpuset.cpus); edit "$swap"
 	exits 0 ckpt fix --reseal --allow-loss --yes $CPU; says prod/dpdk; says prod/db; says "is running"
 	settled; await runs_on dpdk $cpus; test ! -e $K/ckpt-fix.pending'
+check 'a rebuild after another pod has got the CPU of a completed init container' '
+	mark; : >$CPU
+	exits 0 ckpt fix --yes; says "completed init containers"; same'
