@@ -118,10 +118,11 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 	if err != nil {
 		return err
 	}
-	fixNode := "to repair the whole node, run: sudo ckpt fix" + r.Flags(root)
+	fixCommand := "sudo ckpt fix" + r.Flags(root)
 	if len(r.Where.Versions) > 0 {
-		fixNode += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
+		fixCommand += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
 	}
+	fixNode := "to repair the whole node, run: " + fixCommand
 	var ofEdits []*assess.Result
 	for i := range files {
 		f := &files[i]
@@ -138,7 +139,7 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 		switch {
 		case reseals(f.Change) && ofFile.Main.Stops:
 			refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
-			refusal.Alternative = "if the node has another fault, take back your edit; then, " + fixNode
+			refusal.Alternative = "if your edit is not the cause, revert the edit and repair the whole node: " + fixCommand
 			f.refuse(refusal)
 		case reseals(f.Change):
 			ofEdits = append(ofEdits, ofFile)
