@@ -297,7 +297,23 @@ func TestAcceptedLossMayStillBeAvoided(t *testing.T) {
 		n.Offline[10] = true
 		n.Fix("--allow-loss")
 	}}.Tree(t, runCkpt)
-	if _, answer, _ := runCkpt("verify", "--root", dir); !strings.Contains(answer, "this risk was accepted") || !strings.Contains(answer, "chcpu -e 10") {
+	_, answer, _ := runCkpt("verify", "--root", dir)
+	if !strings.Contains(answer, "this risk was accepted") || !strings.Contains(answer, "chcpu -e 10") {
 		t.Errorf("verify says\n%swant the accepted loss, and the advice to bring CPU 10 online", answer)
+	}
+	if strings.Contains(answer, "does not mention") {
+		t.Errorf("verify says\n%swant no complaint that the file lacks the offline CPU", answer)
+	}
+}
+
+func TestFixDoesNotAdviseAgainstTheAcceptedLoss(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.StartContainers()
+		n.Offline[10] = true
+	}}.Tree(t, runCkpt)
+	code, out, _ := runCkpt("fix", "--root", dir, "--yes", "--allow-loss")
+	_, result, _ := strings.Cut(out, "Done:")
+	if code != exitGood || !strings.Contains(result, "this risk was accepted") || strings.Contains(result, "  fix ") {
+		t.Errorf("fix exits with %d and says\n%swant the accepted loss, and no further step", code, out)
 	}
 }

@@ -89,7 +89,9 @@ func Review(before *Result, plan *remedy.Plan) (*Fix, error) {
 	}
 	written := withOnlyFiles(ch.Node, plan.Input.Files)
 	written.Accepted = acceptedLosses(written.Accepted, plan)
-	after, err := evaluate(written, before.Options, ch.Find)
+	options := before.Options
+	options.endsFix = true
+	after, err := evaluate(written, options, ch.Find)
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,10 @@ type Options struct {
 	Versions []string
 	// Question is the ckpt command line that the user ran, or "" if it cannot be repeated.
 	Question string
+
+	// endsFix is set for the answer with which ckpt fix ends. The user has just decided about its losses, and the kubelet
+	// may already have started, so that answer offers no way to avoid them.
+	endsFix bool
 }
 
 // isCopy reports whether ckpt reads a copy of the node's files, or one of several nodes, so that commands must be

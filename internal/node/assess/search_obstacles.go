@@ -67,7 +67,8 @@ func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden 
 		}
 		o := x.newObstacle(newChecker(restored), p)
 		isLossAccepted := s.Node.Accepted[p.File] != nil
-		if !isLossAccepted || slices.ContainsFunc(o.candidates, candidate.isHarmlessChange) {
+		isStillAvoidable := !s.endsFix && slices.ContainsFunc(o.candidates, candidate.isHarmlessChange)
+		if !isLossAccepted || isStillAvoidable {
 			hidden = append(hidden, o)
 		}
 	}
