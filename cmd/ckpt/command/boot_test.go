@@ -112,6 +112,61 @@ func TestBootOnlyAfterBoot(t *testing.T) {
 	}
 }
 
+// An entry in the log does not prove that --boot was the last to write the file.
+func TestBootChangesNewerFileOnlyIfItsOwn(t *testing.T) {
+	for _, c := range []struct {
+		name, firstFix, appended string
+		changes                  bool
+	}{
+		{"a fix at boot", "--boot", "", true},
+		{"a manual fix", "--yes", "", false},
+		{"a fix at boot and another write", "--boot", "\n", false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n, dir := newFakeNode(t), t.TempDir()
+			good := string(n.Files[fakenode.CPUFile])
+			n.ReplaceText(fakenode.CPUFile, "8,10,12", "8,10,13")
+			afterBoot(n)
+			n.Write(dir)
+			path := filepath.Join(dir, "var/lib/kubelet", fakenode.CPUFile)
+			_, out, errs := run(0, nil, "fix", c.firstFix, "--root", dir)
+			if now, _ := os.ReadFile(path); string(now) != good {
+				t.Fatalf("the first fix has not repaired the file: %s%s", out, errs)
+			}
+			if err := os.WriteFile(path, []byte(good+c.appended), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			before := contents(t, dir)
+			// With another policy, the same file needs a second fix.
+			_, out, errs = run(0, nil, "fix", "--boot", "--root", dir, "--kubelet-flags", "--config=/var/lib/kubelet/config.yaml --cpu-manager-policy=none")
+			changed := contents(t, dir) != before
+			refused := strings.Contains(errs, fakenode.CPUFile+" was written after the last boot")
+			if changed != c.changes || refused == c.changes {
+				t.Errorf("changed: %t, want %t; refused: %t: %s%s", changed, c.changes, refused, out, errs)
+			}
+		})
+	}
+}
+
+// The kubelet starts in spite of a damaged device file.
+func TestBootLeavesToleratedDamage(t *testing.T) {
+	for _, podsRun := range []bool{false, true} {
+		n, dir := newFakeNode(t), t.TempDir()
+		afterBoot(n)
+		if podsRun {
+			n.StartContainers()
+		}
+		n.Files[fakenode.DeviceFile] = append(n.Files[fakenode.DeviceFile], '}')
+		n.Write(dir)
+		before := contents(t, dir)
+		// Running pods prevent the write anyway. A refusal on standard error shows that one was planned.
+		code, out, errs := run(0, nil, "fix", "--boot", "--root", dir)
+		if code != exitGood || contents(t, dir) != before || errs != "" {
+			t.Errorf("pods run: %t: exit code %d; want no change made or planned: %s%s", podsRun, code, out, errs)
+		}
+	}
+}
+
 // What a new file cannot say, and a pod or a driver still counts on, is left to a person.
 func TestBootLeaves(t *testing.T) {
 	for _, file := range []string{fakenode.AllocatedFile, "dra_manager_state"} {

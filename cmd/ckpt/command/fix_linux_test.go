@@ -238,7 +238,7 @@ func fakeUnit(t *testing.T, state string) {
 	script := `#!/bin/sh
 case $1 in
 show) cat state;;
-reset-failed) ;;
+reset-failed) [ ! -e on-$1 ] || . ./on-$1;;
 *) if grep -q 8,10,12 ` + dir + `cpu_manager_state; then echo "$@" good; else echo "$@" broken; fi >>log
    printf 'LoadState=loaded\nActiveState=inactive\nSubState=dead\n' >state
    [ $1 = stop ] || printf 'LoadState=loaded\nActiveState=active\nSubState=running\n' >state
@@ -271,7 +271,7 @@ func TestUndoLeavesKubeletStopped(t *testing.T) {
 	fakeUnit(t, "active running")
 	code, out, errs := run(0, nil, "fix", "--undo", "--yes", "--root", "host")
 	log, _ := os.ReadFile("log")
-	if code == exitGood || string(log) != "stop kubelet.service good\n" || !strings.Contains(errs, "left stopped") ||
+	if code != exitUndecided || string(log) != "stop kubelet.service good\n" || !strings.Contains(errs, "left stopped") ||
 		!strings.Contains(errs, "sudo ckpt fix --root host\n") {
 		t.Errorf("code %d, systemctl was told %q: %s%s", code, log, out, errs)
 	}

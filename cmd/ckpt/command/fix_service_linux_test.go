@@ -1,14 +1,17 @@
 package command
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+	"github.com/kubeckpt/ckpt/internal/testkit/testchild"
 )
 
 func putScript(t *testing.T, path, text string) {
@@ -34,6 +37,28 @@ func TestFixOutlivesSignals(t *testing.T) {
 	}
 }
 
+// Go ends a process only for a broken pipe at its own standard output or error, so this needs a child.
+// With JSON, the result is the first output.
+func TestFixOutlivesClosedOutput(t *testing.T) {
+	good := brokenNode(t)
+	cmd, err := testchild.Command(childRole, "fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36", "-o", "json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	defer w.Close()
+	var errs strings.Builder
+	cmd.Stdout, cmd.Stderr = w, &errs
+	err = cmd.Run()
+	if now, _ := os.ReadFile(dir + fakenode.CPUFile); cmd.ProcessState.ExitCode() != exitUndecided || string(now) != good {
+		t.Errorf("%v; want the file repaired, and code 3 for the lost output: %s", err, &errs)
+	}
+}
+
 func TestFixReportsFailedStart(t *testing.T) {
 	brokenNode(t)
 	fakeUnit(t, "active running")
@@ -45,6 +70,36 @@ func TestFixReportsFailedStart(t *testing.T) {
 	putScript(t, "on-start", "")
 	if code, said, _ := fixNode(t); code != exitGood || !strings.Contains(said, "an earlier ckpt fix") || !strings.Contains(said, "is active") {
 		t.Errorf("the second run: code %d: %s", code, said)
+	}
+}
+
+// After a lost connection, only the journal tells that the kubelet is down.
+func TestFixJournalHasFailure(t *testing.T) {
+	brokenNode(t)
+	fakeUnit(t, "active running")
+	putScript(t, "on-start", `printf 'LoadState=loaded\nActiveState=failed\nSubState=failed\n' >state`)
+	putScript(t, "journalctl", "#!/bin/sh\necho 'Error: swap is on'")
+	repair.HoldSignals()() // the runtime must start its signal handling outside of the bubble
+	synctest.Test(t, func(t *testing.T) {
+		var said string
+		env := Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },
+			Journal: func(line string) { said += line + "\n" }}
+		code := runUntil(t.Context(), env, []string{"fix", "--yes", "--root", "host", "--machine", "machine", "--kubelet", "1.36"})
+		if code != exitBad || !strings.Contains(said, "did not come up") || !strings.Contains(said, "swap is on") {
+			t.Errorf("code %d; want 1, and the failed start with its cause in the journal: %s", code, said)
+		}
+	})
+}
+
+// systemd refuses to start a unit that has failed too often, until the unit is reset.
+func TestFixResetsFailedUnit(t *testing.T) {
+	brokenNode(t)
+	fakeUnit(t, "failed failed")
+	putScript(t, "on-reset-failed", `echo "$@" >>log`)
+	code, said, _ := fixNode(t)
+	const want = "reset-failed kubelet.service\nstart --no-block kubelet.service good\n"
+	if log, _ := os.ReadFile("log"); code != exitGood || string(log) != want {
+		t.Errorf("code %d, systemctl was told %q, want %q: %s", code, log, want, said)
 	}
 }
 
@@ -159,6 +214,10 @@ func TestBootCorrectsItself(t *testing.T) {
 	for _, offline := range []string{"8,12", "12", ""} {
 		putScript(t, "machine", `{"coresPerNuma": 16, "memoryPerNuma": [33554432000], "offline": [`+offline+`]}`)
 		node := []string{"--root", "host", "--machine", "machine", "--kubelet", "1.36"}
+		before := contents(t, "host")
+		if _, out, errs := run(0, nil, append([]string{"fix", "--boot", "--dry-run"}, node...)...); contents(t, "host") != before {
+			t.Errorf("offline %q: a dry run has changed files: %s%s", offline, out, errs)
+		}
 		_, out, errs := run(0, nil, append([]string{"fix", "--boot"}, node...)...)
 		code, _, _ := run(0, nil, append([]string{"verify"}, node...)...)
 		if now, _ := os.ReadFile(dir + fakenode.CPUFile); code != exitGood || (string(now) == good) != (offline == "") {

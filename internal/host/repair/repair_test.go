@@ -174,6 +174,48 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
+// A conversion plans no start, but the installed kubelet must not stay down if the conversion fails.
+func TestFailedConversionRestartsKubelet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFakeNode(t, Running, "good")
+		j := n.job()
+		j.Plan.OtherRelease = true
+		j.Plan.Files = []rewrite.File{{Path: n.dir + "/" + stateFiles[0], Old: []byte("good"), New: []byte("converted")}}
+		conversion := j.Plan
+		j.Replan = func(context.Context) (Plan, error) { return conversion, nil }
+		n.step = func(name string) error {
+			if name == "before write" {
+				return errInjected
+			}
+			return nil
+		}
+		if err := fix(t.Context(), j); !errors.Is(err, errInjected) || n.starts != 1 || !n.healthy() {
+			t.Errorf("phase %d after %d starts, %v; want the write's error and a restarted kubelet", n.now(), n.starts, err)
+		}
+	})
+}
+
+// A failed write may have replaced some files, so the first plan no longer shows that a start is safe.
+func TestFailedWriteAndCheckLeaveKubeletStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFakeNode(t, Running, "bad")
+		writeFailed := false
+		n.step = func(name string) error {
+			if name == "after write" {
+				writeFailed = true
+				return errInjected
+			}
+			if name == "before replan" && writeFailed {
+				return errInjected
+			}
+			return nil
+		}
+		if err := fix(t.Context(), n.job()); !strings.Contains(fmt.Sprint(err), "left stopped") || n.now() != Stopped {
+			t.Errorf("phase %d, %v; want the kubelet left stopped", n.now(), err)
+		}
+	})
+}
+
 // Once a kubelet has come up after an unfinished fix, a stopped one is the operator's doing.
 func TestPendingStartExpires(t *testing.T) {
 	n := newFakeNode(t, Stopped, "good")

@@ -6,9 +6,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/spf13/afero"
 
@@ -66,21 +69,51 @@ func TestReplaceAndUndo(t *testing.T) {
 	}
 }
 
+func TestUndoNeedsIntactBackup(t *testing.T) {
+	for name, spoil := range map[string]func(path string) error{
+		"missing": os.Remove,
+		"altered": func(path string) error { return os.WriteFile(path, []byte("odd"), 0o640) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			d, files := newStateDir(t, "cpu_manager_state")
+			if err := d.Replace(files); err != nil {
+				t.Fatal(err)
+			}
+			if err := spoil(files[0].Backup); err != nil {
+				t.Fatal(err)
+			}
+			last, err := d.PlanUndo("")
+			if err == nil {
+				err = d.Replace(last)
+			}
+			if err == nil || !strings.Contains(err.Error(), "the backup of") {
+				t.Errorf("got %v; want an error about the backup", err)
+			}
+			check(t, files[0].Path, "new")
+		})
+	}
+}
+
 // A node that needs a fix after each boot does not fill its disk.
 func TestBackupsAreBounded(t *testing.T) {
 	d, files := newStateDir(t, "cpu_manager_state", "memory_manager_state")
 	if err := d.Replace(files[1:]); err != nil {
 		t.Fatal(err)
 	}
-	for range maxEntries + 5 {
-		if err := d.Replace(files[:1]); err != nil {
-			t.Fatal(err)
+	var made []string
+	synctest.Test(t, func(t *testing.T) {
+		for range maxEntries + 5 {
+			if err := d.Replace(files[:1]); err != nil {
+				t.Fatal(err)
+			}
+			files[0].Old, files[0].New = files[0].New, files[0].Old
+			made = append(made, files[0].Backup)
+			time.Sleep(time.Minute) // until the next boot
 		}
-		files[0].Old, files[0].New = files[0].New, files[0].Old
-	}
+	})
 	cpu, err := filepath.Glob(d.Path + "/cpu*" + BackupMark + "*")
-	if err != nil || len(cpu) != maxEntries || !slices.Contains(cpu, files[0].Backup) {
-		t.Errorf("%d backups, %v", len(cpu), err)
+	if err != nil || !slices.Equal(cpu, made[5:]) {
+		t.Errorf("want the newest %d backups, got %d: %q, %v", maxEntries, len(cpu), cpu, err)
 	}
 	check(t, files[1].Backup, "old")
 }
@@ -231,8 +264,14 @@ func TestFaultAnywhere(t *testing.T) {
 				fs.Clear()
 				failed++
 				left := todo(t, on(fs))
-				if !errors.Is(err, errno) || len(left) < len(names) && !strings.Contains(err.Error(), "could not be put back") {
-					t.Errorf("%s %d: %v, %d of %d files are old", call, from, err, len(left), len(names))
+				if !errors.Is(err, errno) {
+					t.Fatalf("%s %d: got %v, want %v", call, from, err, errno)
+				}
+				for _, f := range files {
+					isOld := slices.ContainsFunc(left, func(old File) bool { return old.Path == f.Path })
+					if !isOld && !strings.Contains(err.Error(), strconv.Quote(f.Path)+" could not be put back") {
+						t.Errorf("%s %d: %s is still new, but the error does not say so: %v", call, from, f.Path, err)
+					}
 				}
 			}
 		}
