@@ -145,7 +145,7 @@ func (j *Job) Apply(ctx context.Context) error {
 	if !tryLock(dir) {
 		return fmt.Errorf("nothing was changed: another ckpt fix is running in %q", j.Plan.Dir)
 	}
-	promisedToStayDown := j.Steps.Down // the operator was told that the service is stopped and will stay so
+	confirmed := j.Steps
 	err = j.Prepare(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -153,7 +153,8 @@ func (j *Job) Apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if promisedToStayDown && (j.Steps.Stop || j.Steps.Start) {
+	hasNewStep := (j.Steps.Stop && !confirmed.Stop) || (j.Steps.Start && !confirmed.Start)
+	if hasNewStep {
 		return ErrChanged
 	}
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
