@@ -96,7 +96,7 @@ func (r *reader) readAcceptedLosses() {
 func (r *reader) readResealed() {
 	log := r.readFixLog()
 	for name, content := range sorted.All(r.snap.Input.Files) {
-		if rewrite.LastFixOf(log, name, content).Resealed {
+		if rewrite.IsResealed(log, name, content) {
 			r.snap.Resealed = append(r.snap.Resealed, name)
 		}
 	}

@@ -60,6 +60,10 @@ func TestAcceptedRiskOfEditDoesNotEndTheRepair(t *testing.T) {
 	wantVerbs(t, "stop start")
 	says(t, "verify --root host", exitBad, "may undo your edit")
 	says(t, "fix --dry-run --root host", exitBad, "may undo your edit")
+
+	says(t, "fix --yes --root host", exitGood, "may undo your edit")
+	says(t, "fix --yes --root host --undo --allow-loss", exitGood)
+	says(t, "verify --root host", exitBad, "may undo your edit")
 }
 
 func TestNamedFixAsksAboutOtherFilesBeforeTheStop(t *testing.T) {

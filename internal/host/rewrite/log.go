@@ -53,6 +53,19 @@ func LastFixOf(log []Entry, name string, current []byte) Change {
 	return Change{}
 }
 
+// IsResealed reports whether ckpt fix --reseal wrote current, the content of the file with this base name. That need not be
+// the last change in the log, because an undo or a restoration can bring the content back.
+func IsResealed(log []Entry, name string, current []byte) bool {
+	for _, entry := range log {
+		for _, change := range entry.Files {
+			if change.Resealed && filepath.Base(change.File) == name && change.Is == ContentHash(current) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // logChanges adds an entry to the log of each of the files. unlog removes those entries again.
 func (d *Dir) logChanges(files []File) (unlog func(), err error) {
 	byLog := map[string][]File{}
