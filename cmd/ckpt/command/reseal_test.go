@@ -115,6 +115,15 @@ func TestResealRefuses(t *testing.T) {
 	says(t, "fix --reseal "+t.TempDir(), exitUsage, "name the file")
 }
 
+func TestResealDoesNotRepeatTheKubeletsAdvice(t *testing.T) {
+	for _, source := range []string{"cpu/1.29/static-3pods", "cpu/1.37/static-3pods"} {
+		code, answer, _ := runCkpt("fix", "--reseal", "--yes", editedCopy(t, source, "8,10,12", "eight"))
+		if code != exitBad || !strings.Contains(answer, `"eight"`) || strings.Contains(answer, "delete") {
+			t.Errorf("%s: fix exits with %d and says\n%swant the bad cpuset, and no advice to delete the file", source, code, answer)
+		}
+	}
+}
+
 func TestResealProtectsTheNode(t *testing.T) {
 	const file = " --root n /var/lib/kubelet/cpu_manager_state"
 	spoilChecksums := func(n *fakenode.Node) {

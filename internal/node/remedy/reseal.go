@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/utils/cpuset"
 
@@ -29,6 +30,8 @@ const ToKeepEdit = "to keep your own edit, run: "
 
 // NotResealed returns the refusal of ckpt fix --reseal for an edit that has this fault.
 func NotResealed(fault string) *Refusal {
+	// The fault may quote an error of the kubelet, which ends with the advice to delete the file.
+	fault, _, _ = strings.Cut(fault, ", please drain this node")
 	return notResealed(fault, "correct the edit, and run the command again")
 }
 
@@ -67,6 +70,9 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 	}
 	if ignored := finding.First(v.Findings, finding.UnknownField, finding.DuplicateKey, finding.InvalidUTF8); ignored != nil {
 		return NotResealed("the kubelet would lose a part of the file: " + ignored.Message)
+	}
+	if invalid := finding.First(v.Findings, finding.CPUSetInvalid); invalid != nil {
+		return NotResealed(invalid.Message)
 	}
 	step := &Step{
 		Does:     Reseal,
@@ -141,6 +147,9 @@ func refuseInconsistent(edited kubelet.Verdict, fault *kubelet.Finding) *Refusal
 	corrections := kubelet.Changes(kubelet.MemoryState{MachineState: memory.MachineState}, expected)
 	if expected.MachineState != nil && len(corrections) > 0 {
 		steps := summarise(corrections, func(c kubelet.Change) string { return "set " + c.Path + " to " + c.New })
+		if hasTwoCopies := len(edited.Checksums) > 1; hasTwoCopies {
+			steps[0] = `where you made your edit (at the top level, or in the field "data"), ` + steps[0]
+		}
 		refusal.WayOut = append(steps, "run the command again")
 	}
 	return refusal
@@ -217,9 +226,6 @@ func (f *SingleFile) carryEdit(step *Step, v kubelet.Verdict) *Refusal {
 			}
 		}
 		step.What = "make the same edit in the copy for newer kubelets, and compute new checksums"
-	}
-	if invalid := finding.First(v.Findings, finding.CPUSetInvalid); invalid != nil && !olderIsEdited {
-		return NotResealed(invalid.Message)
 	}
 	if read, isCPU := newer.State().(*kubelet.CPUState); isCPU && read != nil && !olderIsEdited {
 		// People list CPUs in any order, so take the cpusets as a kubelet has parsed them.
