@@ -124,6 +124,24 @@ func TestSalvageOfIndentedFile(t *testing.T) {
 	}
 }
 
+func TestSalvageNamesTheNewSharedPool(t *testing.T) {
+	n := madeHere(t)
+	oldPool := n.CPUState().DefaultCPUSet
+	start, _, _ := strings.Cut(string(n.Files[fakenode.CPUFile]), "}")
+	for _, padding := range []string{"", "\x00\x00"} {
+		n.Files[fakenode.CPUFile] = []byte(start + padding)
+		n.Write("n")
+		says(t, "fix --yes --allow-loss --root n", exitGood, "change defaultCpuSet from "+oldPool)
+	}
+}
+
+func TestTruncatedFileCountsEachEntryOnce(t *testing.T) {
+	file := editedCopy(t, "cpu/1.37/static-3pods")
+	start, _, _ := strings.Cut(contentOf(t, file), "dataChecksum")
+	setContent(t, file, start)
+	says(t, "verify "+file, exitBad, "3 entries are still complete")
+}
+
 func TestMonitoringFollowsTheOutcome(t *testing.T) {
 	file := editedCopy(t, "cpu/1.29/static-3pods", "{", `{"extra":1,`)
 	says(t, "verify -o npd "+file, exitGood, "is good")

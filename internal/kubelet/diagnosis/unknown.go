@@ -128,11 +128,14 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 		return
 	}
 	x := Explanation{Whole: entriesOf(tree.Top())}
+	complete := len(x.Whole)
 	if data := dataString(v, tree); data != nil {
 		embedded := decodePrefix(e.blob[data.From+1 : data.To])
-		x.Whole = append(x.Whole, entriesOf(innerDocument(v, embedded).Top())...)
+		inData := entriesOf(innerDocument(v, embedded).Top())
+		x.Whole = append(x.Whole, inData...)
+		complete = max(complete, len(inData)) // a file with two halves lists each entry twice
 	}
-	x.describeBreak(e.blob, fault, tree.End)
+	x.describeBreak(e.blob, fault, tree.End, complete)
 	x.cutShort = x.Confidence != Certain && e.isCutShort()
 	x.Was = e.validPrefix(tree)
 	if x.Was != nil {
@@ -143,9 +146,9 @@ func (e *explainer) explainTruncation(versions []Version, fault *jsonfault.Fault
 }
 
 // describeBreak sets the kind, confidence, position and text of x for a file whose JSON can be parsed only up to the
-// offset parsedTo. x.Whole must already list the entries that are complete.
-func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsedTo int) {
-	entries := entriesAre(len(x.Whole))
+// offset parsedTo. complete is the number of entries before that offset.
+func (x *Explanation) describeBreak(blob []byte, fault *jsonfault.Fault, parsedTo, complete int) {
+	entries := entriesAre(complete)
 	var damageStart int
 	switch {
 	case fault.Reason == jsonfault.NUL:

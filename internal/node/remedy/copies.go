@@ -22,7 +22,7 @@ type copies struct {
 // readCopies decodes as much of a file as it can, whatever its checksums are.
 func readCopies(blob []byte, kind kubelet.Kind) (c copies) {
 	if fault := jsonfault.Find(blob); fault != nil {
-		blob, c.isPartial = readableJSON(blob, fault)
+		blob, c.isPartial = readableJSON(blob, kind, fault)
 	}
 	v := kubelet.Judge(blob, kubelet.Options{Kind: kind})
 	c.content, c.older, c.intact = v.Content, olderCopyOf(blob, v), intactCopyOf(blob, v)
@@ -30,8 +30,8 @@ func readCopies(blob []byte, kind kubelet.Kind) (c copies) {
 	return c
 }
 
-// readableJSON returns the state file within blob, or else the complete objects before the fault.
-func readableJSON(blob []byte, fault *jsonfault.Fault) (text []byte, isPartial bool) {
+// readableJSON returns the state file within blob, or else the complete entries before the fault.
+func readableJSON(blob []byte, kind kubelet.Kind, fault *jsonfault.Fault) (text []byte, isPartial bool) {
 	if pasted := paste.Find(blob); pasted != nil {
 		return pasted.Files[0], false
 	}
@@ -39,7 +39,11 @@ func readableJSON(blob []byte, fault *jsonfault.Fault) (text []byte, isPartial b
 	if withComma := slices.Concat(start, []byte(","), blob[len(start):]); json.Valid(withComma) { // a common slip in an edit
 		return withComma, false
 	}
-	start = start[:bytes.LastIndexByte(start, '}')+1]
+	end := bytes.LastIndexByte(start, '}') + 1
+	if kind == kubelet.CPU { // its entries are strings, not objects
+		end = len(start)
+	}
+	start = start[:end]
 	return jsonfault.CloseTruncated(start), !json.Valid(start)
 }
 
