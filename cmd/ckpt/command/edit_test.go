@@ -128,9 +128,9 @@ func TestSalvageNamesTheNewSharedPool(t *testing.T) {
 	n := madeHere(t)
 	oldPool := n.CPUState().DefaultCPUSet
 	start, _, _ := strings.Cut(string(n.Files[fakenode.CPUFile]), "}")
+	n.Write("n")
 	for _, padding := range []string{"", "\x00\x00"} {
-		n.Files[fakenode.CPUFile] = []byte(start + padding)
-		n.Write("n")
+		setContent(t, "n/var/lib/kubelet/cpu_manager_state", start+padding)
 		says(t, "fix --yes --allow-loss --root n", exitGood, "change defaultCpuSet from "+oldPool)
 	}
 }
