@@ -52,6 +52,12 @@ check 'with --allow-loss, the kubelet starts with the risky edit' '
 	same; cpus=$(<$(cgroup db)/cpuset.cpus); edit "$swap"
 	exits 0 ckpt fix --reseal --allow-loss --yes $CPU; says prod/dpdk; says prod/db; says "is running"
 	settled; await runs_on dpdk $cpus; test ! -e $K/ckpt-fix.pending'
+
+# This edit gives dpdk the CPU that the runtime has recorded for db's init container.
+take_init_cpu='(.entries[].init // empty) as $old | ([range(1; 8) | tostring] - [$old]) as $free
+	| .entries[] |= if .init then {init: $free[0], main: $free[:2] | join(",")} else {main: "\($old),\($free[2])"} end
+	| .defaultCpuSet = (["0"] + $free[3:] | join(","))'
 check 'a rebuild after another pod has got the CPU of a completed init container' '
+	edit "$take_init_cpu"; exits 0 ckpt fix --reseal --allow-loss --yes $CPU
 	mark; : >$CPU
 	exits 0 ckpt fix --yes; says "completed init containers"; same'
