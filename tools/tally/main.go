@@ -13,8 +13,10 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -162,6 +164,10 @@ func reason(said []string) string {
 }
 
 func (t *tally) close() bool {
+	// After a timeout, the running tests neither pass nor fail. The cause is in their output.
+	for _, unfinished := range slices.Sorted(maps.Keys(t.said)) {
+		fmt.Fprint(t.out, strings.Join(t.said[unfinished], ""))
+	}
 	for _, s := range t.skips {
 		fmt.Fprintln(t.out, "skipped", s)
 	}

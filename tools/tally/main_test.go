@@ -85,3 +85,16 @@ func TestSkipList(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeoutIsShown(t *testing.T) {
+	const events = `{"Action":"output","Package":"p","Test":"TestSlow","Output":"panic: test timed out after 10m0s\n"}
+{"Action":"fail","Package":"p"}`
+	var out strings.Builder
+	count := &tally{out: &out, said: map[string][]string{}}
+	if err := count.read(strings.NewReader(events)); err != nil {
+		t.Fatal(err)
+	}
+	if count.close() || !strings.Contains(out.String(), "timed out") {
+		t.Errorf("got %q, want a failure that names the timeout", &out)
+	}
+}
