@@ -56,8 +56,7 @@ func proposeReadablePart(p *planner, file string, readable []byte, alwaysAdapt b
 }
 
 // encodeReadablePart returns a valid state file with what can still be read of the damaged bytes, or nil if nothing
-// can. truncated reports that the bytes did not decode as they are, so that their open brackets were closed for a
-// second attempt.
+// can. truncated reports that the end of the JSON was missing.
 func (p *planner) encodeReadablePart(file string, damaged []byte) (blob []byte, truncated bool) {
 	// Someone may have pasted the state file together with other text, such as a shell prompt.
 	if pasted := paste.Find(damaged); pasted != nil {
@@ -71,8 +70,10 @@ func (p *planner) encodeReadablePart(file string, damaged []byte) (blob []byte, 
 	if content := p.input.ContentOf(file, damaged); content != nil {
 		return p.encode(content), false
 	}
-	if content := p.input.ContentOf(file, jsonfault.CloseTruncated(damaged)); content != nil {
-		return p.encode(content), true
+	closed := jsonfault.CloseTruncated(damaged)
+	if content := p.input.ContentOf(file, closed); content != nil {
+		isComplete := bytes.HasPrefix(damaged, closed) // other data follows the JSON
+		return p.encode(content), !isComplete
 	}
 	return nil, true
 }

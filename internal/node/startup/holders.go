@@ -27,7 +27,7 @@ type Holder struct {
 }
 
 // Holders returns the pods that a state file lists, each with what the file assigns to it. readable is false if the file is
-// corrupt, damaged or does not decode, so that the list may be incomplete.
+// corrupt, does not decode or has no checksum, so that the list may be incomplete.
 //
 // A missing file lists no pods and counts as readable. So does any other file that is not in in.Files, as when a directory
 // is in its place.
@@ -44,7 +44,7 @@ func (in *Input) Holders(file string) (held []Holder, readable bool) {
 	if platform := in.PlatformCPUs(); !platform.IsEmpty() && file == CPUManagerState {
 		held = slices.DeleteFunc(held, func(h Holder) bool { return cpulist.Set(h.CPUs).IsSubsetOf(platform) })
 	}
-	return held, !format.IsCorruptOrDamaged(v.State)
+	return held, !format.IsCorruptOrDamaged(v.State) && !format.LacksChecksum(v.Checksums)
 }
 
 // holdersOf adds up the entries in the decoded content of a state file by pod, and returns the pods in the order of

@@ -2,6 +2,7 @@ package laws
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -49,7 +50,11 @@ func (c *trial) checkFixOnNode(target ...string) {
 	if bytes.Equal(written, c.blob) {
 		return
 	}
-	if isEditSigned := !bytes.Equal(c.original, c.sample); !isEditSigned {
+	isEditSigned := !bytes.Equal(c.original, c.sample)
+	// A file that has lost its end has no checksum that would show an edit. docs/safety.md states this exception.
+	lacksEnd := json.NewDecoder(bytes.NewReader(c.blob)).Decode(new(json.RawMessage)) != nil
+	isSalvaged := lacksEnd && strings.Contains(fixed.stdout, "keep the entries that can still be read")
+	if !isEditSigned && !isSalvaged {
 		changes := kubelet.Changes(judge(c.sample, c.kind).Content, judge(written, c.kind).Content)
 		c.require(len(changes) == 0, 5, "an edit gets no new checksum", changes, fixed)
 	}
@@ -66,5 +71,29 @@ func TestEditWithoutChecksumIsNotSigned(t *testing.T) {
 		r := c.run("fix", "--yes", target)
 		c.require(r.code == 1 && bytes.Equal(c.read(), c.blob), 5, "an edit gets no new checksum", r)
 		c.require(strings.Contains(r.stdout, "checksum is 0"), 1, "a node and its file have the same cause", r)
+	}
+}
+
+// The example node has no cgroups, so only a checksum could confirm which CPUs its pods have.
+func TestUnconfirmedCPUFileNeedsConsent(t *testing.T) {
+	for name, edit := range map[string]func(intact string) string{
+		"no entries, no checksum and another policy": func(string) string {
+			return `{"policyName":"none","defaultCpuSet":"","checksum":0}`
+		},
+		"an edit, followed by the end of the old file": func(intact string) string {
+			swapped := strings.NewReplacer(`"6-7"`, `"5,7"`, `"0-1,3,5"`, `"0-1,3,6"`).Replace(intact)
+			return swapped + intact[strings.LastIndex(intact, "main"):]
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTrialOnNode(t, kubelet.CPU)
+			c.blob = []byte(edit(string(c.sample)))
+			c.write(c.file, c.blob)
+			r := c.run("fix", "--yes", "--root", c.dir)
+			c.require(r.code == 1 && bytes.Equal(c.read(), c.blob), 5, "the file stays as it is", r)
+			c.require(strings.Contains(r.stdout, "--allow-loss"), 4, "the refusal says how to go on", r)
+			r = c.run("fix", "--yes", "--allow-loss", "--root", c.dir)
+			c.require(r.code == 0, 4, "the file is repaired with consent", r)
+		})
 	}
 }
