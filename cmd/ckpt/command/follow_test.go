@@ -301,8 +301,8 @@ func TestAcceptedLossMayStillBeAvoided(t *testing.T) {
 	if !strings.Contains(answer, "this risk was accepted") || !strings.Contains(answer, "chcpu -e 10") {
 		t.Errorf("verify says\n%swant the accepted loss, and the advice to bring CPU 10 online", answer)
 	}
-	if strings.Contains(answer, "does not mention") {
-		t.Errorf("verify says\n%swant no complaint that the file lacks the offline CPU", answer)
+	if !strings.Contains(answer, "does not mention CPU 10") {
+		t.Errorf("verify says\n%swant the reason why the file needs another repair once CPU 10 is online", answer)
 	}
 }
 

@@ -156,13 +156,7 @@ func (p *Problem) FollowsFrom(other Problem) bool {
 		return other.Cause == CPUsIgnored && p.File == startup.CPUManagerState
 	case finding.CPUsChanged.Code:
 		// CPUsReserved means that the file's unexpected CPUs are online but strictly reserved, so the reservation is the cause.
-		if p.Cause == CPUsReserved {
-			return other.Code == finding.ReservedCPUs.Code
-		}
-		// A file that was repaired while CPUs were offline lacks those CPUs once they are back.
-		isMissingFromFile := p.Cause == CPUsLost || p.Cause == CPUsNew
-		wasOffline := func(cpu int) bool { return other.Cause == CPUsOffline && slices.Contains(other.CPUs, cpu) }
-		return isMissingFromFile && other.File == p.File && slices.ContainsFunc(p.CPUs, wasOffline)
+		return p.Cause == CPUsReserved && other.Code == finding.ReservedCPUs.Code
 	case finding.ReservedMemory.Code:
 		// reservedMemory differs from the file (p), but it has to be changed in any case if its total is wrong.
 		return other.Code == finding.ReservedSum.Code
