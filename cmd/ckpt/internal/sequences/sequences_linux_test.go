@@ -37,9 +37,10 @@ func TestSequences(t *testing.T) {
 
 func TestRareSequences(t *testing.T) {
 	for _, seed := range []int{
-		323,  // a second repair, after the kubelet has started with an accepted loss
-		564,  // a file needs a rebuild only once the kubelet has stopped
-		1487, // an edited file with checksum 0 looks like one of another release
+		323,   // a second repair, after the kubelet has started with an accepted loss
+		564,   // a file needs a rebuild only once the kubelet has stopped
+		1487,  // an edited file with checksum 0 looks like one of another release
+		41977, // a resumed undo writes a file, and leaves the kubelet stopped
 	} {
 		playSequence(t, seed, map[string]int{})
 	}
@@ -179,7 +180,7 @@ type run struct {
 
 	code          int
 	output        string
-	plan          string // the output up to the first stop or start
+	plan          string // the output up to the first stop, write or start
 	unitBefore    unitState
 	before, after files
 	changed       []string // state files
@@ -210,9 +211,15 @@ func (n *node) fix(q request) *run {
 func (n *node) Write(p []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !n.current.killed() {
-		n.current.output += string(p)
+	r := n.current
+	if r.killed() {
+		return len(p), nil
 	}
+	// What ckpt prints after it has written a file is no longer part of the plan.
+	if r.plan == "" && len(changedStateFiles(r.before, n.readFiles())) > 0 {
+		r.plan = r.output
+	}
+	r.output += string(p)
 	return len(p), nil
 }
 
