@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -25,7 +26,7 @@ func (r *reader) readState() {
 	in.Files = startup.Files{}
 	in.Directories = map[string]bool{}
 	in.Cache = new(startup.Cache)
-	for _, f := range kubelet.Files() {
+	for _, f := range filesInReadingOrder() {
 		isWanted := r.opts.Only == "" || r.opts.Only == f.Kind || r.opts.Whole
 		if !isWanted {
 			continue
@@ -49,6 +50,16 @@ func (r *reader) readState() {
 	}
 	in.Backups = r.readCPUStateBackups()
 	r.checkKubeletDir()
+}
+
+// filesInReadingOrder returns the state files with the device manager's file last. A kubelet writes that file before
+// allocated_pods_state, so a pod that it admits between the two reads does not seem to have lost its devices.
+func filesInReadingOrder() []kubelet.File {
+	files := kubelet.Files()
+	slices.SortStableFunc(files, func(a, b kubelet.File) int {
+		return sorted.TrueFirst(a.Kind != kubelet.Device, b.Kind != kubelet.Device)
+	})
+	return files
 }
 
 // readCPUStateBackups returns the contents of the backups that ckpt fix has made of cpu_manager_state, by file name. It leaves

@@ -9,6 +9,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -89,15 +90,35 @@ func (an answerer) goodSentence(basis Basis) string {
 	}
 	looksNew := len(n.Files) == 0 && !n.HadPods // it has neither state files nor logs of pods
 	podsMayRun := !n.Running.Idle()
-	switch {
-	case looksNew && podsMayRun: // whatever the basis, say that there were no files to check such pods against
+	if looksNew && podsMayRun { // whatever the basis, say that there were no files to check such pods against
 		return " will start" + with + ", judging by the resource settings. There are no state files yet."
-	case !an.sawAssignmentsMatch():
-		return starts + "."
-	case basis != ByRunningKubelet:
-		return starts + ". Running pods keep their CPUs, memory and devices."
 	}
-	return starts + ", and running pods keep their CPUs, memory and devices."
+	kept, unchecked := "CPUs, memory and devices", an.uncheckedDevicesSentence()
+	if unchecked != "" {
+		kept = "CPUs and memory"
+	}
+	switch {
+	case !an.sawAssignmentsMatch():
+		return starts + "." + unchecked
+	case basis != ByRunningKubelet:
+		return starts + ". Running pods keep their " + kept + "." + unchecked
+	}
+	return starts + ", and running pods keep their " + kept + "." + unchecked
+}
+
+// uncheckedDevicesSentence returns a sentence, with a space before it, if running pods may have devices that ckpt could
+// not compare with the device manager's file. Otherwise it returns "".
+func (an answerer) uncheckedDevicesSentence() string {
+	in := an.startInput()
+	undecided := in.CompareDevices().Undecided
+	isUnrecorded := func(h startup.Holder) bool { return an.pods().Pod(h.Pod).IsUnrecorded() }
+	switch {
+	case len(undecided) == 0:
+		return ""
+	case an.evidence().mayGetSpecs() && slices.ContainsFunc(undecided, isUnrecorded):
+		return " Devices cannot be checked without --pods."
+	}
+	return " The devices of " + podsPhrase(an.Node, undecided) + " could not be checked."
 }
 
 // sawAssignmentsMatch reports whether the state files have assignments, and the running containers were seen to

@@ -106,8 +106,9 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted {
 		return []candidate{ch.restartAfterAcceptedLoss(p)}
 	}
-	if p.Code == finding.EntryMissing.Code && p.File == startup.DRAManagerState {
-		return []candidate{ch.recoverClaims(p)}
+	cannotBeRebuilt := p.File == startup.DRAManagerState || p.File == startup.DeviceCheckpoint
+	if p.Code == finding.EntryMissing.Code && cannotBeRebuilt {
+		return []candidate{ch.recoverEntries(p)}
 	}
 	if p.Code != finding.FileMissing.Code {
 		return ch.standardCandidates(p)
@@ -134,9 +135,9 @@ func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidat
 	return candidate{actions: asAlternatives(restart...), note: note, letsLossHappen: true}
 }
 
-// recoverClaims returns the candidate for claims that the kubelet has already forgotten. A restart does not bring them
-// back, and a drain would leave their devices prepared.
-func (ch unlistedPodsCheck) recoverClaims(p problem.Problem) candidate {
+// recoverEntries returns the candidate for claims or devices that the kubelet has already forgotten. A restart does not
+// bring them back. A drain would end other pods too, and would leave the devices of claims prepared.
+func (ch unlistedPodsCheck) recoverEntries(p problem.Problem) candidate {
 	if ch.Node.Kubelet.Running {
 		return candidate{actions: ch.cleanUpAfter(p), letsLossHappen: true}
 	}
@@ -151,9 +152,14 @@ func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 		drain := []Action{ch.evict.drain()}
 		withoutCopy = append(drain, ch.evict.closingActions(drain)...)
 	}
-	putBack := Action{Kind: RestoreFile, File: p.File, Text: "put " + p.File + " back, if there is a copy"}
+	putBack := Action{Kind: RestoreFile, File: p.File, Text: putBackText(p.File)}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)
-	return candidate{actions: actions, note: "if there is no copy of " + p.File + ", do this instead: " + inOneLine(withoutCopy)}
+	return candidate{actions: actions, note: "if there is no such copy of " + p.File + ", do this instead: " + inOneLine(withoutCopy)}
+}
+
+// putBackText returns the instruction to restore state files. An older copy would be valid, but would lack running pods.
+func putBackText(files string) string {
+	return "put " + files + " back, if there is a copy that was made after the newest pod on the node started"
 }
 
 // restoreAction returns the command that copies the named backup over a state file. If ckpt reads a copy of a single

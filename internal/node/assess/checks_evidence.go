@@ -101,7 +101,7 @@ func (e evidence) missingPodEvidence() *gap.Gap {
 	hasLostAllFiles := len(n.Files) == 0 && n.HadPods
 	if hasLostAllFiles && !n.Running.HasRunningPods() { // no container shows what the files assigned
 		return &gap.Gap{Part: gap.Pods, Err: errors.New("all state files are missing, but pods have run here"),
-			Next: "put the files back, if there is a copy; otherwise " + e.adviceWithoutBackup()}
+			Next: putBackText("the files") + "; otherwise " + e.adviceWithoutBackup()}
 	}
 	return podListGap
 }
@@ -150,7 +150,7 @@ func (e evidence) deviceFileGap() *gap.Gap {
 		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: e.command.verifyOnNode()}
 	case in.PluginSockets == startup.SocketsFound && len(requesting) == 0 && len(withUnknownRequests) > 0:
 		why := "the node has a device plugin, but no " + file + ", so devices in use may be given to other pods"
-		next := "put " + file + " back, if there is a copy; otherwise " + e.adviceWithoutBackup()
+		next := putBackText(file) + "; otherwise " + e.adviceWithoutBackup()
 		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: next}
 	}
 	return nil

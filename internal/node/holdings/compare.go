@@ -67,7 +67,7 @@ func Compare(rec Recorded, o *Observed, online cpuset.CPUSet) []Mismatch {
 		// A missing entry is a fault only if the pod's containers are known to need entries of their own.
 		needsEntries := isGuaranteed && !rec.RequestsUnknown && !rec.seemsPodLevel(pod.UID)
 		for _, ctr := range pod.Containers {
-			if !ctr.Runs || o.isJustStarting(ctr.Created) {
+			if !ctr.Runs || o.IsJustStarting(ctr.Created) {
 				continue
 			}
 			if staticCPUs {

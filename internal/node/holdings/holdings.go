@@ -138,10 +138,10 @@ func (o *Observed) MayBeChanging() bool { return o.KubeletRuns && !o.isSettled()
 
 // MayBeAdmitting reports whether a running kubelet has written its state so recently that a new pod may have
 // assignments but no cgroup yet.
-func (o *Observed) MayBeAdmitting() bool { return o.isJustStarting(o.Changed) }
+func (o *Observed) MayBeAdmitting() bool { return o.IsJustStarting(o.Changed) }
 
-// isJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup
+// IsJustStarting reports whether a kubelet runs, and a pod or container created at this time is so new that its cgroup
 // may not be set up yet.
-func (o *Observed) isJustStarting(created time.Time) bool {
+func (o *Observed) IsJustStarting(created time.Time) bool {
 	return o.KubeletRuns && !created.IsZero() && o.At.Sub(created) < cgroupSetupTime
 }

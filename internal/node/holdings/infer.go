@@ -86,7 +86,7 @@ func (s Setup) infer(o *Observed) *Inferred {
 		// shows this only if the file is intact.
 		_, isInAllocatedState := admitted[pod]
 		isDeleted := s.Allocated != nil && !isInAllocatedState
-		return o.MayBeChanging() && (o.isJustStarting(ctr.Created) || isDeleted)
+		return o.MayBeChanging() && (o.IsJustStarting(ctr.Created) || isDeleted)
 	}
 	inf.findSharedSets(pods, o.Shared)
 	inf.addRunning(pods, isStartingOrLeaving)

@@ -85,6 +85,8 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	if f.input.IsMissing(startup.DeviceCheckpoint) && f.input.PluginSockets == startup.SocketsFound {
 		pods, _ := f.input.PodsRequestingDevices()
 		add(finding.FileMissing, startup.DeviceCheckpoint, pods)
+	} else if f.shouldListAllPods(startup.DeviceCheckpoint) {
+		add(finding.EntryMissing, startup.DeviceCheckpoint, f.input.CompareDevices().Unlisted)
 	}
 	// If actuated_pods_state lists pods, a kubelet must have written allocated_pods_state too.
 	if f.input.IsMissing(startup.AllocatedPods) && f.input.UsesAllocatedPods() && len(f.holdersIn(startup.ActuatedPods)) > 0 {

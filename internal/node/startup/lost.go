@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
 // PluginSockets says whether device plugins have sockets in the kubelet's directory for them.
@@ -55,17 +56,42 @@ func (in *Input) RunsWithoutDevices() bool {
 	return in.Running.HasRunningPods() && len(holders)+len(requesting)+len(unknown) == 0
 }
 
-// requestsExtendedResource reports whether a container is known to request an extended resource, such as
-// nvidia.com/gpu, that no DRA claim provides.
-func requestsExtendedResource(c inventory.Container) bool {
-	if c.Resources != nil {
-		for name, amount := range c.Resources.Requests {
-			if inventory.IsExtended(name) && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
-				return true
-			}
+func requestsExtendedResource(c inventory.Container) bool { return len(extendedRequests(c)) > 0 }
+
+// extendedRequests returns the extended resources, such as nvidia.com/gpu, that a container is known to request. It
+// leaves out those that a DRA claim is known to provide.
+func extendedRequests(c inventory.Container) (names []kubelet.ResourceName) {
+	if c.Resources == nil {
+		return nil
+	}
+	for name, amount := range c.Resources.Requests {
+		if inventory.IsExtended(name) && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
+			names = append(names, name)
 		}
 	}
-	return false
+	return names
+}
+
+// IsEstablished reports whether a pod runs, and is neither ending nor so new that the state files may have been read
+// before the kubelet admitted it.
+func (in *Input) IsEstablished(p *inventory.Pod) bool {
+	hasProcesses := p.Presence == inventory.Exists && p.Observed != nil && !p.Observed.Stopped
+	isTerminating := p.Spec != nil && p.Spec.Terminating
+	isReplaced := p.LacksManifest || p.ManifestState() == inventory.Edited
+	if !hasProcesses || isTerminating || isReplaced {
+		return false
+	}
+	if p.IsAllocated() || !in.Running.KubeletRuns {
+		return true
+	}
+	isOld := func(c running.Container) bool { return !in.Running.IsJustStarting(c.Created) }
+	return slices.ContainsFunc(p.Observed.Containers, isOld)
+}
+
+// MayBeDeleted reports whether a pod may have been deleted by force. A running kubelet drops such a pod from its files
+// before the containers have ended.
+func (in *Input) MayBeDeleted(p *inventory.Pod) bool {
+	return in.Running.KubeletRuns && !p.IsAllocated() && in.Specs.ByUID[p.UID] == nil
 }
 
 // UsesAllocatedPods reports whether the kubelet admits pods with the requests that allocated_pods_state records, rather

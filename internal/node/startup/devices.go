@@ -1,0 +1,111 @@
+package startup
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+)
+
+// DeviceComparison is the result of comparing the device manager's file with the requests of the running pods.
+type DeviceComparison struct {
+	// Unlisted are the pods that use a device for which the file has no entry.
+	Unlisted []Holder
+	// Undecided are the pods that may use such a device.
+	Undecided []Holder
+}
+
+// CompareDevices looks for running pods that the device manager's file should list and does not. The result is empty
+// unless the file is intact.
+//
+// The kubelet writes the entries of all containers of a pod before it adds the pod to allocated_pods_state. It removes
+// them only after the pod has terminated or was deleted by force, even if the device plugin has gone.
+func (in *Input) CompareDevices() (result DeviceComparison) {
+	state, _ := in.IntactContent(DeviceCheckpoint).(*kubelet.DeviceState)
+	if state == nil {
+		return result
+	}
+	fromPlugins := pluginResources(state)
+	mayPredatePlugin := len(fromPlugins) == 0 && in.PluginSockets == SocketsFound
+	if len(fromPlugins) == 0 && !mayPredatePlugin {
+		return result
+	}
+	for _, p := range in.Inventory().Pods {
+		if !in.IsEstablished(p) {
+			continue
+		}
+		unlisted := resourcesWithoutDevices(p)
+		lacksDevice := slices.ContainsFunc(unlisted, func(name kubelet.ResourceName) bool { return fromPlugins[name] })
+		switch {
+		case lacksDevice && !in.MayBeDeleted(p) && !in.mayHaveExtendedClaim(p):
+			result.Unlisted = append(result.Unlisted, Holder{Pod: p.UID})
+		case lacksDevice, mayPredatePlugin && len(unlisted) > 0, showsNothingAboutDevices(p):
+			result.Undecided = append(result.Undecided, Holder{Pod: p.UID})
+		}
+	}
+	return result
+}
+
+// pluginResources returns the resources that the kubelet takes for those of device plugins. Other extended resources
+// get no entries.
+func pluginResources(state *kubelet.DeviceState) map[kubelet.ResourceName]bool {
+	names := map[kubelet.ResourceName]bool{}
+	for name := range state.RegisteredDevices {
+		names[kubelet.ResourceName(name)] = true
+	}
+	for _, e := range state.PodDeviceEntries {
+		names[kubelet.ResourceName(e.ResourceName)] = true
+	}
+	return names
+}
+
+// resourcesWithoutDevices returns the extended resources that a pod's running containers request, and for which they
+// have no devices. A stopped container does not count, because the kubelet gives it new devices when it starts.
+func resourcesWithoutDevices(p *inventory.Pod) (names []kubelet.ResourceName) {
+	for _, c := range p.Containers {
+		for _, name := range extendedRequests(c) {
+			if !c.State.IsStopped() && c.Assigned.Devices[name] == 0 {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// showsNothingAboutDevices reports whether a pod has neither known requests nor any device.
+func showsNothingAboutDevices(p *inventory.Pod) bool {
+	isKnown := func(c inventory.Container) bool { return c.Resources != nil || c.Assigned.Devices != nil }
+	return !slices.ContainsFunc(p.Containers, isKnown)
+}
+
+// mayHaveExtendedClaim reports whether a DRA claim may provide extended resources to a pod, although no list of pods
+// says so. Pods have such claims while a node changes between a device plugin and a DRA driver.
+func (in *Input) mayHaveExtendedClaim(p *inventory.Pod) bool {
+	if in.Specs.ByUID[p.UID] != nil {
+		return false
+	}
+	for e := range holdings.Entries(in.Content(DRAManagerState)) {
+		if e.Pod == p.UID && isExtendedClaim(e.Claim) {
+			return true
+		}
+	}
+	return false
+}
+
+// isExtendedClaim reports whether the scheduler has made a claim for extended resources. The requests of such a claim
+// have names like container-0-request-1.
+func isExtendedClaim(claim *kubelet.Claim) bool {
+	isGenerated := func(request string) bool {
+		return strings.HasPrefix(request, "container-") && strings.Contains(request, "-request-")
+	}
+	for _, driver := range claim.DriverState {
+		for _, device := range driver.Devices {
+			if slices.ContainsFunc(device.RequestNames, isGenerated) {
+				return true
+			}
+		}
+	}
+	return strings.Contains(claim.ClaimName, "-extended-resources-") // a driver need not name the requests
+}
