@@ -12,11 +12,12 @@ import (
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
-// fileObject is the JSON of one file. Names and order of the fields are a contract;
-// new ones go to the end. Lists and objects that every file has are never null.
+// fileObject is the JSON of one file. The names of the fields are a contract. Lists and objects that every file has are
+// never null.
 type fileObject struct {
 	SchemaVersion int                `json:"schemaVersion"`
 	File          string             `json:"file"`
+	Outcome       string             `json:"outcome,omitempty"`
 	Kind          kubelet.Kind       `json:"kind"`
 	Format        string             `json:"format"`
 	State         kubelet.State      `json:"state"`
@@ -43,9 +44,8 @@ type fileObject struct {
 	Log     *logObject       `json:"log,omitempty"`
 	LogNode *explainedObject `json:"node,omitempty"`
 
-	// The remaining fields are the file's answer. They are left out for the files within the JSON of a node, because the
-	// node has an answer of its own.
-	Outcome string          `json:"outcome,omitempty"`
+	// Outcome and the remaining fields are the file's answer. They are left out for the files within the JSON of a node,
+	// because the node has an answer of its own.
 	Answer  string          `json:"answer,omitempty"`
 	Causes  []string        `json:"causes,omitzero"`
 	Fix     []string        `json:"fix,omitzero"` // in order

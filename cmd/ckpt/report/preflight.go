@@ -26,21 +26,20 @@ type Preflight struct {
 	Undecided string
 }
 
-// preflightObject is the JSON of a Preflight. Names and order of the fields are a contract.
+// preflightObject is the JSON of a Preflight. The names of the fields are a contract.
 type preflightObject struct {
-	SchemaVersion int                  `json:"schemaVersion"`
-	Kubelets      []output.Start       `json:"kubelets"`
-	Findings      []kubelet.Finding    `json:"findings"`
-	Advice        []assess.Advice      `json:"advice"`
-	Plan          []string             `json:"plan,omitempty"`
-	Now           []output.Start       `json:"now,omitempty"`
-	Undecided     string               `json:"undecided,omitempty"`
-	Files         []string             `json:"files"`
-	Admission     []assess.Readmission `json:"admission,omitempty"`
+	Kubelets  []output.Start       `json:"kubelets"`
+	Findings  []kubelet.Finding    `json:"findings"`
+	Advice    []assess.Advice      `json:"advice"`
+	Plan      []string             `json:"plan,omitempty"`
+	Now       []output.Start       `json:"now,omitempty"`
+	Undecided string               `json:"undecided,omitempty"`
+	Files     []string             `json:"files"`
+	Admission []assess.Readmission `json:"admission,omitempty"`
 }
 
 func (p *Preflight) jsonObject() preflightObject {
-	return preflightObject{SchemaVersion: schemaVersion, Kubelets: output.Starts(p.Answers),
+	return preflightObject{Kubelets: output.Starts(p.Answers),
 		Findings: notNil(p.Report.Findings), Advice: notNil(p.Report.Advice), Admission: p.Report.Admission,
 		Plan: p.Plan, Now: output.Starts(p.Now), Undecided: p.Undecided, Files: notNil(p.Files)}
 }

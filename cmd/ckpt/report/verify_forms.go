@@ -208,14 +208,14 @@ func (a *NodeAnswer) startPredicate(told Told) string {
 	return " will start"
 }
 
-// nodeObject is the JSON of a node: names and order are a contract; new fields go to
-// the end.
+// nodeObject is the JSON of a node. The names of the fields are a contract.
 type nodeObject struct {
+	SchemaVersion int    `json:"schemaVersion"`
+	Outcome       string `json:"outcome"`
 	preflightObject
 	Node         string       `json:"node"`
 	FileVerdicts []fileObject `json:"fileVerdicts"`
 	Answers      []answerJSON `json:"answers"`
-	Outcome      string       `json:"outcome"`
 	Gaps         []gapObject  `json:"gaps"`
 	// UncheckedRejections are the reasons for which a kubelet can reject a pod, and which ckpt does not simulate.
 	UncheckedRejections []string `json:"uncheckedRejections,omitempty"`
@@ -247,8 +247,8 @@ type answerJSON struct {
 
 // jsonObject returns the JSON form of the answer. It has the content of each state file if o.Content is set.
 func (a *NodeAnswer) jsonObject(o Options) nodeObject {
-	obj := nodeObject{preflightObject: a.Preflight.jsonObject(), Node: a.Name, FileVerdicts: []fileObject{}, Answers: []answerJSON{},
-		Outcome: a.overallOutcome().String(), Gaps: []gapObject{}}
+	obj := nodeObject{SchemaVersion: schemaVersion, Outcome: a.overallOutcome().String(), preflightObject: a.Preflight.jsonObject(),
+		Node: a.Name, FileVerdicts: []fileObject{}, Answers: []answerJSON{}, Gaps: []gapObject{}}
 	if a.Node != nil {
 		for _, g := range a.Node.Gaps {
 			obj.Gaps = append(obj.Gaps, gapObject{g.Part, g.Path, g.Err.Error()})

@@ -89,9 +89,9 @@ func TestNPD(t *testing.T) {
 
 func TestJSONIsNeverNull(t *testing.T) {
 	f := File{Name: "x", Verdict: kubelet.Verdict{Kind: kubelet.Unknown, State: kubelet.StateMissing, Kubelets: []kubelet.Answer{{Release: "1.37"}}}}
-	want := `{"schemaVersion":1,"file":"x","kind":"unknown","format":"","state":"missing","policy":"","checksums":[],` +
+	want := `{"schemaVersion":1,"file":"x","outcome":"unknown","kind":"unknown","format":"","state":"missing","policy":"","checksums":[],` +
 		`"kubelets":[{"release":"1.37","gates":{},"verdict":"","error":"","lost":[],"measured":false}],"findings":[],"written":[],` +
-		`"outcome":"unknown","answer":"x does not exist.","causes":[],"fix":[],"actions":[],"next":`
+		`"answer":"x does not exist.","causes":[],"fix":[],"actions":[],"next":`
 	if got := verified(t, JSONL, []File{f}, Options{}); !strings.HasPrefix(got, want) {
 		t.Errorf("got  %swant %s", got, want)
 	}
