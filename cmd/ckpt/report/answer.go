@@ -41,6 +41,7 @@ type Told struct {
 	next           string   // the step that gets missing evidence
 	causes         []string // the causes that fullSentence does not name
 	impact         []string // what pods may lose by the fix
+	fixSummary     string   // the main step of the fix, in a few words
 	noteRows       int      // how many of the last Rows are notes
 	group          int      // equal for releases whose answers are printed as one; counted from 1
 	podListCommand string   // the command that repeats the check with a list of pods
@@ -89,6 +90,7 @@ func toldOf(a *assess.Answer) Told {
 		reason:         a.Reason,
 		causes:         a.CausesBeyondReasons(),
 		impact:         a.Costs,
+		fixSummary:     summaryOfFix(a.Actions),
 		next:           a.Next,
 		fullSentence:   a.SentenceWithReasons,
 		podListCommand: a.WithSpecs,

@@ -59,6 +59,8 @@ type nodeRow struct {
 	impact []string
 	// steps say what to do, with their labels.
 	steps []page.Row
+	// fixSummary stands for the steps if the table has no room for them. It may be empty.
+	fixSummary string
 }
 
 // uniqueName returns the node's name. If other nodes share that name, it returns the host name and the path instead, as
@@ -169,11 +171,12 @@ func (n *Nodes) newRow(a *NodeAnswer, told Told, path string) nodeRow {
 	}
 	return nodeRow{
 		name: name, host: a.Name, path: path, nth: n.paths[path],
-		release:  release,
-		problem:  cmp.Or(told.reason, strings.Join(told.Problems, ", and "), a.Undecided),
-		problems: told.Problems,
-		impact:   told.impact,
-		steps:    a.stepsForTable(told),
+		release:    release,
+		problem:    cmp.Or(told.reason, strings.Join(told.Problems, ", and "), a.Undecided),
+		problems:   told.Problems,
+		impact:     told.impact,
+		steps:      a.stepsForTable(told),
+		fixSummary: told.fixSummary,
 	}
 }
 
@@ -206,7 +209,7 @@ func (a *NodeAnswer) withWarnings(row nodeRow) nodeRow {
 	}
 	var steps output.Rows
 	steps.Add("fix", a.warningHints()...)
-	row.steps = steps
+	row.steps, row.fixSummary = steps, ""
 	return row
 }
 

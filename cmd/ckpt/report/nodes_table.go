@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -75,17 +77,47 @@ func shorten(text string, width int) string {
 	return start
 }
 
-// fixCell returns the node's only step if it fits into width. A command is never cut, or shown without its impact.
+// fixCell returns the node's only step if it fits into width. Otherwise it sums up the steps, and refers to the text
+// below the table. A command is never cut, or shown without its impact.
 func (r nodeRow) fixCell(width int) string {
+	reference := "see below"
 	switch {
 	case len(r.impact) > 0:
-		return "may harm pods"
+		reference = "risky, see below"
 	case len(r.steps) == 0:
 		return ""
 	case len(r.steps) == 1 && printedWidth(r.steps[0].Text) <= width:
 		return r.steps[0].Text
 	}
-	return page.Count(len(r.steps), "step below", "steps below")
+	if r.fixSummary == "" {
+		return reference
+	}
+	return r.fixSummary + " (" + reference + ")"
+}
+
+// fixSummaries has a few words for the kinds of action that can sum up a fix. The earliest row that applies is used.
+var fixSummaries = []struct {
+	kinds []assess.Kind
+	text  string
+}{
+	{[]assess.Kind{assess.Drain}, "drain the node"},
+	{[]assess.Kind{assess.SetConfig, assess.RemoveConfig, assess.CorrectConfig}, "edit settings"},
+	{[]assess.Kind{assess.OnlineCPUs}, "put CPUs online"},
+	{[]assess.Kind{assess.RestoreFile}, "restore a file"},
+	{[]assess.Kind{assess.DeleteFile}, "delete a file"},
+	{[]assess.Kind{assess.RunFix}, "repair files"},
+	{[]assess.Kind{assess.StopPods, assess.RestartPods}, "restart pods"},
+}
+
+// summaryOfFix names the main action of a fix, or returns "" if fixSummaries has no words for any of its actions.
+func summaryOfFix(actions []assess.Action) string {
+	for _, summary := range fixSummaries {
+		applies := func(a assess.Action) bool { return !a.Instead && slices.Contains(summary.kinds, a.Kind) }
+		if slices.ContainsFunc(actions, applies) {
+			return summary.text
+		}
+	}
+	return ""
 }
 
 func nodeTable(lines []nodeCells) *page.Table {

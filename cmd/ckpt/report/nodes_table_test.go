@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
 func TestTableOfNodesFits(t *testing.T) {
@@ -12,7 +14,7 @@ func TestTableOfNodesFits(t *testing.T) {
 		longPath = "/home/operator/tickets/2031/evidence/second-attempt.tar.gz/twin"
 	)
 	longProblem := strings.TrimSpace(strings.Repeat("the machine has changed ", 15))
-	shortened := regexp.MustCompile(`  the machine has changed( the| machine| has| changed)* … +2 steps below`)
+	shortened := regexp.MustCompile(`  the machine has changed( the| machine| has| changed)* … +see below`)
 	for _, terminal := range []int{0, 80, 100} {
 		var out strings.Builder
 		nodes := NewNodes(&out, Text, Options{Width: terminal})
@@ -68,5 +70,34 @@ func TestTableOfNodesShowsNoFixWithoutItsImpact(t *testing.T) {
 	table, details, _ := strings.Cut(out.String(), "\n\n")
 	if strings.Contains(table, "ckpt fix") || !strings.Contains(details, "impact   3 pods may be rejected\n  fix      sudo ckpt fix\n") {
 		t.Errorf("want the fix only below the table, after its impact:\n%s", &out)
+	}
+}
+
+func TestTableOfNodesSumsUpALongFix(t *testing.T) {
+	edit, repair, drain := assess.Action{Kind: assess.SetConfig}, assess.Action{Kind: assess.RunFix}, assess.Action{Kind: assess.Drain}
+	drainInstead := assess.Action{Kind: assess.Drain, Instead: true}
+	for want, fix := range map[string]struct {
+		actions []assess.Action
+		impact  []string
+	}{
+		"drain the node (see below)":      {actions: []assess.Action{drain, edit, repair}},
+		"edit settings (see below)":       {actions: []assess.Action{edit, repair, drainInstead}},
+		"repair files (risky, see below)": {actions: []assess.Action{repair}, impact: []string{"3 pods may be rejected"}},
+		"see below":                       {actions: []assess.Action{{Kind: assess.Manual}}},
+	} {
+		var out strings.Builder
+		nodes := NewNodes(&out, Text, Options{})
+		var answer assess.Answer
+		answer.Outcome, answer.Stops, answer.Clauses = assess.Bad, true, []string{"CPUs 4-7 are gone"}
+		answer.Actions, answer.Costs, answer.Fix = fix.actions, fix.impact, []string{"one step", "another step"}
+		if err := nodes.Add(NodeAnswer{Name: "node-1", Told: []Told{toldOf(&answer)}}, "node-1"); err != nil {
+			t.Fatal(err)
+		}
+		if err := nodes.Close(nil); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(out.String(), "are gone  "+want+"\n") {
+			t.Errorf("want %q in the column FIX:\n%s", want, &out)
+		}
 	}
 }
