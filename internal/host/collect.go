@@ -14,6 +14,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/manifest"
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/secret"
@@ -63,6 +64,9 @@ func Collect(ctx context.Context, opts Options) (*Collection, error) {
 	// The name is shortened so that it fits into a file name of 255 bytes, even with a prefix and an extension.
 	collection := &Collection{Snapshot: snap, Top: fmt.Sprintf("%.200s", safeName)}
 	recording.Rewrite(func(name string, content []byte) []byte {
+		if name == path.Join("/", snap.Dir, rewrite.Log) { // it is always shortened, so it does not count as masked
+			return summaryOfFixLog(content)
+		}
 		masked := r.maskFile(ctx, name, content)
 		if !bytes.Equal(masked, content) {
 			collection.Masked = append(collection.Masked, name)

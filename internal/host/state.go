@@ -94,7 +94,7 @@ func (r *reader) readAcceptedLosses() {
 	if !r.snap.Collected {
 		return
 	}
-	// ckpt collect does not pack the log of ckpt fix. If there is a log, ckpt fix was run later on the unpacked archive. For a
+	// The log that ckpt collect packs has no losses. If this log has any, ckpt fix was run later on the unpacked archive. For a
 	// file that it has rewritten with a loss, that loss replaces the collected one, because only a file's last change counts.
 	if later := r.lossesInFixLog(); len(later) > 0 {
 		r.snap.Accepted = map[string][]startup.Holder{}
