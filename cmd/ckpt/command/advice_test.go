@@ -175,7 +175,7 @@ func TestAdvice(t *testing.T) {
 			maps.Copy(n.Others, own)
 		}}, exitUndecided, "next   set --root-dir back to /var/lib/kubelet"},
 		{fakenode.Situation{Title: "file that is not read", Make: func(n *fakenode.Node) { n.Files["dra_manager_state"] = nil }, Args: "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
-			exitGood, "does not read dra_manager_state"},
+			exitGood, "will not read dra_manager_state"},
 	} {
 		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()

@@ -84,13 +84,26 @@ func (o *dumpOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	// A file can have two checksums, in different JSON fields. The exit code depends only on the one that the newest
 	// kubelet checks, which kubelet.Texts lists first.
-	decidingField := texts[0].Field
-	for _, t := range texts {
-		if t.Field == decidingField && t.Sum == t.Stored {
-			return nil
-		}
+	if hasMatch(texts, texts[0].Field) {
+		return nil
 	}
 	return exitWith(exitBad)
+}
+
+// hasMatch reports whether one of the texts gives the checksum that is stored in the JSON field.
+func hasMatch(texts []kubelet.Text, field string) bool {
+	return slices.ContainsFunc(texts, func(t kubelet.Text) bool { return t.Field == field && t.Sum == t.Stored })
+}
+
+// describeMatch says whether t, one of a file's texts, gives the stored checksum.
+func describeMatch(t kubelet.Text, texts []kubelet.Text) string {
+	switch {
+	case t.Sum == t.Stored:
+		return "matches"
+	case hasMatch(texts, t.Field):
+		return "differs (this is normal, because another text matches)"
+	}
+	return "differs"
 }
 
 // maskTexts masks the secrets in texts, in place. Each text is what the kubelet hashes for a checksum of the state file
@@ -129,11 +142,7 @@ func (o *dumpOptions) printTexts(w io.Writer, texts []kubelet.Text) error {
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
-		mark := "differs"
-		if t.Sum == t.Stored {
-			mark = "matches"
-		}
-		fmt.Fprintf(w, "%s, %s as %s: sum %d, stored %d, %s\n", t.Format, t.Field, t.TypeName, t.Sum, t.Stored, mark)
+		fmt.Fprintf(w, "%s, %s as %s: sum %d, stored %d, %s\n", t.Format, t.Field, t.TypeName, t.Sum, t.Stored, describeMatch(t, texts))
 		if _, err := fmt.Fprintln(w, termtext.Sanitize(t.Text)); err != nil {
 			return err
 		}

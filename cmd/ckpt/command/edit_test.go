@@ -86,7 +86,7 @@ func TestEditWithOtherTools(t *testing.T) {
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(indented, ""), "\x00") + "\x00"
 		for _, text := range []string{indented, "\ufeff" + indented, utf16} {
 			setContent(t, file, text)
-			says(t, "fix --reseal --yes "+file, exitGood, "(CPU 4) was removed", "not checked against a node. It now lists CPUs 0-15")
+			says(t, "fix --reseal --yes "+file, exitGood, "(CPU 4) was removed", "  the file now lists CPUs 0-15", "not checked against a node")
 			says(t, "verify --strict "+file, exitGood, "is valid")
 			if text := contentOf(t, file); strings.Count(text, "0-1,4,9,11,13-15") != 2 {
 				t.Errorf("want CPU 4 in the shared pool of both halves: %s", text)

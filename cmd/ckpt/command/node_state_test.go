@@ -165,15 +165,12 @@ func TestHighestCPUsMayBeLostWhilePodsRun(t *testing.T) {
 }
 
 func TestDoubtAboutStaticPodsNamesItsCause(t *testing.T) {
-	root := t.TempDir()
-	if err := os.CopyFS(root, os.DirFS("../../../examples/broken-node")); err != nil {
-		t.Fatal(err)
-	}
-	runCkpt("fix", "--yes", "--root", root)
+	root := repairedExample(t)
 	wantVerify(t, root, exitGood, "will start", "--kubelet", "1.34")
 	for _, release := range []string{"1.33", "1.35", "1.37"} {
 		wantVerify(t, root, exitUndecided, "cause  a static pod counts as a new pod", "--kubelet", release)
 	}
+	wantVerify(t, root, exitUndecided, "kubelets 1.33 and 1.35 should start, but may reject some pods", "--kubelet", "1.33,1.35")
 }
 
 func TestSeveralPodLists(t *testing.T) {

@@ -3,7 +3,6 @@ package command
 import (
 	"fmt"
 	"html"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,13 +10,7 @@ import (
 
 // TestPictureOfMap draws docs/map.svg, which shows the example node after its repair.
 func TestPictureOfMap(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("../../../examples/broken-node")); err != nil {
-		t.Fatal(err)
-	}
-	if code, out, errs := runCkpt("fix", "--yes", "--root", dir); code != exitGood {
-		t.Fatalf("fix: exit code %d: %s%s", code, out, errs)
-	}
+	dir := repairedExample(t)
 	_, out, _ := run(100, nil, "explain", "--root", dir)
 	golden(t, "../../../docs/map.svg", drawing(t, strings.Split("$ ckpt explain /tmp/node\n"+strings.TrimSpace(out), "\n")))
 }

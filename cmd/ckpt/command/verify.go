@@ -55,8 +55,7 @@ With -o json, a script needs three fields: "outcome" (good, bad or unknown),
 "answer" and "fix". For files, the output is an array with one object for each.
 For a node, "answer" and "fix" are in the list "answers":
   ckpt verify -o json | jq '.outcome, .answers[].answer, .answers[].fix'
-"actions" has the same steps as data. "drain" and "lost" are not steps: they say
-what would happen if you deleted a state file instead of repairing it.
+"actions" has the same steps as data. No other field has steps to take.
 
 Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 		Example: `  ckpt verify memory_manager_state

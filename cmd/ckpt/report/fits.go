@@ -37,9 +37,22 @@ func WriteFit(w io.Writer, format Format, name string, f assess.Fit, o Options) 
 	case admission.Rejected:
 		p.Answer(page.Bad, kubelet+" would reject "+pod+" with "+f.Rejection.Reason+".", rows...)
 	default:
-		p.Answer(page.Plain, "Whether "+kubelet+" would admit "+pod+" is unknown: "+f.Why+".", rows...)
+		p.Answer(page.Plain, unknownFitClause(f, kubelet+" would admit "+pod)+": "+f.Why+".", rows...)
 	}
 	return writePage(w, p)
+}
+
+// unknownFitClause says that the answer to question is unknown. It opens with what is known, if anything is.
+func unknownFitClause(f assess.Fit, question string) string {
+	free := f.KnownToBeFree()
+	if free == nil {
+		return "Whether " + question + " is unknown"
+	}
+	verb := " are"
+	if slices.Equal(free, []string{"memory"}) {
+		verb = " is"
+	}
+	return "The " + words.And(free...) + verb + " free, but it is unknown whether " + question
 }
 
 // fitRows returns the rows below the first line of explain --fits: why the pod would be rejected or what its containers

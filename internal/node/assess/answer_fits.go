@@ -32,6 +32,24 @@ func (f Fit) Outcome() Outcome {
 	return map[admission.Verdict]Outcome{admission.Admitted: Good, admission.Rejected: Bad, admission.Unknown: Unknown}[f.Verdict]
 }
 
+// KnownToBeFree names what the pod would get for itself, such as "CPUs" and "memory", if the verdict is unknown only
+// because of the requests of other pods. Otherwise it returns nil.
+func (f Fit) KnownToBeFree() (resources []string) {
+	if f.Doubt != admission.RequestsUnrecorded {
+		return nil
+	}
+	if slices.ContainsFunc(f.Containers, func(c admission.Placement) bool { return c.CPUs != "" }) {
+		resources = append(resources, "CPUs")
+	}
+	if slices.ContainsFunc(f.Containers, func(c admission.Placement) bool { return len(c.MemoryNodes) > 0 }) {
+		resources = append(resources, "memory")
+	}
+	if slices.ContainsFunc(f.Containers, func(c admission.Placement) bool { return len(c.DeviceNodes) > 0 }) {
+		resources = append(resources, "devices")
+	}
+	return resources
+}
+
 // simulateNewPod returns whether this release would admit a new pod, and what to do if that is unknown. podArgument is the
 // value of --fits for suggested commands.
 //

@@ -104,18 +104,13 @@ func (f fitAdviser) onUnknownDeviceNodes() FitSteps {
 
 // onUnrecordedRequests returns the steps that show how much the node's other pods request.
 func (f fitAdviser) onUnrecordedRequests() FitSteps {
-	steps := FitSteps{Note: "the resource managers have room for the pod, but all pods together may request more than the node can allocate"}
 	switch {
 	case !newChecker(f.Scenario).evidence().mayGetSpecs():
-		steps.Next = "see how much the other pods request: kubectl describe node " + nodeArgument(f.Node)
-		steps.Then = "compare the pod's requests with what is left of the node's allocatable resources"
+		return FitSteps{Next: "check that the other pods leave enough of the node's allocatable resources: kubectl describe node " + nodeArgument(f.Node)}
 	case f.Question == "": // standard input is in use, so the list of pods cannot be piped in
-		steps.Next = "save the specs of the pods: kubectl get pods -A -o json > pods.json"
-		steps.Then = "ask again with --pods pods.json"
-	default:
-		steps.Next = "give ckpt the specs of the pods: " + f.questionWithPodList()
+		return FitSteps{Next: "save the specs of the pods: kubectl get pods -A -o json > pods.json", Then: "ask again with --pods pods.json"}
 	}
-	return steps
+	return FitSteps{Next: "give ckpt the specs of the pods: " + f.questionWithPodList()}
 }
 
 // askOnNode returns an instruction to ask about the same pod on the node itself.

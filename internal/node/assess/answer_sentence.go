@@ -78,7 +78,7 @@ func (an answerer) goodSentence(basis Basis) string {
 	n, with := an.Node, an.withSettings()
 	switch {
 	case an.File != "" && n.Only == "" && !an.Start.Reads(an.File):
-		return " does not read " + an.File + with + "."
+		return " will not read " + an.File + with + "."
 	case an.File != "":
 		return " will accept " + an.File + with + "."
 	case n.Only != "":
@@ -135,7 +135,7 @@ func (an answerer) unknownSentence(g *gap.Gap, basis Basis) string {
 	case gap.Machine, gap.Memory:
 		return " will accept these files" + with + ", but it is unknown whether they fit the machine."
 	case gap.Admission:
-		return an.startPhrase(basis) + ", but it may reject some pods, so the outcome is unknown."
+		return an.startPhrase(basis) + ", but may reject some pods, so the outcome is unknown."
 	case gap.Pods, gap.Runtime:
 		return an.startPhrase(basis) + ", but it is unknown whether pods keep their CPUs, memory and devices."
 	case gap.Config:

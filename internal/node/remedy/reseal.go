@@ -111,7 +111,8 @@ func (f *SingleFile) Reseal(checkedOnNode bool) *Refusal {
 		if lost := lostCPUs(intactCopyOf(edited, v), result, listed); lost != "" {
 			return notResealed(lost, "add these CPUs to defaultCpuSet; if they are offline or reserved, reseal the file on its node")
 		}
-		step.Basis += ". It now lists " + words.CPUs(listed.String()) + ", and the kubelet starts only if they match the node's CPUs"
+		warning := "the file now lists " + words.CPUs(listed.String()) + ", and the kubelet starts only if they match the node's CPUs"
+		step.Basis = warning + ". " + words.Capitalise(step.Basis)
 	}
 	if isReencoded {
 		step.What = "save the file as plain UTF-8, " + step.What

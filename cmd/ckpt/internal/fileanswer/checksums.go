@@ -133,7 +133,7 @@ func (b *builder) describeOldTypeName(c kubelet.Checksum) string {
 	renamesTypes := b.Verdict.Kind == kubelet.CPU || b.Verdict.Kind == kubelet.Memory // only these managers do
 	switch {
 	case isForOlderKubelets: // only the CPU and memory managers write such a checksum, and it always covers a renamed struct
-		return c.TypeName + " (the old Go type name in the checksum for older kubelets, which makes a rollback possible)"
+		return c.TypeName + " (the old Go type name, kept so that older kubelets get the same checksum after a rollback)"
 	case coversStruct && renamesTypes:
 		return c.TypeName + " (the old Go type name that this format always uses in its checksum)"
 	}

@@ -2,6 +2,7 @@ package fileanswer
 
 import (
 	"path"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
@@ -38,6 +39,13 @@ func (b *builder) describeUnreadable() {
 	b.adviseOnUnreadable()
 }
 
+// mayBeMessage reports whether the user may have given the text of a message in place of a path. No file has that
+// name, and the name has several words.
+func (b *builder) mayBeMessage() bool {
+	leadsNowhere := b.Verdict.State == kubelet.StateMissing || b.ReadReason == "bad-path"
+	return leadsNowhere && strings.Contains(path.Base(b.Name), " ")
+}
+
 // adviseOnUnreadable adds the fix or the next step for a file that is missing or cannot be read.
 func (b *builder) adviseOnUnreadable() {
 	switch {
@@ -51,6 +59,8 @@ func (b *builder) adviseOnUnreadable() {
 		b.answer.Next = "check the path; if it leads into an archive, name only the archive"
 	case b.Verdict.State == kubelet.StateMissing && intendedName(b.Name) != "":
 		b.answer.Next = "check the spelling; the kubelet's file is called " + intendedName(b.Name)
+	case b.mayBeMessage():
+		b.answer.Next = "check the path; to explain a message of the kubelet, pipe it into: ckpt explain -"
 	case b.Verdict.State == kubelet.StateMissing:
 		b.answer.Next = "check the path; to find and check the state files of this node, run: sudo ckpt verify"
 		b.answer.NextIsGeneral = true
