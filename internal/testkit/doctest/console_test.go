@@ -27,7 +27,7 @@ var notRun = map[string]string{
 
 // mayRun are the beginnings of commands that a document may run: none of them
 // writes to the checkout.
-var mayRun = []string{"ckpt ", "go run ./cmd/ckpt ", "cat ", "cd $(mktemp -d)", "echo ", "sed s", "stat "}
+var mayRun = []string{"ckpt ", "go run ./cmd/ckpt ", "cat ", "cp -r examples/broken-node /tmp/node", "cd $(mktemp -d)", "echo ", "sed s", "stat "}
 
 // command is one command of a console block with what it should print.
 type command struct {
@@ -106,7 +106,7 @@ func runConsole(t *testing.T, b block, used map[string]bool) {
 		return
 	}
 	// The exit code is that of the last command, which may well be a failure.
-	out, _ := shell(script.String())
+	out, _ := shell(strings.ReplaceAll(script.String(), "/tmp/node", filepath.Join(t.TempDir(), "node")))
 	outputs := strings.Split(out, "\n"+mark+"\n")
 	if len(outputs) != len(run)+1 {
 		t.Fatalf("the shell stopped early and printed\n%s", out)

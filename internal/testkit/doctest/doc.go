@@ -10,6 +10,7 @@
 //	         stands for any number of lines. ckpt is in the PATH. Only commands
 //	         that leave the checkout alone are run; the tests list them. The output
 //	         of a command with sudo is looked up in the goldens of cmd/ckpt/command.
+//	         Each block gets a directory of its own in place of /tmp/node.
 //	go       a whole file is compiled; package main is run too if its last lines
 //	         are an "// Output:" comment, which must be what it prints. Anything
 //	         else is compiled as the body of a function, with the imports it needs.
