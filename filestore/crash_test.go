@@ -72,8 +72,8 @@ func TestCrashAnywhere(t *testing.T) {
 	ws = append(ws, workload{"keep", contents{"k": "old"}, []step{keep("k"), put("k", "new"), keep("k"), del("k"), keep("k")}})
 	r := explore(t, ws, ours, crashfs.AnySubset)
 	t.Logf("%d workloads, %d points, %d images", len(ws), r.Points, r.Images)
-	if r.Violations > 0 {
-		t.Errorf("%d violations: %v", r.Violations, r.First)
+	if r.First != nil {
+		t.Error(r.First)
 	}
 	if r.Images < 1500 {
 		t.Errorf("only %d images: the exploration has lost its reach", r.Images)
@@ -105,8 +105,8 @@ func TestCrashAfterKeep(t *testing.T) {
 				}
 				return recovered(img.FS, []contents{change.after(before)})
 			})
-			if r.Violations > 0 {
-				t.Errorf("%s, value %q: %d violations: %v", name, change.value, r.Violations, r.First)
+			if r.First != nil {
+				t.Errorf("%s, value %q: %v", name, change.value, r.First)
 			}
 		}
 	}
@@ -116,8 +116,7 @@ func TestCrashAfterKeep(t *testing.T) {
 func TestCrashKubeletOrder(t *testing.T) {
 	for _, w := range named() {
 		r := explore(t, []workload{w}, kubelets, crashfs.AnySubset)
-		t.Logf("%-24s %4d images, %4d violations", w.name, r.Images, r.Violations)
-		if r.Violations == 0 {
+		if r.First == nil {
 			t.Errorf("%s: no loss found", w.name)
 		}
 	}
@@ -145,14 +144,14 @@ func TestCrashTwice(t *testing.T) {
 		}
 	}
 	t.Logf("%d points, %d images", sum.Points, sum.Images)
-	if sum.Violations > 0 {
-		t.Errorf("%d violations: %v", sum.Violations, sum.First)
+	if sum.First != nil {
+		t.Error(sum.First)
 	}
 }
 
 // Rename has to be atomic. What happens where it is not is told, not prevented.
 func TestSplitRenameIsAnAssumption(t *testing.T) {
-	if r := explore(t, named()[2:3], ours, crashfs.SplitRename); r.Violations == 0 {
+	if r := explore(t, named()[2:3], ours, crashfs.SplitRename); r.First == nil {
 		t.Error("a rename in parts does no harm: docs/durability.md says it does")
 	}
 }

@@ -285,7 +285,7 @@ func TestMistakesAreShown(t *testing.T) {
 			letter string
 			m      crashfs.Model
 		}{{"S", crashfs.Synced}, {"P", crashfs.Prefix}, {"X", crashfs.AnySubset}} {
-			if explore(t, named()[:5], on, model.m).Violations > 0 {
+			if explore(t, named()[:5], on, model.m).First != nil {
 				shown += model.letter
 			}
 		}

@@ -1,10 +1,11 @@
 // Package checkpointtest tests programs that keep a checkpoint.State. [Crashes] simulates
 // power cuts, [Faults] injects I/O errors, and [Files] checks that the files of earlier
-// releases can still be read.
+// releases can still be read. [Values] shows what those files load as.
 package checkpointtest
 
 import (
 	"fmt"
+	"log/slog"
 	"syscall"
 
 	"github.com/spf13/afero"
@@ -13,11 +14,19 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
+// mostDisks is about the most states of a small disk that Crashes checks.
+const mostDisks = 10_000
+
 // Crashes simulates a power cut at every point of work. It runs prepare and then work on an in-memory disk. Then it calls check for
 // each state in which a power cut could have left the disk. These states include those that a killed process leaves. The argument
 // done says whether work had returned before the power cut. If prepare is nil, work starts with an empty disk.
 //
-// Crashes returns the number of disk states that it checked, and the first error.
+// Crashes stops at the first error of check. Its error then shows the operations of work, the moment of the power cut, and the files
+// and directories that were not synced. Crashes also returns the number of disk states that it checked.
+//
+// The number of possible states multiplies with each file that is not synced. If there may be more than 10,000 states, Crashes checks
+// a sample of them, and says so in a warning to log/slog. The limit is lower if the disk holds more than a few kilobytes. The sample
+// is the same in each run. For every point of work, it has the states in which all and none of the unsynced changes have survived.
 //
 // Open the state with filestore.Open(disk, dir) and checkpoint.OpenIn, and set Options.Observe to a function that does not log. Put
 // any other files that the program writes, such as CDI files, on the same disk.
@@ -34,23 +43,38 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 	}
 	disk.Mark("done")
 	// A real disk has larger blocks. Small blocks let even a small file be written in part.
-	r := crashfs.Explore(disk, crashfs.AnySubset, crashfs.Outcomes{Block: 128}, func(img crashfs.Image) error {
+	r := crashfs.Explore(disk, crashfs.AnySubset, crashfs.Outcomes{Block: 128, Budget: mostDisks}, func(img crashfs.Image) error {
 		return check(img.FS, len(img.Acked) > 0)
 	})
 	if r.First != nil {
-		err = fmt.Errorf("%d of %d disk states failed the check; the first failure: %v", r.Violations, r.Images, r.First)
+		return r.Images, fmt.Errorf("disk state %d failed the check: %v", r.Images, r.First)
 	}
-	return r.Images, err
+	if r.Sampled {
+		slog.Warn("checkpointtest.Crashes checked only a sample of the disk states, because there are too many", "checked", r.Images)
+	}
+	return r.Images, nil
 }
 
-// Faults injects an I/O error into each disk operation of work in turn. It runs prepare and then work on a new in-memory disk, first
-// with the first operation failing, then with the second, and so on. After each run, it calls check with the disk, which works
-// normally again, and with the error that work returned. If prepare is nil, work starts with an empty disk.
+// Faults injects I/O errors into work. Each run calls prepare and then work on a new in-memory disk. If prepare is nil, work starts
+// with an empty disk. In the first run no operation fails, and work must succeed. Then each disk operation of work fails in turn, in
+// three ways:
+//   - The operation fails with EIO, and has no effect.
+//   - The operation takes effect, but still reports EIO.
+//   - The disk is full and stays full: the operation and all later ones fail with ENOSPC. So even work that retries can fail.
+//
+// After each run with a fault, Faults calls check with the disk, which works normally again, and with the error that work returned.
 //
 // Faults returns the number of runs in which an operation failed, and the first error.
 //
 // Neither Faults nor [Crashes] detects that work ignores an error of Sync, because that does harm only if a power cut follows.
 func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, err error) error) (faults int, err error) {
+	healthy := crashfs.New()
+	if err := prepareDisk(healthy, prepare); err != nil {
+		return 0, err
+	}
+	if err := work(healthy); err != nil {
+		return 0, fmt.Errorf("work fails without a fault: %w", err)
+	}
 	for _, rule := range []faultfs.Rule{
 		{Err: syscall.EIO}, {Err: syscall.EIO, After: true}, {Err: syscall.ENOSPC, To: -1},
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
 	"github.com/kubeckpt/ckpt/filestore"
+	"github.com/kubeckpt/ckpt/migrate"
 )
 
 // Claims is the state of the program under test.
@@ -63,4 +64,26 @@ func Example() {
 	// Output:
 	// power cuts: <nil>
 	// I/O errors: <nil>
+}
+
+// The directory testdata/claims has a file of each version. The test adds the file of the newest version if it is missing, and
+// checks that the file of each release still loads as the right value.
+func ExampleValues() {
+	type ClaimsV2 struct{ Prepared map[string]string }
+	up := func(old Claims) (ClaimsV2, error) { return ClaimsV2{Prepared: old.Devices}, nil }
+	down := func(now ClaimsV2) Claims { return Claims{Devices: now.Prepared} }
+	options := checkpoint.Options[ClaimsV2]{Version: migrate.Next(migrate.First[Claims]("v1"), "v2", up, down)}
+
+	err := checkpointtest.Files("testdata/claims", options, func(c *ClaimsV2) { c.Prepared["claim-a"] = "gpu-0" })
+	fmt.Println("files:", err)
+
+	values, err := checkpointtest.Values("testdata/claims", options)
+	fmt.Println("values:", err)
+	fmt.Printf("v1.json: %+v\n", values["v1.json"])
+	fmt.Printf("v2.json: %+v\n", values["v2.json"])
+	// Output:
+	// files: <nil>
+	// values: <nil>
+	// v1.json: {Prepared:map[claim-a:gpu-0]}
+	// v2.json: {Prepared:map[claim-a:gpu-0]}
 }

@@ -21,19 +21,16 @@ import (
 // file, and must produce the same value each time.
 //
 // Files returns an error in these cases:
-//   - A file in dir can no longer be read, or reading it would lose data.
+//   - A file in dir can no longer be read, or has a JSON member that the type of its version has no field for.
 //   - The sample cannot be stored without loss.
 //   - The sample is now encoded differently from the existing file of the newest version. This means that the type of a version
 //     in use has changed.
 //   - Options.Export is set and Options.Import rejects the new file, so the old program could not read it either.
+//
+// Files does not check that the up functions convert the values correctly. Use [Values] for that.
 func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) error {
-	var events []checkpoint.Event
-	options.Observe = func(e checkpoint.Event) { events = append(events, e) }
-	store, err := filestore.Open(afero.NewMemMapFs(), "/")
-	if err != nil {
-		return err
-	}
-	state, err := checkpoint.OpenIn(store, "state", &options)
+	options.Observe = func(checkpoint.Event) {}
+	state, store, err := openInMemory(options)
 	if err != nil {
 		return err
 	}
@@ -41,7 +38,7 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 	if err != nil {
 		return err
 	}
-	now, err := store.Read("state")
+	now, err := store.Read(key)
 	if err != nil {
 		return err
 	}
@@ -65,28 +62,65 @@ func Files[T any](dir string, options checkpoint.Options[T], sample func(*T)) er
 		err = fmt.Errorf("%s is in use, but the sample is now encoded as %s; "+
 			"if you only added fields, remove the file, and otherwise add a new version", newest, now)
 	}
-	files, gerr := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.json")
-	err = errors.Join(err, gerr)
-	for _, name := range files {
+	_, loadErr := Values(dir, options)
+	return errors.Join(err, loadErr)
+}
+
+// Values returns the value that each JSON file in dir loads as, by the name of the file, such as "v1.json". Call it after [Files], and
+// compare each value with what you expect. That tests the up functions and Options.Import.
+//
+// Values returns an error if dir has no such file, or if one of the files fails the first check of Files.
+func Values[T any](dir string, options checkpoint.Options[T]) (map[string]T, error) {
+	names, err := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.json")
+	if err == nil && len(names) == 0 {
+		return nil, fmt.Errorf("there is no JSON file in %s", dir)
+	}
+	values := map[string]T{}
+	for _, name := range names {
 		path := filepath.Join(dir, name)
-		text, rerr := os.ReadFile(path)
-		if rerr == nil {
-			rerr = store.Write("state", text)
+		value, loadErr := load(path, options)
+		if loadErr != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", path, loadErr))
+			continue
 		}
-		events = nil
-		if rerr == nil {
-			_, rerr = state.Load()
-		}
-		if rerr != nil {
-			err = errors.Join(err, fmt.Errorf("%s: %w", path, rerr))
-		}
-		for _, e := range events {
-			if e.Kind != checkpoint.Imported {
-				err = errors.Join(err, fmt.Errorf("%s: %v", path, e))
-			}
+		values[name] = value
+	}
+	return values, err
+}
+
+// load returns the value in a file. It fails if loading reports a loss.
+func load[T any](path string, options checkpoint.Options[T]) (value T, err error) {
+	var losses error
+	options.Observe = func(e checkpoint.Event) {
+		if e.Kind != checkpoint.Imported {
+			losses = errors.Join(losses, errors.New(e.String()))
 		}
 	}
-	return err
+	state, store, err := openInMemory(options)
+	if err != nil {
+		return value, err
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return value, err
+	}
+	if err := store.Write(key, text); err != nil {
+		return value, err
+	}
+	value, err = state.Load()
+	return value, errors.Join(err, losses)
+}
+
+// key is the name of a state in the store of openInMemory.
+const key = "state"
+
+func openInMemory[T any](options checkpoint.Options[T]) (*checkpoint.State[T], *filestore.Store, error) {
+	store, err := filestore.Open(afero.NewMemMapFs(), "/")
+	if err != nil {
+		return nil, nil, err
+	}
+	state, err := checkpoint.OpenIn(store, key, &options)
+	return state, store, err
 }
 
 // sameVersions reports whether two files contain the same versions. It ignores the members for the old program, which can change

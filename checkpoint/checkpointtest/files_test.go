@@ -1,6 +1,8 @@
 package checkpointtest_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,5 +76,29 @@ func TestFilesRefusesALostSample(t *testing.T) {
 	err := checkpointtest.Files(t.TempDir(), checkpoint.Options[pinned]{}, func(p *pinned) { p.CPUs.ids = []int{2} })
 	if err == nil || !strings.Contains(err.Error(), "CPUs") {
 		t.Error(err)
+	}
+}
+
+func TestValuesShowAConversionThatLosesClaims(t *testing.T) {
+	dir := t.TempDir()
+	forget := func(claimsV1) (claimsV2, error) { return claimsV2{}, nil }
+	options := checkpoint.Options[claimsV2]{Version: migrate.Next(migrate.First[claimsV1]("v1"), "v2", forget, down)}
+	if _, err := checkpointtest.Values(dir, options); err == nil {
+		t.Error("an empty directory gives no error, so a test would check nothing")
+	}
+	err := errors.Join(
+		checkpointtest.Files(dir, checkpoint.Options[claimsV1]{}, func(c *claimsV1) { c.Claims["a"] = "gpu-0" }),
+		checkpointtest.Files(dir, options, func(c *claimsV2) { c.Claims["a"] = []string{"gpu-0"} }),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := checkpointtest.Values(dir, options)
+	if want := "map[v1.json:{map[]} v2.json:{map[a:[gpu-0]]}]"; err != nil || fmt.Sprint(got) != want {
+		t.Errorf("got %v, %v, want %s", got, err, want)
+	}
+	type renamed struct{ Prepared map[string]string }
+	if _, err := checkpointtest.Values(dir, checkpoint.Options[renamed]{}); err == nil || !strings.Contains(err.Error(), "v1.Claims") {
+		t.Errorf("after a field was renamed: got %v, want an error that names the member", err)
 	}
 }

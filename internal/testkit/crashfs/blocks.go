@@ -2,6 +2,7 @@ package crashfs
 
 import (
 	"bytes"
+	"cmp"
 	"io/fs"
 )
 
@@ -12,6 +13,9 @@ type Outcomes struct {
 	Block int
 	// Whole leaves out mixtures: a file has the bytes it had at some moment.
 	Whole bool
+	// Budget is about the most images to list, or 0 for all. If there are more, the points of the trace that have the most
+	// images get only a sample of them. The images of a large disk count several times.
+	Budget int
 }
 
 // content is one thing a file may hold after a crash.
@@ -20,62 +24,102 @@ type content struct {
 	mode fs.FileMode
 }
 
-// possibleContents lists what a file may hold: what it held at its last sync, after any
-// write since, or a mixture.
-func (o Outcomes) possibleContents(synced *node, p *pending) []content {
-	all := []content{{synced.data, synced.mode}}
-	for i, v := range p.versions {
-		all = append(all, content{v, p.modes[i]})
+// countContents returns how many contents a dirty file may have, with repetitions.
+func (d *disk) countContents(ino int, o Outcomes) int {
+	return 1 + len(d.files[ino].ops) + o.countMixtures(len(d.live[ino].data))
+}
+
+// content returns the ith content that a dirty file may have. The first is the content at its last sync. Then come those after each
+// later operation, and then the mixtures. They are made one at a time, because all of them together can fill the memory.
+func (d *disk) content(ino, i int, o Outcomes) content {
+	synced, live, ops := d.durable[ino], d.live[ino], d.files[ino].ops
+	switch {
+	case i < len(ops):
+		return replay(synced, ops[:i])
+	case i == len(ops):
+		return content{live.data, live.mode}
 	}
-	last := all[len(all)-1]
-	if !o.Whole {
-		for _, b := range o.mixtures(synced.data, last.data) {
-			all = append(all, content{b, last.mode})
+	return content{o.mixture(synced.data, live.data, i-len(ops)-1), live.mode}
+}
+
+// replay returns the content of a file after some operations on it.
+func replay(file *node, ops []Op) content {
+	c := content{bytes.Clone(file.data), file.mode}
+	for _, op := range ops {
+		switch op.Kind {
+		case Write:
+			missing := int(op.Off) + len(op.Data) - len(c.data)
+			c.data = append(c.data, make([]byte, max(missing, 0))...)
+			copy(c.data[op.Off:], op.Data)
+		case Truncate:
+			c.data = afterResize(c.data, op.Off)
+		case Chmod:
+			c.mode = op.Mode
 		}
 	}
-	return all
+	return c
 }
+
+func (o Outcomes) blockSize() int { return cmp.Or(o.Block, 16) }
+
+func (o Outcomes) countBlocks(size int) int { return (size + o.blockSize() - 1) / o.blockSize() }
 
 // allCombinations is how many blocks are combined in every way; of a file with
 // more, every end and every single bad block is tried.
 const allCombinations = 4
 
-func (o Outcomes) mixtures(old, now []byte) [][]byte {
-	block := o.Block
-	if block == 0 {
-		block = 16
+// combinations returns in how many ways old and new blocks are combined in a file that ends after so many blocks.
+func combinations(blocks int) int {
+	if blocks > allCombinations {
+		return 2 // all are old, or all are new
 	}
-	n := (len(now) + block - 1) / block
-	var all [][]byte
-	for ends := 1; ends <= n; ends++ {
-		end := min(ends*block, len(now))
-		masks := []int{0, 1<<ends - 1}
-		if ends <= allCombinations {
-			masks = masks[:0]
-			for mask := range 1 << ends {
-				masks = append(masks, mask)
-			}
-		}
-		for _, mask := range masks {
-			b := make([]byte, end)
-			copy(b, old)
-			for i := range ends {
-				if mask>>i&1 != 0 {
-					copy(b[i*block:], now[i*block:min((i+1)*block, end)])
-				}
-			}
-			all = append(all, b)
-		}
-	}
-	for i := range n {
-		all = append(all, o.badBlock(now, i*block, min((i+1)*block, len(now)))...)
-	}
-	return all
+	return 1 << blocks
 }
 
-// badBlock gives the file with one block garbage, or cut: the file ends there,
-// or zeros or garbage follow to the end of the block.
-func (o Outcomes) badBlock(now []byte, from, to int) [][]byte {
+func (o Outcomes) countMixtures(size int) (count int) {
+	if o.Whole {
+		return 0
+	}
+	for i := range o.countBlocks(size) {
+		count += combinations(i+1) + faultsOfBlock
+	}
+	return count
+}
+
+// mixture returns the ith mixture of a file's old and new bytes.
+func (o Outcomes) mixture(old, now []byte, i int) []byte {
+	for blocks := 1; blocks <= o.countBlocks(len(now)); blocks++ {
+		if i < combinations(blocks) {
+			return o.combine(old, now, blocks, i)
+		}
+		i -= combinations(blocks)
+	}
+	from := i / faultsOfBlock * o.blockSize()
+	return badBlock(now, from, min(from+o.blockSize(), len(now)), i%faultsOfBlock)
+}
+
+// combine returns a file that ends after so many blocks. The bits of mask say which of them are new.
+func (o Outcomes) combine(old, now []byte, blocks, mask int) []byte {
+	size := o.blockSize()
+	b := make([]byte, min(blocks*size, len(now)))
+	if blocks > allCombinations && mask != 0 {
+		return now[:len(b)]
+	}
+	copy(b, old)
+	for i := range min(blocks, allCombinations) {
+		if mask>>i&1 != 0 {
+			copy(b[i*size:], now[i*size:min((i+1)*size, len(b))])
+		}
+	}
+	return b
+}
+
+// faultsOfBlock counts the faults of badBlock: three places for a cut with three endings each, and garbage.
+const faultsOfBlock = 3*3 + 1
+
+// badBlock returns the file with one fault in the block between from and to. Either the block is garbage, or it is cut: the file
+// ends there, or zeros or garbage follow to the end of the block.
+func badBlock(now []byte, from, to, fault int) []byte {
 	fill := func(from int, with byte) []byte {
 		b := bytes.Clone(now)
 		for i := from; i < to; i++ {
@@ -83,13 +127,16 @@ func (o Outcomes) badBlock(now []byte, from, to int) [][]byte {
 		}
 		return b
 	}
-	all := [][]byte{fill(from, garbage)}
-	for _, cut := range []int{from + 1, (from + to) / 2, to - 1} {
-		if cut > from && cut < to {
-			all = append(all, now[:cut], fill(cut, 0), fill(cut, garbage))
-		}
+	cut := []int{from + 1, (from + to) / 2, to - 1, from}[fault/3]
+	switch {
+	case cut == from || cut == to:
+		return fill(from, garbage)
+	case fault%3 == 0:
+		return now[:cut]
+	case fault%3 == 1:
+		return fill(cut, 0)
 	}
-	return all
+	return fill(cut, garbage)
 }
 
 // garbage is no byte of any test's value.

@@ -2,6 +2,7 @@ package crashfs_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -98,13 +99,13 @@ func TestExploreFindsALostWrite(t *testing.T) {
 	}
 	f := begin(t)
 	overwrite(t, f, "new value", true)
-	if r := crashfs.Explore(f, crashfs.AnySubset, crashfs.Outcomes{}, invariant); r.Violations != 0 {
+	if r := crashfs.Explore(f, crashfs.AnySubset, crashfs.Outcomes{}, invariant); r.First != nil {
 		t.Errorf("right order: %v", r.First)
 	}
 	f = begin(t)
 	overwrite(t, f, "new value", false)
 	r := crashfs.Explore(f, crashfs.AnySubset, crashfs.Outcomes{}, invariant)
-	if r.Violations == 0 {
+	if r.First == nil {
 		t.Fatal("the lost write was not found")
 	}
 	text := r.First.String()
@@ -243,4 +244,34 @@ func BenchmarkImages(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(images)/b.Elapsed().Seconds(), "images/s")
+}
+
+// A sample must not invent a state, and must be the same in each run.
+func TestSampleHasOnlyPossibleImages(t *testing.T) {
+	f := begin(t)
+	must(t, afero.WriteFile(f, "/s/k", []byte("a value of two blocks"), 0o600))
+	must(t, afero.WriteFile(f, "/s/new", []byte("short"), 0o600))
+	must(t, f.Rename("/s/new", "/moved"))
+	list := func(o crashfs.Outcomes) (all []string) {
+		for img := range f.Images(crashfs.AnySubset, o) {
+			all = append(all, fmt.Sprint(img.After, img.FS))
+		}
+		return all
+	}
+	const budget = 200
+	all, sample := list(crashfs.Outcomes{}), list(crashfs.Outcomes{Budget: budget})
+	if len(all) <= budget || len(sample) > budget || len(sample) < budget/4 {
+		t.Errorf("the sample has %d of %d images, want up to %d", len(sample), len(all), budget)
+	}
+	for _, img := range sample {
+		if !slices.Contains(all, img) {
+			t.Errorf("the sample has an impossible image: %s", img)
+		}
+	}
+	if !slices.Equal(sample, list(crashfs.Outcomes{Budget: budget})) {
+		t.Error("a second sample differs from the first")
+	}
+	if !slices.Equal(all, list(crashfs.Outcomes{Budget: 100_000})) {
+		t.Error("a budget that suffices changes the images")
+	}
 }

@@ -1,9 +1,6 @@
 package crashfs
 
-import (
-	"io/fs"
-	"maps"
-)
+import "maps"
 
 // disk follows a trace and separates what is durable from what is pending.
 type disk struct {
@@ -29,9 +26,8 @@ type set struct {
 
 // pending is what a file went through since its last sync.
 type pending struct {
-	steps    []int
-	versions [][]byte
-	modes    []fs.FileMode
+	steps []int
+	ops   []Op
 }
 
 func newDisk(base tree) *disk {
@@ -70,8 +66,7 @@ func (d *disk) do(op Op, split bool) {
 			d.files[op.Ino] = p
 		}
 		p.steps = append(p.steps, d.step)
-		p.versions = append(p.versions, d.live[op.Ino].data)
-		p.modes = append(p.modes, d.live[op.Ino].mode)
+		p.ops = append(p.ops, op)
 	}
 }
 
@@ -95,10 +90,10 @@ func (d *disk) rename(op Op, split bool) {
 }
 
 func (d *disk) syncDir(ino int) {
-	rest := d.entries[:0:0]
+	rest, shared := d.entries[:0:0], maps.Clone(d.durable)
 	for _, c := range d.entries {
 		if c.sets[0].dir == ino {
-			c.apply(d.durable)
+			c.apply(d.durable, shared)
 		} else {
 			rest = append(rest, c)
 		}
@@ -106,12 +101,34 @@ func (d *disk) syncDir(ino int) {
 	d.entries = rest
 }
 
-func (c change) apply(t tree) {
+// apply makes the change in t, which began as a clone of shared. It copies a directory only once, because a directory with many
+// pending entries would otherwise take quadratic time.
+func (c change) apply(t, shared tree) {
 	for _, s := range c.sets {
+		if t[s.dir] == shared[s.dir] {
+			t.edit(s.dir)
+		}
 		if s.ino == 0 {
-			delete(t.edit(s.dir).kids, s.name)
+			delete(t[s.dir].kids, s.name)
 		} else {
-			t.edit(s.dir).kids[s.name] = s.ino
+			t[s.dir].kids[s.name] = s.ino
 		}
 	}
+}
+
+// unsynced names the files and directories that have pending changes.
+func (d *disk) unsynced() (names []string) {
+	dirs := map[int]bool{}
+	for _, c := range d.entries {
+		dirs[c.sets[0].dir] = true
+	}
+	d.live.visit(func(name string, ino int, _ *node) {
+		switch {
+		case dirs[ino]:
+			names = append(names, "directory "+name)
+		case d.files[ino] != nil:
+			names = append(names, "file "+name)
+		}
+	})
+	return names
 }

@@ -1,6 +1,7 @@
 package crashfs
 
 import (
+	"hash/maphash"
 	"io/fs"
 	"iter"
 	"maps"
@@ -29,34 +30,45 @@ type Image struct {
 	After int // how many operations of the trace had happened
 	FS    *FS // everything on it durable
 	Acked []any
+
+	Sampled bool // whether the other images of this point may not all be listed
 }
 
 // Images lists the file systems that may be found after a crash at each point of
 // the trace; those of one point are distinct.
 func (f *FS) Images(m Model, o Outcomes) iter.Seq[Image] {
 	return func(yield func(Image) bool) {
-		d := newDisk(f.base)
+		limit := f.limitPerPoint(m, o)
 		var acked []any
-		for i := 0; ; i++ {
-			seen := map[string]bool{}
-			for t := range d.possibleStates(m, o) {
-				key := t.key()
+		for i, d := range f.points(m) {
+			if i > 0 && f.trace[i-1].Kind == Mark {
+				acked = append(acked, f.trace[i-1].Mark)
+			}
+			states, sampled := d.possibleStates(m, o), d.countStates(m, o) > limit
+			if sampled {
+				states = d.sampleStates(o, int(limit))
+			}
+			seen, seed := map[uint64]bool{}, maphash.MakeSeed()
+			for t := range states {
+				key := maphash.Bytes(seed, t.key())
 				if seen[key] {
 					continue
 				}
 				seen[key] = true
-				if !yield(Image{i, newFromTree(t, f.next), slices.Clip(acked)}) {
+				if !yield(Image{i, newFromTree(t, f.next), slices.Clip(acked), sampled}) {
 					return
 				}
 			}
-			if i == len(f.trace) {
-				return
-			}
-			op := f.trace[i]
-			d.do(op, m == SplitRename)
-			if op.Kind == Mark {
-				acked = append(acked, op.Mark)
-			}
+		}
+	}
+}
+
+// points follows the trace. It yields the number of operations so far, and the disk after them.
+func (f *FS) points(m Model) iter.Seq2[int, *disk] {
+	return func(yield func(int, *disk) bool) {
+		d := newDisk(f.base)
+		for i := 0; yield(i, d) && i < len(f.trace); i++ {
+			d.do(f.trace[i], m == SplitRename)
 		}
 	}
 }
@@ -75,7 +87,7 @@ func (d *disk) possibleStates(m Model, o Outcomes) iter.Seq[tree] {
 			t := maps.Clone(d.durable)
 			for i, c := range d.entries {
 				if keep>>i&1 != 0 {
-					c.apply(t)
+					c.apply(t, d.durable)
 				}
 			}
 			here := inos
@@ -96,9 +108,8 @@ func (d *disk) yieldMixtures(t tree, inos []int, o Outcomes, yield func(tree) bo
 		return yield(maps.Clone(t))
 	}
 	ino := inos[0]
-	for _, c := range o.possibleContents(d.durable[ino], d.files[ino]) {
-		n := t.edit(ino)
-		n.data, n.mode = c.data, c.mode
+	for i := range d.countContents(ino, o) {
+		t.setContent(ino, d.content(ino, i, o))
 		if !d.yieldMixtures(t, inos[1:], o, yield) {
 			return false
 		}
@@ -112,16 +123,12 @@ func (d *disk) yieldPrefixes(yield func(tree) bool) {
 		t := maps.Clone(d.durable)
 		for _, c := range d.entries {
 			if c.step <= step {
-				c.apply(t)
+				c.apply(t, d.durable)
 			}
 		}
 		for ino, p := range d.files {
-			for i, s := range p.steps {
-				if s <= step {
-					n := t.edit(ino)
-					n.data, n.mode = p.versions[i], p.modes[i]
-				}
-			}
+			done := sort.SearchInts(p.steps, step+1)
+			t.setContent(ino, replay(d.durable[ino], p.ops[:done]))
 		}
 		if !yield(t) {
 			return
@@ -164,7 +171,7 @@ func (t tree) visitDir(name string, ino int, f func(string, int, *node)) {
 }
 
 // key is the same for trees that no program can tell apart.
-func (t tree) key() string {
+func (t tree) key() []byte {
 	var b []byte
 	t.visit(func(name string, _ int, n *node) {
 		b = append(b, name...)
@@ -176,5 +183,5 @@ func (t tree) key() string {
 		b = append(b, n.data...)
 		b = append(b, 0)
 	})
-	return string(b)
+	return b
 }

@@ -34,6 +34,11 @@ func (t tree) edit(ino int) *node {
 	return &c
 }
 
+func (t tree) setContent(ino int, c content) {
+	n := t.edit(ino)
+	n.data, n.mode = c.data, c.mode
+}
+
 // place is where a path leads: an entry of a directory, and the inode there, or 0.
 type place struct {
 	dir  int
