@@ -7,13 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/spf13/afero"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
 	"github.com/kubeckpt/ckpt/checkpoint/checkpointtest"
@@ -105,31 +103,6 @@ func TestUnchangedValueIsNotWritten(t *testing.T) {
 		must(t, putOld(disk))
 		if err := addNew(disk); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("a change without %s: got %v, want ENOSPC", full, err)
-		}
-	}
-}
-
-// Decoding makes a nil map empty, and gives a Quantity another notation.
-func TestValueThatDecodingChangesIsWrittenOnce(t *testing.T) {
-	type claim struct {
-		Labels map[string]string `json:",omitzero"`
-		Size   resource.Quantity
-	}
-	for _, entries := range []int{1, 10} {
-		fill := func(m *map[string]claim) error {
-			for i := range entries {
-				(*m)[strconv.Itoa(i)] = claim{Size: *resource.NewQuantity(100_000_000, resource.BinarySI)}
-			}
-			return nil
-		}
-		disk := faultfs.Wrap(afero.NewMemMapFs())
-		for range 2 { // the second time after a restart
-			s, err := openOn(disk, checkpoint.Options[map[string]claim]{})
-			must(t, err)
-			must(t, s.Update(t.Context(), fill))
-			disk.Inject(faultfs.Rule{Call: faultfs.Write, Err: syscall.ENOSPC, To: -1})
-			must(t, s.Update(t.Context(), func(*map[string]claim) error { return nil }))
-			must(t, s.Update(t.Context(), fill))
 		}
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/spf13/afero"
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/checkpoint"
@@ -114,7 +113,6 @@ func TestValuesThatComeBack(t *testing.T) {
 	}
 	kept(t, map[time.Time]time.Time{time.Now(): time.Now()})
 	kept(t, []*seconds{{time.Now()}, {}, nil})
-	kept(t, []resource.Quantity{{}, resource.MustParse("1024Mi"), *resource.NewQuantity(1000, resource.BinarySI), *resource.NewQuantity(5e8, resource.BinarySI)})
 	kept(t, json.RawMessage(`{ "a": "<" }`))
 	for _, raw := range []json.RawMessage{nil, {}, []byte("null")} {
 		if got, inMap := kept(t, raw), kept(t, map[string]json.RawMessage{"a": raw}); got != nil || inMap["a"] != nil || kept(t, &raw) != nil {
@@ -163,8 +161,6 @@ func TestValuesThatAreRefused(t *testing.T) {
 	loop := &ring{}
 	loop.Next = loop
 	refused(t, loop, ".Next.Next")
-	type memory resource.Quantity
-	refused(t, []memory{{}, memory(resource.MustParse("4Gi"))}, "[1]")
 	refused(t, both{Claim: Claim{"c"}}, ".Claim.UID")
 	refused(t, shadow{Pod{"p"}, "s"}, ".Pod.UID")
 	refused(t, lease{time.Now(), "gpu-0"}, ".Device")

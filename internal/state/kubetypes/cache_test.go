@@ -1,4 +1,4 @@
-package roundtrip
+package kubetypes
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -100,18 +101,18 @@ func TestCacheOnGeneratedTypes(t *testing.T) {
 		typ := randomHolder(r, element, r.IntN(4))
 		newElement := func() reflect.Value { // through JSON if possible, so that it shares nothing with the leaves
 			v, back := randomValue(r, element, false), reflect.New(element).Elem()
-			if _, err := marshal(v, back); err != nil {
+			if _, err := roundtrip.MarshalValue(nil, v, back); err != nil {
 				return reflect.Zero(element)
 			}
 			return back
 		}
-		cache, value := &Cache{}, reflect.New(typ).Elem()
+		cache, value := &roundtrip.Cache{}, reflect.New(typ).Elem()
 		for range 5 {
 			mutate(r, value, newElement)
-			hadEntries := len(cache.maps) > 0
+			hadEntries := len(cache.Entries()) > 0
 			back, second, wantBack := reflect.New(typ).Elem(), reflect.New(typ).Elem(), reflect.New(typ).Elem()
-			want, wantErr := marshal(value, wantBack)
-			data, err := cache.marshal(value, []reflect.Value{back, second})
+			want, wantErr := roundtrip.MarshalValue(nil, value, wantBack)
+			data, err := roundtrip.MarshalValue(cache, value, back, second)
 			if (err == nil) != (wantErr == nil) {
 				t.Fatalf("seed %d: %#v: got the error %v, want %v", seed, value, err, wantErr)
 			}
@@ -126,7 +127,7 @@ func TestCacheOnGeneratedTypes(t *testing.T) {
 			scribble(value) // the program may still have it
 			read := reflect.New(typ)
 			err = json.Unmarshal(data, read.Interface())
-			fill(planOf(typ), read.Elem(), visits{})
+			roundtrip.FillValue(read.Elem())
 			if err != nil || !reflect.DeepEqual(back.Interface(), read.Elem().Interface()) {
 				t.Fatalf("seed %d: got %#v, want what %s decodes to: %#v, %v", seed, back, data, read.Elem(), err)
 			}
@@ -152,30 +153,33 @@ func TestCacheEncodesOnlyChanges(t *testing.T) {
 		Parts []claim
 	}
 	type claims struct{ ByUID map[string]claim }
-	cache, value := &Cache{}, claims{map[string]claim{}}
+	cache, value := &roundtrip.Cache{}, claims{map[string]claim{}}
 	for i := range 100 {
 		value.ByUID[fmt.Sprint(i)] = claim{Since: metav1.Unix(1e9, 0), Size: new(resource.MustParse("1Gi"))}
 	}
-	_, backs, err := MarshalCached(cache, &value, 1)
+	_, backs, err := roundtrip.MarshalCached(cache, &value, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	encodings := map[string]*byte{}
-	for key, e := range cache.maps["ByUID"].byKey {
-		encodings[key] = &e.json[0]
+	for key, text := range cache.Entries() {
+		encodings[key] = &text[0]
+	}
+	if len(encodings) != 100 {
+		t.Fatalf("the cache has %d entries, want 100", len(encodings))
 	}
 	value = backs[0]
 	value.ByUID["7"].Size.Neg()
-	if _, _, err := MarshalCached(cache, &value, 0); err != nil {
+	if _, _, err := roundtrip.MarshalCached(cache, &value, 0); err != nil {
 		t.Fatal(err)
 	}
-	for key, e := range cache.maps["ByUID"].byKey {
-		if again := encodings[key] != &e.json[0]; again != (key == "7") {
+	for key, text := range cache.Entries() {
+		if again := encodings[key] != &text[0]; again != (key == "ByUID.7") {
 			t.Errorf("entry %s was encoded again: %v, want that only of the changed one", key, again)
 		}
 	}
 	value.ByUID["\xff"] = claim{}
-	if _, _, err := MarshalCached(cache, &value, 0); err == nil || !strings.Contains(err.Error(), `value.ByUID["\xff"]`) {
+	if _, _, err := roundtrip.MarshalCached(cache, &value, 0); err == nil || !strings.Contains(err.Error(), `value.ByUID["\xff"]`) {
 		t.Errorf("got %v, want an error with the path of the key", err)
 	}
 }
@@ -206,7 +210,7 @@ func TestUnknownMethods(t *testing.T) {
 			F ownIsZero `json:",omitzero"`
 		}{}, true},
 	} {
-		if got := planOf(reflect.TypeOf(c.value)).callsUnknownMethod(map[*plan]bool{}); got != c.unknown {
+		if got := roundtrip.CallsUnknownMethod(reflect.TypeOf(c.value)); got != c.unknown {
 			t.Errorf("%T: got %v, want %v", c.value, got, c.unknown)
 		}
 	}
@@ -220,9 +224,9 @@ var thePool = "gpu"
 func (i *interned) UnmarshalJSON([]byte) error { i.Pool = &thePool; return nil }
 
 func TestCacheDecodesWhatItCannotCopy(t *testing.T) {
-	cache, value := &Cache{}, map[string]*interned{"a": {&thePool}, "b": nil, "c": nil, "d": nil}
+	cache, value := &roundtrip.Cache{}, map[string]*interned{"a": {&thePool}, "b": nil, "c": nil, "d": nil}
 	for range 3 {
-		_, backs, err := MarshalCached(cache, &value, 2)
+		_, backs, err := roundtrip.MarshalCached(cache, &value, 2)
 		if err != nil || backs[0]["a"].Pool != &thePool || backs[1]["a"].Pool != &thePool {
 			t.Fatalf("want the pointer that UnmarshalJSON sets, got a copy or the error %v", err)
 		}

@@ -1,4 +1,4 @@
-package checkpoint_test
+package kubetypes
 
 import (
 	"encoding/json"
@@ -88,9 +88,7 @@ func TestUpdatesAgainstPlainJSON(t *testing.T) {
 		for step := range 60 {
 			process := r.IntN(5) / 4
 			if states[process] == nil || r.IntN(20) == 0 {
-				s, err := openOn(disk, checkpoint.Options[modelState]{})
-				must(t, err)
-				states[process] = s
+				states[process] = openOn[modelState](t, disk)
 			}
 			sealKey += r.IntN(4) / 3
 			change, fails, panics := randomChange(r), step > 0 && r.IntN(6) == 0, r.IntN(2) == 0
@@ -122,7 +120,9 @@ func TestUpdatesAgainstPlainJSON(t *testing.T) {
 			}
 			loaded, err := states[process].Load()
 			must(t, err)
-			stored := statefile.Parse(fileOn(t, disk)).Version("v1").JSON
+			file, err := afero.ReadFile(disk, "/driver/claims")
+			must(t, err)
+			stored := statefile.Parse(file).Version("v1").JSON
 			if string(stored) != string(want) || string(jsonOf(t, loaded)) != string(jsonOf(t, model)) {
 				t.Fatalf("seed %d, step %d:\nstored %s\nloaded %s\nwant   %s", seed, step, stored, jsonOf(t, loaded), want)
 			}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package checkpoint_test
+package kubetypes
 
 import (
 	"encoding/json"
@@ -74,7 +74,8 @@ func updatesOf[N any](stamp func(int) N, twoVersions bool) func(*testing.B, int)
 			options.Version = benchVersions[N]()
 		}
 		path := filepath.Join(b.TempDir(), "claims")
-		s := open(b, path, options)
+		s, err := checkpoint.Open(path, options)
+		must(b, err)
 		must(b, s.Update(b.Context(), func(c *benchClaims[N]) error { *c = all; return nil }))
 		changed := "80000000-0000-4000-8000-000000000001"
 		var ours, plain stopwatch

@@ -1,4 +1,4 @@
-package roundtrip
+package kubetypes
 
 import (
 	"encoding/json"
@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/cpuset"
 
+	"github.com/kubeckpt/ckpt/internal/state/roundtrip"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
@@ -44,6 +45,8 @@ type (
 	definedExtension   runtime.RawExtension
 	definedCPUSet      cpuset.CPUSet
 )
+
+var rawMessage = reflect.TypeFor[json.RawMessage]()
 
 // sameMeaning compares values as their users would.
 var sameMeaning = cmp.Options{
@@ -181,7 +184,7 @@ func TestGeneratedTypes(t *testing.T) {
 		text, err := json.Marshal(generate(true).Addr().Interface())
 		survives := err == nil && json.Unmarshal(text, read.Interface()) == nil && cmp.Equal(value.Interface(), read.Elem().Interface(), sameMeaning)
 
-		data, err := marshal(value, back)
+		data, err := roundtrip.MarshalValue(nil, value, back)
 		if survives != (err == nil) {
 			t.Errorf("seed %d: %#v is written as %s; survives: %v, error: %v", seed, value, text, survives, err)
 			continue
@@ -193,14 +196,14 @@ func TestGeneratedTypes(t *testing.T) {
 		case err != nil:
 			refused++
 			continue
-		case planOf(typ).exact:
+		case roundtrip.IsExact(typ):
 			copied++
 		default:
 			decoded++
 		}
 		read = reflect.New(typ)
 		err = json.Unmarshal(data, read.Interface())
-		fill(planOf(typ), read.Elem(), visits{})
+		roundtrip.FillValue(read.Elem())
 		if err != nil || !reflect.DeepEqual(back.Interface(), read.Elem().Interface()) || !cmp.Equal(value.Interface(), back.Interface(), sameMeaning) {
 			t.Fatalf("seed %d: %s is decoded to %#v, %v; got %#v", seed, data, read.Elem(), err, back)
 		}
