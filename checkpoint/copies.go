@@ -6,11 +6,25 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/kubeckpt/ckpt/filestore"
 )
 
 // newestCopies is how many recent copies of a file are kept, in addition to the first copy. The limit is needed because two releases
 // that take turns writing one file make a copy at each turn.
 const newestCopies = 4
+
+// maxKey is the length of the longest key whose copies still have valid keys.
+const maxKey = 237
+
+func checkKey(key string) error {
+	if len(key) <= maxKey {
+		return filestore.ValidateKey(key)
+	}
+	// The store's error is wrapped for errors.As. Its text is left out, because it names the store's higher limit.
+	invalid := filestore.ValidateKey(key + ".old-00000000")
+	return fmt.Errorf("invalid key: the key of a State can have up to %d characters%.0w", maxKey, invalid)
+}
 
 func (s *State[T]) copyKey(n uint64) string { return fmt.Sprintf("%s.old-%08x", s.key, n) }
 

@@ -27,7 +27,7 @@
 // Maps in the value are never nil when a program receives it. If T is a pointer, the value is not nil either.
 //
 // The value is stored as JSON. If decoding that JSON would give a different value, Update fails and names the field. Fields tagged
-// json:"-" are not stored, nor are the unexported fields of a struct that also has exported ones. docs/state.md has the full rules,
+// json:"-" are not stored, nor are the unexported fields of a struct that also has exported ones. [docs/state.md] has the full rules,
 // and the sizes that a State is designed for.
 //
 // # Versions
@@ -48,7 +48,7 @@
 //
 // Two options help a program to switch from a file format of its own to a State. "The old program" is the last release before that
 // switch. [Options.Import] reads the old program's file. [Options.Export] keeps writing what the old program reads, so that a
-// rollback remains possible. docs/switch.md has the details.
+// rollback remains possible. [docs/switch.md] has the details.
 //
 // # Damage
 //
@@ -57,6 +57,7 @@
 // [ErrDamaged], unless [Options.StartEmpty] is set.
 //
 // If the file is intact but contains only versions from a newer release, calls fail with [ErrNewer] and the file is not changed.
+// If it does not fit the program for another reason, they fail with [ErrIncompatible].
 //
 // Before an Update drops any data, it saves a copy of the file. The first copy and the four newest copies are kept.
 //
@@ -69,4 +70,7 @@
 // oldest version.
 //
 // This format is called State 2. The earlier format, State 1, has the value in the JSON member "ckpt". It can still be read.
+//
+// [docs/state.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/state.md
+// [docs/switch.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/switch.md
 package checkpoint

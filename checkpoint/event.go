@@ -46,7 +46,7 @@ type Event struct {
 // String returns a line for a log.
 func (e Event) String() string {
 	text := e.Path + ": " + map[Kind]string{
-		Missing:  "there is no file yet, or it was lost, so the state starts empty",
+		Missing:  "there is no file, so the state starts empty; this is normal at the first use",
 		Removed:  "the file was removed while this program was running",
 		Damaged:  "the state starts empty",
 		FellBack: "the newest version is damaged, so the previous version is used",

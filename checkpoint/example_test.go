@@ -36,7 +36,7 @@ func ExampleOpenIn() {
 	c, err := claims.Load()
 	fmt.Println(c.Prepared, err)
 	// Output:
-	// /driver/claims: there is no file yet, or it was lost, so the state starts empty
+	// /driver/claims: there is no file, so the state starts empty; this is normal at the first use
 	// on disk: <nil>
 	// map[claim-a:[gpu-0]] <nil>
 }

@@ -55,8 +55,8 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 		return r, err
 	}
 	if foreign && len(f.Intact()) > 0 && f.Damaged {
-		return r, errors.New("the checksum covers only a part of the file, so the file was not changed; " +
-			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import")
+		return r, fmt.Errorf("%w: the checksum covers only a part of the file, so the file was not changed; "+
+			"if a version has its own checksum, mark it as Checksummed, and otherwise set Options.Import", ErrIncompatible)
 	}
 	links := s.version.Links()
 	at := slices.IndexFunc(links, func(l chain.Link) bool { return f.Version(l.Name).Intact })
@@ -70,7 +70,7 @@ func (s *State[T]) decodeFile(f statefile.File, text []byte) (r reading[T], err 
 	}
 	r.value, err = s.version.Decode(chain.Document{Version: read.Name, JSON: read.JSON})
 	if err != nil {
-		return r, fmt.Errorf("the file is intact, but does not fit this program: %w; run the release that wrote it, or correct Options.Version", err)
+		return r, fmt.Errorf("%w: %w; the file is intact, so run the release that wrote it, or correct Options.Version", ErrIncompatible, err)
 	}
 	if f.Format == statefile.State1 {
 		r.events = append(r.events, Event{Kind: Imported})
@@ -132,7 +132,8 @@ func (s *State[T]) decodeWithoutVersion(f statefile.File, text []byte) (r readin
 	case f.Fault != nil:
 		return r, fmt.Errorf("%w: %w", ErrDamaged, f.Fault)
 	case !statefile.Signed(text):
-		return r, errors.New("the file was not written by a State, so it was not changed; if an earlier release of this program wrote it, set Options.Import")
+		return r, fmt.Errorf("%w: it was not written by a State, so it was not changed; "+
+			"if an earlier release of this program wrote it, set Options.Import", ErrIncompatible)
 	}
 	return r, fmt.Errorf("%w, or needs Options.Import: no checksum matches", ErrDamaged)
 }

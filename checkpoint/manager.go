@@ -49,8 +49,12 @@ type Store interface {
 var _ Store = (*filestore.Store)(nil)
 
 // NewCheckpointManager returns a manager for the files in a directory, and creates the directory if needed. If a file is a symbolic
-// link, the manager reads the target but replaces or removes the link itself, as the kubelet's manager does. docs/switch.md lists
+// link, the manager reads the target but replaces or removes the link itself, as the kubelet's manager does. [docs/switch.md] lists
 // the differences between the two managers.
+//
+// A new file gets the mode 0600. To choose another mode, set [filestore.Store.Mode] and use [NewManager].
+//
+// [docs/switch.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/switch.md
 func NewCheckpointManager(checkpointDir string) (CheckpointManager, error) {
 	store, err := filestore.Open(followLinks{}, checkpointDir)
 	if err != nil {

@@ -42,7 +42,7 @@ func meansDamage(err error) bool {
 	if errors.As(err, &environment) {
 		return false
 	}
-	others := []error{ErrNewer, errors.ErrUnsupported, context.Canceled, fs.ErrNotExist, fs.ErrPermission}
+	others := []error{ErrNewer, ErrIncompatible, errors.ErrUnsupported, context.Canceled, fs.ErrNotExist, fs.ErrPermission}
 	return !slices.ContainsFunc(others, func(other error) bool { return errors.Is(err, other) })
 }
 

@@ -22,6 +22,9 @@ var (
 	// ErrNewer means that the file is intact, but contains only versions that this program does not know. Run the release that wrote
 	// it, or a later one.
 	ErrNewer = errors.New("the file was written by a newer release")
+	// ErrIncompatible means that this program cannot read the file, although it shows no damage. Either no State wrote the file and
+	// Options.Import is not set, or its value does not fit the program's type. The file is not changed, even with Options.StartEmpty.
+	ErrIncompatible = errors.New("the file does not fit this program")
 	// ErrRemoved means that the file was removed after this program had used it, so the stored state is lost.
 	ErrRemoved = errors.New("the file was removed while this program ran: put it back, or restart the program to start empty")
 )
@@ -41,7 +44,7 @@ type Options[T any] struct {
 	// not recognize. The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import
 	// if its checksum covers its JSON.
 	//
-	// An error means that the file is damaged, unless it matches ErrNewer or
+	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible or
 	// errors.ErrUnsupported, or comes from a context, the network or a system call.
 	Import func(file []byte) (T, error)
 	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
@@ -49,7 +52,8 @@ type Options[T any] struct {
 	// Export receives a copy of the value, and may modify it.
 	//
 	// If Import is set and Export is not, the State adds members that the old program cannot decode. After a rollback, the old
-	// program then fails instead of starting with an empty state. docs/switch.md lists the cases in which this is not possible.
+	// program then fails instead of starting with an empty state. This is not always possible; see
+	// https://github.com/kubeckpt/ckpt/blob/main/docs/switch.md.
 	Export func(T) ([]byte, error)
 	// Observe receives the events that an operator should know about. It is not called again while the content of the file stays the
 	// same. The default logs events with log/slog.
@@ -91,7 +95,9 @@ type content struct {
 }
 
 // Open returns the state that is stored in the file at path. It creates the directory if needed, but does not read or create the
-// file. options may be nil.
+// file. The name of the file must be a valid key for [filestore.ValidateKey], of at most 237 characters. options may be nil.
+//
+// A new file gets the mode 0600. To choose another mode, set [filestore.Store.Mode] and use [OpenIn].
 func Open[T any](path string, options *Options[T]) (*State[T], error) {
 	dir, key := filepath.Split(path)
 	store, err := filestore.Open(filestore.OS{}, dir)
@@ -120,8 +126,7 @@ func OpenIn[T any](store *filestore.Store, key string, options *Options[T]) (*St
 	}
 	checks := []error{
 		s.options.Version.Check(),
-		filestore.ValidateKey(key),
-		filestore.ValidateKey(s.copyKey(0)), // the names of copies are longer than the key
+		checkKey(key),
 		checkStorable(reflect.TypeFor[T]()),
 	}
 	for _, err := range checks {
@@ -164,7 +169,7 @@ func (s *State[T]) Load() (T, error) {
 }
 
 // Update changes the value. It calls change with the value in the file, or with an empty value if there is no file, and stores the
-// result. If change returns an error, nothing is written.
+// result. If change returns an error, nothing is written, and Update returns an error that wraps it.
 //
 // change may use other States, but must not update this one. Such a call would block until its context ends, or for one minute if
 // the context has no deadline.
@@ -220,7 +225,12 @@ func (s *State[T]) noteFile(file []byte) {
 }
 
 // Delete removes the file, unless a newer release wrote it. A missing file is not an error.
-// Delete also works on a disk on which no file can be created; see docs/durability.md.
+// Delete also works on a disk on which no file can be created; see [docs/durability.md].
+//
+// Delete leaves any copies that an Update has saved, which are named KEY.old-NUMBER. A program with many short-lived States can
+// list them with [filestore.Store.Backups], and delete them from the store.
+//
+// [docs/durability.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/durability.md
 func (s *State[T]) Delete(ctx context.Context) error {
 	return s.wrapError("delete", s.write(ctx, func(old []byte) (now content, err error) {
 		if _, _, err := s.read(old); errors.Is(err, ErrNewer) {

@@ -1,7 +1,8 @@
 package checksum
 
 // CorruptCheckpointError reports that the stored checksum differs from the checksum of the data. errors.Is matches any two of these
-// errors, as values or as pointers, regardless of their fields. Use errors.As to get the checksums.
+// errors, as values or as pointers, regardless of their fields. To get the checksums from an error of this package, use errors.As with
+// a variable of type *CorruptCheckpointError. The errors of other packages, such as kubelet.ReadError, may match only in errors.Is.
 type CorruptCheckpointError struct {
 	ActualCS   uint64 // computed from the content
 	ExpectedCS uint64 // stored beside it

@@ -17,11 +17,18 @@
 //
 // Newer formats sum a single string (see [OfString]). The formats of dynamic resource allocation sum bytes (see [CRC32]).
 //
-// [Dump] and [Sum] can print types under other names (see [Names]). They return an error, never a wrong sum, if the text of a value
-// is endless or can differ between processes. Examples are a value with a non-nil channel, or with pointers as map keys.
+// [Dump] and [Sum] can print types under other names (see [Names]). They return an error if the text of a value is endless or
+// depends on memory addresses. Examples are a value with a non-nil channel, or with pointers as map keys.
 //
-// Like ForHash, they print some repeated addresses as "<shown>". A value with shared pointers may therefore have a different sum
-// after it has been encoded and decoded.
+// # Values that change when they are stored
+//
+// The text includes unexported fields. If encoding and decoding changes such a field, an intact file no longer matches its checksum.
+// The kubelet's checksum has the same flaw, and no function of this package warns of it. Take care with these values:
+//
+//   - A time.Time has a time zone, and may have a reading of the monotonic clock. Call its UTC method before you store it, or
+//     store a string. A metav1.Time is decoded in the local time zone, so store a string instead.
+//   - A resource.Quantity can be decoded in another notation: 0.5 comes back as 500m. Store a string.
+//   - Some repeated addresses are printed as "<shown>", so a value must not have shared pointers.
 //
 // All functions are safe for concurrent use.
 package checksum

@@ -9,12 +9,16 @@ import (
 // Names maps Go types to the names under which they are printed in a dump. Use it when a type now has a different name or package
 // than in the program that wrote the file. A nil map renames nothing.
 //
-// A renamed type is renamed wherever it occurs, so with
+// A renamed type is also renamed within pointers, slices, arrays and maps. So with
 //
 //	Name[Table]("state.MemoryTable")
 //
-// the type map[string]*Table is printed as "map[string]*state.MemoryTable". The exception is the type arguments of a generic type.
-// Rename the instantiated type instead, as in Name[Set[string]]("sets.Set[string]").
+// the type map[string]*Table is printed as "map[string]*state.MemoryTable". In three places the new name stays, which changes the
+// checksum without an error:
+//
+//   - The type arguments of a generic type. Rename the instantiated type instead, as in Name[Set[string]]("sets.Set[string]").
+//   - The name of an embedded field. Declare an alias with the old name, such as type MemoryTable = Table, and embed the alias.
+//   - The fields in the text of an unnamed struct type. Give the struct a name, and rename that type to the old text.
 type Names map[reflect.Type]string
 
 // Name returns a Names with one entry, which gives T the name printed, such as "state.Block".

@@ -7,6 +7,8 @@ package checksum
 // Seal, give such a field the value that it will have after the reader has decoded the file. That is an empty map if the reader makes
 // its maps before it decodes, as the kubelet does, and nil otherwise. With the wrong value, the reader rejects the file. Remember
 // that after a rollback, the reader is an older release of your program.
+//
+// A time.Time that is not in UTC, or a resource.Quantity, can also make the reader reject the file. See the package comment.
 func (names Names) Seal(doc any, sum *Checksum) (err error) {
 	*sum = 0
 	*sum, err = Sum(doc, names)

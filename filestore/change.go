@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,6 +121,9 @@ func (s *Store) Update(ctx context.Context, key string, change func(old []byte) 
 		return noLockFile
 	}
 	if data == nil {
+		if backupSuffix.MatchString(key) {
+			s.removeStaleBackupLocks()
+		}
 		return s.durably(key, s.remove)
 	}
 	return s.replace(key, data, like)
@@ -269,8 +273,8 @@ func (s *Store) writeSynced(path string, data []byte, like fs.FileInfo) error {
 	if err == nil && like != nil {
 		err = keepOwner(f, like)
 	}
-	if err == nil && like != nil && like.Mode().Perm() != newMode {
-		err = s.fs.Chmod(path, like.Mode().Perm())
+	if mode := s.modeLike(like); err == nil && mode != newMode {
+		err = s.fs.Chmod(path, mode)
 	}
 	if err == nil {
 		err = f.Sync()
@@ -279,6 +283,14 @@ func (s *Store) writeSynced(path string, data []byte, like fs.FileInfo) error {
 		err = cerr
 	}
 	return err
+}
+
+// modeLike returns the permissions of like, or those for a new file if like is nil.
+func (s *Store) modeLike(like fs.FileInfo) fs.FileMode {
+	if like != nil {
+		return like.Mode().Perm()
+	}
+	return cmp.Or(s.Mode.Perm(), newMode)
 }
 
 // remove removes a file that may be gone already.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"sync"
 	"time"
 )
@@ -135,6 +136,25 @@ func (s *Store) unlock(f File, path string) {
 		_ = s.fs.Remove(path) // if it stays, it does no harm
 	}
 	closeQuietly(f)
+}
+
+// removeStaleBackupLocks removes the lock files that killed processes have left for backups. The key of a removed backup is never
+// changed again, so nothing else would remove them. Errors are ignored, because the files do no harm.
+func (s *Store) removeStaleBackupLocks() {
+	if !s.shared {
+		return
+	}
+	infos, _ := s.readDir()
+	for _, info := range infos {
+		key := strings.TrimSuffix(strings.TrimPrefix(info.Name(), "."), ".lck")
+		path := s.helperPath(key, "lck")
+		if s.Path(info.Name()) != path || !backupSuffix.MatchString(key) {
+			continue
+		}
+		if f, _ := s.tryLock(path); f != nil {
+			s.unlock(f, path)
+		}
+	}
 }
 
 func (s *Store) isAt(f File, path string) bool {

@@ -17,7 +17,7 @@
 // wait.
 //
 // These guarantees require a file system on which rename is atomic and fsync reaches the disk, such as ext4 or xfs.
-// docs/durability.md has the details, and describes how they were tested.
+// [docs/durability.md] has the details, and describes how they were tested.
 //
 // # Files
 //
@@ -25,10 +25,12 @@
 // Only regular files are read, replaced or removed.
 //
 // While a key is being changed, the directory also contains .KEY.lck and .KEY.tmp, and .KEY.nxt if another process is waiting. If a
-// crash leaves these files behind, the next change removes them.
+// crash leaves these files behind, the next change of that key removes them.
 //
-// A replaced file keeps its mode and, where permitted, its owner. If the process cannot read the old file, the new file gets the
-// default mode and owner instead.
+// A new file gets the mode 0600, unless [Store.Mode] is set. A new directory gets 0755, less the umask. A replaced file keeps its
+// mode and, where permitted, its owner. If the process cannot read the old file, its replacement is treated as a new file.
+//
+// [docs/durability.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/durability.md
 package filestore
 
 import (
@@ -58,6 +60,10 @@ const (
 
 // A Store is a directory of values. It is safe for concurrent use and needs no closing.
 type Store struct {
+	// Mode has the permissions of new files, such as 0644 for a reader that runs as another user. The umask does not reduce them.
+	// Zero means 0600. Existing files keep their permissions. Set Mode before you use the store.
+	Mode fs.FileMode
+
 	fs     FS[File]
 	id     any  // the file system itself
 	shared bool // whether other processes can see the files, which then have descriptors that can be locked
@@ -169,16 +175,20 @@ func (s *Store) List() ([]string, error) { return s.list(false) }
 func (s *Store) Backups() ([]string, error) { return s.list(true) }
 
 func (s *Store) list(backups bool) ([]string, error) {
+	infos, err := s.readDir()
+	if err != nil {
+		return nil, err
+	}
+	return keysOf(infos, backups), nil
+}
+
+func (s *Store) readDir() ([]fs.FileInfo, error) {
 	dir, err := s.fs.Open(s.dir)
 	if err != nil {
 		return nil, err
 	}
 	defer closeQuietly(dir)
-	infos, err := dir.Readdir(-1)
-	if err != nil {
-		return nil, err
-	}
-	return keysOf(infos, backups), nil
+	return dir.Readdir(-1)
 }
 
 // helperPath returns the name of a file that a change of key needs.

@@ -107,6 +107,9 @@ func (v Version[T]) Decode(d Document) (value T, err error) {
 // Encode returns the document for the newest version of a value. If that version has a down function, Encode also returns the
 // document for the previous version, for use after a rollback. If a document would not decode to the same value, Encode fails and
 // names the field.
+//
+// For a [Version.Verified] version, Encode fails if the decoded value does not pass the verification. That cannot show that it will
+// pass on another machine: a time.Time in the local time zone may not. Use UTC or a string; see the comment of package checksum.
 func (v Version[T]) Encode(value T) ([]Document, error) {
 	encoded, _, err := v.chain().Encode(&value, chain.Caches{}, 0)
 	docs := make([]Document, len(encoded))

@@ -44,7 +44,10 @@ func isInternal(p *types.Package) bool {
 	return p != nil && strings.HasPrefix(p.Path(), module) && strings.Contains(p.Path(), "/internal/")
 }
 
-func isPublic(p *types.Package) bool { return p.Name() != "main" && !isInternal(p) }
+// isPublic reports whether a package has an API. The module's root has only a comment.
+func isPublic(p *types.Package) bool {
+	return p.Name() != "main" && !isInternal(p) && p.Scope().Len() > 0
+}
 
 func load(dir string) ([]*packages.Package, error) {
 	all, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.LoadSyntax}, "./...")

@@ -235,7 +235,8 @@ func (v Version[T]) marshalVerified(value *T, copyCount int) (doc Document, deco
 	}
 	if errors.Is(err, checksum.ErrCorruptCheckpoint) {
 		err = fmt.Errorf("%w; before you encode a value, set its checksum with Names.Seal(&value, &value.Checksum); "+
-			"if you did, give each empty map or slice with the tag omitempty the value that the old program has after decoding: "+
+			"if you did, look for a time.Time that is not in UTC or a resource.Quantity, which can change in decoding, "+
+			"and use UTC or a string instead; also give each empty map or slice with the tag omitempty the value that the old program has after decoding: "+
 			"empty if that program initializes the field first, and nil otherwise; "+
 			"initialize the same fields in the function that you pass to Verified", err)
 	}

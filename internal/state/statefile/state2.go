@@ -194,8 +194,10 @@ func isState2(text []byte, badSyntax bool, f File) bool {
 // "checksum", so it is also recognized by the first number occurring twice.
 func hasChecksumList(text []byte) bool {
 	head := text[:min(headSize, len(text))]
-	// The name of every version begins with "v".
-	beforeVersions, _, _ := bytes.Cut(head, []byte(`"v`))
+	beforeVersions := head
+	if at := memberStart.FindIndex(head); at != nil {
+		beforeVersions = head[:at[0]]
+	}
 	if bytes.Contains(beforeVersions, []byte(`"`+sumsMember+`"`)) {
 		return true
 	}
