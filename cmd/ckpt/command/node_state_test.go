@@ -168,7 +168,7 @@ func TestDoubtAboutStaticPodsNamesItsCause(t *testing.T) {
 	root := repairedExample(t)
 	wantVerify(t, root, exitGood, "will start", "--kubelet", "1.34")
 	for _, release := range []string{"1.33", "1.35", "1.37"} {
-		wantVerify(t, root, exitUndecided, "cause  a static pod counts as a new pod", "--kubelet", release)
+		wantVerify(t, root, exitUndecided, "a static pod needs new CPUs, memory or devices before its old ones are freed", "--kubelet", release)
 	}
 	wantVerify(t, root, exitUndecided, "kubelets 1.33 and 1.35 should start, but may reject some pods", "--kubelet", "1.33,1.35")
 }

@@ -111,7 +111,8 @@ func rejectionMessages(n *node.Snapshot, p problem.Problem) (lines []string) {
 const (
 	emptyStatusCause = "up to 1.34, the kubelet reads requests from the pod's status; " +
 		"they are missing there if a container has not started, or if kubelet 1.32 wrote the status"
-	replacedCause = "a static pod counts as a new pod after an edit or a change of release, while its old assignments still take up room"
+	replacedCause = "after a change of release or an edit of its manifest, a static pod needs new CPUs, memory or devices " +
+		"before its old ones are freed"
 )
 
 // describe says which running pods a restarted kubelet stops, moves or leaves unpinned, and explains the
