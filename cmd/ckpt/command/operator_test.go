@@ -219,7 +219,12 @@ func (o *operator) take(a assess.Action, said advice) {
 	case assess.DeleteFile:
 		o.announced[""] = said.Costs != nil
 		delete(o.Files, words[2])
-	case assess.Manual: // it moves a directory away
+	case assess.Manual:
+		if isCheck(a) {
+			o.check(a, said)
+			return
+		}
+		// The other manual command moves a directory away.
 		maps.DeleteFunc(o.Files, func(name string, _ []byte) bool { return strings.HasPrefix(name, words[2]+"/") })
 	case assess.RestoreFile:
 		if a.Run == "" { // there is no copy
@@ -238,15 +243,20 @@ func hasUID(pods []assess.Pod, uid string) bool {
 	return slices.ContainsFunc(pods, func(p assess.Pod) bool { return p.UID == uid })
 }
 
+// argsOf returns the arguments of ckpt in a printed line.
+func (o *operator) argsOf(line string) []string {
+	args := strings.Fields(line)
+	args = args[slices.Index(args, "ckpt")+1:]
+	if i := slices.Index(args, "-"); i >= 0 { // kubectl lists the pods again
+		args[i] = o.question[slices.Index(o.question, "--pods")+1]
+	}
+	return args
+}
+
 // fix runs ckpt fix while the kubelet is stopped. It has to write, and may cost only what was announced.
 func (o *operator) fix(a assess.Action, said advice) {
 	o.inTree(false, func(dir string) {
-		args := strings.Fields(a.Command)
-		args = args[slices.Index(args, "ckpt")+1:]
-		if i := slices.Index(args, "-"); i >= 0 { // kubectl lists the same pods again
-			args[i] = o.question[slices.Index(o.question, "--pods")+1]
-		}
-		_, out, errs := runCkpt(append(args, "--root", dir, "--yes", "-o", "json")...)
+		_, out, errs := runCkpt(append(o.argsOf(a.Command), "--root", dir, "--yes", "-o", "json")...)
 		var result struct {
 			Files []struct {
 				Loses []struct{ Pod string }

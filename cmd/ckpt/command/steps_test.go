@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -40,17 +41,91 @@ func (o *operator) requireCompleteSteps(said advice) {
 	if cordoned {
 		o.T.Errorf("the advice leaves the node cordoned:\n%s", &o.log)
 	}
+	o.requireGuardedStarts(said)
+}
+
+func isCheck(a assess.Action) bool {
+	return a.Kind == assess.Manual && strings.Contains(a.Run, "ckpt verify")
+}
+
+func isStart(a assess.Action) bool {
+	return (a.Kind == assess.StartService || a.Kind == assess.RestartService) && a.Run == ""
+}
+
+func withoutAlternatives(actions []assess.Action) []assess.Action {
+	return slices.DeleteFunc(slices.Clone(actions), func(a assess.Action) bool { return a.Instead })
+}
+
+// requireGuardedStarts fails if some advice starts the kubelet after a change, whatever ckpt says about the real node.
+func (o *operator) requireGuardedStarts(said advice) {
+	steps := withoutAlternatives(said.Actions)
+	for i, a := range steps {
+		if isCheck(a) && strings.Contains(a.Run, "--set") {
+			o.T.Errorf("%q is not about the real node:\n%s", a.Run, &o.log)
+		}
+		if i == 0 || !isStart(a) {
+			continue
+		}
+		followsAnswer := isCheck(steps[i-1]) || steps[i-1].Kind == assess.RunFix
+		if !followsAnswer || !strings.HasPrefix(a.Text, "if the answer ") {
+			o.T.Errorf("%q does not depend on an answer of ckpt:\n%s", a.Text, &o.log)
+		}
+	}
+}
+
+// check runs a printed ckpt verify. If the next step needs a good answer, simulated advice has to lead to one.
+func (o *operator) check(a assess.Action, said advice) {
+	steps := withoutAlternatives(said.Actions)
+	next := 1 + slices.IndexFunc(steps, func(step assess.Action) bool { return step.Text == a.Text })
+	if !said.Simulated || next == len(steps) || !strings.HasPrefix(steps[next].Text, "if the answer is good") {
+		return
+	}
+	o.inTree(o.kubeletRuns, func(dir string) {
+		if code, out, errs := runCkpt(append(o.argsOf(a.Run), "--root", dir)...); code != exitGood {
+			o.T.Errorf("%q exits with %d, so the procedure cannot go on:\n%s%s\n%s", a.Run, code, out, errs, &o.log)
+		}
+	})
+}
+
+func TestCheckBeforeRestartIsAboutTheRealNode(t *testing.T) {
+	const restart = "\n  then   if the answer is good (exit code 0), restart the kubelet\n"
+	for _, test := range []struct{ title, period, flags, want string }{
+		{"setting", "", "--set reservedSystemCPUs=0-3 --strict", "sleep 15 && sudo ckpt verify --root ROOT"},
+		{"slow kubelet", "1m", "--set reservedSystemCPUs=0-3", "sleep 65 && sudo ckpt verify --root ROOT"},
+		{"one manager", "", "--set reservedSystemCPUs=0-3 --only cpu", "on the node: sleep 15 && sudo ckpt verify"},
+		{"other flags", "", "--kubelet-flags=--max-pods=2 --config ROOT/var/lib/kubelet/config.yaml",
+			"apply your change: give the kubelet the configuration that you asked about\n  then   on the node: sleep 15 && sudo ckpt verify"},
+	} {
+		t.Run(test.title, func(t *testing.T) {
+			n := newFakeNode(t)
+			if test.period != "" {
+				n.Config["cpuManagerReconcilePeriod"] = test.period
+			}
+			n.LaunchWithFlags("--v=2", "")
+			unit := n.Others
+			n.StartContainers()
+			maps.Copy(n.Others, unit)
+			o := newOperator(n, nil)
+			o.inTree(true /* kubeletRuns */, func(dir string) {
+				_, out, _ := runCkpt(strings.Fields(strings.ReplaceAll("verify --root ROOT "+test.flags, "ROOT", dir))...)
+				if out = strings.ReplaceAll(out, dir, "ROOT"); !strings.Contains(out, "  then   "+test.want+restart) {
+					t.Errorf("verify says\n%swant %q before the restart", out, test.want)
+				}
+			})
+		})
+	}
 }
 
 func TestDrainIsUndone(t *testing.T) {
 	wantAnswer(t, fakenode.Situation{Args: "--set reservedSystemCPUs=0-3", Make: func(n *fakenode.Node) {
 		n.Pods[fakenode.CachePod] = "prod_" + daemonSetPod
-	}}, "let it run there again\n  then   kubectl uncordon node-07\n", "for good")
+	}}, "let it run there again\n  then   unless the node was cordoned before: kubectl uncordon node-07\n", "for good")
 }
 
 func TestPodsReturnOnlyToARestartedKubelet(t *testing.T) {
 	wantAnswer(t, fakenode.Situation{Args: "--set maxPods=2", Make: func(n *fakenode.Node) { n.StartContainers() }},
-		"set maxPods: 2\n  then   restart the kubelet\n  then   kubectl uncordon node-07\n", "ckpt fix")
+		"restart the kubelet\n  then   unless the node was cordoned before: kubectl uncordon node-07\n"+
+			"  note   if the drain or a ckpt command fails, do not go on with the remaining steps\n", "ckpt fix")
 }
 
 func TestDaemonSetThatCannotReturnIsNotPaused(t *testing.T) {

@@ -71,6 +71,8 @@ type Action struct {
 	undo *Action
 	// beforeDrain is set if the action brings up the kubelet that a drain needs.
 	beforeDrain bool
+	// isCheck is set if the action runs ckpt verify after the changes.
+	isCheck bool
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
 	// line.
 	lead, key string
@@ -159,6 +161,12 @@ func (a Action) isSimulated() bool { return !a.Instead && (a.edit != nil || a.ef
 // drain.
 func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.beforeDrain }
 
+// isStart reports whether the action starts or restarts the kubelet. The command that unmasks its service has the same
+// kind, but starts nothing.
+func (a Action) isStart() bool {
+	return a.Kind == RestartService || (a.Kind == StartService && a.Run == "")
+}
+
 // evicts reports whether the action takes pods off the node in an orderly way.
 func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind == StopPods) }
 
@@ -173,12 +181,13 @@ type actionID struct {
 // id returns a key that is equal for two actions with the same instruction in the same phase.
 func (a Action) id() actionID { return actionID{a.phase(), a.Text} }
 
-// isLike reports whether two actions from the answers for different releases can be printed as one. Runs of ckpt fix
+// isLike reports whether two actions from the answers for different releases can be printed as one. Runs of ckpt
 // and restarts of the kubelet may differ in their text, because that names the release.
 func (a Action) isLike(b Action) bool {
 	areFixes := a.Kind == RunFix && b.Kind == RunFix && a.AllowLoss == b.AllowLoss
+	areChecks := a.isCheck && b.isCheck
 	areRestarts := a.Kind == RestartService && b.Kind == RestartService
-	return a.Instead == b.Instead && (areFixes || areRestarts || a.id() == b.id())
+	return a.Instead == b.Instead && (areFixes || areChecks || areRestarts || a.id() == b.id())
 }
 
 // asAlternatives returns copies of the actions, marked as an alternative to the others.

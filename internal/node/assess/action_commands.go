@@ -94,21 +94,6 @@ func (cmd commands) questionWithPodList() string {
 	return WithPodList(cmd.verifyLine(cmd.Flags), cmd.Node, cmd.isOnNode())
 }
 
-// askAgainWithPodList returns the step that checks the node again with a list of pods, once the advised changes are
-// made. If ckpt reads a copy of the node, the copy will not have those changes, so the step is to be run on the node.
-func (cmd commands) askAgainWithPodList() Action {
-	instruction := cmd.questionWithPodList()
-	if cmd.isCopy() {
-		instruction = cmd.questionOnNodeWithPodList()
-	}
-	a := Action{Kind: Manual, Text: instruction, Run: strings.TrimPrefix(instruction, onNode)}
-	podsRunWithoutKubelet := !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods()
-	if podsRunWithoutKubelet && !cmd.Planned {
-		a.note = "stop the kubelet's service first, or the kubelet may restart by itself before you have seen the new answer"
-	}
-	return a
-}
-
 // questionOnNodeWithPodList returns an instruction to run ckpt verify on the node itself, with the same question and
 // with kubectl piping the list of pods into it.
 func (cmd commands) questionOnNodeWithPodList() string {

@@ -109,6 +109,7 @@ func (ev evictor) drain() Action {
 	// The action lists only the pods that block the drain, and not all that it evicts.
 	drain.Pods = ev.podsOf(withoutController)
 	drain.cost = ev.costOfDraining(withoutController)
+	drain.note = "if the drain or a ckpt command fails, do not go on with the remaining steps"
 	if !ev.Planned && !ev.Node.Kubelet.Running { // a copy of the files does not show whether the kubelet works
 		drain.Text = "only if the node is Ready: " + drain.Run
 	}

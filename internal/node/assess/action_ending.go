@@ -99,6 +99,7 @@ func (ev evictor) stopSandboxes(pods []startup.Holder) []Action {
 func drainAction(nodeName string) Action {
 	drain := commandAction(Drain, "kubectl drain "+nodeName+" --ignore-daemonsets --delete-emptydir-data", nil)
 	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeName, nil))
+	drain.undo.Text = "unless the node was cordoned before: " + drain.undo.Run
 	return drain
 }
 
@@ -126,7 +127,7 @@ func ActionsAfterRefusal(r *remedy.Refusal) (actions []Action) {
 	return []Action{
 		drain,
 		{Kind: RunFix, Text: onNode + "sudo " + fix, Run: "sudo " + fix, Command: fix},
-		{Kind: StartService, Text: "start kubelet " + r.LossyRelease},
+		{Kind: StartService, Text: ifAnswerIsGood + "start kubelet " + r.LossyRelease},
 		*drain.undo,
 	}
 }

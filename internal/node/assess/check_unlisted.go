@@ -150,7 +150,7 @@ func (ch unlistedPodsCheck) askForCopy(p problem.Problem) candidate {
 	withoutCopy := ch.startDespite(p)
 	if ch.Node.Kubelet.Running && ch.evict.drainMayHelp(p.Pods) {
 		drain := []Action{ch.evict.drain()}
-		withoutCopy = append(drain, ch.evict.closingActions(drain)...)
+		withoutCopy = startGuard{commands: ch.command}.guarded(append(drain, ch.evict.closingActions(drain)...))
 	}
 	putBack := Action{Kind: RestoreFile, File: p.File, Text: putBackText(p.File)}
 	actions := append([]Action{putBack}, asAlternatives(withoutCopy...)...)

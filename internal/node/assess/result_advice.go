@@ -78,7 +78,7 @@ func (o *occurrence) actionsAndNote() (actions []Action, note string) {
 
 // lastResort returns the instruction to back up and delete the state file, after a drain if pods depend on it.
 func (ad *Advice) lastResort() string {
-	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet"
+	way := "stop the kubelet, keep a copy of " + ad.File + ", delete it and start the kubelet if ckpt verify then says that it will start"
 	if ad.Drain {
 		return "drain the node, " + way
 	}

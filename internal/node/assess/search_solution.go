@@ -43,6 +43,7 @@ func (x *search) solve() solution {
 	out.addDetailsOfSteps(best)
 	out.actions = withoutRepeats(out.actions)
 	out.addCostsOfActions()
+	out.addChecks(best)
 	out.costs = append(out.costs, best.costsOnReturn...)
 	out.addNoteOnAvoidingDrain(best)
 	return out

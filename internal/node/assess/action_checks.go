@@ -1,0 +1,155 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+)
+
+// This file makes a procedure look at the node just before it starts the kubelet. The steps were chosen by a simulation,
+// but a drain can fail, and an edit can be mistyped.
+
+// The conditions for a start that follows a check. The second is for a procedure that accepts a loss, whose check has a
+// bad answer even if all goes well.
+const (
+	ifAnswerIsGood   = "if the answer is good (exit code 0), "
+	ifNoOtherProblem = "if the answer names no other problem, "
+)
+
+// A startGuard puts a check before the starts of the kubelet in a procedure.
+type startGuard struct {
+	commands
+	acceptsLoss  bool
+	needsPodList bool // the answer may be unknown without a list of pods
+}
+
+// addChecks guards the starts in the solution for the plan t, and in the actions of each of its problems.
+func (out *solution) addChecks(t *trial) {
+	guard := startGuard{
+		commands:     t.search.node.command,
+		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
+		needsPodList: slices.ContainsFunc(out.actions, func(a Action) bool { return a.isCheck }),
+	}
+	out.actions = guard.guarded(out.actions)
+	for i := range out.problems {
+		out.problems[i].Actions = guard.guarded(out.problems[i].Actions)
+	}
+}
+
+// guarded returns the ordered actions with a check and a condition before each start that follows a change. ckpt fix
+// counts as a check, because it ends with the answer for the node.
+func (g startGuard) guarded(actions []Action) (all []Action) {
+	var sinceStart []Action // the steps since the last start, without alternatives
+	for _, a := range actions {
+		switch {
+		case a.Instead:
+			all = append(all, a)
+		case a.isCheck:
+			all = append(all, g.finalCheck(sinceStart)...)
+			sinceStart = append(sinceStart, a)
+		case a.isStart() && sinceStart != nil:
+			all = append(all, g.guardedStart(sinceStart, a)...)
+			sinceStart = nil
+		case a.isStart():
+			all = append(all, a)
+		default:
+			all = append(all, a)
+			sinceStart = append(sinceStart, a)
+		}
+	}
+	return all
+}
+
+// guardedStart returns start with its condition, and before it a check unless the last of the earlier steps is one.
+func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action) {
+	switch last := earlier[len(earlier)-1]; {
+	case last.isCheck, last.Kind == RunFix:
+	case start.beforeDrain: // the installed kubelet starts, without the change that the user asks about
+		steps = []Action{g.check("", false /* freshPodList */)}
+	default:
+		steps = g.finalCheck(earlier)
+	}
+	condition := ifAnswerIsGood
+	if g.acceptsLoss && !start.beforeDrain {
+		condition = ifNoOtherProblem
+	}
+	start.Text = condition + start.Text
+	return append(steps, start)
+}
+
+// finalCheck returns the steps that check the node for the kubelet that the user asks about, after the earlier steps.
+func (g startGuard) finalCheck(earlier []Action) []Action {
+	evicts := slices.ContainsFunc(earlier, Action.evicts)
+	hasOutdatedList := evicts && hasPodList(g.Node)
+	check := g.check(g.releaseFlag(), g.needsPodList || hasOutdatedList)
+	if evicts {
+		check.Run = fmt.Sprintf("sleep %.0f && %s", g.timeToForgetPods().Seconds(), check.Run)
+		check.Text = check.where + check.Run
+	}
+	if g.asksAboutOtherConfig() {
+		return append(asUsersChanges([]Action{{Kind: CorrectConfig, Text: "give the kubelet the configuration that you asked about"}}), check)
+	}
+	return []Action{check}
+}
+
+// askAgainWithPodList returns the step that checks the node with a list of pods, once the advised changes are made.
+func (cmd commands) askAgainWithPodList() Action {
+	a := cmd.check(cmd.releaseFlag(), true /* freshPodList */)
+	podsRunWithoutKubelet := !cmd.Node.Kubelet.Running && cmd.Node.Running.HasRunningPods()
+	if podsRunWithoutKubelet && !cmd.Planned {
+		a.note = "stop the kubelet's service first, or the kubelet may restart by itself before you have seen the new answer"
+	}
+	return a
+}
+
+// check returns the step that runs ckpt verify for the whole node, as its kubelet will really start. It never repeats
+// --set. It repeats the other flags only if they do no more than locate the node.
+func (cmd commands) check(releaseFlag string, freshPodList bool) Action {
+	overridesNode := cmd.Node.Overridden != nil || len(cmd.Node.AskedGates) > 0 || cmd.Node.Only != ""
+	flags, runsHere := cmd.Flags, !cmd.isCopy()
+	switch {
+	case overridesNode:
+		flags, runsHere = "", cmd.isOnNode()
+	case cmd.isCopy():
+		flags = cmd.PortableFlags
+	}
+	a := Action{Kind: Manual, isCheck: true, Run: "sudo ckpt verify" + flags + releaseFlag}
+	switch {
+	case freshPodList:
+		a.Run = WithPodList(a.Run, cmd.Node, !runsHere || cmd.isOnNode())
+	case runsHere:
+		a.Run = cmd.commandHere(a.Run)
+	default:
+		a.Run = cmd.commandOnNode(a.Run)
+	}
+	if !runsHere && !cmd.Several {
+		a.where = onNode
+	}
+	a.Text = a.where + a.Run
+	return a
+}
+
+// releaseFlag returns --kubelet with a space before it, if the user names a release that is not known to be installed.
+func (cmd commands) releaseFlag() string {
+	if len(cmd.Node.Releases) == 0 || cmd.Start.Release == cmd.Node.Kubelet.Minor() {
+		return ""
+	}
+	return " --kubelet " + cmd.versionAsked(cmd.Start.Release)
+}
+
+// asksAboutOtherConfig reports whether flags such as --config give a configuration that the node does not have yet.
+func (cmd commands) asksAboutOtherConfig() bool {
+	own, release := cmd.Node.Overridden, cmd.Start.Release
+	return own != nil && !reflect.DeepEqual(own.In(release), cmd.Node.Configured.In(release))
+}
+
+// timeToForgetPods returns how long pods that have left may stay in cpu_manager_state. The running kubelet removes them
+// in its next reconciliation. A check before that would have a bad answer, and a restart could fail.
+func (cmd commands) timeToForgetPods() time.Duration {
+	const defaultPeriod, timeToReconcile = 10 * time.Second, 5 * time.Second
+	own := cmp.Or(cmd.Node.Overridden, &cmd.Node.Configured)
+	period, _ := time.ParseDuration(own.CPUManagerReconcilePeriod) // 0 if it is not set
+	return max(period, defaultPeriod) + timeToReconcile
+}
