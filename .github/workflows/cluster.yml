@@ -6,7 +6,7 @@ permissions:
   contents: read
 jobs:
   cluster:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7

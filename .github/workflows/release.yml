@@ -13,7 +13,7 @@ jobs:
     permissions:
       contents: write # the release and its files
       packages: write # the image
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0} # all tags, to tell which release is the latest

@@ -7,7 +7,7 @@ printf %s '{"policyName":"none","defaultCpuSet":"","checksum":7353318690}' >/old
 
 start() { # TITLE: starts the kubelet, and says what the journal has then
 	echo "# $1"
-	since=$(date '+%F %T.%6N')
+	since=$(date '+%F %T.%N') # not %6N, from which uutils' date drops leading zeros
 	systemctl restart kubelet
 	until [ ! -e /fail ] && [ "$(systemctl is-active kubelet)" = active ]; do sleep 0.1; done
 	journalctl --sync
