@@ -8,7 +8,7 @@
 //
 //   - The content of a file is its decoded state, in one Go type for all versions.
 //   - A dump is the printed form of a Go value. Most checksums are computed over a dump.
-//   - A generation is a range of releases that read a kind of file with the same code.
+//   - For a generation, see [Generation].
 //   - A file is exact if it is byte for byte the JSON that a kubelet writes. Exact files take a fast path.
 //   - Some versions contain the state twice. The legacy half is for older kubelets. The data half is JSON in a string,
 //     for newer ones. Messages call them the copies for older and for newer kubelets.

@@ -32,6 +32,7 @@ func TestLaws(t *testing.T) {
 	if *onlyKind != "" {
 		kinds = []kubelet.Kind{kubelet.Kind(*onlyKind)}
 	}
+	total := map[string]int{}
 	for _, kind := range kinds {
 		samples := samplesByFormat(kind)
 		if len(samples) == 0 {
@@ -51,10 +52,33 @@ func TestLaws(t *testing.T) {
 				if r.IntN(3) == 0 {
 					c.release = pick(r, startup.Releases())
 				}
+				total["trials"]++
 				c.checkLaws()
 			})
 		}
 		t.Logf("%d cases of %s: %v", *cases, sorted.Keys(samples), counts)
+		for event, n := range counts {
+			total[event] += n
+		}
+	}
+	if total["trials"] >= len(fileNames)*fewestCases && *onlyKind == "" { // flags can select too few cases
+		requireAllEvents(t, total)
+	}
+}
+
+// fewestCases is the number of seeds for each kind in a run without flags or CKPT_EFFORT.
+const fewestCases = 40
+
+// requireAllEvents fails if a law was never put to the test. For law 3, a reworded answer can cause that.
+func requireAllEvents(t *testing.T, counts map[string]int) {
+	events := []string{"good", "bad", "fixed", "restored", "resealed", "undone"}
+	for _, claim := range []claim{saysReads, saysLoses, saysRefuses, saysNobody} {
+		events = append(events, claim.name)
+	}
+	for _, event := range events {
+		if counts[event] == 0 {
+			t.Errorf("no case had the event %q, so a part of the laws was not checked", event)
+		}
 	}
 }
 
@@ -152,13 +176,30 @@ func (c *trial) checkGoodMeansAccepted(a answer) {
 
 const releaseList = `((?:1\.\d+(?:–|, | and )?)+)`
 
+// A claim is a phrase in the first sentence of an answer.
+type claim struct {
+	name    string
+	pattern *regexp.Regexp
+}
+
 var (
 	releaseRange = regexp.MustCompile(`(1\.\d+)(?:–(1\.\d+))?`)
-	saysReads    = regexp.MustCompile(releaseList + ` can read it(?:[,.]| \()`)
-	saysLoses    = regexp.MustCompile(releaseList + ` would lose`)
-	saysRefuses  = regexp.MustCompile(releaseList + ` (?:cannot|will not start)`)
-	saysNobody   = regexp.MustCompile(`no kubelet (?:can read it|starts)`)
+	saysReads    = claim{"says reads", regexp.MustCompile(releaseList + ` can read it(?:[,.]| \()`)}
+	saysLoses    = claim{"says loses", regexp.MustCompile(releaseList + ` would lose`)}
+	saysRefuses  = claim{"says refuses", regexp.MustCompile(releaseList + ` (?:cannot|will not start)`)}
+	saysNobody   = claim{"says nobody", regexp.MustCompile(`no kubelet (?:can read it|starts)`)}
 )
+
+// says reports whether the answer makes a claim about a release, and counts it.
+func (c *trial) says(a answer, claim claim, release string) bool {
+	phrase := claim.pattern.FindString(a.Answer)
+	isAboutAll := phrase != "" && !releaseRange.MatchString(phrase)
+	if !isAboutAll && !listsRelease(phrase, release) {
+		return false
+	}
+	c.counts[claim.name]++
+	return true
+}
 
 // checkThreeResults compares the answer's first sentence with its table of releases.
 func (c *trial) checkThreeResults(a answer) {
@@ -169,10 +210,10 @@ func (c *trial) checkThreeResults(a answer) {
 		if len(k.Gates) > 0 || !slices.Contains(startup.Releases(), k.Release) {
 			continue // the sentence is about supported releases with their default feature gates
 		}
-		says := func(claim *regexp.Regexp) bool { return listsRelease(claim.FindString(a.Answer), k.Release) }
+		says := func(claim claim) bool { return c.says(a, claim, k.Release) }
 		c.require(!says(saysReads) || reads, 3, "a release that can read the file loses nothing", k.Release, k.Verdict, a)
 		c.require(!says(saysLoses) || loses, 3, "a release that would lose something does", k.Release, k.Verdict, a)
-		isSaidToFail := says(saysRefuses) || saysNobody.MatchString(a.Answer)
+		isSaidToFail := says(saysRefuses) || says(saysNobody)
 		c.require(!isSaidToFail || refuses || k.Stops != "", 3, "a release that is said to fail does", k.Release, k.Verdict, a)
 	}
 }
