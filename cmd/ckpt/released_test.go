@@ -44,29 +44,45 @@ func TestReleased(t *testing.T) {
 		"INPUTS", releasedInputs,
 		"TMP", writableNodes(t),
 	)
+	addAnswerSections(t, released)
 	for i, section := range released.Files {
 		var has []string
-		if section.Name == "commands" {
+		switch words := strings.Fields(placeholders.Replace(section.Name)); words[0] {
+		case "commands":
 			root := command.New(command.Env{Getenv: os.Getenv})
 			root.InitDefaultHelpCmd()
 			root.InitDefaultCompletionCmd()
 			has = commandsAndFlags("ckpt", root)
-		} else {
-			for _, args := range expandPattern(strings.Fields(placeholders.Replace(section.Name))) {
+		case "answer":
+			has = answerFor(t, words[1])
+		default:
+			for _, args := range expandPattern(words) {
 				has = append(has, exitAndShape(t, args)...)
 			}
 		}
-		for line := range strings.Lines(string(section.Data)) {
-			if want := strings.TrimSpace(line); !slices.Contains(has, want) {
-				t.Errorf("%s: a release has %q, this tree does not", section.Name, want)
-			}
-		}
+		checkSection(t, section, has)
 		slices.Sort(has)
 		released.Files[i].Data = []byte(strings.Join(slices.Compact(has), "\n") + "\n")
 	}
 	if *recordRelease && !t.Failed() {
 		if err := os.WriteFile(releaseRecord, txtar.Format(released), 0o644); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// corrected follows a recorded line that was wrong, and is followed by the reason.
+const corrected = " # corrected: "
+
+// checkSection compares the lines that a release has recorded with those that this tree has.
+func checkSection(t *testing.T, section txtar.File, has []string) {
+	for line := range strings.Lines(string(section.Data)) {
+		want, reason, isCorrected := strings.Cut(strings.TrimSpace(line), corrected)
+		switch holds := slices.Contains(has, want); {
+		case isCorrected && holds:
+			t.Errorf("%s: %q is back, although it was corrected: %s", section.Name, want, reason)
+		case !isCorrected && !holds:
+			t.Errorf("%s: a release has %q, this tree does not; if the release was wrong, see the top of %s", section.Name, want, releaseRecord)
 		}
 	}
 }
@@ -126,12 +142,17 @@ func commandsAndFlags(path string, c *cobra.Command) []string {
 	return all
 }
 
-// exitAndShape runs a command line, and returns its exit code and what a program relies on in its output.
-func exitAndShape(t *testing.T, args []string) []string {
+// exitAndOutput runs a command line, and returns the line for its exit code, and its output.
+func exitAndOutput(t *testing.T, args ...string) (exit []string, out string) {
 	var stdout bytes.Buffer
 	env := command.Env{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: t.Output(), Getenv: func(string) string { return "" }, Patience: time.Minute}
-	exit := []string{fmt.Sprint("exit ", command.Run(env, args))}
-	out := stdout.String()
+	code := command.Run(env, args)
+	return []string{fmt.Sprint("exit ", code)}, stdout.String()
+}
+
+// exitAndShape runs a command line, and returns its exit code and what a program relies on in its output.
+func exitAndShape(t *testing.T, args []string) []string {
+	exit, out := exitAndOutput(t, args...)
 	if i := slices.Index(args, "--write"); i >= 0 {
 		written, err := os.ReadFile(args[i+1])
 		if err != nil {
