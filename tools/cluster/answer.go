@@ -46,10 +46,23 @@ type answer struct {
 	Advice    []struct{ Code string }
 	Admission []threat
 	Answers   []struct {
-		Actions []action
-		Costs   []string
+		Answer    string
+		Actions   []action
+		Costs     []string
+		Simulated bool
 	}
 }
+
+// sentence returns the first line of the answer.
+func (a answer) sentence() string {
+	if len(a.Answers) == 0 {
+		return ""
+	}
+	return a.Answers[0].Answer
+}
+
+// isSimulated reports whether ckpt promises that its steps solve all problems.
+func (a answer) isSimulated() bool { return len(a.Answers) == 1 && a.Answers[0].Simulated }
 
 // isPartial reports whether a bad answer also says that it does not know what happens to other pods.
 func (a answer) isPartial() bool {

@@ -22,8 +22,9 @@ type bench struct {
 	node     string
 	plan     *nodePlan
 	plugin   plugin
-	visitors []workload // of the last trial
-	logs     string     // the directory to keep the kubelet's log in, or ""
+	visitors []workload        // of the last trial
+	copies   map[string][]byte // of state files, from before the visitors came
+	logs     string            // the directory to keep the kubelet's log in, or ""
 }
 
 func (b *bench) binary(release string) string {
@@ -44,7 +45,7 @@ func (b *bench) open() error {
 		return err
 	}
 	if b.plan.devices {
-		b.plugin.dir, b.plugin.numa = b.path(b.node, filepath.Dir(deviceFile)), b.plan.machine.NUMA
+		b.plugin = b.pluginFor(b.node, b.plan.machine.NUMA)
 		if err := within(settleLimit, "the device plugin", b.plugin.register); err != nil {
 			return err
 		}
@@ -96,6 +97,9 @@ func (b *bench) setUp(t trialPlan) error {
 	}
 	status, err := b.schedulable(b.node, b.plan.devices)
 	if err != nil {
+		return err
+	}
+	if err := b.keepCopies(t.question); err != nil {
 		return err
 	}
 	isUnconnected := func(w workload) bool { return w.shape == noNetwork }
@@ -167,7 +171,11 @@ func (b *bench) try(t trialPlan, r *recording) (answers, error) {
 	}
 	r.Drift = !before.reconciled()
 	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}}
-	if err := op.work(); err != nil || op.gaveUp() {
+	err = op.work()
+	if err == nil && r.DrainFailed && r.HeldBack != nil {
+		r.Outcome, err = b.observeWithoutRestart(op.remaining)
+	}
+	if err != nil || op.gaveUp() {
 		return op.said, err
 	}
 	r.Outcome, err = b.observe(t, op.remaining)

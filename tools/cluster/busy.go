@@ -17,13 +17,21 @@ import (
 	"github.com/kubeckpt/ckpt/tools/machine"
 )
 
-const busyNode = "node-1"
+const (
+	busyNode      = "node-1"
+	busyNUMANodes = 2
+)
 
 // busy checks a healthy node again and again while pods come and go. No check may warn, until a
 // cpuset is changed behind the kubelet's back.
 func (c *cluster) busy(checks int, seed uint64) error {
 	defer c.down()
 	if err := c.startBusyNode(); err != nil {
+		return err
+	}
+	plugin := c.pluginFor(busyNode, busyNUMANodes)
+	defer plugin.stop()
+	if err := c.startResidents(&plugin); err != nil {
 		return err
 	}
 	visits := startVisits(seed, c.visit)
@@ -88,15 +96,23 @@ func (c *cluster) startBusyNode() error {
 		return err
 	}
 	// The default period lets shared containers lag behind the state as on a real node.
-	config := object{"cpuManagerReconcilePeriod": "10s"}
-	hardware := machine.Machine{NUMA: 2, Cores: 8, Threads: 2, MemoryKiB: []int{8 << 20, 8 << 20}}
+	config := object{reconcileField: defaultReconcilePeriod}
+	hardware := machine.Machine{NUMA: busyNUMANodes, Cores: 8, Threads: 2, MemoryKiB: []int{8 << 20, 8 << 20}}
 	if err := c.addMadeUpNode(1, c.binaries[0], hardware, config); err != nil {
 		return err
 	}
-	if err := c.ready(busyNode); err != nil {
+	return c.ready(busyNode)
+}
+
+// startResidents registers the device plugin, and starts the pods that stay.
+func (c *cluster) startResidents(p *plugin) error {
+	if err := within(settleLimit, "the device plugin", p.register); err != nil {
 		return err
 	}
-	return c.create(busyNode, manifest("pinned", busyNode, map[string]any{"containers": []any{limited("2")}}),
+	if _, err := c.schedulable(busyNode, true /* devices */); err != nil {
+		return err
+	}
+	return c.create(busyNode, manifest("pinned", busyNode, map[string]any{"containers": []any{usingDevice(limited("2"))}}),
 		manifest("shared", busyNode, map[string]any{"containers": []any{map[string]any{}}}))
 }
 
@@ -113,6 +129,11 @@ func (c *cluster) visit(name string, r *rand.Rand) error {
 		{"containers": []any{limited("1", "false")}},
 		{"containers": []any{limited("1", "true")}, "restartPolicy": "Never"},
 		{"containers": []any{map[string]any{}}},
+		{"containers": []any{usingDevice(limited("1"))}},
+		{"containers": []any{usingDevice(limited("500m")), limited("1")}},
+		{"containers": []any{usingDevice(limited("1"))}, "initContainers": []any{usingDevice(limited("1", "sleep", "2"))}},
+		{"containers": []any{usingDevice(limited("1", "false"))}},
+		{"containers": []any{usingDevice(limited("1", "true"))}, "restartPolicy": "Never"},
 	}
 	if err := c.send(busyNode, manifest(name, busyNode, specs[r.IntN(len(specs))])); err != nil {
 		return err

@@ -41,6 +41,10 @@ func (op *operator) fix(line string) error {
 		return fmt.Errorf("%w: %w", errStepFailed, err)
 	}
 	r.Plan, op.said.repair = onCopy.plan, real
+	op.last = objection{Exit: real.exit, Text: fmt.Sprintf("ckpt fix exited with %d. %s", real.exit, real.Error)}
+	if real.refused() && r.DrainFailed {
+		r.HeldBack = &op.last
+	}
 	op.started = op.serviceState() != service && op.kubeletRuns()
 	// Before an upgrade, fix leaves the kubelet stopped on purpose, so that it does not write the old format again.
 	awaitsUpgrade := real.Written && r.Question.NextRelease != ""

@@ -34,7 +34,10 @@ type view struct {
 	pods       map[string]pod
 	held       map[string]held
 	assigned   map[string]assignment
-	sharedCPUs string // "" without a CPU policy
+	processes  map[string][]string // of the running containers
+	sharedCPUs string              // "" without a CPU policy
+	// hasStaleCPUs says that the CPU file still lists a pod that has ended.
+	hasStaleCPUs bool
 }
 
 // books are the kubelet's files. They are decoded here and not by ckpt, which is on trial.
@@ -106,22 +109,27 @@ func (c *cluster) look(node string) (view, error) {
 
 // viewOf finds out what some pods of a node have.
 func (c *cluster) viewOf(node string, pods map[string]pod) view {
-	v := view{pods: pods, held: map[string]held{}, assigned: map[string]assignment{}}
+	v := view{pods: pods, held: map[string]held{}, assigned: map[string]assignment{}, processes: map[string][]string{}}
 	root := c.root(node)
 	b := readBooks(root)
 	v.sharedCPUs = b.cpu.DefaultCPUSet
+	stale := maps.Clone(b.cpu.Entries)
 	for name, p := range v.pods {
+		if p.live() {
+			delete(stale, p.Metadata.UID)
+		}
 		for _, c := range p.containers() {
 			v.assigned[name+"/"+c.Name] = b.assignment(p.Metadata.UID, c.Name)
 			if c.State.Running == nil {
 				continue
 			}
-			if h, runs := readGroup(root, p.Metadata.UID, strings.TrimPrefix(c.ContainerID, "containerd://")); runs {
+			if h, processes := readGroup(root, p.Metadata.UID, strings.TrimPrefix(c.ContainerID, "containerd://")); processes != nil {
 				h.transient = !p.lasts(c.Name)
-				v.held[name+"/"+c.Name] = h
+				v.held[name+"/"+c.Name], v.processes[name+"/"+c.Name] = h, processes
 			}
 		}
 	}
+	v.hasStaleCPUs = len(stale) > 0
 	return v
 }
 
@@ -131,20 +139,21 @@ func (v view) settledAs(name, container string) bool {
 	return runs || !v.pods[name].live()
 }
 
-// readGroup reads the control group of a container, and reports whether it has a process.
-func readGroup(root, uid, id string) (held, bool) {
+// readGroup reads the control group of a container. processes is nil if the container does not run.
+func readGroup(root, uid, id string) (h held, processes []string) {
 	for _, hierarchy := range []string{"/cpuset", ""} {
 		for _, class := range []string{"", "burstable", "besteffort"} {
 			dir := filepath.Join(root, groups, hierarchy, "kubepods", class, "pod"+uid, id)
-			if procs, _ := os.ReadFile(dir + "/cgroup.procs"); len(procs) == 0 {
+			procs, _ := os.ReadFile(dir + "/cgroup.procs")
+			if len(procs) == 0 {
 				continue
 			}
 			cpus, _ := os.ReadFile(dir + "/cpuset.cpus")
 			mems, _ := os.ReadFile(dir + "/cpuset.mems")
-			return held{id: id, cpus: strings.TrimSpace(string(cpus)), mems: strings.TrimSpace(string(mems))}, true
+			return held{id: id, cpus: strings.TrimSpace(string(cpus)), mems: strings.TrimSpace(string(mems))}, strings.Fields(string(procs))
 		}
 	}
-	return held{}, false
+	return held{}, nil
 }
 
 // cpusOf parses what the kernel or a kubelet wrote.

@@ -23,16 +23,19 @@
 // come from Deployments, DaemonSets, Jobs and manifests, or have no controller. Among them
 // are pairs of replicas, running Jobs with restartPolicy Never, and critical DaemonSets.
 // Some wait for an init container or an image, crash, terminate or are being resized; their
-// device plugin may return late or never. -ckpt names a binary to test instead of this checkout.
+// device plugin may return late or never. Half of the kubelets have the default reconcile period of
+// 10 seconds, and the others 1 second. -ckpt names a binary to test instead of this checkout.
 //
 // A trial runs "ckpt verify" with and without --pods, and starts a kubelet. The API server,
 // the control groups and the kubelet's own files show what pods lost, also after the
-// waiting containers have started. Half of the trials are of the last six kinds:
+// waiting containers have started. New pods then ask for the free devices, and must not get
+// one that is in use. Half of the trials are of the last six kinds:
 //
 //	restart      nothing changes
 //	reconfigure  ckpt is asked with --set
 //	upgrade      ckpt is asked with --kubelet, about the next or the previous release
-//	damage       a state file is damaged or deleted
+//	damage       a state file is damaged, deleted, replaced by an older copy, or written anew by a
+//	             kubelet that has started without it
 //	fix          the same, and then "ckpt fix --yes" runs, for the node or for the named files
 //	reseal       the CPU file is edited, and "ckpt fix --reseal" runs, if need be with --allow-loss
 //	policy       a static policy is switched on under running pods
@@ -44,18 +47,21 @@
 //
 // In some trials the kubelet starts whatever the answer. In the others, the printed advice
 // is taken first, step by step. Only --yes is added to it, and ckpt is asked again with
-// --pods if it says so, or if kubectl would refuse the drain.
+// --pods if it says so, or if kubectl would refuse the drain. A disruption budget makes a third
+// of the drains fail. The judge then goes on as a script would, and relies on ckpt's check
+// before the restart. It only leaves out a step that accepts a loss.
 //
 //	right            the answer was certain and came true, or the advice or fix hurt no pod
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;
 //	                 or after fix --boot, a static pod runs only once the state files are deleted
-//	bad advice       a step failed, did needless harm, or has --allow-loss where --pods makes that needless
+//	bad advice       a step failed, did needless harm, or has --allow-loss where --pods makes that needless;
+//	                 or the check before the restart had a bad answer, although all steps had worked
 //	false all-clear  verify missed a loss or a failure, or fix found nothing to do about one
 //	false alarm      what verify was certain of did not happen, or a step changed a setting needlessly
 //	false warning    a warning that is no part of the answer, about a node that nobody has touched
 //	loss             fix ran with --allow-loss, or a pod lost what the advice or fix had announced,
 //	                 or what it also loses in a plain restart
-//	may/unknown      verify was not certain, fix refused, or a step needs a person
+//	may/unknown      verify was not certain, fix refused, a step needs a person, or a check was not certain
 //	unsettled        the pods did not reach the planned state, so nothing was judged
 //	other plan       in a replay, ckpt advises or writes something else than was tried
 //

@@ -22,7 +22,7 @@ type outcome struct {
 }
 
 const (
-	// quietPeriod is longer than the periods in which a kubelet sets CPUs and stops rejected pods.
+	// quietPeriod is longer than the period in which a kubelet stops rejected pods.
 	quietPeriod = 2500 * time.Millisecond
 	// catchUpLimit is how long to wait for what a kubelet usually does at once, but may never do.
 	catchUpLimit = 20 * time.Second
@@ -87,7 +87,12 @@ func (b *bench) observe(t trialPlan, before view) (outcome, error) {
 			o.Replaced = append(o.Replaced, name)
 		}
 	}
-	return o, nil
+	if t.Plugin == "" || t.Plugin == pluginGone {
+		return o, nil
+	}
+	shared, err := b.tryFreeDevices()
+	o.Harms = append(o.Harms, shared...)
+	return o, err
 }
 
 func (o outcome) isHarmless() bool { return o.Started && len(o.Harms) == 0 }
@@ -215,7 +220,7 @@ func (b *bench) release(trial int, before view, lost harms) (view, error) {
 }
 
 // steadyView returns the node once nothing has changed for a while, and the kubelet has
-// had the time to give each container the CPUs that its file says.
+// had the time to free the CPUs of ended pods, and to give each container the CPUs that its file says.
 func (b *bench) steadyView() (v view, err error) {
 	var last string
 	var since time.Time
@@ -228,7 +233,7 @@ func (b *bench) steadyView() (v view, err error) {
 			last, since = now, time.Now()
 		}
 		quiet := time.Since(since)
-		if quiet > catchUpLimit || (quiet > quietPeriod && v.reconciled()) {
+		if quiet > catchUpLimit || (quiet > quietPeriod && v.reconciled() && !v.hasStaleCPUs) {
 			return nil
 		}
 		return errors.New("it still changes")

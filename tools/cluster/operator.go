@@ -28,6 +28,8 @@ type operator struct {
 	remaining view
 	// started is set if the kubelet was started after the last change to its files.
 	started bool
+	// last is the answer of the last step that ran ckpt.
+	last objection
 	// resume brings back each pod that a step has stopped, by its name.
 	resume map[string]func() error
 }
@@ -72,7 +74,8 @@ func (op *operator) work() error {
 // gaveUp reports whether the operator could not go on, so that there is no outcome.
 func (op *operator) gaveUp() bool {
 	refused := op.said.repair != nil && op.said.repair.refused()
-	return refused || op.record.Stranded || op.record.FailedStep != "" || slices.ContainsFunc(op.record.Steps, action.needsPerson)
+	endedEarly := refused || op.record.HeldBack != nil
+	return endedEarly || op.record.Stranded || op.record.FailedStep != "" || slices.ContainsFunc(op.record.Steps, action.needsPerson)
 }
 
 // changeFirst does to the node what happens before ckpt is asked.
@@ -95,10 +98,7 @@ func (op *operator) changeFirst(q question) (err error) {
 			err = op.fix("ckpt fix --boot")
 		}
 	}
-	for _, file := range q.Files {
-		err = errors.Join(err, q.Damage.apply(op.path(op.node, file)))
-	}
-	return err
+	return errors.Join(err, op.damageFiles(q))
 }
 
 // ask records the node, asks ckpt verify, and chooses the advice to take.
@@ -119,7 +119,9 @@ func (op *operator) ask(q question) error {
 	}
 	op.said.advised = op.said.chooseAdvice(r.files[podsFile])
 	r.Steps = op.said.advised.steps()
-	if line := verifyWithPods.FindString(op.said.alone.text); line != "" {
+	line := verifyWithPods.FindString(op.said.alone.text)
+	comesAfterChanges := slices.ContainsFunc(op.said.alone.steps(), action.isCheck)
+	if line != "" && !comesAfterChanges {
 		printed, err := op.shell(line).run(&answer{})
 		if err != nil || printed != op.said.withPods.exit {
 			r.FailedStep = fmt.Sprintf("%s: exit code %d, but %d with a file of the pods. %v", line, printed, op.said.withPods.exit, err)
@@ -163,6 +165,9 @@ func (op *operator) follow() error {
 		if op.gaveUp() {
 			break
 		}
+		if op.record.HeldBack = op.objectionTo(step); op.record.HeldBack != nil {
+			break
+		}
 		if err := op.noteFailure(step, op.do(step)); err != nil {
 			return err
 		}
@@ -203,42 +208,11 @@ func (op *operator) do(step action) error {
 	case "restart-pods", "resume-pods", "uncordon":
 		return nil // see finish
 	}
+	if step.isCheck() {
+		return op.check(step)
+	}
 	op.started = false
 	return op.runOn(op.node, step.Run)
-}
-
-// drain takes a drain step, and records the pods without a controller that the step deletes.
-func (op *operator) drain(step action) error {
-	if err := op.deletePodsThatBlock(step); err != nil {
-		return err
-	}
-	before := maps.Clone(op.remaining.pods)
-	if err := op.runKubectl(step); err != nil {
-		return err
-	}
-	err := op.forgetRemovedPods()
-	for _, name := range slices.Sorted(maps.Keys(before)) {
-		if _, remains := op.remaining.pods[name]; !remains && before[name].isBare() {
-			op.record.Destroyed = append(op.record.Destroyed, name)
-		}
-	}
-	return err
-}
-
-// deletePodsThatBlock takes the decision that ckpt leaves to the operator: it deletes the pods that a drain step names,
-// because kubectl refuses to drain them. Nothing blocks a forced drain.
-func (op *operator) deletePodsThatBlock(drain action) error {
-	if len(drain.Pods) == 0 || strings.Contains(drain.Run, " --force") {
-		return nil
-	}
-	command := "kubectl delete pod --ignore-not-found -n " + op.node
-	for _, named := range drain.Pods {
-		command += " " + named.Name
-	}
-	if err := op.runKubectl(action{Run: command}); err != nil {
-		return err
-	}
-	return op.forgetRemovedPods()
 }
 
 // asRoot is a printed command for a shell that needs no sudo.

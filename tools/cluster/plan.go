@@ -38,6 +38,11 @@ func (n *nodePlan) allocatableMilliCPU() int {
 	return (n.machine.NUMA*n.machine.Cores*n.machine.Threads - 1) * 1000
 }
 
+const (
+	reconcileField         = "cpuManagerReconcilePeriod"
+	defaultReconcilePeriod = "10s"
+)
+
 // maxTrials is how many trials a node is used for at most.
 const maxTrials = 5
 
@@ -54,6 +59,10 @@ func planNode(seed uint64, number int, releases []string) *nodePlan {
 		n.machine.Huge2M = slices.Repeat([]int{256}, n.machine.NUMA)
 	}
 	n.choosePolicies(d)
+	// node.yaml has a short period, which saves time but hides how long the entries of ended pods stay in the CPU file.
+	if isEvenRound := number/len(releases)%2 == 0; isEvenRound {
+		n.config[reconcileField] = defaultReconcilePeriod
+	}
 
 	free := n.allocatableMilliCPU()
 	if d.oneIn(2) {
@@ -130,8 +139,11 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	if t.Kind == policyTrial {
 		addIfFits(awkward)
 	}
-	if t.Kind == resealTrial {
+	if t.Kind == resealTrial || (t.Damage == outdated && n.pinning) {
 		addIfFits(pinned)
+	}
+	if slices.Contains(t.Files, deviceFile) {
+		addIfFits(withDevice)
 	}
 	if d.oneIn(3) {
 		addIfFits(critical)
@@ -154,6 +166,9 @@ func (n *nodePlan) randomKind(d dice, release string, releases []string) trialKi
 	direct := []trialKind{restartTrial, restartTrial, reconfigureTrial, reconfigureTrial, reconfigureTrial, damageTrial, damageTrial, fixTrial, fixTrial}
 	if n.pinning {
 		direct = append(direct, resealTrial, resealTrial)
+	}
+	if n.devices {
+		direct = append(direct, damageTrial, damageTrial)
 	}
 	if len(releases) > 1 {
 		direct = append(direct, upgradeTrial, upgradeTrial)
@@ -210,14 +225,7 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		q.Follow = false
 		q.Edit = handEdit{Change: pick(d, cpusListed, cpusMoved, cpusMoved, cpusReleased), InData: d.oneIn(2)}
 	case damageTrial, fixTrial:
-		files := [][]string{{cpuFile}, {memoryFile}, {cpuFile, memoryFile}}
-		if n.devices {
-			files = append(files, []string{deviceFile}, []string{deviceFile})
-		}
-		if release >= "1.33" {
-			files = append(files, []string{allocatedFile}, []string{actuatedFile}, []string{cpuFile, memoryFile, allocatedFile})
-		}
-		q.Files, q.Damage = pick(d, files...), pick(d, deleted, emptied, emptied, truncated, digitChanged)
+		q.Files, q.Damage = n.randomDamage(d, release, q.Kind)
 		q.Follow = q.Kind == damageTrial && !d.oneIn(4)
 		if q.Kind == fixTrial && d.oneIn(2) { // a named file is only restored, never rebuilt
 			q.Named, q.Damage = true, pick(d, digitChanged, commaLost)
@@ -225,7 +233,8 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 	}
 	// A running kubelet may overwrite the damage, so an alarm about it could not be judged.
 	mayRun := q.Edited || q.Kind.runsFix() || (q.Damage != "" && q.Follow)
-	q.Running = mayRun && q.Kind != loopTrial && d.oneIn(2)
+	q.Running = q.Damage == forgotten || (mayRun && q.Kind != loopTrial && d.oneIn(2))
+	q.BlocksDrain = q.Follow && d.oneIn(3)
 	if n.devices {
 		q.Plugin = pick(d, pluginPrompt, pluginPrompt, pluginLate, pluginLate, pluginGone)
 	}
@@ -234,6 +243,24 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		q.Plugin = pluginLate
 	}
 	return q
+}
+
+func (n *nodePlan) randomDamage(d dice, release string, kind trialKind) ([]string, damage) {
+	validButWrong := []damage{outdated}
+	if kind == damageTrial {
+		validButWrong = append(validButWrong, forgotten)
+	}
+	if n.devices && kind == damageTrial && d.oneIn(2) { // the kubelet never notices this
+		return []string{deviceFile}, pick(d, validButWrong...)
+	}
+	files := [][]string{{cpuFile}, {memoryFile}, {cpuFile, memoryFile}}
+	if n.devices {
+		files = append(files, []string{deviceFile}, []string{deviceFile})
+	}
+	if release >= "1.33" {
+		files = append(files, []string{allocatedFile}, []string{actuatedFile}, []string{cpuFile, memoryFile, allocatedFile})
+	}
+	return pick(d, files...), pick(d, append(validButWrong, deleted, emptied, emptied, truncated, digitChanged)...)
 }
 
 func (n *nodePlan) randomReboot(d dice) reboot {

@@ -39,6 +39,10 @@ type plugin struct {
 	server *grpc.Server
 }
 
+func (c *cluster) pluginFor(node string, numa int) plugin {
+	return plugin{dir: c.path(node, filepath.Dir(deviceFile)), numa: numa}
+}
+
 func (*plugin) GetDevicePluginOptions(context.Context, *api.Empty) (*api.DevicePluginOptions, error) {
 	return &api.DevicePluginOptions{}, nil
 }
@@ -59,7 +63,7 @@ func (p *plugin) ListAndWatch(_ *api.Empty, stream api.DevicePlugin_ListAndWatch
 func (*plugin) Allocate(_ context.Context, q *api.AllocateRequest) (*api.AllocateResponse, error) {
 	answer := &api.AllocateResponse{}
 	for _, c := range q.ContainerRequests {
-		envs := map[string]string{"GPUS": strings.Join(c.DevicesIds, ",")}
+		envs := map[string]string{devicesVariable: strings.Join(c.DevicesIds, ",")}
 		answer.ContainerResponses = append(answer.ContainerResponses, &api.ContainerAllocateResponse{Envs: envs})
 	}
 	return answer, nil

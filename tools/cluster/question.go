@@ -38,6 +38,8 @@ type question struct {
 	// Follow says that the operator takes ckpt's advice. Otherwise the kubelet is started
 	// whatever the answer, which shows whether an alarm was true.
 	Follow bool `json:"follow,omitempty"`
+	// BlocksDrain says that a disruption budget makes an advised drain fail.
+	BlocksDrain bool `json:"blocksDrain,omitempty"`
 }
 
 type trialKind string
@@ -83,7 +85,7 @@ func (q question) String() string {
 		[]string{string(q.Damage), string(q.Edit.Change), string(q.Manifest), string(q.Reboot.Hardware)})
 	notes := map[string]bool{
 		"edited first": q.Edited, "kubelet running": q.Running, "advice taken": q.Follow,
-		"files named": q.Named, "kubelet paused": q.Paused,
+		"files named": q.Named, "kubelet paused": q.Paused, "drain blocked": q.BlocksDrain,
 		"API server down": q.Reboot.APIDown, "ckpt-boot": q.Reboot.Fix, "plugin " + string(q.Plugin): q.Plugin != "",
 	}
 	for _, note := range slices.Sorted(maps.Keys(notes)) {
@@ -130,8 +132,11 @@ const (
 	truncated    damage = "truncated"
 	digitChanged damage = "digit-changed"
 	commaLost    damage = "comma-lost"
+	outdated     damage = "outdated"  // a copy from before the youngest pods is put back
+	forgotten    damage = "forgotten" // the file is deleted, and the kubelet has started without it
 )
 
+// apply damages a file. See damageFiles for the kinds of damage that leave a valid file.
 func (d damage) apply(path string) error {
 	switch d {
 	case deleted:

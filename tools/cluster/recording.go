@@ -32,6 +32,10 @@ type recording struct {
 	// Steps is the advice that was taken, and FailedStep says which of it did not work.
 	Steps      []action `json:"steps,omitempty"`
 	FailedStep string   `json:"failedStep,omitempty"`
+	// DrainFailed says that a disruption budget has kept pods on the node.
+	DrainFailed bool `json:"drainFailed,omitempty"`
+	// HeldBack is the answer that has ended the steps before the kubelet's start.
+	HeldBack *objection `json:"heldBack,omitempty"`
 	// Fix are the flags of the last ckpt fix, and Plan is what it wrote, as files and their
 	// hashes. The outcome holds for no other steps and no other plan.
 	Fix     []string `json:"fix,omitempty"`

@@ -47,12 +47,14 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 	switch {
 	case r.Unsettled != "":
 		alone = verdict{unsettled, r.Unsettled}
-	case !sameSteps(said.advised.steps(), r.Steps):
+	case !sameSteps(r.stepsToCompare(said.advised), r.Steps):
 		alone = verdict{otherPlan, "the advice is now: " + describe(said.advised.steps())}
 	case r.needlessHarm() != "":
 		alone = verdict{badAdvice, r.needlessHarm()}
 	case r.neededNoAdvice():
 		alone = verdict{falseAlarm, "a step changed another setting, but no pod loses anything without that step"}
+	case r.HeldBack != nil:
+		alone = r.judgeHeldBack(said.advised)
 	case fix != nil && fix.refused() && r.Steps == nil:
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():

@@ -57,6 +57,7 @@ const (
 	replicated  shape = "replicated" // two replicas
 	critical    shape = "critical"   // a DaemonSet for which the kubelet preempts other pods
 	pinned      shape = "pinned"     // it has exclusive CPUs under the static policy
+	withDevice  shape = "device"
 )
 
 const criticalClass = "system-node-critical"
@@ -190,10 +191,12 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	case pinned:
 		containers = append(containers, object{"name": "app", "resources": guaranteed(2)})
 		m.milliCPU += 2000
+	case withDevice:
+		containers = append(containers, usingDevice(m.container("app")))
 	case resized, deferred:
 		w.kind = "Pod"
 	}
-	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned}, s)
+	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, withDevice}, s)
 	if containers == nil || s == halfDone || (!alone && d.oneIn(2)) {
 		containers = append(containers, m.container("app"))
 	}

@@ -1,0 +1,94 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+)
+
+// devicesVariable is the environment variable in which the plugin tells a container its devices.
+const devicesVariable = "GPUS"
+
+// usingDevice gives a container one device.
+func usingDevice(container object) object {
+	container["resources"].(object)["limits"].(object)[deviceResource] = 1
+	return container
+}
+
+// devicesInUse returns the devices of each running container. It asks the container's processes, since the kubelet's
+// file may be wrong.
+func (v view) devicesInUse() map[string][]string {
+	devices := map[string][]string{}
+	for name, processes := range v.processes {
+		for _, pid := range processes {
+			environment, _ := os.ReadFile("/proc/" + pid + "/environ") // the process may have ended
+			for variable := range strings.SplitSeq(string(environment), "\x00") {
+				if list, found := strings.CutPrefix(variable, devicesVariable+"="); found {
+					devices[name] = strings.Split(list, ",")
+				}
+			}
+		}
+	}
+	return devices
+}
+
+// tryFreeDevices starts a new pod for each device that no container uses. It returns the harm to the pods whose devices
+// the kubelet has given out again.
+func (b *bench) tryFreeDevices() (shared []harm, err error) {
+	before, err := b.look(b.node)
+	inUse := before.devicesInUse()
+	if err != nil || len(inUse) == 0 {
+		return nil, err
+	}
+	var newPods []string
+	for i := range deviceCount - len(slices.Concat(slices.Collect(maps.Values(inUse))...)) {
+		name := fmt.Sprint(newcomer, "-", i)
+		newPods = append(newPods, name)
+		container := usingDevice(object{"name": "app", "resources": object{"limits": object{}}})
+		if err := b.send(b.node, manifest(name, b.node, object{"containers": []any{container}})); err != nil {
+			return nil, err
+		}
+	}
+	err = within(settleLimit, "the new pods with devices", func() error {
+		now, err := b.look(b.node)
+		if err != nil {
+			return err
+		}
+		devices := now.devicesInUse()
+		for _, name := range newPods {
+			if now.pods[name].live() && devices[name+"/app"] == nil {
+				return fmt.Errorf("%s has no device yet", name)
+			}
+		}
+		shared = sharedDevices(before, devices)
+		return nil
+	})
+	for _, name := range newPods {
+		err = errors.Join(err, b.deletePod(b.node, name))
+	}
+	return shared, err
+}
+
+// sharedDevices returns the harm to each pod of a view that has a device in common with another pod. devices are those of
+// all running containers.
+func sharedDevices(v view, devices map[string][]string) (shared []harm) {
+	found, containers := harms{}, slices.Sorted(maps.Keys(devices))
+	for _, name := range containers {
+		p, existed := v.pods[podOf(name)]
+		for _, other := range containers {
+			at := slices.IndexFunc(devices[name], func(device string) bool { return slices.Contains(devices[other], device) })
+			if existed && at >= 0 && podOf(other) != podOf(name) {
+				found.add(p, podMoved, "%s uses %s, which %s has got too", name, devices[name][at], other)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		shared = append(shared, found[name])
+	}
+	return shared
+}
