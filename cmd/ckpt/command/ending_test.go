@@ -22,10 +22,34 @@ var endingCommand = regexp.MustCompile(`(kubectl (delete|drain)|crictl (stop|rm)
 type ownedPod struct {
 	Metadata struct {
 		UID, Namespace, Name string
-		OwnerReferences      []struct{ Kind, Name string }
+		OwnerReferences      []struct{ APIVersion, Kind, Name string }
 	}
 	Spec struct{ RestartPolicy string }
 }
+
+func (p ownedPod) comesBack() bool {
+	owners := p.Metadata.OwnerReferences
+	if len(owners) == 0 || p.Spec.RestartPolicy != "Always" || !slices.Contains([]string{"", "v1", "apps/v1"}, owners[0].APIVersion) {
+		return false
+	}
+	return slices.Contains([]string{"ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController"}, owners[0].Kind)
+}
+
+// checkStepInWords checks that a step without a command leaves the decision to the operator, unless all its pods come back.
+func checkStepInWords(t *testing.T, a assess.Action, listed []ownedPod) {
+	t.Helper()
+	isAtStake := func(pod assess.Pod) bool {
+		return !pod.Static && !slices.ContainsFunc(listed, func(p ownedPod) bool { return p.Metadata.UID == pod.UID && p.comesBack() })
+	}
+	if a.IfRejected || (len(a.Pods) > 0 && !slices.ContainsFunc(a.Pods, isAtStake)) {
+		return
+	}
+	if !leavesDecision.MatchString(a.Text) {
+		t.Errorf("the step %q ends pods that may not come back, want it to say so", a.Text)
+	}
+}
+
+var leavesDecision = regexp.MustCompile(`decide whether to .*; .*(may not come back|nothing replaces|loses its work)`)
 
 func (p ownedPod) isOnlyTargetOf(command string) bool {
 	return command == "kubectl delete pod -n "+p.Metadata.Namespace+" "+p.Metadata.Name ||
@@ -54,6 +78,9 @@ func checkEndingCommands(t *testing.T, args []string, podsFile string) int {
 			if a.Kind == assess.Drain || a.Kind == assess.RestartPods {
 				typed = append(typed, endingCommand.FindString(a.Text))
 			}
+			if a.Kind == assess.RestartPods {
+				checkStepInWords(t, a, listed.Items)
+			}
 		}
 	}
 	endedByOwner := map[string]string{}
@@ -65,7 +92,7 @@ func checkEndingCommands(t *testing.T, args []string, podsFile string) int {
 			continue
 		}
 		i := slices.IndexFunc(listed.Items, func(p ownedPod) bool { return p.isOnlyTargetOf(command) })
-		if i < 0 || len(listed.Items[i].Metadata.OwnerReferences) == 0 || listed.Items[i].Spec.RestartPolicy != "Always" {
+		if i < 0 || !listed.Items[i].comesBack() {
 			t.Errorf("%q advises %q, want a command only for one pod that is known to come back", args, command)
 			continue
 		}
@@ -85,11 +112,15 @@ var workloads = map[string]struct{ owners, restartPolicy string }{
 	"replicas": {`{"kind":"StatefulSet","name":"db","controller":true}`, "Always"},
 	"jobs":     {`{"kind":"Job","name":"POD","controller":true}`, "Never"},
 	"bare":     {"", "Always"},
+	"custom":   {`{"apiVersion":"ray.io/v1","kind":"RayCluster","name":"POD","controller":true}`, "Always"},
+	"namesake": {`{"apiVersion":"example.com/v1","kind":"StatefulSet","name":"POD","controller":true}`, "Always"},
+	"rollout":  {`{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"web-POD","controller":true}`, "Always"},
 }
 
 // writeWorkload writes a list of the usual pods of a fake node, and returns its path.
 func writeWorkload(t *testing.T, workload string) string {
-	const pod = `{"kind":"Pod","metadata":{"namespace":"prod","name":"POD","uid":%q,"ownerReferences":[%s]},
+	const pod = `{"kind":"Pod","metadata":{"namespace":"prod","name":"POD","uid":%q,"ownerReferences":[%s],
+		"labels":{"pod-template-hash":"POD"}},
 		"spec":{"nodeName":"node-07","restartPolicy":%q,"containers":[{"name":"app"},{"name":"sidecar"}]}}`
 	var items []string
 	for uid, name := range newFakeNode(t).Pods {
@@ -155,6 +186,14 @@ func TestEndingCommandsAreOnlyForPodsThatComeBack(t *testing.T) {
 				t.Errorf("%s, %s: commands end %d pods, want any: %t", fault, workload, ended, want)
 			}
 		}
+	}
+}
+
+func TestDeletionSaysWhatItCosts(t *testing.T) {
+	dir := fakenode.Situation{Make: fakenode.AssignCPUsTwice}.Tree(t, runCkpt)
+	_, out, _ := runCkpt("verify", "--root", dir, "--pods", writeWorkload(t, "servers"))
+	if !strings.Contains(out, "disruption budget") || !strings.Contains(out, "emptyDir") {
+		t.Errorf("want a note on disruption budgets and emptyDir volumes:\n%s", out)
 	}
 }
 

@@ -1,6 +1,12 @@
 package finding
 
-const repin = "find the program that changes cgroups; recreating the pod restores its cpuset"
+// MayNotReturn says what is at stake wherever advice ends a running pod of which too little is known.
+const MayNotReturn = "a pod may not come back if it has no controller, a custom controller, or restartPolicy: Never"
+
+const (
+	repin    = "find the program that changes cgroups; recreating the pod restores its cpuset, but " + MayNotReturn
+	recreate = "decide whether to recreate the pod"
+)
 
 // How a running container differs from the state files. The first argument names it.
 var (
@@ -8,15 +14,16 @@ var (
 	Intruder  = Row{"exclusive-cpus-shared", Warning, "%s runs on CPUs %s, but %s exclusive to %s",
 		"if it is a debug container, stop it, because the kubelet never moves debug containers; otherwise, " + repin}
 	OtherNUMANodes = Row{"numa-mismatch", Warning, "%s can use memory of %s, but is assigned %s",
-		"recreate the pod; if that does not help, the runtime or another program overrides cpuset.mems"}
+		recreate + "; " + MayNotReturn + ". If a new pod has the same fault, the runtime or another program overrides cpuset.mems"}
 	NoAssignment = Row{"assignment-missing", Warning, "%s is Guaranteed and requests %s, but has no entry in %s",
-		"a missing entry can be normal if the pod has pod-level resources (spec.resources); otherwise recreate the pod to get the assignment"}
-	OtherSize    = Row{"assignment-size-mismatch", Warning, "%s requests %s, but is assigned %s", "recreate the pod"}
+		"a missing entry can be normal if the pod has pod-level resources (spec.resources); otherwise " +
+			recreate + " to get the assignment; " + MayNotReturn}
+	OtherSize    = Row{"assignment-size-mismatch", Warning, "%s requests %s, but is assigned %s", recreate + "; " + MayNotReturn}
 	NoDeviceFile = Row{"device-file-missing", Warning, "%s is assigned %s, which does not exist",
-		"recreate the pod, so that the device plugin is asked again"}
+		recreate + ", so that the device plugin is asked again; " + MayNotReturn}
 )
 
-const prepareAgain = "recreate the pods of the claim, so that the driver prepares it again"
+const prepareAgain = "decide whether to recreate the pods of the claim, so that the driver prepares it again; " + MayNotReturn
 
 // How a resource claim differs from what its driver has. The first two arguments name a pod and the claim.
 var (

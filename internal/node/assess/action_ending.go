@@ -3,6 +3,8 @@ package assess
 import (
 	"slices"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -35,7 +37,7 @@ func (ev evictor) stakeOf(uid string, ending []startup.Holder) stake {
 		return losesWork
 	case pod.Controller() == inventory.NoController:
 		return hasNoController
-	case pod.Spec.ControllerID == "": // older archives record neither this ID nor the restart policy
+	case !pod.IsReplacedByController():
 		return mayNotReturn
 	case slices.ContainsFunc(ending, isOtherReplica): // pasted commands would not wait for a replacement
 		return hasOtherReplica
@@ -43,9 +45,21 @@ func (ev evictor) stakeOf(uid string, ending []startup.Holder) stake {
 	return nothingAtStake
 }
 
+// sharedStake returns what is at stake for a step that ends any of the pods. If that differs between them, the result is
+// mayNotReturn, whose words cover all cases.
+func (ev evictor) sharedStake(pods []startup.Holder) stake {
+	stakes := sorted.Unique(collections.MapSlice(pods, func(h startup.Holder) stake { return ev.stakeOf(h.Pod, pods) }))
+	if len(stakes) == 1 {
+		return stakes[0]
+	}
+	return mayNotReturn
+}
+
 // instruction tells the operator what is at stake. task is what the pods need, such as "recreate prod/db-0".
 func (s stake) instruction(task string) string {
 	switch s {
+	case nothingAtStake:
+		return task
 	case hasOtherReplica:
 		return task + " one at a time, and wait until each replica is Ready again"
 	case hasNoController:
@@ -53,7 +67,7 @@ func (s stake) instruction(task string) string {
 	case losesWork:
 		return "decide whether to " + task + "; a pod that runs to completion loses its work, so let it finish if you can"
 	}
-	return "decide whether to " + task + ", one pod at a time; a pod without a controller or with restartPolicy: Never may not come back"
+	return "decide whether to " + task + ", one pod at a time; " + finding.MayNotReturn
 }
 
 // endPods returns a command for each pod that is known to come back, and instructions in words for the others. verb says
@@ -83,7 +97,9 @@ func (ev evictor) endPods(pods []startup.Holder, verb string, command func(uid s
 func (ev evictor) deletePods(pods []startup.Holder) []Action {
 	return ev.endPods(pods, "recreate", func(uid string) Action {
 		pod := ev.Node.Pods[uid]
-		return commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)
+		a := commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)
+		a.note = "deleting a pod ignores its disruption budget, and discards the data in its emptyDir volumes"
+		return a
 	})
 }
 

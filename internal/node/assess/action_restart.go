@@ -77,7 +77,8 @@ func (ev evictor) recreateIfUnpinned(pods []startup.Holder) []Action {
 	if len(pods) == 0 {
 		return nil
 	}
-	text := "if ckpt verify then warns that a container of " + namedPods(ev.Node, pods) + " has no entry, recreate its pod"
+	text := "if ckpt verify then warns that a container of " + namedPods(ev.Node, pods) + " has no entry, " +
+		ev.sharedStake(pods).instruction("recreate the affected pods")
 	return []Action{{Kind: RestartPods, Text: text, Pods: ev.podsOf(pods)}}
 }
 

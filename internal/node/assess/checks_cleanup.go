@@ -1,6 +1,8 @@
 package assess
 
 import (
+	"slices"
+
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -47,7 +49,7 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 		return []Action{ch.recreateDeviceUsers()}
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
-		return []Action{{Kind: RestartPods, Text: "recreate the pods that have " + assignments}}
+		return []Action{{Kind: RestartPods, Text: mayNotReturn.instruction("recreate the pods that have " + assignments)}}
 	}
 	return ch.evict.recreateEach(pods)
 }
@@ -56,8 +58,8 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 // because an extended resource need not be a device.
 func (ch checker) recreateDeviceUsers() Action {
 	in := ch.startInput()
-	requesting, _ := in.PodsRequestingDevices()
-	text := "recreate the pods that have devices"
+	requesting, unknown := in.PodsRequestingDevices()
+	text := ch.evict.sharedStake(slices.Concat(requesting, unknown)).instruction("recreate the pods that have devices")
 	if len(requesting) > 0 {
 		text += "; " + namedPods(ch.Node, requesting) + words.Plural(len(requesting), " requests", " request") + " extended resources"
 	}

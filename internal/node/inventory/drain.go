@@ -1,9 +1,12 @@
 package inventory
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"regexp"
+	"slices"
+	"strings"
 )
 
 // NoController is the Controller of a pod that has none.
@@ -38,7 +41,16 @@ func (p *Pod) Controller() string {
 	return p.Spec.Controller
 }
 
-// IsReplicaOf reports whether p and other are two pods that are known to have the same controller.
+// replacingControllers are the kinds of controllers that replace a pod as if nothing had happened. Others may give the pod
+// up, as Agones does, or fail a whole job, as KubeRay does.
+var replacingControllers = []string{"ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController"}
+
+// IsReplacedByController reports whether the pod's controller is known to create another pod in its place.
+func (p *Pod) IsReplacedByController() bool {
+	return slices.Contains(replacingControllers, p.Controller()) && p.Spec.ControllerID != ""
+}
+
+// IsReplicaOf reports whether p and other are two pods that are known to belong to the same workload.
 func (p *Pod) IsReplicaOf(other *Pod) bool {
 	kind := p.Controller()
 	if p.UID == other.UID || kind == "" || kind == NoController || kind != other.Controller() {
@@ -79,13 +91,21 @@ func (inv *Inventory) MayRun(uid string) bool {
 	return p.MayExist()
 }
 
-// controller returns the kind and the ID of the pod's controller, or NoController.
+// controller returns the kind of the pod's controller, or NoController, and the value for [Spec.ControllerID].
 func (m Metadata) controller() (kind, id string) {
 	for _, owner := range m.OwnerReferences {
-		if owner.Controller {
-			hash := sha256.Sum256([]byte(owner.Name))
-			return owner.Kind, hex.EncodeToString(hash[:8])
+		if !owner.Controller {
+			continue
 		}
+		if isCustom := strings.Contains(owner.APIVersion, "."); isCustom { // it may have the kind of a built-in controller
+			return owner.Kind, ""
+		}
+		workload := owner.Name
+		if owner.Kind == "ReplicaSet" { // a Deployment has one for each version of its template, named NAME-HASH
+			workload = strings.TrimSuffix(workload, "-"+cmp.Or(m.Labels.TemplateHash, m.Labels.RolloutHash))
+		}
+		hash := sha256.Sum256([]byte(workload))
+		return owner.Kind, hex.EncodeToString(hash[:8])
 	}
 	return NoController, ""
 }

@@ -46,8 +46,12 @@ type Metadata struct {
 	Namespace, Name, UID                 string
 	CreationTimestamp, DeletionTimestamp time.Time
 	OwnerReferences                      []struct {
-		Kind, Name string
-		Controller bool
+		APIVersion, Kind, Name string
+		Controller             bool
+	}
+	Labels struct {
+		TemplateHash string `json:"pod-template-hash"`
+		RolloutHash  string `json:"rollouts-pod-template-hash"` // Argo's Rollout uses ReplicaSets as a Deployment does
 	}
 	Annotations struct {
 		// Hash is the UID of the static pod that a mirror pod stands for.

@@ -24,10 +24,11 @@ type Spec struct {
 	Manifest ManifestState
 	// Controller is the kind of the object that manages the pod, such as "DaemonSet"; "": unknown.
 	Controller string
-	// ControllerID is a hash of that object's name. The name itself is unchecked text, which must not reach an archive.
+	// ControllerID is a hash of the workload's name. The name itself is unchecked text, which must not reach an archive.
+	// The ID is empty for a custom controller, and in older archives.
 	ControllerID string
-	// RunsToCompletion is set if the pod or an app container has another restartPolicy than Always. It is not known if
-	// a controller has no ID, as in older archives.
+	// RunsToCompletion is set if the pod or an app container has another restartPolicy than Always. Older archives do not
+	// record that.
 	RunsToCompletion bool
 	// Created is the pod's creationTimestamp, or zero if unknown. The kubelet admits the API server's pods in this order.
 	Created time.Time

@@ -226,11 +226,11 @@ func (b *builder) describeInconsistent() {
 	// ckpt fix cannot tell which of two entries is right, or what a device plugin has answered. So the user must recreate pods.
 	switch {
 	case hasCode(*fault, finding.DeviceHeldTwice):
-		b.adviseManual("recreate one of the two pods")
+		b.adviseManual("decide whether to recreate one of the two pods; " + finding.MayNotReturn)
 	case hasCode(*fault, finding.AllocResp):
-		b.adviseManual("recreate the pod, so that the kubelet asks the device plugin again")
+		b.adviseManual("decide whether to recreate the pod, so that the kubelet asks the device plugin again; " + finding.MayNotReturn)
 	case hasCode(*fault, finding.ClaimTwice):
-		b.adviseManual("recreate the pods that use the claim")
+		b.adviseManual("decide whether to recreate the pods that use the claim; " + finding.MayNotReturn)
 	default:
 		b.adviseFix(toRepair, b.Release)
 	}
