@@ -16,7 +16,7 @@ import (
 )
 
 // endingCommand matches a command that can end a pod, up to the end of its clause.
-var endingCommand = regexp.MustCompile(`(kubectl (delete|drain)|crictl (stop|rm)p?) [^;"\n]*`)
+var endingCommand = regexp.MustCompile(`(kubectl (delete|drain)|crictl( --\S+ \S+)* (stop|rm)p?) [^;"\n]*`)
 
 // ownedPod is the part of a listed pod that shows whether it comes back.
 type ownedPod struct {
@@ -51,9 +51,12 @@ func checkStepInWords(t *testing.T, a assess.Action, listed []ownedPod) {
 
 var leavesDecision = regexp.MustCompile(`decide whether to .*; .*(may not come back|nothing replaces|loses its work)`)
 
+var runtimeEndpoint = regexp.MustCompile(` --runtime-endpoint \S+`)
+
 func (p ownedPod) isOnlyTargetOf(command string) bool {
+	command = runtimeEndpoint.ReplaceAllString(command, "")
 	return command == "kubectl delete pod -n "+p.Metadata.Namespace+" "+p.Metadata.Name ||
-		command == "crictl stopp $(sudo crictl pods -q --label io.kubernetes.pod.uid="+p.Metadata.UID+")"
+		command == "crictl --timeout 2m stopp $(sudo crictl pods -q --label io.kubernetes.pod.uid="+p.Metadata.UID+")"
 }
 
 // checkEndingCommands checks the rule of docs/safety.md on the text and the JSON of an answer. podsFile is the value of

@@ -2,9 +2,11 @@ package assess
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -106,9 +108,28 @@ func (ev evictor) deletePods(pods []startup.Holder) []Action {
 // stopSandboxes returns the actions that make the kubelet replace the sandboxes of running pods.
 func (ev evictor) stopSandboxes(pods []startup.Holder) []Action {
 	return ev.endPods(pods, "stop the sandbox of", func(uid string) Action {
-		command := "sudo crictl stopp $(sudo crictl pods -q --label " + termtext.ShellWord("io.kubernetes.pod.uid="+uid) + ")"
-		return Action{Kind: RestartPods, Text: "stop the sandbox of " + podName(ev.Node, uid) + " " + onNode + command}
+		task := "stop the sandbox of " + podName(ev.Node, uid)
+		if !hasShell(ev.Node) {
+			return Action{Kind: RestartPods, Text: task + " in the container runtime"}
+		}
+		crictl := crictlCommand(ev.Node)
+		sandboxes := "$(" + crictl + " pods -q --label " + termtext.ShellWord("io.kubernetes.pod.uid="+uid) + ")"
+		// The default of two seconds can end the call after the containers are killed, but before the sandbox has stopped.
+		return Action{Kind: RestartPods, Text: task + " " + onNode + crictl + " --timeout 2m stopp " + sandboxes}
 	})
+}
+
+// crictlCommand returns the start of a crictl command that reaches the kubelet's container runtime.
+func crictlCommand(n *node.Snapshot) string {
+	program := "crictl"
+	if n.Distribution == "RKE2" && n.GatedDropIns != nil { // RKE2 has crictl in its data directory, and not in PATH
+		dataDir, _, _ := strings.Cut(n.GatedDropIns.Dir, "/agent/etc/")
+		program = termtext.ShellWord(dataDir + "/bin/crictl")
+	}
+	if n.RuntimeSocket == "" {
+		return "sudo " + program
+	}
+	return "sudo " + program + " --runtime-endpoint " + termtext.ShellWord("unix://"+n.RuntimeSocket)
 }
 
 // drainAction returns the command that drains a node. It never has --force, so the safeguards of Kubernetes apply.
