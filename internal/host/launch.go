@@ -103,12 +103,13 @@ func (opts Options) fillsLaunchGap(g gap.Gap, origin node.Origin) bool {
 // /etc/hostname.
 func (r *reader) findLaunch() launch.Result {
 	host := newLaunchHost(r.files, r.opts)
-	found := launch.Find(host)
+	var hostname string
+	if r.opts.Root == "" && r.opts.Archive == nil {
+		hostname, _ = os.Hostname()
+	}
+	found := launch.Find(host, hostname)
 	if file := config.NewLine(found.Args.Strings()).Kubeconfig; path.IsAbs(file) && host.Exists(file) {
 		found.Kubeconfig = file
-	}
-	if r.opts.Root == "" && r.opts.Archive == nil {
-		found.Hostname, _ = os.Hostname()
 	}
 	return r.maskLaunch(found)
 }

@@ -357,3 +357,19 @@ func TestUnusedArgsOfK3s(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeIDOfK3s(t *testing.T) {
+	const id = "0a1b2c3d\n"
+	for _, test := range []struct{ flags, settings, id, want string }{
+		{"", "", id, "node-1"},
+		{"", "with-node-id: true", id, "node-1-0a1b2c3d"},
+		{"--with-node-id --node-name edge", "", id, "edge-0a1b2c3d"},
+		{"--with-node-id=false", "with-node-id: true", id, "node-1"},
+		{"--with-node-id --node-name edge", "", leftOut, ""},
+	} {
+		files := layer{"etc/rancher/k3s/config.yaml": test.settings, "etc/rancher/node/id": test.id}
+		if got := readLayers(t, service("k3s", "ExecStart=/opt/k3s agent "+test.flags), k3sFiles, files).Name; got != test.want {
+			t.Errorf("%+v: the node is called %q", test, got)
+		}
+	}
+}

@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
+	"github.com/kubeckpt/ckpt/internal/node/secret"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -17,6 +19,8 @@ import (
 func (r *reader) readSpecs() {
 	evidence := r.podEvidence()
 	r.snap.Specs.ByUID = map[string]*inventory.Spec{}
+	r.selectListedPods(evidence)
+	r.useListedNodeName() // the names of static pods end with it
 	r.addStaticSpecs(evidence)
 	r.addListedSpecs(evidence)
 }
@@ -42,18 +46,37 @@ func (r *reader) addStaticSpecs(evidence inventory.Evidence) {
 	r.nameStaticPods(usableSpecs(static.Specs), evidence)
 }
 
-// addListedSpecs adds this node's pods from the output of kubectl get pods to Snapshot.Specs and Snapshot.Pods. That output is
-// the file Options.Pods if the user has given one, and otherwise what ckpt collect has stored, if anything. evidence says
+// selectListedPods takes this node's pods from the file Options.Pods, if the user has given one. evidence says which pods the
+// node has now.
+func (r *reader) selectListedPods(evidence inventory.Evidence) {
+	if r.podList == nil {
+		return
+	}
+	r.facts.ListedPods = []inventory.Spec{} // not nil, which would mean that no list was given
+	for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
+		r.facts.ListedPods = append(r.facts.ListedPods, *spec)
+	}
+	// specsDropped is set if the specs took too much memory, so that only the names of the pods were kept.
+	r.snap.Specs.NamesOnly = r.podList.specsDropped
+}
+
+// useListedNodeName gives the node the name that its listed pods agree on. kubectl knows the node by that name, which need
+// not be its host name.
+func (r *reader) useListedNodeName() {
+	var names []string
+	for _, spec := range r.facts.ListedPods {
+		if spec.Node != "" {
+			names = collections.AppendUnique(names, spec.Node)
+		}
+	}
+	if len(names) == 1 && secret.IsHostName(names[0]) {
+		r.snap.Name = names[0]
+	}
+}
+
+// addListedSpecs adds this node's pods from the output of kubectl get pods to Snapshot.Specs and Snapshot.Pods. evidence says
 // which pods the node has now.
 func (r *reader) addListedSpecs(evidence inventory.Evidence) {
-	if r.podList != nil {
-		r.facts.ListedPods = []inventory.Spec{} // not nil, which would mean that no list was given
-		for _, spec := range r.podList.specsOfNode(r.snap.Name, evidence.Known) {
-			r.facts.ListedPods = append(r.facts.ListedPods, *spec)
-		}
-		// specsDropped is set if the specs took too much memory, so that only the names of the pods were kept.
-		r.snap.Specs.NamesOnly = r.podList.specsDropped
-	}
 	// For the output of ckpt collect, r.facts starts out with the stored list, if there is one.
 	if r.facts.ListedPods == nil {
 		return

@@ -118,3 +118,13 @@ func TestListShowsLostClaims(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsUseTheListedNodeName(t *testing.T) {
+	n := fakenode.New(t, runCkpt)
+	n.StartContainers()
+	n.Name = "localhost.localdomain"
+	_, out := verifyWithList(t, n, podAdditions{}, "--set", "cpuManagerPolicy=none")
+	if !strings.Contains(out, "kubectl drain node-07 ") || strings.Contains(out, n.Name) {
+		t.Errorf("want only the node's name from the list:\n%s", out)
+	}
+}

@@ -83,9 +83,11 @@ type launch struct {
 // Find works out how the node launches its kubelet: the binary, its version and its arguments at the next start. The best
 // evidence is a service that starts the kubelet, and the next best is a running kubelet process. If the node has neither,
 // Find presumes that kubeadm has set it up. What cannot be worked out is listed in the result's Gaps.
-func Find(h Host) Result {
+//
+// hostname is the kernel's name for the node. If it is "", Find reads the name from the node's files.
+func Find(h Host, hostname string) Result {
 	base := launch{host: h, partialCopy: !h.Exists("/proc/self")}
-	base.Hostname = readHostname(h)
+	base.Hostname = cmp.Or(hostname, readHostname(h))
 	running := findKubeletProcesses(h)
 	l, kubeletProcess := base.chooseService(running)
 	l.applyDistribution()

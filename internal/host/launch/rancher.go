@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -92,6 +93,18 @@ func (o rancherOptions) last(name string, shortFlags ...string) string {
 	return lastWord(o.values(name, shortFlags...)).Text
 }
 
+// isOn reports whether a boolean setting of k3s or RKE2 is true. Its flag needs no value.
+func (o rancherOptions) isOn(name string) bool {
+	value := lastWord(o.fromFiles[name]).Text
+	for _, arg := range o.command.argv {
+		if key, given := splitRancherItem(arg); key == name {
+			value = given
+		}
+	}
+	on, _ := strconv.ParseBool(value)
+	return on
+}
+
 // readRancherOptions finds and reads the configuration files of the k3s or RKE2 command c. The main file must exist if a variable
 // or a flag names it. The default one is optional.
 func (l *launch) readRancherOptions(c command) rancherOptions {
@@ -126,8 +139,11 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 	program := options.command.baseName()
 	endpoint := cmp.Or(options.last("container-runtime-endpoint"), "/run/k3s/containerd/containerd.sock")
 	builtIn := []word{{Text: "--container-runtime-endpoint=" + endpoint}}
-	if hostname := cmp.Or(options.last("node-name"), l.rancherVariable(options.command, "NODE_NAME")); hostname != "" {
-		builtIn = append(builtIn, word{Text: "--hostname-override=" + hostname})
+	nodeName := cmp.Or(options.last("node-name"), l.rancherVariable(options.command, "NODE_NAME"))
+	if options.isOn(withNodeID) {
+		l.Hostname = l.nameWithNodeID(cmp.Or(nodeName, l.Hostname))
+	} else if nodeName != "" {
+		builtIn = append(builtIn, word{Text: "--hostname-override=" + nodeName})
 	}
 	userItems := options.values("kubelet-arg")
 	// Record from which release on the kubelet gets the drop-ins. This is set even if the installed release is older.
@@ -153,6 +169,19 @@ func (l *launch) setRancherArgs(options rancherOptions, dropInDir string) {
 		userItems = divertConfigItems(l, userItems, dropInDir)
 	}
 	l.setArgs(mergeRancherArgs(builtIn, userItems))
+}
+
+// withNodeID is the setting with which k3s and RKE2 append a random ID to the node's name.
+const withNodeID = "with-node-id"
+
+// nameWithNodeID returns name with the node's ID appended, or "" if either is unknown.
+func (l *launch) nameWithNodeID(name string) string {
+	blob, _ := l.host.Read("/etc/rancher/node/id")
+	id := strings.TrimSpace(string(blob))
+	if name == "" || id == "" {
+		return ""
+	}
+	return name + "-" + id
 }
 
 // checkBareArgs adds a gap if an item in the kubelet-arg list of k3s or RKE2 has no "=", unless it is the last item. Some
@@ -259,6 +288,9 @@ func (l *launch) mergeRancherFile(settings map[string][]word, file, text string)
 		l.addGap(file, fmt.Errorf("%s is not a YAML mapping", file))
 	}
 	l.noteUnusedArgs(file, fields, settings[rancherFlagList])
+	if raw := fields[withNodeID]; raw != nil {
+		settings[withNodeID] = []word{{Text: strings.Trim(string(raw), `"`), File: file}}
+	}
 	for _, key := range []string{rancherFlagList, "data-dir", "node-name", "container-runtime-endpoint"} {
 		replacing, appended := fields[key], fields[key+"+"]
 		if replacing != nil {
