@@ -17,7 +17,7 @@ import (
 type podAdditions struct{ metadata, spec, status, state string }
 
 // verifyWithList verifies the node and its archive with a list of its pods. The youngest is lab/youngest, and gets the
-// additions. The others are lab/old-1 and so on. If a pod has resourceClaims, its containers use the claim "gpu".
+// additions. The others are lab/old-1 and so on. If a pod has the claim "gpu", its containers use it.
 func verifyWithList(t *testing.T, n *fakenode.Node, youngest podAdditions, args ...string) (code int, out string) {
 	t.Helper()
 	allocated := kubelet.Judge(n.AllocatedState(), kubelet.Options{FileName: fakenode.AllocatedFile}).Content.(*kubelet.AllocatedState)
@@ -28,7 +28,7 @@ func verifyWithList(t *testing.T, n *fakenode.Node, youngest podAdditions, args 
 			name, year, more = "youngest", 2025, youngest
 		}
 		claims := ""
-		if strings.Contains(more.spec, "resourceClaims") {
+		if strings.Contains(more.spec, `"name":"gpu"`) {
 			claims = `{"name":"gpu"}`
 		}
 		var containers, statuses []string
@@ -76,6 +76,7 @@ func TestListShowsLostClaims(t *testing.T) {
 	const (
 		named    = `"resourceClaims":[{"name":"gpu","resourceClaimName":"accel"}],`
 		template = `"resourceClaims":[{"name":"gpu","resourceClaimTemplateName":"t"}],`
+		network  = `"resourceClaims":[{"name":"nic","resourceClaimName":"accel"}],`
 		made     = `"resourceClaimStatuses":[{"name":"gpu","resourceClaimName":"accel"}],`
 		extended = `"extendedResourceClaimStatus":{"resourceClaimName":"for-gpu"},`
 	)
@@ -88,15 +89,18 @@ func TestListShowsLostClaims(t *testing.T) {
 		pod  podAdditions
 		want int
 	}{
-		"extended, no file":   {nil, podAdditions{status: extended}, exitBad},
-		"extended, forgotten": {empty, podAdditions{status: extended}, exitBad},
-		"named, forgotten":    {empty, podAdditions{spec: named}, exitBad},
-		"template, forgotten": {empty, podAdditions{spec: template, status: made}, exitBad},
-		"one of two":          {oneClaim, podAdditions{spec: named, status: extended}, exitBad},
-		"recorded":            {oneClaim, podAdditions{spec: named}, exitGood},
-		"not needed":          {empty, podAdditions{spec: template, status: `"resourceClaimStatuses":[{"name":"gpu"}],`}, exitGood},
-		"starting":            {empty, podAdditions{spec: named, state: "waiting"}, exitGood},
-		"ending":              {empty, podAdditions{spec: named, metadata: `"deletionTimestamp":"2026-01-01T00:00:00Z",`}, exitGood},
+		"extended, no file":          {nil, podAdditions{status: extended}, exitBad},
+		"extended, forgotten":        {empty, podAdditions{status: extended}, exitBad},
+		"named, forgotten":           {empty, podAdditions{spec: named}, exitBad},
+		"template, forgotten":        {empty, podAdditions{spec: template, status: made}, exitBad},
+		"of no container, no file":   {nil, podAdditions{spec: network}, exitBad},
+		"of no container, forgotten": {empty, podAdditions{spec: network}, exitBad},
+		"of no container, recorded":  {oneClaim, podAdditions{spec: network}, exitGood},
+		"one of two":                 {oneClaim, podAdditions{spec: named, status: extended}, exitBad},
+		"recorded":                   {oneClaim, podAdditions{spec: named}, exitGood},
+		"not needed":                 {empty, podAdditions{spec: template, status: `"resourceClaimStatuses":[{"name":"gpu"}],`}, exitGood},
+		"starting":                   {empty, podAdditions{spec: named, state: "waiting"}, exitGood},
+		"ending":                     {empty, podAdditions{spec: named, metadata: `"deletionTimestamp":"2026-01-01T00:00:00Z",`}, exitGood},
 	} {
 		n := fakenode.New(t, runCkpt)
 		n.StartContainers()

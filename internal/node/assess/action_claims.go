@@ -34,7 +34,7 @@ func (ev evictor) prepareClaimsAgain(pods []startup.Holder) []Action {
 	return actions
 }
 
-// podsWithUnlistedClaims returns the pods whose containers are known to use more claims than dra_manager_state lists for them.
+// podsWithUnlistedClaims returns the pods that are known to have more claims than dra_manager_state lists for them.
 func (ev evictor) podsWithUnlistedClaims() (pods []startup.Holder) {
 	listed := map[string]int{}
 	if st := ev.Node.ClaimState(); st != nil {

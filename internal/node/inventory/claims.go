@@ -6,8 +6,8 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 )
 
-// podClaim links the name by which containers refer to a claim with the name of its ResourceClaim.
-type podClaim struct{ Name, ResourceClaimName string }
+// podClaim is a claim in a pod's spec or status.
+type podClaim struct{ ResourceClaimName string }
 
 // extendedClaim is the claim with which the scheduler has met a pod's requests for extended resources.
 type extendedClaim struct {
@@ -17,7 +17,7 @@ type extendedClaim struct {
 	}
 }
 
-// addClaims records in spec how many claims the containers use, and which of their extended resources come from one.
+// addClaims records in spec how many claims the pod has, and which of its extended resources come from one.
 func (o *podObject) addClaims(spec *Spec) {
 	spec.Claims = o.countNamedClaims()
 	extended := o.Status.ExtendedResourceClaimStatus
@@ -34,26 +34,21 @@ func (o *podObject) addClaims(spec *Spec) {
 	}
 }
 
-// countNamedClaims counts the ResourceClaims that the containers refer to. A claim from a template has its name in the
-// pod's status, unless it was not needed.
+// countNamedClaims counts the ResourceClaims in the pod's spec. The kubelet prepares them all, even one that no container
+// refers to, as is usual for a network device. A claim from a template has its name in the pod's status, unless it was not
+// needed.
 func (o *podObject) countNamedClaims() int {
-	objects := map[string]string{}
+	objects := map[string]bool{}
 	for _, claim := range slices.Concat(o.Spec.ResourceClaims, o.Status.ResourceClaimStatuses) {
-		objects[claim.Name] = claim.ResourceClaimName
-	}
-	used := map[string]bool{}
-	for _, c := range slices.Concat(o.Spec.InitContainers, o.Spec.Containers) {
-		for _, claim := range c.Resources.Claims {
-			if name := objects[claim.Name]; name != "" {
-				used[name] = true
-			}
+		if claim.ResourceClaimName != "" {
+			objects[claim.ResourceClaimName] = true
 		}
 	}
-	return len(used)
+	return len(objects)
 }
 
-// ClaimCount returns how many DRA claims the pod's containers use. Without a list of pods it is an estimate from the
-// state files, which do not show the claim for an extended resource.
+// ClaimCount returns how many DRA claims the pod has. Without a list of pods it is an estimate from the state files,
+// which show only the claims that a container names.
 func (p *Pod) ClaimCount() int {
 	if p.Spec != nil && p.Spec.Claims > 0 {
 		return p.Spec.Claims

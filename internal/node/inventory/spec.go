@@ -41,7 +41,7 @@ type Spec struct {
 	Overhead  kubelet.ResourceList
 	// Critical is set if the pod's priority lets it preempt others. Static pods do that without it.
 	Critical bool
-	// Claims is the number of DRA claims that the containers use. It is known only for a pod from the API server.
+	// Claims is the number of the pod's DRA claims. It is known only for a pod from the API server.
 	Claims int
 }
 
