@@ -14,7 +14,10 @@ import (
 )
 
 // podAdditions are JSON members for a pod in a list. Each text ends with a comma, apart from state.
-type podAdditions struct{ metadata, spec, status, state string }
+type podAdditions struct {
+	metadata, spec, status, state string
+	specOfOthers                  string // for all older pods
+}
 
 // verifyWithList verifies the node and its archive with a list of its pods. The youngest is lab/youngest, and gets the
 // additions. The others are lab/old-1 and so on. If a pod has the claim "gpu", its containers use it.
@@ -23,7 +26,7 @@ func verifyWithList(t *testing.T, n *fakenode.Node, youngest podAdditions, args 
 	allocated := kubelet.Judge(n.AllocatedState(), kubelet.Options{FileName: fakenode.AllocatedFile}).Content.(*kubelet.AllocatedState)
 	var items []string
 	for uid, pod := range sorted.All(allocated.ByPod()) {
-		name, year, more := fmt.Sprint("old-", len(items)), 2020+len(items), podAdditions{}
+		name, year, more := fmt.Sprint("old-", len(items)), 2020+len(items), podAdditions{spec: youngest.specOfOthers}
 		if uid == fakenode.DPDKPod {
 			name, year, more = "youngest", 2025, youngest
 		}
@@ -69,6 +72,17 @@ func TestCriticalPodPreemptsOlderPods(t *testing.T) {
 		if code != exitBad || strings.Contains(firstLine, "lab/youngest") == preempts || strings.Contains(firstLine, "lab/old") != preempts {
 			t.Errorf("priority %s: exit code %d, want 1 and preemption %t:\n%s", priority, code, preempts, out)
 		}
+	}
+}
+
+func TestNodeCriticalPodPreemptsClusterCriticalPods(t *testing.T) {
+	n := fakenode.New(t, runCkpt)
+	n.StartContainers()
+	pods := podAdditions{spec: `"priority":2000001000,`, specOfOthers: `"priority":2000000000,`}
+	code, out := verifyWithList(t, n, pods, "--set", "maxPods=2")
+	firstLine, _, _ := strings.Cut(out, "\n")
+	if code != exitBad || strings.Contains(firstLine, "lab/youngest") || !strings.Contains(firstLine, "lab/old") {
+		t.Errorf("exit code %d, want 1, and only the older pods as victims:\n%s", code, out)
 	}
 }
 

@@ -28,6 +28,7 @@ type storedSpec struct {
 	Resources        *storedResources        `json:"resources,omitzero"`
 	Overhead         kubelet.ResourceList    `json:"overhead,omitzero"`
 	Critical         bool                    `json:"critical,omitzero"`
+	NodeCritical     bool                    `json:"nodeCritical,omitzero"`
 	Claims           int                     `json:"claims,omitzero"`
 }
 
@@ -97,6 +98,7 @@ func storeSpec(v inventory.Spec) storedSpec {
 		Resources:        convertPointer(v.Resources, storeResources),
 		Overhead:         v.Overhead,
 		Critical:         v.Critical,
+		NodeCritical:     v.NodeCritical,
 		Claims:           v.Claims,
 	}
 }
@@ -120,6 +122,7 @@ func loadSpec(s storedSpec) inventory.Spec {
 		Resources:        convertPointer(s.Resources, loadResources),
 		Overhead:         s.Overhead,
 		Critical:         s.Critical,
+		NodeCritical:     s.NodeCritical,
 		Claims:           s.Claims,
 	}
 }

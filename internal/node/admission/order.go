@@ -47,19 +47,29 @@ func (k *Kubelet) batchesByAge(pods []*podResult) (batches [][]*podResult) {
 	return batches
 }
 
-// preemptionBatches replaces admissionBatches if a critical pod does not fit at its turn. The kubelet then chooses its
-// victims by QoS class and size, so the age of an ordinary pod does not protect it.
-func preemptionBatches(results []*podResult) [][]*podResult {
-	var static, critical, ordinary []*podResult
-	for _, p := range results {
-		switch {
-		case p.IsStatic():
-			static = append(static, p)
-		case p.isCritical():
-			critical = append(critical, p)
-		default:
-			ordinary = append(ordinary, p)
+// preemptionBatches replaces batches, the order of admission, if a critical pod does not fit at the turn firstPreemption. The
+// kubelet then chooses its victims by QoS class and size, so neither its age nor its priority protects a pod that can be
+// preempted at all.
+func preemptionBatches(batches [][]*podResult, firstPreemption int) [][]*podResult {
+	// On the full node, each node-critical pod may preempt the cluster-critical pods that were admitted before it.
+	lastNodeCritical := -1
+	for turn := firstPreemption; turn < len(batches); turn++ {
+		if slices.ContainsFunc(batches[turn], (*podResult).isNodeCritical) {
+			lastNodeCritical = turn
 		}
 	}
-	return [][]*podResult{static, critical, ordinary}
+	var static, protected, possibleVictims []*podResult
+	for turn, batch := range batches {
+		for _, p := range batch {
+			switch {
+			case p.IsStatic():
+				static = append(static, p)
+			case p.isNodeCritical(), p.isCritical() && turn > lastNodeCritical:
+				protected = append(protected, p)
+			default:
+				possibleVictims = append(possibleVictims, p)
+			}
+		}
+	}
+	return [][]*podResult{static, protected, possibleVictims}
 }

@@ -285,17 +285,21 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	if check.overcommitted == nil {
 		return
 	}
-	lacking := check.admit(k.admissionBatches(admitted))
-	preempts := slices.ContainsFunc(admitted, func(p *podResult) bool { return p.isCritical() && lacking[p] != "" })
+	batches := k.admissionBatches(admitted)
+	lacking := check.admit(batches)
+	firstPreemption := slices.IndexFunc(batches, func(batch []*podResult) bool {
+		return slices.ContainsFunc(batch, func(p *podResult) bool { return p.isCritical() && lacking[p] != "" })
+	})
+	preempts := firstPreemption >= 0
 	if preempts {
-		lacking = check.admit(preemptionBatches(admitted))
+		lacking = check.admit(preemptionBatches(batches, firstPreemption))
 	}
 	for p, name := range lacking {
 		if p.rejection != nil { // an earlier rejection by a resource manager stays
 			continue
 		}
 		p.rejection = k.rejectForTotal(name, check.leastTotal[name])
-		if preempts && !p.isCritical() && !p.IsStatic() {
+		if preempts && !p.isNodeCritical() && !p.IsStatic() {
 			p.rejection.Detail += "; the kubelet preempts as many pods as a critical pod needs"
 		}
 	}
@@ -303,6 +307,8 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 
 // isCritical reports whether a pod from the API server is known to preempt others if it does not fit.
 func (r *resident) isCritical() bool { return r.Spec != nil && r.Spec.Critical && !r.IsStatic() }
+
+func (r *resident) isNodeCritical() bool { return r.isCritical() && r.Spec.NodeCritical }
 
 // overcommitCheck finds the pods that may be rejected on a node whose pods together request too much.
 type overcommitCheck struct {

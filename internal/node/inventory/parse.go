@@ -26,6 +26,8 @@ const (
 	maxValues = 100_000
 	// criticalPriority is that of system-cluster-critical, the lowest for which the kubelet preempts other pods.
 	criticalPriority = 2_000_000_000
+	// nodeCriticalPriority is that of system-node-critical, the only higher one.
+	nodeCriticalPriority = criticalPriority + 1000
 )
 
 // podObject is the part of a pod that is read.
@@ -117,7 +119,7 @@ func ParsePod(text []byte) (*Spec, error) {
 	if !spec.Static {
 		spec.Controller, spec.ControllerID = meta.controller()
 		spec.RunsToCompletion = object.Spec.runsToCompletion()
-		spec.Critical = object.Spec.Priority >= criticalPriority
+		spec.setPriority(object.Spec.Priority)
 		spec.Created = meta.CreationTimestamp
 		spec.Terminating = !meta.DeletionTimestamp.IsZero()
 		spec.Finished = object.Status.Phase == "Succeeded" || object.Status.Phase == "Failed"
@@ -125,6 +127,11 @@ func ParsePod(text []byte) (*Spec, error) {
 	object.addStatus(spec)
 	object.addClaims(spec)
 	return spec, nil
+}
+
+func (s *Spec) setPriority(priority int64) {
+	s.Critical = priority >= criticalPriority
+	s.NodeCritical = priority >= nodeCriticalPriority
 }
 
 // ParseRequests parses a text such as "cpu=8,memory=16Gi" into a Guaranteed pod with one container.

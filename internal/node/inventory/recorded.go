@@ -30,7 +30,7 @@ func RecordedSpec(uid string, pod kubelet.PodResources) *Spec {
 	spec.UID = uid
 	spec.Static = running.IsStaticUID(uid)
 	spec.Created = allocation.Created(pod)
-	spec.Critical = recorded.Int("Priority") >= criticalPriority
+	spec.setPriority(recorded.Int("Priority"))
 	return spec
 }
 

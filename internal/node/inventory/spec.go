@@ -41,6 +41,8 @@ type Spec struct {
 	Overhead  kubelet.ResourceList
 	// Critical is set if the pod's priority lets it preempt others. Static pods do that without it.
 	Critical bool
+	// NodeCritical is set if the pod can also preempt the other critical pods. Older archives do not record that.
+	NodeCritical bool
 	// Claims is the number of the pod's DRA claims. It is known only for a pod from the API server.
 	Claims int
 }
