@@ -15,6 +15,7 @@ import (
 // ended with it.
 func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match) {
 	all = slices.DeleteFunc(all, r.isAccidental)
+	all = withoutWordsOfDrivers(all)
 	slices.SortStableFunc(all, mostInformativeFirst)
 	for _, m := range all {
 		isFirst := chosen == nil
@@ -24,6 +25,15 @@ func (r *record) choose(all []match, who speaker, isFatal bool) (chosen []match)
 		}
 	}
 	return chosen
+}
+
+// withoutWordsOfDrivers drops the matches that a message about a claim merely quotes, unless they are about claims too. For
+// example, a driver that has too few CPUs uses the words with which the kubelet rejects a pod.
+func withoutWordsOfDrivers(all []match) []match {
+	return slices.DeleteFunc(slices.Clone(all), func(m match) bool {
+		quotesIt := func(outer match) bool { return outer.entry.QuotesDriver && outer.end() <= m.starts[0] }
+		return m.effect != message.Blocks && slices.ContainsFunc(all, quotesIt)
+	})
 }
 
 // mostInformativeFirst orders matches by the rank of their messages. Within a rank, the longer message comes first. A

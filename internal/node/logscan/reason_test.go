@@ -18,6 +18,10 @@ const (
 var reasons = map[string]struct{ text, want string }{
 	"an event of several lines":    {prepareEvent + notPrepared + "\n    set up port 2:\nno carrier\n\nWhat is wrong?", notPreparedSays + "set up port 2: no carrier"},
 	"a line that ends with a name": {prepareEvent + notPrepared + `port "p2"` + "\n    no carrier", notPreparedSays + `port "p2" no carrier`},
+	"a driver with the kubelet's words": {prepareEvent + notPrepared + "not enough cpus available to satisfy request: requested=6, available=1",
+		notPreparedSays + "not enough cpus available to satisfy request: requested=6, available=1"},
+	"NUMA nodes that cannot be combined": {"Allocate failed due to [memorymanager] preferred hint violates NUMA node allocation, which is unexpected",
+		"a container needs several NUMA nodes, and one of them already has memory of a container that uses a different set of nodes"},
 	"a field of several lines": {"- message: " + notPrepared + "set up port 2,\n    no carrier\n  reason: Other\n",
 		notPreparedSays + "set up port 2, no carrier"},
 	"a long value of klog": {klog("E", 0, `"Failed to prepare dynamic resources" err=<`) + "\t" + notPrepared + "two errors:\n\t* one\n\t* two\n > pod=\"lab/a\"",

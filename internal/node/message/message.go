@@ -49,6 +49,9 @@ type Entry struct {
 	Rank  Rank
 	// Derive adds further values for Says, which it computes from those of a message. It may be nil.
 	Derive func(Values)
+	// QuotesDriver is set if the rest of the message may be a DRA driver's error. Drivers copy code from the kubelet, so
+	// the kubelet's words do not have their usual meaning there.
+	QuotesDriver bool
 	// DelaysEnd is set if it keeps a pod from ending rather than from starting.
 	DelaysEnd bool
 }

@@ -50,10 +50,17 @@ var rejectedForCPUsOrMemory = []Entry{{
 	ID: "too-little-numa-memory",
 	Texts: []Text{"[memorymanager] failed to get the default NUMA affinity, no NUMA nodes with enough memory is available",
 		"[memorymanager] failed to find NUMA nodes to extend the current topology hint",
-		"[memorymanager] failed to find the {} preferred hint", "[memorymanager] preferred hint violates NUMA node allocation"},
+		"[memorymanager] failed to find the {} preferred hint"},
 	Says:  "no NUMA node or group of NUMA nodes has enough free memory or hugepages",
 	Cause: "possibly other pods have the memory, or it is spread over NUMA nodes that cannot be combined because other pods use them",
 	Next:  fitsPod,
+}, {
+	ID:    "numa-node-in-other-group",
+	Texts: []Text{"[memorymanager] preferred hint violates NUMA node allocation"},
+	Says:  "a container needs several NUMA nodes, and one of them already has memory of a container that uses a different set of nodes",
+	Cause: "a NUMA node cannot serve both a container on one node and a container on several, however much memory is free; " +
+		"the other container can be in the same pod",
+	Next: fitsPod,
 }, {
 	ID:    "node-full",
 	Texts: []Text{"Node didn't have enough resource: {resource}, requested: {requested}, used: {used}, capacity: {capacity}"},
@@ -216,7 +223,7 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 	Says:   "a claim could not be prepared: {error}",
 	Cause:  "the error may be the kubelet's own, or come from a call to the DRA driver; the kubelet keeps trying",
 	Narrow: narrowClaimError,
-	Rank:   Wrapper,
+	Rank:   Wrapper, QuotesDriver: true,
 }, {
 	ID: "claim-not-unprepared",
 	Texts: []Text{"NodeUnprepareResources failed for claim {claim}: {error}",
@@ -225,7 +232,7 @@ var waitingPod = Topic{Title: "A pod waits for its claims or devices", Effect: B
 	Says:   "a claim could not be unprepared (released), which keeps its pod in Terminating: {error}",
 	Cause:  "the error may be the kubelet's own, or come from a call to the DRA driver; the kubelet keeps trying",
 	Narrow: narrowClaimError,
-	Rank:   Wrapper, DelaysEnd: true,
+	Rank:   Wrapper, QuotesDriver: true, DelaysEnd: true,
 }, {
 	ID:    "claim-not-fetched",
 	Texts: []Text{"fetch ResourceClaim {claim} {error}"},
