@@ -124,3 +124,20 @@ func TestFitsAsksForSpecsThatSettleTheAnswer(t *testing.T) {
 		t.Errorf("standard input is in use, so want the advice to save the list in a file:\n%s", out)
 	}
 }
+
+func TestFitsNamesTheContainerInTheWay(t *testing.T) {
+	const (
+		small = `{"name":"proxy","image":"i","resources":{"limits":{"cpu":"1","memory":"1Gi"}}}`
+		large = `{"name":"model","image":"i","resources":{"limits":{"cpu":"10","memory":"80Gi"}}}`
+		pod   = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"new"},"spec":{"containers":[%s,%s]}}`
+	)
+	dir := runningNode(t, func(n *fakenode.Node) { n.Config["topologyManagerPolicy"] = "best-effort" })
+	_, out := runWithInput(fmt.Sprintf(pod, small, large), "explain", "--root", dir, "--fits", "-")
+	if !strings.Contains(out, "container proxy of the same pod uses NUMA") || !strings.Contains(out, "largest container comes first") {
+		t.Errorf("want the small container as the cause, and another order as a way out:\n%s", out)
+	}
+	_, out = runWithInput(fmt.Sprintf(pod, large, small), "explain", "--root", dir, "--fits", "-")
+	if strings.Contains(out, "same pod") || !strings.Contains(out, "would fit if the node had no other pods") {
+		t.Errorf("want only other pods to be in the way of the large container:\n%s", out)
+	}
+}

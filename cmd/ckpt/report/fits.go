@@ -110,6 +110,9 @@ func rejectionRows(f assess.Fit) (rows output.Rows) {
 		}
 		rows.Add("cause", cause)
 		rows.Add("next", otherWayToFit(empty))
+		if empty.Rejection.BlockedByOwnPod {
+			rows.Add("note", "the pod may fit if its largest container comes first, or if the node has topologyManagerScope: pod")
+		}
 	default:
 		rows.Add("next", otherWayToFit(f.Fit))
 		rows.Add("note", "ckpt cannot tell whether moving other pods away would help")

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,6 +21,8 @@ type Rejection struct {
 	Container string `json:"container,omitempty"`
 	// Detail explains the rejection in ckpt's own words.
 	Detail string `json:"detail"`
+	// BlockedByOwnPod is set if another container of the same pod ties up a NUMA node that Container needs.
+	BlockedByOwnPod bool `json:"-"`
 }
 
 func (r Rejection) String() string {
@@ -156,10 +159,20 @@ func (a *attempt) rejectForMemory(need amounts, boundTo mask) *Rejection {
 	}
 	detail += ", but the free memory is " + a.describeFreeMemory(need.sortedNames())
 	maySpanNodes := boundTo.count() != 1
-	if maySpanNodes && a.free.memory.bytes.covers(a.allNodes(), need) { // the whole machine has enough
-		detail += "; the kubelet does not combine NUMA nodes that are already in use"
+	machineHasEnough := a.free.memory.bytes.covers(a.allNodes(), need)
+	if !maySpanNodes || !machineHasEnough {
+		return a.rejectForShortage(memory, detail)
 	}
-	return a.rejectForShortage(memory, detail)
+	r := a.rejectForShortage(memory, detail+"; the kubelet does not combine NUMA nodes that are already in use")
+	wanted := cmp.Or(boundTo, a.allNodes())
+	for _, c := range a.pod.containers {
+		if nodes := a.held.memory[c.name].nodes; nodes&wanted != 0 && nodes != wanted {
+			r.Detail += fmt.Sprintf(", and container %s of the same pod uses NUMA %s", c.name, a.numaList(nodes))
+			r.BlockedByOwnPod = true
+			break
+		}
+	}
+	return r
 }
 
 // describeFreeMemory says how much of these types of memory each NUMA node has free, as in "1 GiB on NUMA 0, 3 GiB on
