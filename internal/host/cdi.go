@@ -1,10 +1,13 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"path"
 	"slices"
+	"sync"
 
+	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/text/yamldoc"
@@ -16,10 +19,20 @@ var dynamicCDIDirs = []string{"/run/cdi", "/var/run/cdi"}
 // maxCDIFile bounds what is decoded as YAML. The files of NVIDIA's driver have some kilobytes for each GPU.
 const maxCDIFile = 1 << 20
 
-// cdiDirs returns the directories in which the container runtime may look for CDI files: its default ones, and
-// any that a configuration names.
+// defaultCDIDirs are where the container runtime looks for CDI files, unless its configuration names directories.
+var defaultCDIDirs = append(slices.Clone(dynamicCDIDirs), "/etc/cdi")
+
+// cdiDirs returns the directories in which the container runtime may look for CDI files.
 func cdiDirs(files nodeFiles) []string {
-	return configuredDirs(files, dradriver.CDIDirsIn, append(slices.Clone(dynamicCDIDirs), "/etc/cdi")...)
+	named := collections.MapSlice(configuredDirs(files, dradriver.CDIDirsIn), path.Clean)
+	if len(named) == 0 {
+		return defaultCDIDirs
+	}
+	namesDynamicDir := slices.ContainsFunc(dynamicCDIDirs, func(dir string) bool { return slices.Contains(named, dir) })
+	if namesDynamicDir { // a copy of a node may lack the link from one path to the other
+		return append(slices.Clone(dynamicCDIDirs), named...)
+	}
+	return named
 }
 
 // findCDIDevices looks for the definitions of the CDI devices with these IDs in the CDI files of the directories dirs. The
@@ -29,20 +42,24 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 	if len(ids) == 0 {
 		return dradriver.Evidence{}
 	}
-	scan := cdiScan{files: r.files, specs: r.files.root.WithQuota(input.MaxSize, "CDI files")}
+	scan := r.newCDIScan()
 	var scanned []dradriver.CDIDirectory
 	seen := map[string]bool{}
 	for _, dir := range dirs {
 		resolved, _ := r.files.resolve(dir)
-		if resolved != "" && seen[resolved] { // a link, such as /var/run/cdi, leads to a directory that was already read
+		if seen[cmp.Or(resolved, dir)] { // a link, such as /var/run/cdi, leads to a directory that was already read
 			continue
 		}
-		seen[resolved] = true
+		seen[cmp.Or(resolved, dir)] = true
 		scanned = append(scanned, scan.readDir(dir))
 	}
 	sawAllFiles := r.seesDynamicCDIFiles() && scan.found.Unread == nil
+	inDefaultDirs := sync.OnceValue(r.readDefaultCDIDirs)
 	for _, id := range ids {
 		device := dradriver.FindCDIDevice(id, scanned, sawAllFiles)
+		if device.Definition == dradriver.Undefined { // the driver may write to a directory that the runtime no longer reads
+			device.Files = dradriver.FindCDIDevice(id, inDefaultDirs(), sawAllFiles).Files
+		}
 		if device.Definition == dradriver.DefinitionUnknown {
 			continue
 		}
@@ -52,6 +69,14 @@ func (r driverReader) findCDIDevices(dirs, ids []string) dradriver.Evidence {
 		scan.found.CDI[id] = device
 	}
 	return scan.found
+}
+
+func (r driverReader) readDefaultCDIDirs() []dradriver.CDIDirectory {
+	return collections.MapSlice(defaultCDIDirs, r.newCDIScan().readDir)
+}
+
+func (r driverReader) newCDIScan() *cdiScan {
+	return &cdiScan{files: r.files, specs: r.files.root.WithQuota(input.MaxSize, "CDI files")}
 }
 
 // seesDynamicCDIFiles reports whether ckpt would see the CDI files that drivers write to /run/cdi, if there were any. A copy

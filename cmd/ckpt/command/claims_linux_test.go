@@ -98,6 +98,10 @@ func TestClaims(t *testing.T) {
 			moveSpec(f, "var/cdi/gpu.yaml")
 			f["etc/containerd/config.toml"] = `cdi_spec_dirs = ["/var/cdi"]`
 		}, listening, "prepared listening defined", ""},
+		"default CDI directory by its other path": {func(f map[string]string) { f["etc/containerd/config.toml"] = `cdi_spec_dirs = ["/var/run/cdi/"]` },
+			listening, "prepared listening defined", ""},
+		"replaced CDI directories": {func(f map[string]string) { f["etc/containerd/config.toml"] = `cdi_spec_dirs = ["/var/cdi"]` },
+			listening, "prepared listening undefined", "/run/cdi, which is not among the container runtime's cdi_spec_dirs"},
 		"no CDI directory": {func(f map[string]string) { delete(f, claimSpec) }, listening, "prepared listening undefined",
 			"no CDI file defines example.com/gpu=c1-0"},
 		"ignored extension": {func(f map[string]string) { moveSpec(f, "run/cdi/gpu.yml") }, listening, "prepared listening undefined", "no CDI file"},

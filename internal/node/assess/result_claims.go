@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"sync"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -109,6 +110,12 @@ func claimFinding(snap *node.Snapshot, f dradriver.Fault, uid string) kubelet.Fi
 	if first.Definition == dradriver.Conflicting {
 		why := words.And(first.Files...) + " each define CDI device " + first.ID
 		return finding.CDIUnresolvable.Hinting("remove all but one of these files").At(at, pod, f.Name, why+aboutOthers)
+	}
+	if len(first.Files) > 0 {
+		dir := path.Dir(first.Files[0])
+		why := "CDI device " + first.ID + " is defined in " + dir + ", which is not among the container runtime's cdi_spec_dirs"
+		hint := "add " + dir + " to cdi_spec_dirs, or configure the driver to write to a directory that is listed there"
+		return finding.CDIUnresolvable.Hinting(hint).At(at, pod, f.Name, why+aboutOthers)
 	}
 	why := "no CDI file defines " + first.ID
 	if invalid := snap.ClaimEvidence.InvalidCDIFiles; len(invalid) > 0 {

@@ -22,7 +22,8 @@ const (
 	Conflicting Definition = "conflicting"
 )
 
-// CDIDevice is a CDI device of a claim, and the files that define it.
+// CDIDevice is a CDI device of a claim, and the files that define it. If the device is undefined, these files are in a
+// directory that the runtime does not read.
 type CDIDevice struct {
 	ID         string     `json:"id"` // vendor/class=name
 	Definition Definition `json:"definition,omitempty"`
