@@ -50,6 +50,7 @@ func (r *reader) readDrivers(ctx context.Context) {
 	}
 	addDriversWithClaims(cdiIDsByDriver, checkpoints)
 	r.snap.ClaimEvidence = recordOrReplay(r, &r.facts.ClaimEvidence, func() dradriver.Evidence {
+		drivers.addCPUDriver(cdiIDsByDriver)
 		evidence := drivers.claimEvidence(ctx, cdiIDsByDriver)
 		evidence.Unread = append(evidence.Unread, unread...)
 		return evidence
@@ -73,6 +74,15 @@ type driverReader struct {
 	snap  *node.Snapshot
 	files nodeFiles
 	opts  Options
+}
+
+// addCPUDriver makes the driver for CPUs a key of cdiIDsByDriver if it has a directory, so that claimEvidence looks for its
+// socket. That driver pins containers even while it has no claims.
+func (r driverReader) addCPUDriver(cdiIDsByDriver map[string][]string) {
+	_, isListed := cdiIDsByDriver[dradriver.CPUDriver]
+	if !isListed && r.files.isDir(path.Join(r.snap.Dir, "plugins", dradriver.CPUDriver)) {
+		cdiIDsByDriver[dradriver.CPUDriver] = nil
+	}
 }
 
 // claimedCDIDevices returns the IDs of the CDI devices in the kubelet's DRA claims, by driver. Every driver of a claim

@@ -50,6 +50,7 @@ func (e Explained) write(p *page.Page) {
 	e.NodeAnswer.writeText(p)
 	if e.Denied == "" {
 		e.Holdings.writeHoldings(p)
+		e.Holdings.writeCPUDriverNote(p)
 		writeClaims(p, e.claims())
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -35,16 +37,34 @@ func WriteWho(w io.Writer, q Who, h Holdings, o Options) error {
 	switch {
 	case q.CPU >= 0:
 		p.Prose(h.describeCPU(q.CPU))
+		h.writeCPUDriverNote(p)
 		if cpulist.Contains(h.Reserved, q.CPU) && cpulist.Contains(h.Shared, q.CPU) {
 			p.Rows(page.Row{Label: "note", Text: "the CPU manager's option strict-cpu-reservation keeps pods off reserved CPUs, from kubelet 1.32 on"})
 		}
 	case q.NUMA >= 0:
 		h.writeNUMANode(p, q.NUMA)
+		h.writeCPUDriverNote(p)
 	default:
 		h.writePod(p, q)
 	}
 	h.writeObserved(p, q)
 	return writePage(w, p)
+}
+
+// hasCPUDriver reports whether a DRA driver assigns CPUs, according to the node or else to the files that were read.
+func (h Holdings) hasCPUDriver() bool {
+	if h.observed != nil {
+		return assess.HasCPUDriver(h.observed.Snapshot)
+	}
+	return slices.ContainsFunc(h.Holders, func(c *Holder) bool {
+		return slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.Resource == dradriver.CPUDriver })
+	})
+}
+
+func (h Holdings) writeCPUDriverNote(p *page.Page) {
+	if h.hasCPUDriver() {
+		p.Prose("ckpt does not see which CPUs DRA driver " + dradriver.CPUDriver + " has given to claims, so a free or shared CPU may be in exclusive use.")
+	}
 }
 
 // describeCPU returns a line that says which containers have CPU n, or that it is reserved, shared, offline or
@@ -67,6 +87,8 @@ func (h Holdings) describeCPU(n int) string {
 		return subject + " is offline or does not exist"
 	case len(owners) > 0:
 		return subject + ": " + strings.Join(owners, "; ")
+	case h.hasCPUDriver() && h.cpusKnown && !reserved:
+		return subject + ": not assigned by the kubelet, but a claim may have it"
 	case reserved && shared:
 		return subject + ": reserved for the system, and shared by all pods without exclusive CPUs"
 	case reserved:

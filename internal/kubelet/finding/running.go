@@ -47,6 +47,11 @@ var (
 		"configure the driver with the kubelet's --root-dir"}
 )
 
+// CPUDriverConflict takes the name of the driver.
+var CPUDriverConflict = Row{"claim-cpu-policy-conflict", Warning,
+	"DRA driver %s and cpuManagerPolicy static exclude each other: the kubelet overwrites the CPUs that the driver gives to containers",
+	"use only one of them on this node; to see the steps for keeping the driver, run ckpt verify --set cpuManagerPolicy=none"}
+
 // Mismatches lists all findings about an assignment that does not match the node.
 var Mismatches = []Row{OtherCPUs, Intruder, OtherNUMANodes, NoAssignment, OtherSize, NoDeviceFile, DeviceNotRegistered,
 	DriverGone, CDIUnresolvable, ClaimForgotten, DriverCheckpointCorrupt, ClaimDropped, DriverUnwatched}

@@ -80,6 +80,7 @@ func (ch checker) checks() []checkRow {
 		{check: disabledManagerCheck{base}, findings: rows{finding.ManagerDisabled}},
 		{check: unsupportedPodLevelCheck{base}, findings: rows{finding.PodLevelUnsupported}},
 		{check: policyTurnedOffCheck{base}, findings: rows{finding.PolicyTurnedOff}},
+		{check: cpuDriverCheck{base}},
 		{check: maskedUnitCheck{base}, findings: rows{finding.ServiceMasked}},
 		{check: reservedCgroupCheck{base}, findings: rows{finding.ReservedCgroup}},
 		{check: emptyReservationCheck{base}, findings: rows{finding.ReservationEmpty}},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 )
 
@@ -24,6 +25,9 @@ func (r *Result) Fits(spec *inventory.Spec, podArgument string) Fit {
 		result = unknownFit("the answer depends on the kubelet's release", stepsToNameRelease(r.AnyRelease))
 	}
 	result.Releases, result.Settings = releases, r.Options.Settings
+	if HasCPUDriver(r.Snapshot) {
+		result.Unchecked = append(result.Unchecked, "the CPUs that DRA driver "+dradriver.CPUDriver+" assigns through claims")
+	}
 	result.HasOneContainer = len(spec.Containers) == 1
 	return result
 }

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
@@ -15,9 +17,12 @@ import (
 
 // WhyShared explains, a sentence each, why a pod or some of its containers have no exclusive CPUs. It returns nil if
 // all containers have some, or if the pod has pod-level CPUs. Without an intact cpu_manager_state, its only sentence
-// says that the pod's CPUs are not certain.
+// says that the pod's CPUs are not certain. For a pod with CPUs from a claim, it says that ckpt does not see them.
 func (r *Result) WhyShared(uid string) (reasons []string) {
 	snap := r.Snapshot
+	if slices.Contains(podsWithCPUClaims(snap), uid) {
+		return r.describeCPUClaim(uid)
+	}
 	state := snap.CPUState()
 	if state == nil || snap.IsBroken(startup.CPUManagerState) {
 		return []string{"The CPUs of " + r.WithPodNames(uid) + " are not certain without an intact " + startup.CPUManagerState + "."}
@@ -54,12 +59,24 @@ func (r *Result) WhyShared(uid string) (reasons []string) {
 	return reasons
 }
 
+// describeCPUClaim returns the sentences about a pod that gets CPUs from a claim.
+func (r *Result) describeCPUClaim(uid string) []string {
+	sentences := []string{r.WithPodNames(uid) + " has a claim for CPUs from DRA driver " + dradriver.CPUDriver +
+		". ckpt does not see which CPUs the claim has."}
+	if r.Main.hasFound(finding.CPUDriverConflict) {
+		sentences = append(sentences, "warning: "+finding.CPUDriverConflict.At("", dradriver.CPUDriver).Message)
+	}
+	return sentences
+}
+
 // whyPodIsShared returns the reason why no container of a pod can have exclusive CPUs, or "" if it finds none. policy is
 // the CPU manager's policy, and admitted are the pod's resources, which are empty if they are not known.
 func whyPodIsShared(snap *node.Snapshot, policy, uid string, admitted kubelet.PodResources) string {
 	isThisPod := func(p running.Pod) bool { return p.UID == uid }
 	hasNonGuaranteedCgroup := snap.Running.HasRunningPods() && slices.ContainsFunc(snap.Running.Shared, isThisPod)
 	switch {
+	case policy != config.CPUPolicyStatic && HasCPUDriver(snap):
+		return "on this node, DRA driver " + dradriver.CPUDriver + " assigns them, and the kubelet records no such claim for the pod"
 	case policy != config.CPUPolicyStatic:
 		return "cpuManagerPolicy is " + policy + ", not static"
 	// Unknown resources pass as Guaranteed here. The pod's cgroup then shows its class, in the next case.

@@ -9,6 +9,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/sorted"
 )
 
+// CPUDriver is the DRA driver that pins containers to CPUs, in place of the kubelet's CPU manager.
+const CPUDriver = "dra.cpu"
+
 // Socket says whether a DRA driver has a socket, and whether it listens there. JSON output uses these values.
 type Socket string
 
