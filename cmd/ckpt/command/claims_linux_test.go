@@ -200,3 +200,20 @@ func TestClaimsWithoutEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleConnectionToDriver(t *testing.T) {
+	for version, hangs := range map[string]bool{"v1.34.1": true, "v1.34.2": false, "v1.34.10": false, "v1.35.0": false} {
+		n, dir := newFakeNode(t), socketDir(t)
+		n.UseFilesOf("1.36", "1.29/static-3pods")
+		n.StartContainers()
+		giveClaim(n, "gpu.example.com")
+		n.Others["usr/bin/kubelet"] = "\x00" + version + "\x00"
+		n.Write(dir)
+		listenAsKubelet(t, dir+"/var/lib/kubelet")
+		listenAt(t, dir+"/var/lib/kubelet/plugins/gpu.example.com/dra.sock")
+		listenAt(t, dir+"/var/lib/kubelet/plugins_registry/gpu.example.com-reg.sock")
+		if _, out, _ := runCkpt("verify", "--root", dir); strings.Contains(out, "30 idle minutes") != hangs {
+			t.Errorf("%s: want a note on the idle connection: %t\n%s", version, hangs, out)
+		}
+	}
+}

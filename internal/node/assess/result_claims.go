@@ -8,6 +8,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/dradriver"
 	"github.com/kubeckpt/ckpt/internal/node/holdings"
@@ -134,4 +135,21 @@ func unreadClaimFilesNotes(unread []string) []string {
 		note += ", nor against " + words.Count(more, "other file", "other files")
 	}
 	return []string{note}
+}
+
+// idleConnectionNotes returns a note if a claim waits for its driver under a kubelet whose connections to drivers can hang.
+// See https://github.com/kubernetes/kubernetes/pull/133926.
+func idleConnectionNotes(snap *node.Snapshot) []string {
+	patch, isKnown := release.PatchOf(snap.Kubelet.Version)
+	if snap.Kubelet.Release != "1.34" || !isKnown || patch >= 2 {
+		return nil
+	}
+	waiting := findFirst(snap.Claims(), func(claim dradriver.Status) bool {
+		return claim.Kubelet == dradriver.RecordPreparing && claim.Socket == dradriver.SocketListening
+	})
+	if waiting == nil {
+		return nil
+	}
+	return []string{"claim " + waiting.Name + " is not prepared yet. In kubelets 1.34.0 and 1.34.1, the connection to a DRA driver hangs " +
+		"after 30 idle minutes. If the claim keeps waiting, restart the kubelet once ckpt verify finds no problem, and upgrade to 1.34.2 or later"}
 }

@@ -181,7 +181,8 @@ func (r *Result) reportSnapshot() {
 			r.Notes = append(r.Notes, f.Message)
 		}
 	}
-	r.Notes = slices.Concat(r.Notes, launchNotes(snap), unreadClaimFilesNotes(snap.ClaimEvidence.Unread), r.unusedArgsNotes())
+	r.Notes = slices.Concat(r.Notes, launchNotes(snap), unreadClaimFilesNotes(snap.ClaimEvidence.Unread),
+		idleConnectionNotes(snap), r.unusedArgsNotes())
 	if r.IsPartialSOSReport() {
 		r.Notes = append(r.Notes, PartialSOSReportNote)
 	}
