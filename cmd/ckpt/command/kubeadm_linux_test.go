@@ -1,7 +1,7 @@
 package command
 
 import (
-	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,17 +44,38 @@ func TestKubeadmOverwritesConfig(t *testing.T) {
 }
 
 func TestKubeadmWritesMissingConfig(t *testing.T) {
-	for command, change := range map[string]nodeChange{"kubeadm join": withoutState, "phase kubelet-config": func(*fakenode.Node) {}} {
-		n, dir := launched(t, nil), t.TempDir()
-		change(n)
-		n.LaunchWithFlags("--v=2", "")
-		n.Others["proc/self/stat"] = ""
-		n.Write(dir)
-		if err := os.Remove(dir + node.ConfigFile); err != nil {
-			t.Fatal(err)
+	const (
+		kubeconfig = "etc/kubernetes/kubelet.conf"
+		join       = `fix +run kubeadm init or kubeadm join`
+		fetch      = `(?s)systemctl stop kubelet.service && .*phase kubelet-config\n.*ckpt verify.*start the kubelet\n.*needs the API server`
+	)
+	for _, test := range []struct {
+		title          string
+		change         nodeChange
+		isMember, runs bool
+		want, not      string
+	}{
+		{"new node", withoutState, false, false, join, "upgrade node"},
+		{"after kubeadm reset", func(n *fakenode.Node) { n.Files = nil }, false, false, join, "upgrade node"},
+		{"no kubeconfig", func(*fakenode.Node) {}, false, false, "kubeconfig too", "upgrade node"},
+		{"member", func(*fakenode.Node) {}, true, false, fetch, "join"},
+		{"empty file", func(n *fakenode.Node) { n.Files["config.yaml"] = []byte{} }, true, false, fetch, "join"},
+		{"working kubelet", func(*fakenode.Node) {}, true, true, "phase kubelet-config", "systemctl stop"},
+	} {
+		n, dir := launched(t, nil), socketDir(t)
+		n.Config = nil
+		test.change(n)
+		n.LaunchWithFlags("--kubeconfig=/"+kubeconfig, "")
+		if test.isMember {
+			n.Others[kubeconfig] = ""
 		}
-		if code, out, errs := run(0, nil, "verify", "--root", dir, "--kubelet", "1.37"); code != exitBad || !strings.Contains(out, command) {
-			t.Errorf("exit code %d, want %d and %s:\n%s%s", code, exitBad, command, out, errs)
+		n.Write(dir)
+		if test.runs {
+			listenAsKubelet(t, dir+node.StateDir)
+		}
+		code, out, errs := run(0, nil, "verify", "--root", dir, "--kubelet", "1.37")
+		if code != exitBad || !regexp.MustCompile(test.want).MatchString(out) || strings.Contains(out, test.not) {
+			t.Errorf("%s: exit code %d, want %d and %s, but not %q:\n%s%s", test.title, code, exitBad, test.want, test.not, out, errs)
 		}
 	}
 }

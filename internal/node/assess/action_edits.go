@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"path"
@@ -222,7 +223,7 @@ func anySetsField(actions []Action, name string) bool {
 func (ed editor) editsAskedField(a Action) bool { return a.edit != nil && ed.asksAbout(a.Field) }
 
 // manualCorrection returns the action that asks the operator to correct the problem's field, argument or configuration
-// file, for which ckpt knows no right value. If kubeadm's configuration file cannot be read, the action has kubeadm
+// file, for which ckpt knows no right value. If kubeadm's configuration file is missing or empty, the action has kubeadm
 // write it again.
 func (ed editor) manualCorrection(p problem.Problem) Action {
 	if p.Cause == problem.BadArgument {
@@ -231,8 +232,8 @@ func (ed editor) manualCorrection(p problem.Problem) Action {
 	}
 	if isAboutWholeFile := p.File != "" && p.Field == "" && p.Cause != problem.BadValue; isAboutWholeFile {
 		isKubeadmFile := p.File == node.ConfigFile && ed.Node.UsesKubeadm()
-		if isKubeadmFile && ed.Node.Source.Main.Err != "" {
-			return kubeadmConfigAction(ed.Node)
+		if isKubeadmFile && len(bytes.TrimSpace(ed.Node.Source.Main.Bytes)) == 0 {
+			return commands(ed).kubeadmConfigAction()
 		}
 		return Action{Kind: CorrectConfig, File: p.File, Text: "correct " + p.File}
 	}
@@ -283,16 +284,6 @@ func positionPhrase(at config.Position) string {
 		return "the argument after " + flag
 	}
 	return "the " + ordinal(at.After) + " argument after " + flag
-}
-
-// kubeadmConfigAction returns the action that has kubeadm write the kubelet's missing configuration file.
-func kubeadmConfigAction(n *node.Snapshot) Action {
-	if isNewNode := len(n.Files) == 0 && !n.HadPods; isNewNode {
-		return Action{Kind: Manual, Text: "run kubeadm init or kubeadm join, which writes the configuration file"}
-	}
-	// kubeadm backs the file up before it writes, and fails if there is none.
-	const command = "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"
-	return Action{Kind: Manual, Text: "put the file back, or have kubeadm write it from the cluster's ConfigMap: " + command}
 }
 
 // mayDropTalosDefaults reports whether an action sets one key of systemReserved in the machine configuration of Talos.

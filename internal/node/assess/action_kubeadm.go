@@ -1,0 +1,51 @@
+package assess
+
+import (
+	"github.com/kubeckpt/ckpt/internal/node"
+	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/text/termtext"
+)
+
+// kubeadmConfigAction returns the action that brings back the kubelet's missing or empty configuration file.
+func (cmd commands) kubeadmConfigAction() Action {
+	const initOrJoin = "run kubeadm init or kubeadm join, which writes the configuration file"
+	n := cmd.Node
+	switch hasNoState := len(n.Files) == 0; {
+	case hasNoState && (!n.HadPods || lacksKubeconfig(n)): // kubeadm reset leaves the logs of pods
+		return Action{Kind: Manual, Text: initOrJoin}
+	case lacksKubeconfig(n):
+		return Action{Kind: Manual, Text: "put the file back, and the kubelet's kubeconfig too; or, if the node has left its cluster, " + initOrJoin}
+	}
+	return cmd.fetchConfigAction()
+}
+
+// lacksKubeconfig reports whether the file with which the kubelet reaches the API server is known to be missing.
+func lacksKubeconfig(n *node.Snapshot) bool {
+	showsAllFiles := n.Live && !n.SOS
+	return showsAllFiles && n.Kubeconfig == "" && config.NewLine(n.Args.Strings()).Kubeconfig != ""
+}
+
+// fetchConfigAction returns the action that has kubeadm write the configuration file of a member of a cluster.
+func (cmd commands) fetchConfigAction() Action {
+	// kubeadm backs the file up before it writes, and fails if there is none.
+	command := "sudo touch " + node.ConfigFile + " && sudo kubeadm upgrade node phase kubelet-config"
+	a := Action{Kind: Manual}
+	a.note = "kubeadm needs the API server, which may be down if this node is the only control plane. " +
+		"An earlier upgrade may have left a copy of the file below /etc/kubernetes/tmp. " +
+		"The ConfigMap lacks any edits that were made on this node, so check the node before the kubelet's next start"
+	instruction := "put the file back, or have kubeadm write it from the cluster's ConfigMap"
+	// A failing kubelet would start within seconds, before the new settings are checked. A working one has to stay up.
+	if !cmd.Node.Kubelet.Running {
+		a.undo = new(startKubeletAction())
+		if cmd.Node.Service == "" {
+			instruction = "stop the kubelet's service, and then " + instruction
+		} else {
+			command = "sudo systemctl stop " + termtext.ShellWord(cmd.Node.Service) + " && " + command
+		}
+	}
+	a.Text = instruction + ": " + command
+	if !cmd.isOnNode() {
+		a.Text = onNode + a.Text
+	}
+	return a
+}
