@@ -13,13 +13,14 @@ import (
 
 // causeOfMessage is what the simulation calls the rejections of the catalogue.
 var causeOfMessage = map[string][]Cause{
-	"topology-affinity":      {Misaligned},
-	"part-of-a-core":         {WholeCores},
-	"too-few-whole-cores":    {WholeCores},
-	"too-few-cpus":           {Shortage},
-	"too-little-numa-memory": {Shortage, InitMemory},
-	"nothing-to-preempt":     {Overcommitted},
-	"pod-shared-pool-empty":  {BadRequest},
+	"topology-affinity":        {Misaligned},
+	"part-of-a-core":           {WholeCores},
+	"too-few-whole-cores":      {WholeCores},
+	"too-few-cpus":             {Shortage},
+	"too-little-numa-memory":   {Shortage, InitMemory},
+	"numa-node-in-other-group": {Shortage, InitMemory},
+	"nothing-to-preempt":       {Overcommitted},
+	"pod-shared-pool-empty":    {BadRequest},
 }
 
 // The event of each rejection by a real kubelet alone names the cause that the simulation finds on the node.

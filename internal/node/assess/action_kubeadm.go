@@ -32,7 +32,7 @@ func (cmd commands) fetchConfigAction() Action {
 	a := Action{Kind: Manual}
 	a.note = "kubeadm needs the API server, which may be down if this node is the only control plane. " +
 		"An earlier upgrade may have left a copy of the file below /etc/kubernetes/tmp. " +
-		"The ConfigMap lacks any edits that were made on this node, so check the node before the kubelet's next start"
+		"The ConfigMap lacks any edits that were made on this node, so run ckpt verify before the kubelet's next start"
 	instruction := "put the file back, or have kubeadm write it from the cluster's ConfigMap"
 	// A failing kubelet would start within seconds, before the new settings are checked. A working one has to stay up.
 	if !cmd.Node.Kubelet.Running {
