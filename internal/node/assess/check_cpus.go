@@ -44,6 +44,10 @@ func (ch changedCPUsCheck) describe(p problem.Problem) Problem {
 			d.cause = "hyperthreading (SMT) is turned off in the kernel"
 		}
 		return d
+	case problem.CPUsReleased:
+		notInFile.cause = "this kubelet leaves reserved CPUs out of the file, and " + cpusPhrase(p.CPUs) +
+			words.Plural(len(p.CPUs), " was", " were") + " probably reserved before"
+		return notInFile
 	case problem.CPUsLost:
 		notInFile.cause = "the file has probably lost an entry, and a pod may still be using " + words.Plural(len(p.CPUs), "this CPU", "these CPUs")
 		notInFile.causeIsGeneral = true

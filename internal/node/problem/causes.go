@@ -186,10 +186,14 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	// CPUs may be new too.
 	mayBeNew := len(inFile) == 0 || len(added) == 0 || added[0] > slices.Max(inFile)
 	podsWithAdded := holdersOfCPUs(f.holdersIn(startup.CPUManagerState), added)
+	isHalfWritten := f.areCPUsHalfWritten(len(added), mayBeNew)
+	hasNoOtherExplanation := !isHalfWritten && !mayBeNew
 	switch {
 	case len(podsWithAdded) > 0: // pods have these CPUs, in a part of the file that the kubelet skips
 		p.Cause, p.CPUs, p.Pods = CPUsIgnored, added, podsWithAdded
-	case f.areCPUsHalfWritten(len(added), mayBeNew):
+	case f.mayHaveBeenReserved(added) && (hasNoOtherExplanation || f.input.Since.Config != nil || f.wereSharedBeforeFix(added)):
+		p.Cause, p.CPUs = CPUsReleased, added
+	case isHalfWritten:
 		p.Code, p.Cause, p.CPUs = finding.Interrupted.Code, HalfWritten, added
 		p.Pods = f.podsInTransition(startup.CPUManagerState)
 	case !mayBeNew: // the machine probably had these CPUs before, so the file has lost them
@@ -197,6 +201,30 @@ func (f *finder) addCPUDetails(p *Problem, inFile, expected cpulist.List) {
 	default:
 		p.Cause, p.CPUs = CPUsNew, added
 	}
+}
+
+// mayHaveBeenReserved reports whether an earlier reservation can explain why cpu_manager_state lacks some CPUs. That needs
+// a kubelet that leaves reserved CPUs out of the file, and no sign of a pod that has these CPUs.
+func (f *finder) mayHaveBeenReserved(cpus cpulist.List) bool {
+	state := f.input.IntactCPUState()
+	if state == nil || f.input.Settings().SharesReserved() {
+		return false
+	}
+	if f.canInferAssignments() {
+		return len(f.runningPodsWith(func(c startup.Assignment) bool { return slices.ContainsFunc(cpus, c.CPUs.Contains) })) == 0
+	}
+	return len(f.input.UnlistedPods(state).Pods) == 0
+}
+
+// wereSharedBeforeFix reports whether a backup that ckpt fix has made has the CPUs in its shared pool.
+func (f *finder) wereSharedBeforeFix(cpus cpulist.List) bool {
+	for _, backup := range f.input.Backups {
+		old, _ := f.input.ContentOf(startup.CPUManagerState, backup).(*kubelet.CPUState)
+		if old != nil && len(cpus.Minus(cpulist.Of(old.DefaultCPUSet))) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // addUnexpectedCPUDetails completes p, a problem in which cpu_manager_state has CPUs that the kubelet does not expect there.

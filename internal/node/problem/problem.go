@@ -64,6 +64,7 @@ const (
 	CPUsOffline  Cause = "cpus-offline"
 	CPUsLost     Cause = "cpus-lost"     // the file neither assigns nor shares these CPUs, and they do not seem new
 	CPUsReserved Cause = "cpus-reserved" // they are strictly reserved, so the file must not list them
+	CPUsReleased Cause = "cpus-released" // the file lacks them, probably because they were strictly reserved before
 	CPUsIgnored  Cause = "cpus-ignored"  // they are pod-level CPUs, which this kubelet ignores
 	HalfWritten  Cause = "half-written"  // the kubelet was probably killed between two writes
 
