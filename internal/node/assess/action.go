@@ -67,12 +67,14 @@ type Action struct {
 	// An effect may change the snapshot's Files in place. It must clone any other map before changing it.
 	edit   *config.Edit
 	effect func(*node.Snapshot)
-	// undo lets the pods come back that this action takes off the node. It is nil if they stay away.
+	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
 	// beforeDrain is set if the action brings up the kubelet that a drain needs.
 	beforeDrain bool
 	// isCheck is set if the action runs ckpt verify after the changes.
 	isCheck bool
+	// afterStart is set for a manual step that follows the start of the kubelet.
+	afterStart bool
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
 	// line.
 	lead, key string
@@ -117,6 +119,9 @@ const (
 func (a Action) phase() phase {
 	if a.beforeDrain {
 		return reviving
+	}
+	if a.afterStart {
+		return resuming
 	}
 	switch a.Kind {
 	case Drain:

@@ -207,7 +207,7 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 	case admission.WholeCores:
 		return ch.candidatesForStrictSetting(p, ch.edit.remove(p.Field))
 	case admission.Misaligned:
-		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "best-effort"))
+		return ch.candidatesForStrictSetting(p, ch.relaxTopologyPolicy(p))
 	case admission.PodLevelOff:
 		return ch.candidatesForStrictSetting(p, ch.edit.set(p.Field, "true"))
 	}
@@ -215,6 +215,17 @@ func (ch readmissionCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{ch.takeTheRisk(p)}
 	}
 	return ch.standardCandidates(p)
+}
+
+// relaxTopologyPolicy returns the edit with which the kubelet admits pods whose resources are not aligned. The edit names
+// its cost, and the steps end with setting the policy back.
+func (ch readmissionCheck) relaxTopologyPolicy(p problem.Problem) Action {
+	relax := ch.edit.set(p.Field, "best-effort")
+	relax.note = "with best-effort, the kubelet also admits new pods whose CPUs, memory and devices are on different NUMA nodes"
+	text := "once " + podsHave(ch.Node, p.Pods, "ended or been replaced") + ", set " + p.Field + " back to " +
+		ch.settings().TopologyManagerPolicy + "; the setting takes effect at the kubelet's next start"
+	relax.undo = &Action{Kind: Manual, Text: text, afterStart: true}
+	return relax
 }
 
 func (ch readmissionCheck) hasStarted(h startup.Holder) bool {
