@@ -34,10 +34,17 @@ func (in *Input) IsBroken(name string) bool {
 	}
 	kubeletUnknown := in.Gaps.Has(gap.Model)
 	hasUnknownFormat := verdict.State == kubelet.StateOther || hasFinding(finding.UnknownField) || hasFinding(finding.WrongType)
-	if kubeletUnknown && hasUnknownFormat {
+	if kubeletUnknown && (hasUnknownFormat || HasUnknownLayout(verdict)) {
 		return false // a kubelet that ckpt does not know may read that format
 	}
 	return verdict.State == kubelet.StateCorrupt || allRefuse(verdict)
+}
+
+// HasUnknownLayout reports whether the JSON that a file embeds cannot be decoded, although its checksum shows that it is
+// as it was written.
+func HasUnknownLayout(v kubelet.Verdict) bool {
+	isUndecodable := slices.ContainsFunc(v.Findings, func(f kubelet.Finding) bool { return f.Code == finding.Inner.Code })
+	return isUndecodable && len(v.Checksums) > 0 && v.Checksums[0].OK
 }
 
 // allRefuse reports whether the verdict on a state file lists at least one kubelet release, and all that it lists
