@@ -53,8 +53,22 @@ func (r *reader) readDrivers(ctx context.Context) {
 		drivers.addCPUDriver(cdiIDsByDriver)
 		evidence := drivers.claimEvidence(ctx, cdiIDsByDriver)
 		evidence.Unread = append(evidence.Unread, unread...)
+		evidence.NoDriver = drivers.hasOnlyStoragePlugins()
 		return evidence
 	})
+	r.snap.DRADrivers = summarizeDrivers(checkpoints, r.snap.ClaimEvidence)
+}
+
+func summarizeDrivers(checkpoints map[string]dradriver.Checkpoint, evidence dradriver.Evidence) startup.DRADrivers {
+	for _, checkpoint := range checkpoints {
+		if len(checkpoint.Claims) > 0 {
+			return startup.DriversHaveClaims
+		}
+	}
+	if evidence.NoDriver && len(checkpoints) == 0 {
+		return startup.DriversAbsent
+	}
+	return startup.DriversUnknown
 }
 
 // addDriversWithClaims makes each driver whose checkpoint has claims a key of cdiIDsByDriver, so that claimEvidence looks

@@ -126,6 +126,26 @@ func (r driverReader) unwatchedDrivers() (drivers []string) {
 	return drivers
 }
 
+// hasOnlyStoragePlugins reports whether everything in the kubelet's two directories for plugins evidently belongs to
+// storage. Any other entry may be that of a DRA driver, whose directory remains after the driver has stopped.
+func (r driverReader) hasOnlyStoragePlugins() bool {
+	dir := path.Join(r.snap.Dir, "plugins")
+	plugins, pluginsErr := r.files.names(dir)
+	registered, registryErr := r.files.names(registryDir(r.snap))
+	if pluginsErr != nil || registryErr != nil { // every kubelet creates both, so this is an incomplete copy
+		return false
+	}
+	isNamedLikeStorage := func(name string) bool { return name == "kubernetes.io" || strings.Contains(name, "csi") }
+	for _, plugin := range plugins {
+		hasCSISocket := slices.Contains(r.files.listDir(path.Join(dir, plugin)), "csi.sock")
+		if !isNamedLikeStorage(plugin) && !hasCSISocket {
+			return false
+		}
+		registered = slices.DeleteFunc(slices.Clone(registered), func(socket string) bool { return isNamedAfter(socket, plugin) })
+	}
+	return !slices.ContainsFunc(registered, func(socket string) bool { return !isNamedLikeStorage(socket) })
+}
+
 // hasDRASocket reports whether a plugin's directory has a socket with a name such as dra.sock. That tells a DRA driver from
 // other kinds of plugins.
 func (r driverReader) hasDRASocket(pluginDir string) bool {

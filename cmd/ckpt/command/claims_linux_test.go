@@ -66,6 +66,7 @@ const (
 // addClaim gives prod/dpdk-7x a claim, with the files of a healthy driver.
 func addClaim(n *fakenode.Node) {
 	n.StartContainers()
+	removeClaims(n, fakenode.CachePod, fakenode.UPFPod)
 	device := kubelet.ClaimDevice{PoolName: "node-07", DeviceName: "gpu-0", CDIDeviceIDs: []string{"example.com/gpu=c1-0"}}
 	n.Encode("dra_manager_state", &kubelet.DRAState{ClaimInfoStateList: []kubelet.Claim{{ClaimUID: "c1", Namespace: "prod", ClaimName: "accel",
 		PodUIDs: kubelet.NameSet{fakenode.DPDKPod: {}}, DriverState: map[string]kubelet.DriverState{"gpu.example.com": {Devices: []kubelet.ClaimDevice{device}}}}}})

@@ -21,6 +21,18 @@ func moveToCPUs(n *fakenode.Node, cpus string) {
 	}
 }
 
+// removeClaims removes the claims of some pods from allocated_pods_state.
+func removeClaims(n *fakenode.Node, uids ...string) {
+	n.EditAllocated(func(pods map[string]kubelet.PodResources) {
+		for _, uid := range uids {
+			for name, resources := range pods[uid].ContainerResources {
+				resources.Claims = nil
+				pods[uid].ContainerResources[name] = resources
+			}
+		}
+	})
+}
+
 // withPodLevel gives a running pod of kubelet 1.36 pod-level resources, and no pod a claim.
 func withPodLevel(n *fakenode.Node) {
 	n.UseFilesOf("1.36", "1.29/static-3pods")
@@ -37,6 +49,7 @@ func withPodLevel(n *fakenode.Node) {
 func withUnrecordedPodLevel(n *fakenode.Node) {
 	shares(n)
 	n.Release, n.Files["dra_manager_state"] = "1.34", n.Recorded("dra/1.31/created-at-start")
+	removeClaims(n, fakenode.DPDKPod, fakenode.UPFPod)
 	n.EditAllocated(func(pods map[string]kubelet.PodResources) {
 		pods[fakenode.CachePod] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": {}, "sidecar": {}}}
 	})

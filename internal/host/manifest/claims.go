@@ -11,6 +11,7 @@ type storedClaimEvidence struct {
 	InvalidCDIFiles []string                    `json:"invalidCDIFiles,omitzero"`
 	Unread          []string                    `json:"unread,omitzero"`
 	Settling        bool                        `json:"settling,omitzero"`
+	NoDriver        bool                        `json:"noDriver,omitzero"` // from format 4 on
 }
 
 type storedCDIDevice struct {
@@ -27,6 +28,7 @@ func storeClaimEvidence(v dradriver.Evidence) storedClaimEvidence {
 		InvalidCDIFiles: v.InvalidCDIFiles,
 		Unread:          v.Unread,
 		Settling:        v.Settling,
+		NoDriver:        v.NoDriver,
 	}
 }
 
@@ -38,5 +40,6 @@ func loadClaimEvidence(s storedClaimEvidence) dradriver.Evidence {
 		InvalidCDIFiles: s.InvalidCDIFiles,
 		Unread:          s.Unread,
 		Settling:        s.Settling,
+		NoDriver:        s.NoDriver,
 	}
 }

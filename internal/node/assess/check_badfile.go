@@ -23,7 +23,7 @@ type badFileCheck struct{ baseCheck }
 func (ch badFileCheck) describe(p problem.Problem) Problem {
 	headline, cause := ch.describeFault(p)
 	if p.Code != finding.DevicesIgnored.Code {
-		return Problem{headline: headline, cause: cause}
+		return Problem{headline: headline, cause: cause, note: ch.noteOnKnownClaims(p)}
 	}
 	harm := "may give devices that are in use to other pods"
 	switch in := ch.startInput(); {
@@ -33,6 +33,20 @@ func (ch badFileCheck) describe(p problem.Problem) Problem {
 		harm = "cannot read its device file"
 	}
 	return Problem{headline: harm, cause: headline}
+}
+
+// noteOnKnownClaims names the pods that are known to have claims, if the repair of dra_manager_state cannot name all pods
+// that it affects. Otherwise it returns "".
+func (ch badFileCheck) noteOnKnownClaims(p problem.Problem) string {
+	if p.File != startup.DRAManagerState {
+		return ""
+	}
+	in := ch.startInput()
+	pods, repair := in.PodsWithClaims(), ch.repairOf(p)
+	if len(pods) == 0 || repair == nil || !repair.Unread {
+		return ""
+	}
+	return podsHave(ch.Node, pods, "resource claims") + ", and other pods may have some too"
 }
 
 // describeFault says what is wrong with the state file of the problem p: it is a directory, it is damaged, or it is
@@ -156,6 +170,8 @@ func (ch badFileCheck) unexplainedDamage(p problem.Problem) string {
 		return "the checksum is 0 or missing, so the file was probably edited"
 	case p.Cause != problem.FileCorrupt:
 		return ""
+	case startup.HasUnknownLayout(v):
+		return "the checksum matches, but the content cannot be decoded; a newer kubelet may have written the file"
 	case v.Damage != nil:
 		return "the file cannot be decoded"
 	case ch.fixPlan() == nil: // there was no search

@@ -196,6 +196,11 @@ func (e evidence) specsMayAvoidLoss(changes []remedy.Change) bool {
 	if !e.mayGetSpecs() {
 		return false
 	}
+	lossy := filter(changes, func(c remedy.Change) bool { return c.Lossy() })
+	mayBeUnneeded := filter(lossy, func(c remedy.Change) bool { return c.Unread && e.specsMayShowNoNeed(c.File) })
+	if len(lossy) > 0 && len(mayBeUnneeded) == len(lossy) {
+		return true
+	}
 	for _, change := range changes {
 		// A lost entry of actuated_pods_state harms only a container that restarts on a resize. Its spec says whether it does.
 		needsResizePolicy := change.File == startup.ActuatedPods
@@ -212,6 +217,16 @@ func (e evidence) specsMayAvoidLoss(changes []remedy.Change) bool {
 		}
 	}
 	return false
+}
+
+// specsMayShowNoNeed reports whether a list of pods could show that no pod needs a file which cannot be decoded.
+func (e evidence) specsMayShowNoNeed(file string) bool {
+	in := e.startInput()
+	if in.Content(file) != nil {
+		return false
+	}
+	isKnownToHaveClaims := in.DRADrivers == startup.DriversHaveClaims || len(in.PodsWithClaims()) > 0
+	return file == startup.AllocatedPods || (file == startup.DRAManagerState && !isKnownToHaveClaims)
 }
 
 // lacksSpec reports whether a list of pods would tell more about a pod: its spec, or whether it is still on the node.

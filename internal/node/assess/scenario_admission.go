@@ -22,9 +22,23 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 			out.Unknown = append(out.Unknown, admission.UnknownOutcome{Why: why, OfRequests: true})
 		}
 		out.Unknown = append(out.Unknown, admission.DoubtsAfterBoot(&in, &out)...)
+		out.Losses = filter(out.Losses, func(l admission.Loss) bool { return !s.isPassingRisk(l.Pod, l.Rejection) })
+		out.Unknown = filter(out.Unknown, func(u admission.UnknownOutcome) bool { return !s.isPassingRisk(u.Pod, u.Rejection) })
 	}
 	s.cache.admission = &out
 	return &out
+}
+
+// isPassingRisk reports whether a rejection needs a late device plugin, and a restart just as the running kubelet takes on
+// or removes the pod. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
+func (s *Scenario) isPassingRisk(uid string, rejection *admission.Rejection) bool {
+	pod, observed := s.pods().Pod(uid), s.Node.Running
+	needsLatePlugin := pod != nil && rejection != nil && rejection.Cause == admission.PluginLate
+	if !needsLatePlugin || !observed.HasRunningPods() || !observed.KubeletRuns {
+		return false
+	}
+	isTerminating := pod.Spec != nil && pod.Spec.Terminating
+	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
 }
 
 // doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt

@@ -40,6 +40,8 @@ type Evidence struct {
 	// Settling is set if the kubelet may be about to prepare or release claims. That is so if dra_manager_state is older
 	// than the boot. It is also so if the kubelet runs, and the directory of a driver or of CDI files has just changed.
 	Settling bool
+	// NoDriver is set if the kubelet's directories for plugins show that the node has no DRA driver.
+	NoDriver bool
 }
 
 // Record says whether a checkpoint, the kubelet's or a driver's, lists a claim, and how far it is prepared. JSON output

@@ -91,6 +91,8 @@ func (f *finder) missingFilesAndEntries() (all []Problem) {
 	// If actuated_pods_state lists pods, a kubelet must have written allocated_pods_state too.
 	if f.input.IsMissing(startup.AllocatedPods) && f.input.UsesAllocatedPods() && len(f.holdersIn(startup.ActuatedPods)) > 0 {
 		add(finding.FileMissing, startup.AllocatedPods, f.input.PodsAwaitingResize())
+	} else if f.shouldListAllPods(startup.AllocatedPods) {
+		add(finding.EntryMissing, startup.AllocatedPods, f.input.PodsMissingAllocation())
 	}
 	return all
 }
@@ -129,8 +131,8 @@ func (f *finder) podsLosingClaimFile() (pods []startup.Holder) {
 }
 
 // podsMissingClaims returns the running pods that use more claims than state lists for them. The kubelet records a claim
-// before the pod's first container starts, and removes it after the last has stopped. So a pod counts only if both the
-// list of pods and the cgroups show a running container.
+// before the pod's first container starts, and removes it after the last has stopped. So a pod counts only if the
+// cgroups show a running container. If the pod is in a list of pods, that list must show one too.
 func (f *finder) podsMissingClaims(state *kubelet.DRAState) (pods []startup.Holder) {
 	listed := map[string]int{}
 	for _, claim := range state.List() {
@@ -143,6 +145,17 @@ func (f *finder) podsMissingClaims(state *kubelet.DRAState) (pods []startup.Hold
 		isEnding := spec.Terminating || spec.Finished
 		if spec.Claims > listed[uid] && !isEnding && slices.ContainsFunc(spec.Containers, runs) {
 			pods = addPod(pods, uid)
+		}
+	}
+	// The state files give no exact number of claims, because two names in a pod may stand for one claim.
+	usesClaim := func(c inventory.Container) bool {
+		hasRunForAWhile := c.State == inventory.Running && !f.input.Running.IsJustStarting(c.Observed.Created)
+		return hasRunForAWhile && c.Resources != nil && len(c.Resources.Claims) > 0
+	}
+	for _, p := range f.input.Inventory().Pods {
+		isOnlyInFiles := f.input.Specs.ByUID[p.UID] == nil && f.input.IsEstablished(p) && !f.input.MayBeDeleted(p)
+		if isOnlyInFiles && listed[p.UID] == 0 && slices.ContainsFunc(p.Containers, usesClaim) {
+			pods = addPod(pods, p.UID)
 		}
 	}
 	return pods

@@ -54,7 +54,7 @@ func (p *planner) rebuildAllocated() *Step {
 	return p.proposeWithEvidence(step, rebuilt)
 }
 
-// mayRebuildAllocated reports whether allocated_pods_state is missing or damaged, and can be rebuilt from
+// mayRebuildAllocated reports whether allocated_pods_state is missing, damaged or out of date, and can be rebuilt from
 // actuated_pods_state. That file must be intact, and the pods must be known. The release must also store only requests and
 // limits in allocated_pods_state. Later releases store whole pod specs there, which actuated_pods_state cannot supply.
 func (p *planner) mayRebuildAllocated() bool {
@@ -62,6 +62,9 @@ func (p *planner) mayRebuildAllocated() bool {
 	hasEvidence := p.input.Running.ListsAllPods() && p.input.IntactContent(startup.ActuatedPods) != nil
 	if !hasEvidence || !p.input.UsesAllocatedPods() || !allocatesRequestsOnly.Has(p.input.Releases[0]) {
 		return false
+	}
+	if len(p.input.PodsMissingAllocation()) > 0 { // the file is out of date
+		return true
 	}
 	// A file that is cut off within its checksum still has all its content, and is salvaged instead.
 	return p.input.IntactContent(file) == nil && !endsInChecksum.Match(p.input.Files[file])

@@ -77,6 +77,12 @@ func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnkn
 	if file == startup.DeviceCheckpoint { // emptyState has checked this
 		return nil, false, "no pod requests a device"
 	}
+	if users := p.dependentsOf(file); users != nil {
+		if len(users.pods) == 0 {
+			return nil, false, users.whyNone
+		}
+		return users.pods, false, unavoidable
+	}
 	if nothingReadable := holders == nil; nothingReadable && kubelet.KindOfName(file) == kubelet.CPU {
 		// An empty state lists no pod, so these are all pods that may have exclusive CPUs according to the other files.
 		byOtherFiles := p.input.UnlistedPods(new(kubelet.CPUState))

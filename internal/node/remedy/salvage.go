@@ -23,6 +23,13 @@ func (p *planner) salvage(file string) *Step {
 	if lacksOnlyEndOfChecksum { // nothing is lost
 		return &Step{Does: Salvage, Basis: "only the end of the checksum is missing", newBytes: readable}
 	}
+	var users *dependents
+	if p.input.Content(file) == nil { // a file that decodes may have been edited, which always needs consent
+		users = p.dependentsOf(file)
+	}
+	if users != nil && len(users.pods) == 0 {
+		return nil // an empty file is right, while no checksum confirms the readable part
+	}
 	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty state, and would then
 	// give away the CPUs of the pods that are cut off.
 	isTruncatedCPUState := truncated && file == startup.CPUManagerState
@@ -32,8 +39,10 @@ func (p *planner) salvage(file string) *Step {
 	}
 	step.Does = Salvage
 	// For a truncated CPU state, adaptToNode has worked out from the node's other files which pods were cut off. For any
-	// other damage, it is not known whose entries were in the unreadable part.
-	if !isTruncatedCPUState {
+	// other damage, any pod that needs the file may have had its entry in the unreadable part.
+	if users != nil {
+		step.losers = users.pods
+	} else if !isTruncatedCPUState {
 		step.lossUnknown = true
 	}
 	if step.Basis == "" || step.lossUnknown {

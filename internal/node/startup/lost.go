@@ -19,6 +19,16 @@ const (
 	SocketsFound   PluginSockets = "found"
 )
 
+// DRADrivers is what a node shows of its DRA drivers, apart from the claims in dra_manager_state.
+type DRADrivers int
+
+// The values of DRADrivers.
+const (
+	DriversUnknown    DRADrivers = iota
+	DriversAbsent                // no driver has left a socket or a directory
+	DriversHaveClaims            // the checkpoint of a driver lists a claim
+)
+
 // IsMissing reports whether a state file is known not to exist. A file that could not be read is not missing, nor is a
 // directory in its place.
 func (in *Input) IsMissing(file string) bool { return !in.exists(file) && in.Gaps.File(file) == nil }
@@ -94,6 +104,16 @@ func (in *Input) MayBeDeleted(p *inventory.Pod) bool {
 	return in.Running.KubeletRuns && !p.IsAllocated() && in.Specs.ByUID[p.UID] == nil
 }
 
+// PodsWithClaims returns the pods that are known to use a DRA claim, and may still be on the node.
+func (in *Input) PodsWithClaims() (pods []Holder) {
+	for _, p := range in.Inventory().Pods {
+		if p.MayExist() && p.ClaimCount() > 0 {
+			pods = append(pods, Holder{Pod: p.UID})
+		}
+	}
+	return pods
+}
+
 // UsesAllocatedPods reports whether the kubelet admits pods with the requests that allocated_pods_state records, rather
 // than with those in their specs. The input must select exactly one release.
 func (in *Input) UsesAllocatedPods() bool {
@@ -105,6 +125,21 @@ func (in *Input) UsesAllocatedPods() bool {
 func (in *Input) PodsAwaitingResize() (pods []Holder) {
 	for _, p := range in.Inventory().Pods {
 		if MayAwaitResize(p) {
+			pods = append(pods, Holder{Pod: p.UID})
+		}
+	}
+	return pods
+}
+
+// PodsMissingAllocation returns the running pods that may have a pending resize, and that an intact allocated_pods_state
+// does not list. Their entries in actuated_pods_state show that the kubelet has recorded them before.
+func (in *Input) PodsMissingAllocation() (pods []Holder) {
+	if in.IntactAllocatedState() == nil || !in.UsesAllocatedPods() {
+		return nil
+	}
+	for _, p := range in.Inventory().Pods {
+		hasLostEntry := !p.IsAllocated() && len(p.Actuated.ContainerResources) > 0
+		if hasLostEntry && in.IsEstablished(p) && !in.MayBeDeleted(p) && MayAwaitResize(p) {
 			pods = append(pods, Holder{Pod: p.UID})
 		}
 	}
@@ -130,8 +165,32 @@ func MayDifferFromActuated(p *inventory.Pod) bool {
 		return true
 	}
 	return slices.ContainsFunc(p.Spec.Containers, func(c inventory.ContainerSpec) bool {
-		actuated, started := p.Actuated.ContainerResources[c.Name]
-		return started && requestsDiffer(actuated, c.Resources)
+		current, isKnown := currentResources(p, c)
+		return isKnown && requestsDiffer(current, c.Resources)
+	})
+}
+
+// currentResources returns the resources that a container has now: those in actuated_pods_state, or else the requests in
+// the pod's status.
+func currentResources(p *inventory.Pod, c inventory.ContainerSpec) (current kubelet.Requirements, isKnown bool) {
+	if actuated, isActuated := p.Actuated.ContainerResources[c.Name]; isActuated {
+		return actuated, true
+	}
+	return kubelet.Requirements{Requests: c.Allocated}, c.Allocated != nil
+}
+
+// HasRequestsOfSpec reports whether a pod, whose spec must be known, is shown to have no pending resize. That needs the
+// current requests of the pod, and of each container that has started and may still run.
+func HasRequestsOfSpec(p *inventory.Pod) bool {
+	isPodLevelUnknown := p.Spec.Resources != nil && p.Actuated.PodLevelResources == nil
+	if isPodLevelUnknown || MayDifferFromActuated(p) {
+		return false
+	}
+	return !slices.ContainsFunc(p.Spec.Containers, func(c inventory.ContainerSpec) bool {
+		current, _ := currentResources(p, c) // a status leaves out empty requests
+		state := p.Container(c.Name).State
+		mayRun := !p.AwaitsStart && state != inventory.NotStarted && state != inventory.Completed
+		return mayRun && requestsDiffer(current, c.Resources)
 	})
 }
 

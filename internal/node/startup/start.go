@@ -48,6 +48,8 @@ type Input struct {
 	Specs inventory.Specs
 	// PluginSockets helps to distinguish a lost device checkpoint from one that was never needed.
 	PluginSockets PluginSockets
+	// DRADrivers helps to tell whether an unreadable dra_manager_state may have had claims.
+	DRADrivers DRADrivers
 	// Accepted lists, for each file, the pods whose loss the operator has accepted with ckpt fix since the kubelet last
 	// started. An empty list means that a loss was accepted, but the pods are not known.
 	Accepted map[string][]Holder
