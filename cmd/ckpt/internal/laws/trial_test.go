@@ -26,6 +26,7 @@ var fileNames = map[kubelet.Kind]string{
 }
 
 func TestMain(m *testing.M) {
+	effort.RelaxGC()
 	effort.UseTmpfs()
 	repair.OwnRoot = must(os.MkdirTemp("", "laws")) // fix must not look for this machine's kubelet
 	defer os.RemoveAll(repair.OwnRoot)
