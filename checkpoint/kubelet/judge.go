@@ -52,7 +52,7 @@ func (f *Opened) Judge(o Options) Verdict {
 func (f *Opened) judge(o Options) Verdict {
 	k := kindNamed(o.kind())
 	if k == nil {
-		k = kindOfContent(f.blob)
+		k = f.kindOfContent()
 		if k == nil {
 			return notACheckpoint(f.blob)
 		}
@@ -64,7 +64,7 @@ func (f *Opened) judge(o Options) Verdict {
 		return v
 	}
 	if !f.asKind(k).Good() {
-		if found := kindOfContent(f.blob); found != nil && found != k && f.asKind(found).Good() {
+		if found := f.kindOfContent(); found != nil && found != k && f.asKind(found).Good() {
 			return f.asKind(k).judge(&o, found.Name())
 		}
 	}

@@ -129,13 +129,13 @@ func KindOfName(name string) Kind {
 
 // kindOfContent detects the kind of a file from its bytes, or returns nil. The result is certain for a file that
 // is exactly as a kubelet wrote it. For other files, it is a guess from the names of the JSON members.
-func kindOfContent(blob []byte) kind {
+func (f *Opened) kindOfContent() kind {
 	for _, k := range kinds {
-		if k.open(blob).AsWritten() {
+		if f.asKind(k).AsWritten() {
 			return k
 		}
 	}
-	outer, inner := memberNames(blob)
+	outer, inner := memberNames(f.blob)
 	for _, several := range []bool{false, true} {
 		for _, in := range []names{outer, inner} {
 			for _, k := range kinds {
@@ -149,7 +149,7 @@ func kindOfContent(blob []byte) kind {
 		}
 	}
 	for _, k := range kinds {
-		if len(outer) > 0 && k.open(blob).Good() {
+		if len(outer) > 0 && f.asKind(k).Good() {
 			return k
 		}
 	}

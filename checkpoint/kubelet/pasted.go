@@ -19,7 +19,7 @@ func findPasted(blob []byte) *pasted {
 		return &pasted{}
 	}
 	for _, file := range t.Files {
-		switch k := kindOfContent(file); {
+		switch k := Open(file).kindOfContent(); {
 		case k == nil:
 		case !t.Ambiguous() && k.open(file).Good():
 			return &pasted{k, finding.Pasted.At("", t.Cause())}

@@ -197,7 +197,10 @@ func (d *document) compareKeys(n *node, a, b string) int {
 
 // hasNumericKeys reports whether the names in a map are numbers.
 func hasNumericKeys(n *node) bool {
-	return n.Type != nil && n.Type.Kind() == reflect.Map && n.Type.Key().ConvertibleTo(reflect.TypeFor[int]())
+	if n.Type == nil || n.Type.Kind() != reflect.Map {
+		return false
+	}
+	return n.Type.Key().Kind() != reflect.String // the other keys that JSON allows are integers
 }
 
 // removalRange returns the range of text to delete in order to remove the entries from first to last from their map or

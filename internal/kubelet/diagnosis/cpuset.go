@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"iter"
 	"math/big"
+	"math/bits"
 	"strconv"
 
 	"github.com/kubeckpt/ckpt/internal/text/cpurange"
@@ -62,20 +63,23 @@ func countCPUs(set *big.Int) (count int) {
 // runsOf yields the first and the last CPU of each run of consecutive CPUs.
 func runsOf(set *big.Int) iter.Seq2[int, int] {
 	return func(yield func(from, to int) bool) {
-		// An edge is a bit that differs from the bit below it: the first CPU of a run, or the CPU after its last.
-		edges := new(big.Int).Lsh(set, 1)
-		edges.Xor(edges, set)
-		takeEdge := func() int {
-			cpu := int(edges.TrailingZeroBits())
-			edges.SetBit(edges, cpu, 0)
-			return cpu
-		}
-		for !isEmpty(edges) {
-			first := takeEdge()
-			last := takeEdge() - 1
-			if !yield(first, last) {
-				return
+		first, below := 0, uint(0)
+		for i, word := range set.Bits() {
+			// An edge is a bit that differs from the bit below it: the first CPU of a run, or the CPU after its last.
+			cpus := uint(word)
+			for edges := cpus ^ (cpus<<1 | below); edges != 0; edges &= edges - 1 {
+				bit := bits.TrailingZeros(edges)
+				cpu := i*bits.UintSize + bit
+				if cpus>>bit&1 == 1 {
+					first = cpu
+				} else if !yield(first, cpu-1) {
+					return
+				}
 			}
+			below = cpus >> (bits.UintSize - 1)
+		}
+		if below == 1 { // the last run ends with the last word
+			yield(first, set.BitLen()-1)
 		}
 	}
 }

@@ -19,6 +19,9 @@ type File[S any] struct {
 	checked  *S                // the content that Kind.Check last ran on
 	faults   []finding.Finding // the findings of that check
 
+	damageFound    *Damage // the cache of damage
+	damageSearched bool
+
 	// exact is set if the file is byte for byte what a kubelet writes in some version.
 	exact         *reading[S]
 	exactSearched bool // the search for an exact version has run

@@ -2,6 +2,16 @@ package format
 
 // damage returns why the file cannot or must not be decoded, or nil.
 func (f *File[S]) damage() *Damage {
+	if !f.damageSearched {
+		f.damageFound, f.damageSearched = f.findDamage(), true
+	}
+	if f.damageFound == nil {
+		return nil
+	}
+	return new(*f.damageFound) // each verdict has its own
+}
+
+func (f *File[S]) findDamage() *Damage {
 	if d := SyntaxDamage(f.blob); d != nil {
 		return d
 	}

@@ -35,7 +35,7 @@ var allLost = []string{""}
 func lostPaths(full, held reflect.Value) []string {
 	full, held = resolve(full), resolve(held)
 	switch {
-	case !hasContent(full):
+	case isShared(full, held) || !hasContent(full):
 		return nil
 	case !held.IsValid() || full.Type() != held.Type():
 		return allLost
@@ -60,6 +60,11 @@ func lostPaths(full, held reflect.Value) []string {
 	return allLostUnless(full.Equal(held))
 }
 
+// isShared reports whether full and held are the same map, so that nothing in it is lost.
+func isShared(full, held reflect.Value) bool {
+	return full.Kind() == reflect.Map && held.IsValid() && full.Type() == held.Type() && full.Pointer() == held.Pointer()
+}
+
 // allLostUnless returns the lost paths of a value that is compared as a whole: none if it is unchanged, and otherwise
 // the single empty path that stands for the value itself.
 func allLostUnless(isUnchanged bool) []string {
@@ -82,9 +87,6 @@ func lostMembers(full, held reflect.Value) (all []string) {
 // lostEntries compares the maps full and held, and returns the paths of the data that held lacks or has changed. If
 // held is empty, the whole map counts as lost, and the result is a single empty path.
 func lostEntries(full, held reflect.Value) (all []string) {
-	if full.Pointer() == held.Pointer() { // both states share this map, so nothing in it is lost
-		return nil
-	}
 	if held.Len() == 0 {
 		return allLost
 	}
@@ -172,7 +174,10 @@ func omits(v reflect.Value, m jsonfields.Field) bool {
 	}
 }
 
-func isMarshaler(t reflect.Type) bool { return t.Implements(reflect.TypeFor[json.Marshaler]()) }
+func isMarshaler(t reflect.Type) bool {
+	_, ok := reflect.Zero(t).Interface().(json.Marshaler) // unlike t.Implements, an assertion is cached
+	return ok
+}
 
 // isBytes reports whether the slice v is a []byte, which JSON has as a base64 string rather than as a list.
 func isBytes(v reflect.Value) bool { return v.Type().Elem().Kind() == reflect.Uint8 }
