@@ -212,12 +212,16 @@ func (c *cluster) schedulable(node string, devices bool) (status nodeStatus, err
 		if len(status.Spec.Taints) > 0 {
 			return fmt.Errorf("it has the taint %s", status.Spec.Taints[0].Key)
 		}
-		if devices && status.Status.Allocatable[deviceResource] != fmt.Sprint(deviceCount) {
+		if devices && !status.hasAllDevices() {
 			return errors.New("it has no devices")
 		}
 		return nil
 	})
 	return status, err
+}
+
+func (s nodeStatus) hasAllDevices() bool {
+	return s.Status.Allocatable[deviceResource] == fmt.Sprint(deviceCount)
 }
 
 func (s nodeStatus) milliCPU() int {

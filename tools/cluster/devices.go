@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -37,13 +38,16 @@ func (v view) devicesInUse() map[string][]string {
 	return devices
 }
 
-// tryFreeDevices starts a new pod for each device that no container uses. It returns the harm to the pods whose devices
-// the kubelet has given out again.
-func (b *bench) tryFreeDevices() (shared []harm, err error) {
+// tryFreeDevices starts a new pod for each device that no container uses. It adds to o what became of the new pods,
+// and the harm to the pods whose devices the kubelet has given out again.
+func (b *bench) tryFreeDevices(o *outcome) error {
 	before, err := b.look(b.node)
 	inUse := before.devicesInUse()
 	if err != nil || len(inUse) == 0 {
-		return nil, err
+		return err
+	}
+	if err := b.awaitDevices(); err != nil {
+		return err
 	}
 	var newPods []string
 	for i := range deviceCount - len(slices.Concat(slices.Collect(maps.Values(inUse))...)) {
@@ -51,7 +55,7 @@ func (b *bench) tryFreeDevices() (shared []harm, err error) {
 		newPods = append(newPods, name)
 		container := usingDevice(object{"name": "app", "resources": object{"limits": object{}}})
 		if err := b.send(b.node, manifest(name, b.node, object{"containers": []any{container}})); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	err = within(settleLimit, "the new pods with devices", func() error {
@@ -65,13 +69,27 @@ func (b *bench) tryFreeDevices() (shared []harm, err error) {
 				return fmt.Errorf("%s has no device yet", name)
 			}
 		}
-		shared = sharedDevices(before, devices)
+		for _, name := range newPods {
+			o.NewPods = append(o.NewPods, cmp.Or(now.pods[name].Status.Reason, strings.Join(devices[name+"/app"], ",")))
+		}
+		o.Harms = append(o.Harms, sharedDevices(before, devices)...)
 		return nil
 	})
 	for _, name := range newPods {
 		err = errors.Join(err, b.deletePod(b.node, name))
 	}
-	return shared, err
+	return err
+}
+
+// awaitDevices waits until the node's status has all devices. Until then, the kubelet rejects new pods that need one.
+func (b *bench) awaitDevices() error {
+	return within(settleLimit, "the devices to be allocatable", func() error {
+		var status nodeStatus
+		if err := b.api("GET", "nodes/"+b.node, nil, &status); err != nil || status.hasAllDevices() {
+			return err
+		}
+		return errors.New("some are missing")
+	})
 }
 
 // sharedDevices returns the harm to each pod of a view that has a device in common with another pod. devices are those of

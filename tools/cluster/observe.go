@@ -19,6 +19,8 @@ type outcome struct {
 	Harms   []harm `json:"harms,omitempty"`
 	// Replaced are the names of the static pods that restarted under a new UID, whether or not that harmed them.
 	Replaced []string `json:"replaced,omitempty"`
+	// NewPods has the device of each new pod that asked for one, or the reason for its rejection.
+	NewPods []string `json:"newPods,omitempty"`
 }
 
 const (
@@ -90,8 +92,7 @@ func (b *bench) observe(t trialPlan, before view) (outcome, error) {
 	if t.Plugin == "" || t.Plugin == pluginGone {
 		return o, nil
 	}
-	shared, err := b.tryFreeDevices()
-	o.Harms = append(o.Harms, shared...)
+	err = b.tryFreeDevices(&o)
 	return o, err
 }
 
