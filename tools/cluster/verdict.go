@@ -189,7 +189,11 @@ func (o outcome) String() string {
 	if !o.Started {
 		return "the kubelet did not start"
 	}
-	return fmt.Sprintf("%d pods lost something", len(o.Harms))
+	pods := map[string]bool{} // a pod that shares a device may have two harms
+	for _, h := range o.Harms {
+		pods[h.UID] = true
+	}
+	return fmt.Sprintf("%d pods lost something", len(pods))
 }
 
 // breachOfLaw says how the answer without --pods is neither the answer with it nor less
