@@ -71,7 +71,7 @@ func AnswerFor(s *Scenario) Answer {
 	}
 	switch {
 	case len(decisiveProblems(a.found)) > 0 && ch.evidence().crashGap() == nil:
-		a.advice = newSearch(s).solve()
+		a.advice = solveFor(ch)
 		a.Outcome, a.Stops = Bad, ch.stops()
 		a.Problems, a.Actions, a.Simulated = a.advice.problems, a.advice.actions, a.advice.simulated
 		a.Start = ch.withDoubtOfCrash(a.Start)
@@ -86,6 +86,10 @@ func AnswerFor(s *Scenario) Answer {
 	a.Wording = an.wordAnswer(&a)
 	return a
 }
+
+// isStoppedByOtherProblem reports whether the answer is about a file that harms pods, on a node whose kubelet does not start
+// for another reason.
+func (a *Answer) isStoppedByOtherProblem() bool { return a.advice.nodeStops && !a.Stops }
 
 // IsLike reports whether the answers for two releases can be printed as one. They must have the same actions, apart
 // from the release that ckpt fix is given, and otherwise the same wording.

@@ -44,11 +44,10 @@ func (an answerer) kubeadmNote(a *Answer) string {
 
 // noteOnOtherFailure returns a note for the answer about one file, if something other than that file stops the kubelet.
 func (an answerer) noteOnOtherFailure(a *Answer) string {
-	if an.File == "" || a.Stops || !an.Start.Checked(an.File) { // in the last two cases, the answer names a failure already
+	if an.File == "" || a.Outcome == Bad || !an.Start.Checked(an.File) { // in the last two cases, the answer names a failure already
 		return ""
 	}
-	wholeNode := newChecker(an.derived(an.Node))
-	wholeNode.File = ""
+	wholeNode := newChecker(an.wholeNode())
 	wholeNode.Find = nil // a headline does not need the slow search for a repair
 	check := "check the whole node: " + an.command.verify()
 	for _, p := range decisiveProblems(wholeNode.problems()) {

@@ -153,6 +153,8 @@ func (an answerer) badSentence(a *Answer, basis Basis, reason string) string {
 	switch {
 	case a.Stops:
 		return " will not start" + an.withSettings() + ": " + reason + "."
+	case a.isStoppedByOtherProblem():
+		return " will not start" + an.withSettings() + ", and " + an.File + " also puts pods at risk."
 	case a.Start.Undecided != "": // Undecided says why the simulation cannot tell whether the kubelet starts
 		return " may " + an.startVerb() + an.withSettings() + ", but " + reason + "."
 	}

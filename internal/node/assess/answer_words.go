@@ -89,11 +89,22 @@ func wordBad(a *Answer) Wording {
 	w.Clauses = distinctHeadlines(problems)
 	firstLineIsSummary := len(mainReasons(a)) > 1
 	for _, p := range problems {
+		if a.isStoppedByOtherProblem() { // the first line names none of the file's problems
+			w.Causes = addOnce(w.Causes, asRowOfItsOwn(p, true /* kubeletStops */))
+			w.Notes = addOnce(w.Notes, p.note)
+			continue
+		}
 		if p.causeIsGeneral && len(problems) > 1 { // a general explanation is printed only for a node's sole problem
 			p.cause = ""
 		}
 		w.addCauseOf(p, a.Stops, firstLineIsSummary)
 		w.Causes = addOnce(w.Causes, p.details...)
+		w.Notes = addOnce(w.Notes, p.note)
+	}
+	for _, p := range mergeGateProblems(a.advice.separate) {
+		if row := asRowOfItsOwn(p, a.advice.nodeStops); row != "" {
+			w.Causes = addOnce(w.Causes, separateProblem+row)
+		}
 		w.Notes = addOnce(w.Notes, p.note)
 	}
 	w.Notes = addOnce(w.Notes, a.advice.notes...)
@@ -153,6 +164,20 @@ func (w *Wording) addCauseOf(p Problem, kubeletStops, firstLineIsSummary bool) {
 		row = p.cause
 	}
 	w.Causes = addOnce(w.Causes, row)
+}
+
+// asRowOfItsOwn words a problem that the first line does not mention. It returns "" for a problem without any words.
+func asRowOfItsOwn(p Problem, kubeletStops bool) string {
+	causes := addOnce(addOnce(nil, p.cause), p.details...)
+	switch {
+	case p.headline == "":
+		return strings.Join(causes, "; ")
+	case kubeletStops && !p.Stops:
+		return p.lossOnceStarted()
+	case len(causes) == 0:
+		return headlineAsRow(p)
+	}
+	return headlineAsRow(p) + ": " + strings.Join(causes, "; ")
 }
 
 // headlineAsRow returns the headline of p as a complete clause, for a line of its own. Some headlines, such as "may move

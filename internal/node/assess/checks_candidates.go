@@ -73,7 +73,7 @@ func (ch checker) isLossUnavoidable(p problem.Problem) bool {
 
 // lossCandidates returns the solutions for a problem that may cost running pods something, the preferred one first. If
 // the problem stops the kubelet, the solution is ckpt fix --allow-loss. Deleting the state file is added if ckpt fix
-// has no repair for it.
+// has no repair for it, and nothing else on the node keeps it from finding one.
 //
 // If the kubelet starts in spite of the problem, ckpt fix --allow-loss is offered only if it can limit the harm. The
 // last solution is then to start the kubelet, and to clean up after the loss.
@@ -90,7 +90,8 @@ func (ch checker) lossCandidates(p problem.Problem) (all []candidate) {
 		return append(all, candidate{actions: ch.startDespite(p), loses: true, letsLossHappen: true})
 	}
 	isAboutStateFile := kubelet.KindOfName(p.File) != ""
-	if change == nil && isAboutStateFile {
+	repairIsOnlyBlocked := ch.hasConfigError() || ch.fixLacksEvidence()
+	if change == nil && isAboutStateFile && !repairIsOnlyBlocked {
 		remove := Action{Kind: DeleteFile, File: p.File, Text: "stop the kubelet, delete " + p.File + " and start the kubelet",
 			Run: "sudo rm " + ch.command.statePath(p.File), effect: func(n *node.Snapshot) { delete(n.Files, p.File) }}
 		all = append(all, candidate{actions: []Action{remove}, loses: ch.harmsPods(deletionAsChange(ch.Node, p.File))})

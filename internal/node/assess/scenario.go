@@ -96,6 +96,17 @@ func (s *Scenario) derived(snap *node.Snapshot) *Scenario {
 	return &changed
 }
 
+// wholeNode returns the scenario without its limit to one state file.
+func (s *Scenario) wholeNode() *Scenario {
+	if s.File == "" {
+		return s
+	}
+	whole := *s
+	whole.File, whole.Question = "", ""
+	whole.cache = scenarioCache{startProblems: s.cache.startProblems, pods: s.cache.pods}
+	return &whole
+}
+
 // withOnlyFiles returns a shallow copy of the node n in which files replace the state files.
 func withOnlyFiles(n *node.Snapshot, files startup.Files) *node.Snapshot {
 	snap := *n

@@ -358,7 +358,7 @@ func (t *trial) rejectionsBehindLoss() (hidden []obstacle) {
 		}
 		losers = append(losers, change.Loses...)
 	}
-	if losers == nil || t.fixed.File != "" { // File is set if the question is about one state file only
+	if losers == nil {
 		return nil
 	}
 	losesByFix := func(h startup.Holder) bool { return problem.HasPod(losers, h.Pod) }

@@ -102,13 +102,13 @@ func (out *solution) suggestPodListFirst(lossyFix Action, n *node.Snapshot) []Ac
 	return append([]Action{withList}, asAlternatives(lossyFix)...)
 }
 
-// lossyChanges returns the changes of the trial's ckpt fix that take something from pods, in the files that are asked
-// about. It returns nil if no fix was simulated, or if missing evidence blocks it.
+// lossyChanges returns the changes of the trial's ckpt fix that take something from pods. It returns nil if no fix was
+// simulated, or if missing evidence blocks it.
 func (t *trial) lossyChanges() []remedy.Change {
 	if t.written == nil || t.prepared.fixLacksEvidence() {
 		return nil
 	}
-	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() && t.prepared.asksAboutFile(c.File) })
+	return filter(t.written.Changes, func(c remedy.Change) bool { return c.Lossy() })
 }
 
 // addCosts adds to the solution's costs what pods lose by the step st, other than by ckpt fix. d is the step's problem as

@@ -19,7 +19,9 @@ func (x *search) obstacles(at checker) []obstacle {
 		return all
 	}
 	for _, p := range at.harmfulProblems() {
-		all = append(all, x.newObstacle(at, p))
+		if !x.isLossByAdvisedDeletion(at, p) {
+			all = append(all, x.newObstacle(at, p))
+		}
 	}
 	isAboutFile := func(o obstacle) bool { return o.File != "" }
 	if slices.ContainsFunc(all, isAboutFile) {
@@ -27,6 +29,14 @@ func (x *search) obstacles(at checker) []obstacle {
 	}
 	x.known[at.Scenario] = all
 	return all
+}
+
+// isLossByAdvisedDeletion reports whether p is about a file that only a simulated step has deleted. That step names the loss as
+// its own cost, and the answer must not call the file missing.
+func (x *search) isLossByAdvisedDeletion(at checker, p problem.Problem) bool {
+	_, existsNow := x.node.Node.Files[p.File]
+	_, existsThen := at.beforeDeletion().Files[p.File]
+	return p.Code == finding.FileMissing.Code && existsNow && !existsThen
 }
 
 // newObstacle returns the problem p of the scenario at, together with the candidates that may solve it. A candidate
@@ -61,7 +71,7 @@ func (x *search) obstaclesBehindDamage(s *Scenario, visible []obstacle) (hidden 
 	}
 	for _, p := range decisiveProblems(restored.startProblems()) {
 		isVisible := findObstacle(visible, p) != nil
-		isFurtherFailure := p.Stops && s.asksAboutFile(p.File) && !isVisible
+		isFurtherFailure := p.Stops && !isVisible
 		if !isFurtherFailure || !isRealDespiteDamage(s, p) {
 			continue
 		}

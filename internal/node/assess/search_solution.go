@@ -14,6 +14,10 @@ import (
 type solution struct {
 	problems []Problem
 	actions  []Action
+	// separate are the node's other problems if the question is about one file. The actions solve them too. nodeStops is set if
+	// any problem of that node stops the kubelet.
+	separate  []Problem
+	nodeStops bool
 	// costs say what the actions take from running pods.
 	costs, notes []string
 	// notesOnActions are those notes of the solution and of its problems that only quote actions. An answer that is worded

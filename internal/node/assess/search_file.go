@@ -1,0 +1,35 @@
+package assess
+
+import (
+	"slices"
+
+	"github.com/kubeckpt/ckpt/internal/node/problem"
+)
+
+// solveFor returns the solution for the question of ch. The steps are always those for the whole node. A solution for one file
+// ends with a start of the kubelet, which depends on every other fault too.
+func solveFor(ch checker) solution {
+	whole := ch.wholeNode()
+	out := newSearch(whole).solve()
+	if ch.File == "" {
+		return out
+	}
+	ch.Plan = whole.Plan // the search for damage is slow, so it must not run again
+	all := out.problems
+	isAskedAbout := func(p Problem) bool { return concernsAskedFile(ch, p) }
+	out.problems = filter(all, isAskedAbout)
+	out.separate = slices.DeleteFunc(all, isAskedAbout)
+	out.nodeStops = newChecker(whole).stops()
+	if len(out.separate) > 0 {
+		for i := range out.problems {
+			out.problems[i].Actions = out.actions
+		}
+	}
+	return out
+}
+
+// concernsAskedFile reports whether a problem of the whole node is in the file that is asked about, or causes a problem there.
+func concernsAskedFile(ch checker, p Problem) bool {
+	isSame := func(own problem.Problem) bool { return own.Code == p.Code && own.Field == p.Field && own.Arg == p.Arg }
+	return p.File == ch.File || (p.File == "" && slices.ContainsFunc(ch.problems(), isSame))
+}
