@@ -180,7 +180,7 @@ func (ch checker) adviceWithoutBackup() string {
 	if ch.Node.Kubelet.Running && !ch.evict.looksDrained() {
 		return "drain the node before the kubelet is restarted, and uncordon it afterwards"
 	}
-	return "recreate the pods that had guaranteed memory or devices, and any that are rejected, after the kubelet's next start"
+	return "wait for the kubelet's next start, and then " + mayNotReturn.instruction("recreate the pods that had guaranteed memory or devices, and any that are rejected")
 }
 
 // newestCompleteBackup looks for backups of the missing file p.File that list all of the problem's pods. It returns the
