@@ -76,7 +76,16 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 	if isThisMachine && !isDir(s.files, dir+"/pods") {
 		return opts, file, false
 	}
-	return opts, file, dir == kubeletDir(opts)
+	ownDir := kubeletDir(opts)
+	if dir == ownDir {
+		return opts, file, true
+	}
+	reached, err := s.files.Resolve(file)
+	if err != nil || ownDir == "" {
+		return opts, file, false
+	}
+	onNode, ok = UsedPath(opts.Root, ownDir, reached) // dir may be a link to the kubelet's directory, or a bind mount of it
+	return opts, onNode, ok && path.Base(onNode) == path.Base(file)
 }
 
 // kubeletDir returns the path of the kubelet's directory (--root-dir) on the node at opts, or "" if the node cannot be

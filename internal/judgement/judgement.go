@@ -46,6 +46,11 @@ type Details struct {
 	NeedsRename bool
 }
 
+// HasEditToKeep reports whether ckpt fix --reseal works, and has another result than ckpt fix.
+func (d *Details) HasEditToKeep() bool {
+	return d.Reseal.Steps != nil && !bytes.Equal(d.Reseal.New, d.Fix.New)
+}
+
 // Of judges the bytes of a file. Only the fields Fix and Reseal of the result refer to blob.
 func Of(blob []byte, q Question) File {
 	// What is the file, and what do the kubelets do with it?

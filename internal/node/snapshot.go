@@ -180,3 +180,16 @@ func WithKubeletStopped(s *Snapshot) *Snapshot {
 	after.Cache = new(startup.Cache)
 	return &after
 }
+
+// HasOtherSettings reports whether the caller has replaced the node's own configuration, as with --config, by one that differs
+// in a setting that ckpt simulates.
+func (s *Snapshot) HasOtherSettings() bool {
+	if s.Overridden == nil {
+		return false
+	}
+	described := s.Settings()
+	if s.Kubelet.Release != "" {
+		described = s.SettingsIn(s.Kubelet.Release)
+	}
+	return !described.IsLike(config.Resolve(*s.Overridden, described.Release, nil))
+}

@@ -61,6 +61,11 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 	if err := n.loadNode(at.Root); err != nil {
 		return nil, false, err
 	}
+	if !assess.Covers(n.snap, file) { // the kubelet may know the file's directory by another name
+		if reached, err := n.o.newReader(n.cmd).Resolve(name); err == nil && filepath.Base(reached) == filepath.Base(name) {
+			file, _ = host.UsedPath(at.Root, n.snap.Dir, reached)
+		}
+	}
 	return n.snap, assess.Covers(n.snap, file), nil
 }
 

@@ -47,6 +47,10 @@ repairs only those files; add --kubelet to convert them for another release.
 If you have edited a file on purpose, --reseal keeps the edit and computes new
 checksums.
 
+Before fix restarts the kubelet, it checks the whole node with its own settings.
+If flags such as --config or --kubelet describe another node, fix writes the
+files for that node and leaves the kubelet stopped.
+
 --boot is meant to run before each start of the kubelet. With it, fix does not
 ask, changes files only if no pod has run since the machine booted, and always
 exits with code 0.
@@ -55,7 +59,8 @@ Exit codes: 0 the kubelet will start; 1 it will not start, or the plan was not
 carried out; 2 wrong usage; 3 a file cannot be read or written, a kubelet is
 running, or the result is unknown. After a repair, the code is 0 if only pods
 that are not running yet are in doubt. With --undo, 0 means that the files were
-restored. If you name files, the code is only about those files.`,
+restored, or that there was nothing to undo. If you name files, the code is only
+about those files.`,
 		Example: `  sudo ckpt fix --dry-run
   sudo ckpt fix
   sudo ckpt fix --kubelet 1.36     # before you install kubelet 1.36
@@ -203,8 +208,7 @@ func (o *fixOptions) newPlanner(where host.Options) func(context.Context) (repai
 		if err != nil {
 			return repair.Plan{}, err
 		}
-		opts := assess.FixOptions{Flags: o.sameNodeArgs(), PodList: o.pods, AllowLoss: o.allowLoss, Boot: o.boot}
-		plan, err := repair.ForNode(ctx, o.root, snap, opts)
+		plan, err := repair.ForNode(ctx, o.request(where), snap)
 		return plan, asUndecided(err)
 	}
 }

@@ -71,13 +71,29 @@ func (o *fixOptions) writePlan(w io.Writer, job *repair.Job, show report.Options
 	}
 	var rows output.Rows
 	rows.Add("impact", job.Impact()...)
-	if job.Steps.StartIsHeld {
-		rows.Add("note", "the kubelet stays stopped; to accept this impact and start the kubelet, add --allow-loss")
-	}
+	rows.Add("note", job.WhyNoStart())
+	return writeRows(w, rows, show)
+}
+
+func writeRows(w io.Writer, rows output.Rows, show report.Options) error {
 	p := page.New(show.Width, show.Color)
 	p.Rows(rows...)
 	_, err := p.WriteTo(w)
 	return err
+}
+
+// rowsToStart returns the steps that bring back a kubelet which the job leaves stopped on purpose.
+func rowsToStart(job *repair.Job, jobErr error) (rows output.Rows) {
+	isStillToDo := job.Needed() && !job.Applied.Written && !job.DryRun
+	if jobErr != nil || isStillToDo {
+		return nil
+	}
+	label := "next"
+	for _, step := range job.StepsToStart() {
+		rows.Add(label, step)
+		label = "then"
+	}
+	return rows
 }
 
 // confirm asks the user whether to carry out plan. If it cannot ask, the plan is not confirmed. With text output, it
@@ -155,6 +171,9 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		for _, text := range impact {
 			printNote(cmd, "impact: "+text)
 		}
+		for _, row := range rowsToStart(job, jobErr) {
+			printNote(cmd, row.Label+": "+row.Text)
+		}
 		for i, f := range result.Files {
 			if job.Plan.Refusal == repair.Loss && impact != nil && f.Steps != nil {
 				result.Files[i].Left = "left as it is, because --allow-loss is needed: " + strings.Join(impact, "; ")
@@ -167,6 +186,9 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		_ = o.writePlan(out, job, show) // the next write reports the error
 	}
 	if err := report.WriteFixed(out, result, show); err != nil {
+		return err
+	}
+	if err := writeRows(out, rowsToStart(job, jobErr), show); err != nil {
 		return err
 	}
 	if text := o.whyNothingChanged(job); jobErr == nil && text != "" {
@@ -229,7 +251,8 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 		Refused: plan.Refused() && plan.Refusal != repair.RiskyRestart,
 
 		// What the plan does with the kubelet's service.
-		Stop: steps.Stop, Start: steps.Start, Down: steps.Down, Resume: steps.Resume,
+		Stop: steps.Stop, Start: steps.Start, Resume: steps.Resume,
+		Down: steps.Down && job.StepsToStart() == nil, // those steps replace the report's advice to start the kubelet
 
 		// How far the job has got.
 		Written: job.Applied.Written,
@@ -291,6 +314,7 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	// Writes to a strings.Builder cannot fail.
 	_ = o.writePlan(&text, job, report.Options{})
 	_ = report.WriteFixed(&text, f, report.Options{})
+	_ = writeRows(&text, rowsToStart(job, jobErr), report.Options{})
 	if f.Err != nil {
 		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
 	}

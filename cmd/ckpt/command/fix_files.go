@@ -53,14 +53,24 @@ func (o *fixOptions) planFiles(cmd *cobra.Command, where host.Options, paths []s
 	return plan, cmd.Context().Err()
 }
 
-// request returns what package repair needs to read the nodes of named files.
+// request returns what package repair needs to read nodes, and to suggest commands for them.
 func (o *fixOptions) request(where host.Options) repair.Request {
-	flagsFor := func(root string) string {
-		flags := o.nodeFlags
-		flags.root = root
-		return flags.sameNodeArgs()
+	return repair.Request{Where: where, AllowLoss: o.allowLoss, Boot: o.boot, Flags: o.argsToRead}
+}
+
+// argsToRead returns those of the user's flags that still apply if the node is read with where.
+func (o *fixOptions) argsToRead(where host.Options) string {
+	flags := o.nodeFlags
+	flags.root, flags.only = where.Root, string(where.Only)
+	flags.config, flags.configDir, flags.noConfig = where.Config, where.ConfigDir, where.NoConfig
+	flags.description, flags.sysDir, flags.procDir = where.Machine, where.Sysfs, where.Procfs
+	if where.Flags == nil {
+		flags.kubeletFlags, flags.noFlags = "", false
 	}
-	return repair.Request{Where: where, AllowLoss: o.allowLoss, Flags: flagsFor}
+	if where.Gates == nil {
+		flags.gates = nil
+	}
+	return flags.sameNodeArgs()
 }
 
 // chooseChange judges the file that q names, and returns its repair or its resealed version.
@@ -83,8 +93,10 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 	change := judged.Fix
 	if o.reseal {
 		change = judged.Reseal
-	} else if remedy.RefusalOf(change) != nil && judged.Reseal.Steps != nil && !onNode {
-		remedy.RefusalOf(change).Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
+	}
+	mayKeepEdit := !o.reseal && judged.HasEditToKeep()
+	if refusal := remedy.RefusalOf(change); refusal != nil && mayKeepEdit && !onNode { // a node gives its own advice
+		refusal.Alternative = remedy.ToKeepEdit + "ckpt fix --reseal" + rerunArgs(nodes.cmd, []string{q.Name})
 	}
 	change.File = q.Name
 	unchecked := finding.First(judged.Verdict.Findings, finding.NeedsNode)
@@ -92,5 +104,5 @@ func (o *fixOptions) chooseChange(nodes *fileNodes, q judgement.Question) (repai
 		printNote(nodes.cmd, q.Name+": "+unchecked.Message)
 	}
 	isForeign := judged.Verdict.Kind == kubelet.Unknown && judged.Verdict.State != kubelet.StateDamaged
-	return repair.NamedFile{Change: change, Foreign: isForeign, NeedsNode: unchecked != nil}, nil
+	return repair.NamedFile{Change: change, Foreign: isForeign, NeedsNode: unchecked != nil, MayKeepEdit: mayKeepEdit}, nil
 }

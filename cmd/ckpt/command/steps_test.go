@@ -94,7 +94,7 @@ func TestCheckBeforeRestartIsAboutTheRealNode(t *testing.T) {
 		{"slow kubelet", "1m", "--set reservedSystemCPUs=0-3", "sleep 65 && sudo ckpt verify --root ROOT"},
 		{"one manager", "", "--set reservedSystemCPUs=0-3 --only cpu", "on the node: sleep 15 && sudo ckpt verify"},
 		{"other flags", "", "--kubelet-flags=--max-pods=2 --config ROOT/var/lib/kubelet/config.yaml",
-			"apply your change: give the kubelet the configuration that you asked about\n  then   on the node: sleep 15 && sudo ckpt verify"},
+			"apply your change: give the kubelet the settings that your flags describe\n  then   on the node: sleep 15 && sudo ckpt verify"},
 	} {
 		t.Run(test.title, func(t *testing.T) {
 			n := newFakeNode(t)

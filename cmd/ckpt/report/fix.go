@@ -83,22 +83,22 @@ func WritePlan(w io.Writer, f Fix, o Options) error {
 		// The first line is what verify says before the fix. The causes and the steps replace the rows that verify would add.
 		answer := decidingGroupOf(node.Before)
 		rows.Add("cause", node.Before.Main.Causes...)
-		f.describeSteps(p, &rows, node, answer.Release, o)
+		f.describeSteps(p, &rows, node, o)
 		writeGroup(p, answer, rows)
 	case f.Undo && len(f.Files) > 0:
-		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
+		f.describeSteps(p, &rows, nil /* node */, o)
 		p.Answer(page.Plain, "The last fix can be undone.", rows...)
 	default: // single files, or nothing to undo; there is no common first line, and each file gets a sentence of its own
-		f.describeSteps(p, &rows, nil /* node */, "" /* release */, o)
+		f.describeSteps(p, &rows, nil /* node */, o)
 		p.Rows(rows...)
 	}
 	return writePage(w, p)
 }
 
 // describeSteps adds a row for each step of the plan, from stopping the kubelet to starting it. What is not a step, such
-// as a file that cannot be fixed, is written to p at once as a sentence of its own. node and release, the kubelet that
-// the plan is for, are set only for the fix of a node.
-func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, release string, o Options) {
+// as a file that cannot be fixed, is written to p at once as a sentence of its own. node is set only for the fix of
+// a node.
+func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, o Options) {
 	rows.Add("note", f.earlierFailure(node))
 	services := cmp.Or(strings.Join(f.Services, ", "), "kubelet.service")
 	if f.Stop {
@@ -110,11 +110,8 @@ func (f *Fix) describeSteps(p *page.Page, rows *output.Rows, node *assess.Fix, r
 		rows.Add("note", assess.NotesOnResealed(node.Before.Snapshot, node.Plan.Changes)...)
 	}
 	f.writeUndoProblems(p)
-	switch {
-	case f.Start:
+	if f.Start {
 		rows.Add("start", services)
-	case f.Stop && !f.Undo: // the files are converted for a kubelet that is not installed yet
-		rows.Add("next", "install kubelet "+cmp.Or(release, o.Asked.Release)+" and start it")
 	}
 }
 
@@ -279,7 +276,12 @@ func (f *Fix) writeUndoProblems(p *page.Page) {
 			page.Row{Label: "note", Text: "the file may have changed since the backup; compare the two with ckpt diff"},
 			page.Row{Label: "next", Text: "to restore the backup, stop the kubelet and run: sudo cp -p " + paths})
 	}
-	if f.Undo && f.Files == nil && len(f.Unlogged) == 0 {
+	if !f.Undo || f.Files != nil || len(f.Unlogged) > 0 {
+		return
+	}
+	if f.Resume {
+		p.Answer(page.Plain, "No file is left to restore, but the kubelet is not running yet.")
+	} else {
 		p.Answer(page.Plain, "There is nothing to undo.")
 	}
 }

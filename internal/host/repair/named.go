@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/collections"
-	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
@@ -21,16 +20,10 @@ type NamedFile struct {
 	remedy.Change
 	Foreign   bool // the file is not a state file of the kubelet
 	NeedsNode bool // the file has no node, so some of the flags could not be checked
+	// MayKeepEdit is set if a refusal should say how to keep an edit of the file, provided that its node allows that.
+	MayKeepEdit bool
 
 	onNode string // the path by which a kubelet knows the file, if one does
-}
-
-// Request says how to read the nodes of named files, and what the user allows.
-type Request struct {
-	Where     host.Options
-	AllowLoss bool
-	// Flags returns the flags with which a suggested command finds the node at root.
-	Flags func(root string) string
 }
 
 // ForFiles plans the changes of named files, and writes nothing. files must not be empty.
@@ -88,13 +81,18 @@ func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan,
 		if err := r.assessOnNode(ctx, &plan, o.root, files); err != nil {
 			return Plan{}, err
 		}
+		plan.Refusal = r.refusalOf(&plan)
 	}
 	for _, f := range files {
 		if f.NeedsNode {
 			plan.FilesOutcome = assess.Worse(plan.FilesOutcome, assess.Unknown)
 		}
 		if f.Steps != nil {
-			if err := plan.addChange(r.Where.Root, f.File, f.Change); err != nil {
+			root, name := r.Where.Root, f.File
+			if o.isNode { // the log must know the file by one name, however the user has reached it
+				root, name = o.root, f.onNode
+			}
+			if err := plan.addChange(root, name, f.Change); err != nil {
 				return Plan{}, err
 			}
 			continue
@@ -111,79 +109,83 @@ func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan,
 	return plan, nil
 }
 
-// assessOnNode gives the plan its forecast, risks and outcome. It replaces a file's change by a refusal if the file stays bad
-// without any step, or if a resealed edit would stop the kubelet.
+// assessOnNode gives the plan its forecast, risks and outcome. It may replace a file's change by a refusal.
 func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, files []NamedFile) error {
-	snap, err := r.readNode(ctx, root)
+	v, err := r.readViews(ctx, root)
 	if err != nil {
 		return err
 	}
-	fixCommand := "sudo ckpt fix" + r.Flags(root)
-	if len(r.Where.Versions) > 0 {
-		fixCommand += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
-	}
-	fixNode := "to repair the whole node, run: " + fixCommand
 	var ofEdits []*assess.Result
 	for i := range files {
 		f := &files[i]
-		if remedy.RefusalOf(f.Change) != nil || !assess.Covers(snap, f.onNode) {
+		if !assess.Covers(v.asked.snap, f.onNode) {
 			continue
 		}
-		ofFile, err := assess.AtNextStart(withChanges(snap, files), r.question(root, path.Base(f.onNode)))
+		question := v.asked.options
+		question.File = path.Base(f.onNode)
+		if refusal := remedy.RefusalOf(f.Change); refusal != nil {
+			if f.MayKeepEdit {
+				refusal.Alternative = assess.AdviceToKeepEdit(v.asked.snap, question)
+			}
+			continue
+		}
+		ofFile, err := assess.AtNextStart(withChanges(v.asked.snap, files), question)
 		if err != nil {
 			return err
 		}
-		onlyHarmsPods := ofFile.Outcome == assess.Bad && !ofFile.Main.Stops && !assess.MayCrash(ofFile)
-		isUsersChoice := f.Steps != nil || slices.Contains(snap.Resealed, path.Base(f.onNode))
-		isAcceptedLoss := r.AllowLoss && onlyHarmsPods && isUsersChoice
-		switch {
-		case reseals(f.Change) && ofFile.Main.Stops:
-			refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
-			refusal.Alternative = "if your edit is not the cause, revert the edit and repair the whole node: " + fixCommand
-			f.refuse(refusal)
-		case reseals(f.Change):
+		r.addFileResult(plan, f, ofFile)
+		if reseals(f.Change) {
 			ofEdits = append(ofEdits, ofFile)
-		case isAcceptedLoss:
-			plan.fileRisks = append(plan.fileRisks, assess.Risks(ofFile)...)
-		case ofFile.Outcome == assess.Bad && f.Steps == nil:
-			f.refuse(&remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{fixNode}})
-			plan.Notes = append(plan.Notes, assess.NotesOnResealed(snap, []remedy.Change{{File: path.Base(f.onNode)}})...)
-		case ofFile.Outcome == assess.Bad:
-			plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+fixNode)
-		case ofFile.Outcome == assess.Unknown:
-			plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
-		}
-		if ofFile.Outcome == assess.Good && f.Steps != nil {
-			plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet
-		}
-		if !isAcceptedLoss {
-			plan.FilesOutcome = assess.Worse(plan.FilesOutcome, ofFile.Outcome)
 		}
 	}
-	ofNode, err := assess.AtNextStart(withChanges(snap, files), r.question(root, "" /* file */))
+	ofNode, err := assess.AtNextStart(withChanges(v.next.snap, files), v.next.options)
 	if err != nil {
 		return err
 	}
-	plan.setForecast(ofNode)
+	plan.setForecast(v, ofNode)
 	for _, ofFile := range ofEdits {
 		plan.fileRisks = append(plan.fileRisks, assess.RisksOfEdit(ofFile, ofNode)...)
 	}
 	plan.Risks = append(plan.Risks, plan.fileRisks...)
-	if len(plan.fileRisks) > 0 && !r.AllowLoss {
-		plan.Refusal = Loss
-	}
 	return nil
 }
 
-func (r Request) readNode(ctx context.Context, root string) (*node.Snapshot, error) {
-	where := r.Where
-	where.Root = root
-	return host.Read(ctx, where)
-}
-
-// question returns the options for assessing one file of the node at root, or the whole node if file is "".
-func (r Request) question(root, file string) assess.Options {
-	return assess.Options{File: file, Flags: r.Flags(root), PodList: r.Where.Pods, Versions: r.Where.Versions}
+// addFileResult adds to the plan what ofFile, the assessment of f after its change, means for the user. It refuses the change
+// if the file stays bad without any step, or if a resealed edit would stop the kubelet.
+func (r Request) addFileResult(plan *Plan, f *NamedFile, ofFile *assess.Result) {
+	snap, name := ofFile.Snapshot, ofFile.Options.File
+	fixCommand := "sudo ckpt fix" + ofFile.Options.Flags
+	if len(r.Where.Versions) > 0 {
+		fixCommand += " --kubelet " + termtext.ShellWord(r.Where.Versions[0])
+	}
+	fixNode := "to repair the whole node, run: " + fixCommand
+	isAccepted := r.acceptsHarmOf(ofFile, f.Steps != nil || slices.Contains(snap.Resealed, name))
+	switch {
+	case reseals(f.Change) && ofFile.Main.Stops:
+		refusal := remedy.NotResealed(assess.FaultOfEdit(ofFile))
+		refusal.Alternative = "if your edit is not the cause, revert the edit and repair the whole node: " + fixCommand
+		f.refuse(refusal)
+	case reseals(f.Change): // the risks of an edit depend on the whole node, so the caller adds them
+	case isAccepted:
+		plan.fileRisks = append(plan.fileRisks, assess.Risks(ofFile)...)
+	case ofFile.Outcome == assess.Bad && f.Steps == nil:
+		refusal := &remedy.Refusal{Condition: "intact, but it does not fit its node", Cause: assess.InOneLine(ofFile), WayOut: []string{fixNode}}
+		if f.MayKeepEdit {
+			refusal.Alternative = assess.AdviceToKeepEdit(snap, ofFile.Options)
+		}
+		f.refuse(refusal)
+		plan.Notes = append(plan.Notes, assess.NotesOnResealed(snap, []remedy.Change{{File: name}})...)
+	case ofFile.Outcome == assess.Bad:
+		plan.Notes = append(plan.Notes, "after this fix, "+assess.InOneLine(ofFile)+"; "+fixNode)
+	case ofFile.Outcome == assess.Unknown:
+		plan.Notes = append(plan.Notes, f.File+": "+assess.InOneLine(ofFile))
+	}
+	if ofFile.Outcome == assess.Good && f.Steps != nil {
+		plan.Notes = append(plan.Notes, ofFile.Main.Notes...) // they say if another file stops the kubelet
+	}
+	if !isAccepted {
+		plan.FilesOutcome = assess.Worse(plan.FilesOutcome, ofFile.Outcome)
+	}
 }
 
 // withChanges returns the node as if the changes of its files had been written.

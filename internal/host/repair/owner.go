@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -41,11 +40,8 @@ func ownerOf(where host.Options, name string) (o owner, onNode string, err error
 		if err != nil {
 			continue
 		}
-		for _, f := range kubelet.Files() {
-			used, err := resolvePath(root, f.Path(kubeletDir))
-			if err == nil && filepath.Base(used) == filepath.Base(path) && isSameFile(filepath.Dir(used), filepath.Dir(path)) {
-				return owner{dir: dir, isNode: true, root: root, local: isSameAsLocalFile(kubeletDir, dir)}, f.Path(kubeletDir), nil
-			}
+		if onNode, isUsed := host.UsedPath(root, kubeletDir, path); isUsed {
+			return owner{dir: dir, isNode: true, root: root, local: isSameAsLocalFile(kubeletDir, dir)}, onNode, nil
 		}
 	}
 	return owner{dir: filepath.Dir(path)}, "", nil

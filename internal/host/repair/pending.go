@@ -25,19 +25,24 @@ type pending struct {
 	Accepted []assess.Risk `json:"accepted,omitempty"`
 	// Undo is set while an undo is in progress. It has the hash of each restored file, by its path.
 	Undo map[string]string `json:"undo,omitempty"`
+	// Held is set once that undo has ended, and has held the start back.
+	Held bool `json:"held,omitempty"`
 }
 
-// isWrittenUndo reports whether p, which may be nil, is from an undo that was killed after it had restored all its files.
-func (p *pending) isWrittenUndo(dir *rewrite.Dir) bool {
+// isWrittenUndo reports whether p, which may be nil, is from an undo that has restored all its files. If onlyPath is not "", that
+// file must be among them.
+func (p *pending) isWrittenUndo(dir *rewrite.Dir, onlyPath string) bool {
 	if p == nil || len(p.Undo) == 0 {
 		return false
 	}
+	concernsFile := onlyPath == ""
 	for path, hash := range p.Undo {
 		if !dir.HasContent(path, hash) {
 			return false
 		}
+		concernsFile = concernsFile || rewrite.IsSamePlace(path, onlyPath)
 	}
-	return true
+	return concernsFile
 }
 
 // readPending returns the record that an earlier run of ckpt fix left when it stopped the kubelet and did not get it up
@@ -76,12 +81,18 @@ func (j *Job) writePending() error {
 	return j.storePending(record)
 }
 
-// endPendingUndo records that an undo has ended, even if the kubelet is still down. The next undo then takes back another fix.
+// endPendingUndo records that an undo has ended, even if the kubelet is still down. The next undo then takes back another fix,
+// unless it accepts the risk of a start that was held back.
 func (j *Job) endPendingUndo() {
-	if record := readPending(j.kubelet()); record != nil && record.Undo != nil {
-		record.Undo = nil
-		_ = j.storePending(*record) // after a failure, the next undo only tries the start again
+	record := readPending(j.kubelet())
+	if record == nil || record.Undo == nil {
+		return
 	}
+	record.Held = j.Steps.StartIsHeld
+	if !record.Held {
+		record.Undo = nil
+	}
+	_ = j.storePending(*record) // after a failure, the next undo only tries the start again
 }
 
 func (j *Job) storePending(record pending) error {

@@ -50,8 +50,8 @@ type Plan struct {
 	Outlook  Outlook
 	// FilesOutcome is what ckpt verify says about named files after the fix.
 	FilesOutcome assess.Outcome
-	// OtherRelease is set if the files are for a kubelet that is not installed yet.
-	OtherRelease bool
+	// Awaits are the changes of the node that the files are meant for. The operator has yet to make them.
+	Awaits Changes
 	// Live is set if pods were running when the plan was made. Their containers may change, so writeFiles plans again,
 	// except at boot.
 	Live bool
@@ -69,8 +69,10 @@ type Plan struct {
 	oldLogDir string
 	// fileRisks are the risks that come from the named files themselves, whoever starts the kubelet.
 	fileRisks []assess.Risk
-	// after is the assessment of the node with the planned files. It may be nil.
+	// after is the assessment of the whole node with the planned files. It may be nil.
 	after *assess.Result
+	// ownFlags are the flags with which a suggested command reads the whole node with its own settings.
+	ownFlags string
 	// again reads the node again, and plans the same changes. It is nil for a whole node, whose changes are chosen anew.
 	again func(context.Context) (Plan, error)
 	// onceStopped plans for the same snapshot as if the kubelet had been stopped. It is nil if no kubelet runs.
@@ -112,7 +114,7 @@ func (p *Plan) Refused() bool { return p.Refusal != NotRefused }
 func (p *Plan) isConfirmedBy(newer Plan) bool {
 	// A change from WillRun to Unsure is tolerated, because ckpt can observe less once the kubelet has been stopped.
 	outlookIsWorse := newer.Outlook.isWorseThan(p.Outlook) && newer.Outlook != Unsure
-	if newer.Refused() || outlookIsWorse || p.missesRiskOf(newer) {
+	if newer.Refused() || newer.Awaits != p.Awaits || outlookIsWorse || p.missesRiskOf(newer) {
 		return false
 	}
 	return slices.EqualFunc(newer.Files, p.Files, func(a, b rewrite.File) bool {
@@ -136,10 +138,10 @@ func (p *Plan) isSameAs(newer Plan) bool {
 }
 
 // mayGiveWayTo reports whether a job may carry out newer in place of p without asking the user again. A plan that differs
-// from p must be for the same directory, take nothing from any pod, and expect no worse start of the kubelet.
+// from p must be for the same directory and node, take nothing from any pod, and expect no worse start of the kubelet.
 func (p *Plan) mayGiveWayTo(newer Plan) bool {
 	mayHarm := newer.Refused() || newer.isLossy() || newer.Outlook.isWorseThan(p.Outlook) || p.missesRiskOf(newer)
-	return p.isConfirmedBy(newer) || (!mayHarm && newer.Dir == p.Dir)
+	return p.isConfirmedBy(newer) || (!mayHarm && newer.Dir == p.Dir && newer.Awaits == p.Awaits)
 }
 
 // isLossy reports whether pods may lose something by any of the planned files.

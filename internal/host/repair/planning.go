@@ -16,20 +16,23 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
 )
 
-// ForNode plans the fix of a whole node from its snapshot, and writes nothing. The plan has the files to write below
-// root, what the kubelet will do with them, and what pods would lose if it started without them.
-func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
+// ForNode plans the fix of a whole node, and writes nothing. snap is the node that was read with r.Where. The plan has the
+// files to write, what the kubelet will do with them, and what pods would lose if it started without them.
+func ForNode(ctx context.Context, r Request, snap *node.Snapshot) (Plan, error) {
+	v, err := r.viewsOf(ctx, r.Where, snap)
+	if err != nil {
+		return Plan{}, err
+	}
 	// Plan as if the last start had not failed. Another start shows whether the kubelet still fails, and why.
-	withoutOutage := *snap
-	withoutOutage.Kubelet.Outage = node.NoOutage
-	plan, err := planForNode(ctx, root, &withoutOutage, o)
+	v = v.with(withoutOutage)
+	plan, err := r.planForNode(ctx, v)
 	if err != nil {
 		return plan, err
 	}
 	if snap.Kubelet.Running && plan.Live {
 		plan.unsettled = snap.Running.MayBeChanging()
 		plan.onceStopped = func(ctx context.Context) (Plan, error) {
-			return planForNode(ctx, root, node.WithKubeletStopped(&withoutOutage), o)
+			return r.planForNode(ctx, v.with(node.WithKubeletStopped))
 		}
 		plan = plan.withChangesAfterStop(ctx)
 	}
@@ -40,10 +43,17 @@ func ForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.Fix
 	return plan, err
 }
 
-// planForNode returns the plan for fixing the whole node at root: the files to write, what the kubelet will do with them,
-// and what pods would lose if it started without them. It fails if the node cannot be assessed. The caller has cleared
-// snap.Kubelet.Outage, so that the failure of an earlier start does not affect the plan.
-func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess.FixOptions) (Plan, error) {
+func withoutOutage(snap *node.Snapshot) *node.Snapshot {
+	cleared := *snap
+	cleared.Kubelet.Outage = node.NoOutage
+	return &cleared
+}
+
+// planForNode chooses the changes for the node that the user asks about, and adds the forecast for the whole node. It fails
+// if the node cannot be assessed.
+func (r Request) planForNode(ctx context.Context, v views) (Plan, error) {
+	root, snap := r.Where.Root, v.asked.snap
+	o := assess.FixOptions{Flags: v.asked.options.Flags, PodList: r.Where.Pods, AllowLoss: r.AllowLoss, Boot: r.Boot}
 	fix, err := assess.PlanFix(ctx, snap, o)
 	switch {
 	case err != nil:
@@ -53,8 +63,10 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	case fix.Undecided() != nil: // evidence is missing, so the kubelet's start cannot be simulated
 		return Plan{}, fix.Undecided()
 	}
-	plan := Plan{Assessment: fix, Refusal: refusalOf(fix, o), onNode: true, oldLogDir: oldLogDir(root, deviceFile)}
-	plan.setForecast(fix.After)
+	plan := Plan{Assessment: fix, onNode: true, oldLogDir: oldLogDir(root, deviceFile)}
+	if err := plan.forecastForNode(ctx, v); err != nil {
+		return Plan{}, err
+	}
 	for _, f := range kubelet.Files() {
 		if change := fix.Plan.Change(filepath.Base(f.Name)); change != nil {
 			if err := plan.addChange(root, f.Path(snap.RootDir), *change); err != nil {
@@ -66,44 +78,56 @@ func planForNode(ctx context.Context, root string, snap *node.Snapshot, o assess
 	if err != nil && len(plan.Files) > 0 { // the directory is required only if there are files to write
 		return Plan{}, err
 	}
-	if err := plan.setHarm(ctx, snap); err != nil {
-		return Plan{}, err
-	}
+	plan.Refusal = r.refusalOf(&plan)
 	return plan, nil
 }
 
-// setForecast records what the kubelet will do with the planned files. after is the assessment of the node with those files.
-func (p *Plan) setForecast(after *assess.Result) {
+// forecastForNode records what the kubelet will do with the changes of p.Assessment. It also records what running pods may
+// lose without them, which decides whether a job may start the kubelet when it has written nothing.
+func (p *Plan) forecastForNode(ctx context.Context, v views) error {
+	fix := p.Assessment
+	assessed := map[*node.Snapshot]*assess.Result{v.asked.snap: fix.Before}
+	for _, each := range []view{v.own, v.next} {
+		if assessed[each.snap] != nil {
+			continue
+		}
+		result, err := assess.Node(ctx, each.snap, each.options)
+		if err != nil {
+			return err
+		}
+		assessed[each.snap] = result
+	}
+	after := fix.After
+	if v.next.snap != v.asked.snap {
+		ofWholeNode, err := assess.Review(assessed[v.next.snap], fix.Plan)
+		if err != nil {
+			return err
+		}
+		after = ofWholeNode.After
+	}
+	p.setForecast(v, after)
+	own := assessed[v.own.snap]
+	p.Harm = assess.Risks(own)
+	p.recovery = own.Main.Fix
+	if own.Main.AdvisesFix() {
+		p.recovery = slices.Concat(p.recovery, assess.NotesOnResealed(v.own.snap, fix.Plan.Changes))
+	}
+	return nil
+}
+
+// setForecast records what the kubelet will do with the planned files. after is the assessment of v.next with those files.
+func (p *Plan) setForecast(v views, after *assess.Result) {
 	snap := after.Snapshot
 	p.after = after
 	p.Outlook = outlookOf(after)
 	p.Risks = assess.Risks(after)
-	p.OtherRelease = assess.IsForOtherRelease(snap)
+	p.Awaits = v.changes
+	p.ownFlags = v.own.options.Flags
 	p.Live = snap.Running.HasRunningPods()
 	p.NoRuntime = snap.Gaps.Has(gap.Runtime)
 	p.Containers = guaranteedContainers(snap)
 	p.Busy = checkNoPodsRun(snap)
 	p.Booted = snap.Booted
-}
-
-// setHarm sets p.Harm to what running pods may lose if the installed kubelet starts with the files as they are now, without the
-// fix. A job uses this to decide whether it may start the kubelet when it has written nothing.
-func (p *Plan) setHarm(ctx context.Context, snap *node.Snapshot) (err error) {
-	installed := p.Assessment.Before
-	if p.OtherRelease { // the plan's own assessment is for a kubelet that is not installed yet
-		asInstalled := *snap
-		asInstalled.Releases = nil
-		installed, err = assess.Node(ctx, &asInstalled, assess.Options{Brief: true})
-		if err != nil {
-			return err
-		}
-	}
-	p.recovery = installed.Main.Fix
-	if installed.Main.AdvisesFix() {
-		p.recovery = slices.Concat(p.recovery, assess.NotesOnResealed(snap, p.Assessment.Plan.Changes))
-	}
-	p.Harm = assess.Risks(installed)
-	return nil
 }
 
 // outlookOf maps an assessment to what the kubelet will do: fail, run, harm pods, or unsure.

@@ -46,30 +46,21 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 		return err
 	}
 	interruptedRun := readPending(j.kubelet())
-	j.acceptRisks(state.Phase, interruptedRun)
 	steps := j.chooseSteps(state.Phase, constraints.Dependents, interruptedRun)
-	if err := checkConstraints(steps, constraints); err != nil {
+	// If a service that is down cannot be started, for example because it is masked, the files are still written, and the
+	// operator is told what is in the way. That does not matter to a plan that awaits a change, because it has no start.
+	if state.Phase.isDown() && constraints.NoStart != nil && !j.Plan.Awaits.exist() {
+		steps.Start, steps.Obstacle = false, constraints.NoStart
+	}
+	steps, refusal := j.passGate(steps, state.Phase, interruptedRun)
+	if err := checkConstraints(steps, constraints); err != nil { // this comes first, because no consent would help
 		return err
 	}
-	if state.Phase.isDown() {
-		// If the service cannot be started, for example because it is masked, the files are still written, and the operator is
-		// told what is in the way. After a conversion for another release, no start is planned, so the obstacle does not matter.
-		if constraints.NoStart != nil && !j.Plan.OtherRelease {
-			steps.Start, steps.Obstacle = false, constraints.NoStart
-		}
-		steps.Down = !steps.Start // the service stays stopped
+	if refusal != nil {
+		j.Plan.Refusal = RiskyRestart
+		return refusal
 	}
-	switch {
-	case !steps.Start:
-	case j.Plan.Scope == LastFix: // an undo is meant to bring the fault back, so it is never refused
-		if j.Plan.hasUnacceptedRisks() {
-			steps.Start, steps.StartIsHeld = false, true
-		}
-	default:
-		if err := j.checkStart(steps.Stop && state.Phase.isUp()); err != nil {
-			return err
-		}
-	}
+	steps.Down = state.Phase.isDown() && !steps.owesStart()
 	j.Steps = steps
 	return nil
 }
@@ -83,8 +74,8 @@ func (j *Job) mayControlService() bool {
 	if len(j.Plan.Files) > 0 {
 		return true
 	}
-	// With nothing to write, the kubelet may still need a start. That concerns only a plan for the installed release.
-	return !j.Plan.OtherRelease
+	// With nothing to write, the kubelet may still need a start. That concerns only a plan for the node as it is.
+	return !j.Plan.Awaits.exist()
 }
 
 // chooseSteps decides whether to stop and start the kubelet's service, which is in this phase. dependents are the units that
@@ -94,7 +85,7 @@ func (j *Job) mayControlService() bool {
 // service that is already down is started only if it has failed, or if an interrupted run of ckpt fix has stopped it. A
 // service that an operator has stopped stays down.
 //
-// If there is nothing to fix, a failed or interrupted service is started too, unless the start would fail or may harm pods.
+// If there is nothing to fix, a failed or interrupted service is started too. passGate then decides which of these steps are safe.
 func (j *Job) chooseSteps(phase Phase, dependents []string, interruptedRun *pending) Steps {
 	steps := Steps{Dependents: dependents}
 	if interruptedRun != nil {
@@ -109,14 +100,12 @@ func (j *Job) chooseSteps(phase Phase, dependents []string, interruptedRun *pend
 	switch {
 	case len(j.Plan.Files) > 0:
 		steps.Stop = !phase.isDown()
-		// Files that are converted for another release are not meant for the installed kubelet.
-		steps.Start = (steps.Stop || downByAccident) && !j.Plan.OtherRelease
+		steps.Start = (steps.Stop || downByAccident) && !j.Plan.Awaits.exist()
 	case j.Plan.Scope != WholeNode: // such a plan only finishes an earlier run
 		namedFileStopsKubelet := j.Plan.leavesFileBroken() && j.Plan.Outlook == WillFail
 		steps.Start = steps.Resume && !namedFileStopsKubelet
 	default: // there is nothing to fix
-		startIsSafe := j.Plan.Outlook != WillFail && !j.Plan.hasUnacceptedRisks()
-		steps.Start = downByAccident && startIsSafe
+		steps.Start = downByAccident
 		steps.Stop = steps.Start && phase == Restarting // without a stop, older systemd versions wait for the restart delay
 	}
 	return steps

@@ -4,7 +4,8 @@
 // # Guarantees
 //
 //   - A kubelet is stopped only after a rehearsal of all writes, and for a restart only if its service
-//     can be started again. After a conversion for another release, it stays stopped on purpose.
+//     can be started again. If the files are for another release, configuration or machine, it stays stopped on purpose.
+//   - A start is judged by the whole node with its own settings, whichever files and flags the user has named.
 //   - A running kubelet is restarted only if that is known to be safe for its pods, unless the operator
 //     allows a loss or asks for an undo.
 //   - A running kubelet is stopped only if a simulation shows that the plan still holds without it.
@@ -106,7 +107,7 @@ func (j *Job) Recheck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !j.Plan.isSameAs(now) {
+	if !j.Plan.isSameAs(now) || now.Outlook.isWorseThan(j.Plan.Outlook) {
 		return ErrChanged
 	}
 	return nil
@@ -158,10 +159,7 @@ func (j *Job) Apply(ctx context.Context) error {
 		return ErrChanged
 	}
 	if j.Steps.Stop && len(j.Plan.Files) > 0 {
-		if err := j.openDir().Rehearse(j.Plan.Files); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
-		}
-		if err := j.checkPlanSurvivesStop(ctx); err != nil {
+		if err := j.checkWritesCanBeMade(ctx); err != nil {
 			return err
 		}
 	}
@@ -205,7 +203,7 @@ func (j *Job) runSteps(ctx context.Context) error {
 	if len(j.Plan.Files) > 0 {
 		writeErr = j.writeFiles(ctx)
 	}
-	// A conversion for another release plans no start. If it has failed, the installed kubelet must run again all the same.
+	// A plan that awaits a change of the node has no start. If its write has failed, the present kubelet must run again.
 	failedAfterStop := j.Steps.Stop && writeErr != nil
 	if j.Steps.owesStart() || failedAfterStop {
 		return errors.Join(writeErr, j.startService(ctx))

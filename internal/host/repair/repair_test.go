@@ -112,6 +112,10 @@ func TestOutcomes(t *testing.T) {
 			}
 		}
 	}
+	forOtherRelease := func(n *fakeNode, j *Job) {
+		j.Plan.Awaits.Release = "1.36"
+		replans(func(p *Plan) { p.Awaits.Release = "1.36" })(n, j)
+	}
 	unsure := func(_ *fakeNode, j *Job) { j.Plan.Outlook = Unsure }
 	blocked := func(name string) func(*fakeNode, *Job) {
 		return func(n *fakeNode, _ *Job) {
@@ -138,7 +142,7 @@ func TestOutcomes(t *testing.T) {
 		{"masked and running", Running, Running, "bad", masked, false, "it is masked"},
 		{"masked and failed", Failed, Failed, "bad", masked, true, ""},
 		{"upheld", Running, Running, "bad", func(n *fakeNode, _ *Job) { n.constraints.NoStop = errInjected }, false, "injected"},
-		{"another release", Running, Stopped, "bad", func(_ *fakeNode, j *Job) { j.Plan.OtherRelease = true }, true, ""},
+		{"another release", Running, Stopped, "bad", forOtherRelease, true, ""},
 		{"fails after it listens", Running, Restarting, "bad", becomes(Running, Restarting), true, "the kubelet's own error"},
 		{"is never started", Running, Failed, "bad", becomes(Failed, Failed), true, "did not come up"},
 		{"hangs", Running, Starting, "bad", becomes(Queued, Starting), true, "within 120 seconds"},
@@ -179,7 +183,7 @@ func TestFailedConversionRestartsKubelet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFakeNode(t, Running, "good")
 		j := n.job()
-		j.Plan.OtherRelease = true
+		j.Plan.Awaits.Release = "1.36"
 		j.Plan.Files = []rewrite.File{{Path: n.dir + "/" + stateFiles[0], Old: []byte("good"), New: []byte("converted")}}
 		conversion := j.Plan
 		j.Replan = func(context.Context) (Plan, error) { return conversion, nil }

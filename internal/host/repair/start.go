@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // startService starts the kubelet and waits until it is up. It then deletes the file that would tell the next run of ckpt
@@ -76,12 +77,19 @@ func riskError(risks []assess.Risk) error {
 	return errors.New(strings.Join(assess.RiskTexts(risks), "; "))
 }
 
-// Impact describes the risks of a prepared job for named files or an undo. The report on a whole node has its own account of them.
+// describesWholeNode reports whether the report on p.Assessment covers all that the kubelet's start depends on.
+func (p *Plan) describesWholeNode() bool {
+	return p.Assessment != nil && p.Assessment.Before.Snapshot.Only == ""
+}
+
+// Impact describes the risks of a prepared job. It returns nil if the report on the whole node has its own account of them.
 func (j *Job) Impact() []string {
 	p := &j.Plan
 	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || (p.Scope == LastFix && len(p.Files) > 0 && p.Live)
 	switch {
-	case p.Scope == WholeNode:
+	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
+		return []string{assess.InOneLine(p.after)}
+	case p.describesWholeNode():
 		return nil
 	case !concernsStart:
 		return assess.RiskTexts(p.fileRisks)
@@ -104,4 +112,48 @@ func (j *Job) recoveryAdvice(steps []string) string {
 // stopped.
 func (j *Job) StartCommand() string {
 	return Systemctl("start", append([]string{j.Service.Name()}, j.Steps.Dependents...)...)
+}
+
+// WhyNoStart says why a prepared job writes its files but does not start the kubelet, if the user's flags or the gate are the reason.
+func (j *Job) WhyNoStart() string {
+	if j.Steps.StartIsHeld {
+		return "the kubelet stays stopped; to accept this impact and start the kubelet, add --allow-loss"
+	}
+	if changes := j.awaitedChanges(); changes != nil {
+		return "the kubelet must stay stopped until you " + words.And(changes...)
+	}
+	return ""
+}
+
+// StepsToStart returns what the operator has to do after a job that leaves the kubelet stopped, in order. It returns nil if the
+// plan is for the whole node as it is, because the report on that node has the steps.
+func (j *Job) StepsToStart() []string {
+	steps := j.awaitedChanges()
+	isNarrow := j.Plan.Assessment != nil && !j.Plan.describesWholeNode()
+	if steps == nil && !(isNarrow && j.Steps.Down && j.Steps.Obstacle == nil) {
+		return nil
+	}
+	start := "start the kubelet"
+	if j.Service != nil {
+		start = j.StartCommand()
+	}
+	return append(steps, "sudo ckpt verify"+j.Plan.ownFlags, "only if that answer is good: "+start)
+}
+
+// awaitedChanges returns an instruction for each change of the node that the job's files are meant for.
+func (j *Job) awaitedChanges() (steps []string) {
+	awaited := j.Plan.Awaits
+	if len(j.Plan.Files) == 0 || j.Plan.Refused() || j.Boot {
+		return nil
+	}
+	if awaited.Machine {
+		steps = append(steps, "change the machine as your flags describe")
+	}
+	if awaited.Release != "" {
+		steps = append(steps, "install kubelet "+awaited.Release)
+	}
+	if awaited.Settings {
+		steps = append(steps, assess.ApplyOtherSettings)
+	}
+	return steps
 }

@@ -15,17 +15,16 @@ const (
 )
 
 // withChangesAfterStop returns the plan that would replace p once the kubelet has stopped, so that the user agrees to that plan.
-// It returns p if the stop changes nothing. It also returns p if pods are still changing, or if the new plan is unsafe.
-// checkPlanSurvivesStop handles those two cases.
+// It returns p if the stop changes nothing. It also returns p if the new plan is unsafe, which checkPlanSurvivesStop handles.
 func (p *Plan) withChangesAfterStop(ctx context.Context) Plan {
-	if len(p.Files) == 0 || p.Refused() || p.unsettled {
+	if len(p.Files) == 0 || p.Refused() {
 		return *p
 	}
 	stopped, err := p.onceStopped(ctx)
 	if err != nil || !p.mayGiveWayTo(stopped) || p.isSameAs(stopped) {
 		return *p
 	}
-	stopped.onceStopped = p.onceStopped
+	stopped.onceStopped, stopped.unsettled = p.onceStopped, p.unsettled
 	return stopped
 }
 
@@ -51,8 +50,11 @@ func (j *Job) checkPlanSurvivesStop(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
-		if j.Plan.mayGiveWayTo(stopped) {
+		if j.Plan.isSameAs(stopped) {
 			return ctx.Err()
+		}
+		if j.Plan.mayGiveWayTo(stopped) { // the new plan is harmless, but the user has not seen it
+			return ErrChanged
 		}
 		if !now.unsettled || time.Now().After(deadline) {
 			j.Plan.Refusal = RiskyRestart

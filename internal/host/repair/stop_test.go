@@ -11,7 +11,6 @@ import (
 	"k8s.io/utils/cpuset"
 
 	"github.com/kubeckpt/ckpt/internal/host"
-	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -74,7 +73,7 @@ func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
 				}
 			}
 		}
-		p, err := ForNode(t.Context(), root, snap, assess.FixOptions{})
+		p, err := ForNode(t.Context(), Request{Where: host.Options{Root: root}}, snap)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -114,12 +113,12 @@ func TestAllowedLossDoesNotRestartIntoACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	snap.Kubelet.Running = true
-	plan, err := ForNode(t.Context(), root, snap, assess.FixOptions{AllowLoss: true})
+	plan, err := ForNode(t.Context(), Request{Where: host.Options{Root: root}, AllowLoss: true}, snap)
 	if err != nil {
 		t.Fatal(err)
 	}
 	j := Job{Plan: plan, AllowLoss: true}
-	if err := j.checkStart(true /* kubeletWorks */); !strings.Contains(fmt.Sprint(err), "this kubelet crashes") {
+	if _, err := j.passGate(Steps{Stop: true, Start: true}, Running, nil); !strings.Contains(fmt.Sprint(err), "this kubelet crashes") {
 		t.Errorf("got %v, want a refusal that names the crash", err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -19,7 +18,7 @@ import (
 // Undo returns a plan that takes back the last fix on the node of the request. If name is not "", it takes back only the last
 // fix of that file. If the log has nothing to undo, the plan's Unlogged lists the backups that the log does not know.
 func Undo(ctx context.Context, r Request, name string) (Plan, error) {
-	o, onlyPath, err := r.ownerToUndo(name)
+	o, onNode, onlyPath, err := r.ownerToUndo(name)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -27,11 +26,13 @@ func Undo(ctx context.Context, r Request, name string) (Plan, error) {
 	if _, err := os.Stat(plan.Dir); errors.Is(err, os.ErrNotExist) {
 		return plan, nil // without the directory, there is nothing to undo
 	}
-	plan.oldLogDir = oldLogDir(r.Where.Root, cmp.Or(name, deviceFile))
+	if o.isNode {
+		plan.oldLogDir = oldLogDir(o.root, cmp.Or(onNode, deviceFile))
+	}
 	dir := rewrite.Open(plan.Dir)
 	dir.Root, dir.OldLogDir = r.Where.Root, plan.oldLogDir
-	// If an undo was killed after its writes, the same command must start the kubelet, and not take back another fix.
-	if !readPending(rewrite.Kubelet{Root: dir.Root, Dir: dir.Path}).isWrittenUndo(dir) {
+	earlierRun := readPending(rewrite.Kubelet{Root: dir.Root, Dir: dir.Path})
+	if !r.finishesUndo(earlierRun, dir, onlyPath) {
 		plan.Files, err = dir.PlanUndo(onlyPath)
 		if err == nil && len(plan.Files) == 0 {
 			plan.Unlogged, err = dir.UnloggedBackups(onlyPath)
@@ -49,45 +50,43 @@ func Undo(ctx context.Context, r Request, name string) (Plan, error) {
 	return plan, nil
 }
 
-// ownerToUndo returns the owner of the named file, and the path at which this process reaches that file. Without a name, it
-// returns the node of the request.
-func (r Request) ownerToUndo(name string) (o owner, path string, err error) {
+// ownerToUndo returns the owner of the named file, the path by which a kubelet knows that file, and the path at which this
+// process reaches it. Without a name, it returns the node of the request.
+func (r Request) ownerToUndo(name string) (o owner, onNode, path string, err error) {
 	root := r.Where.Root
 	if name == "" {
 		dir, err := resolvePath(root, host.ReadLayout(r.Where).Dir)
-		return owner{dir: dir, isNode: true, root: root}, "", err
+		return owner{dir: dir, isNode: true, root: root}, "", "", err
 	}
-	o, _, err = ownerOf(r.Where, name)
+	o, onNode, err = ownerOf(r.Where, name)
 	if err != nil {
-		return o, "", err
+		return o, "", "", err
+	}
+	if o.isNode {
+		root, name = o.root, onNode
 	}
 	path, err = resolvePath(root, name)
-	return o, path, err
+	return o, onNode, path, err
 }
 
-// withUndoForecast adds to a plan what the installed kubelet will do with the restored files. An undo must work on a node that
+// withUndoForecast adds to a plan what the node's own kubelet will do with the restored files. An undo must work on a node that
 // cannot be assessed, so the start then stays unchecked.
 func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string) Plan {
 	plan := chosen
 	plan.again = func(ctx context.Context) (Plan, error) { return r.withUndoForecast(ctx, chosen, root), nil }
-	snap, err := r.readNode(ctx, root)
+	v, err := r.readViews(ctx, root)
 	if err != nil {
 		return plan
 	}
-	if assess.IsForOtherRelease(snap) {
-		snap.Releases = nil
-	}
+	v.next, v.changes = v.own, Changes{} // the restored files are not meant for any change
 	restored := startup.Files{}
-	for _, stateFile := range kubelet.Files() {
-		path, _ := resolvePath(root, stateFile.Path(snap.RootDir)) // no planned file has a path that cannot be resolved
-		for _, f := range plan.Files {
-			if f.Path == path {
-				restored[filepath.Base(stateFile.Name)] = f.New
-			}
+	for _, f := range plan.Files {
+		if onNode, isUsed := host.UsedPath(root, v.own.snap.Dir, f.Path); isUsed {
+			restored[filepath.Base(onNode)] = f.New
 		}
 	}
-	if after, err := assess.AtNextStart(node.WithFiles(snap, restored), r.question(root, "" /* file */)); err == nil {
-		plan.setForecast(after)
+	if after, err := assess.AtNextStart(node.WithFiles(v.own.snap, restored), v.own.options); err == nil {
+		plan.setForecast(v, after)
 	}
 	return plan
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -177,7 +178,7 @@ func removeUndone(fixes []Entry, undo Change) {
 func (d *Dir) planUndoOfEntry(entry Entry, onlyPath string) ([]File, error) {
 	var files []File
 	for _, change := range entry.Files {
-		if onlyPath != "" && filepath.Join(d.Path, change.File) != onlyPath {
+		if onlyPath != "" && !IsSamePlace(filepath.Join(d.Path, change.File), onlyPath) {
 			continue
 		}
 		undo, err := d.planUndoOf(change)
@@ -253,4 +254,15 @@ func (d *Dir) HasContent(path, hash string) bool {
 	}
 	current, _ := d.readFile(path) // planUndoOf reports the error if the file has a fix left to undo
 	return ContentHash(current) == hash
+}
+
+// IsSamePlace reports whether two paths have the same name in the same directory, also through a bind mount. The file need
+// not exist.
+func IsSamePlace(a, b string) bool {
+	if filepath.Base(a) != filepath.Base(b) {
+		return false
+	}
+	dirA, errA := os.Stat(filepath.Dir(a))
+	dirB, errB := os.Stat(filepath.Dir(b))
+	return errA == nil && errB == nil && os.SameFile(dirA, dirB)
 }

@@ -30,6 +30,16 @@ func (d *Dir) CheckAttributes(files []File) error {
 	return nil
 }
 
+// CheckUnchanged returns an error if one of the files no longer has the content that its change is based on.
+func (d *Dir) CheckUnchanged(files []File) error {
+	for _, f := range files {
+		if !d.HasContent(f.Path, ContentHash(f.Old)) {
+			return explainError(f.Path, errChanged)
+		}
+	}
+	return nil
+}
+
 // Rehearse returns an error if [Dir.Replace] would be unable to write the files now. It writes all that Replace would, under
 // other names, and removes it again. So it finds a full disk, a read-only directory, and an owner or label that cannot be kept.
 //

@@ -3,7 +3,6 @@ package assess
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 )
@@ -29,7 +28,7 @@ type startGuard struct {
 // counts as a check, because it ends with the answer for the node.
 func (g startGuard) guarded(actions []Action) (all []Action) {
 	var sinceStart []Action // the steps since the last start, without alternatives
-	for _, a := range actions {
+	for _, a := range g.withOtherSettings(actions) {
 		switch {
 		case a.Instead:
 			all = append(all, a)
@@ -74,9 +73,6 @@ func (g startGuard) finalCheck(earlier []Action) []Action {
 	if evicts {
 		check.Run = fmt.Sprintf("sleep %.0f && %s", g.timeToForgetPods().Seconds(), check.Run)
 		check.Text = check.where + check.Run
-	}
-	if g.asksAboutOtherConfig() {
-		return append(asUsersChanges([]Action{{Kind: CorrectConfig, Text: "give the kubelet the configuration that you asked about"}}), check)
 	}
 	return []Action{check}
 }
@@ -126,10 +122,15 @@ func (cmd commands) releaseFlag() string {
 	return " --kubelet " + cmd.versionAsked(cmd.Start.Release)
 }
 
-// asksAboutOtherConfig reports whether flags such as --config give a configuration that the node does not have yet.
-func (cmd commands) asksAboutOtherConfig() bool {
-	own, release := cmd.Node.Overridden, cmd.Start.Release
-	return own != nil && !reflect.DeepEqual(own.In(release), cmd.Node.Configured.In(release))
+// withOtherSettings adds the step that gives the node the settings of flags such as --config, if it lacks them. The step
+// comes before ckpt fix, which otherwise leaves the kubelet stopped.
+func (cmd commands) withOtherSettings(actions []Action) []Action {
+	needsSettings := func(a Action) bool { return !a.Instead && !a.beforeDrain && (a.isFix() || a.isCheck || a.isStart()) }
+	i := slices.IndexFunc(actions, needsSettings)
+	if i < 0 || !cmd.Node.HasOtherSettings() {
+		return actions
+	}
+	return slices.Concat(actions[:i], asUsersChanges([]Action{{Kind: CorrectConfig, Text: ApplyOtherSettings}}), actions[i:])
 }
 
 // timeToForgetPods returns how long pods that have left may stay in cpu_manager_state. The running kubelet removes them

@@ -158,3 +158,6 @@ func formatAmount(bytes uint64) string {
 	const inThousandths = false
 	return quantity.New(int64(bytes), inThousandths, quantity.BinarySI).String()
 }
+
+// ApplyOtherSettings is the instruction for a node whose own settings differ from those that flags such as --config describe.
+const ApplyOtherSettings = "give the kubelet the settings that your flags describe"

@@ -48,3 +48,11 @@ func InOneLine(r *Result) string {
 	}
 	return strings.Join(clauses, "; ")
 }
+
+// VerifyCommand returns the command that asks about the whole node of r, which may be nil.
+func VerifyCommand(r *Result) string {
+	if r == nil {
+		return "sudo ckpt verify"
+	}
+	return r.mainChecker().command.verify()
+}

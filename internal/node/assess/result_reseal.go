@@ -51,6 +51,16 @@ func RisksOfEdit(ofFile, ofNode *Result) []Risk {
 	return risks
 }
 
+// AdviceToKeepEdit returns [Result.KeepEdit] for a node whose files are not to be repaired in any other way.
+func AdviceToKeepEdit(snap *node.Snapshot, o Options) string {
+	r, err := AtNextStart(snap, o)
+	if err != nil {
+		return ""
+	}
+	r.noteReseal()
+	return r.KeepEdit
+}
+
 // noteReseal mentions ckpt fix --reseal for the files with which it works. The normal repair would discard a deliberate edit,
 // and so would a kubelet that reads the file's other half.
 func (r *Result) noteReseal() {

@@ -104,7 +104,7 @@ func decide(t *testing.T, s fakenode.Situation) string {
 	if r.Outcome != assess.Bad || !s.IsWholeNode() {
 		return text
 	}
-	plan, err := repair.ForNode(t.Context(), where.Root, snap, assess.FixOptions{})
+	plan, err := repair.ForNode(t.Context(), repair.Request{Where: where}, snap)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"bytes"
+	"encoding/json"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -46,6 +48,25 @@ func (e Effective) GateOn(gate string) bool { return e.GateOnIn(e.Release, gate)
 
 // GateOnIn reports whether a feature gate would be on in another release with the same gates set.
 func (e Effective) GateOnIn(release, gate string) bool { return GateOn(release, gate, e.gates) }
+
+// IsLike reports whether two configurations of one release agree in all settings that ckpt simulates. A configuration that the
+// kubelet refuses is never like one that it accepts.
+func (e Effective) IsLike(other Effective) bool {
+	if (len(e.Refusals) > 0) != (len(other.Refusals) > 0) {
+		return false
+	}
+	for gate := range mergeMaps(e.gates, other.gates) {
+		if e.GateOn(gate) != other.GateOn(gate) {
+			return false
+		}
+	}
+	settingsOf := func(c Config) []byte {
+		c.FeatureGates, c.MaxPods = nil, c.PodLimit()
+		blob, _ := json.Marshal(c) // a Config has only types that can be encoded
+		return blob
+	}
+	return bytes.Equal(settingsOf(e.Config), settingsOf(other.Config))
+}
 
 // StaticCPU reports whether the CPU manager assigns exclusive CPUs.
 func (c Config) StaticCPU() bool { return c.CPUManagerPolicy == CPUPolicyStatic }

@@ -65,6 +65,22 @@ func (m *Machine) Online() []int {
 	return cpulist.New(all)
 }
 
+// IsLike reports whether two machines have the same CPUs, memory and hugepages on each NUMA node.
+func (m *Machine) IsLike(other *Machine) bool {
+	return slices.EqualFunc(m.Nodes, other.Nodes, func(a, b Node) bool {
+		onlyA, onlyB := Machine{Nodes: []Node{a}}, Machine{Nodes: []Node{b}}
+		sameCPUs := slices.Equal(onlyA.Online(), onlyB.Online())
+		return a.ID == b.ID && sameCPUs && a.Memory == b.Memory && a.hugepagesKiB() == b.hugepagesKiB()
+	})
+}
+
+func (n Node) hugepagesKiB() (total uint64) {
+	for _, pages := range n.Hugepages {
+		total += pages.PageSizeKiB * pages.NumPages
+	}
+	return total
+}
+
 // TurnOn returns the machine with these offline CPUs online. The kernel does not show their cores, so each becomes a
 // separate core in the NUMA node that has the nearest CPU number. A machine without nodes gains no CPUs.
 func (m Machine) TurnOn(cpus []int) Machine {

@@ -19,7 +19,10 @@ func (p *planner) planChanges() map[string]*Change {
 	changes := map[string]*Change{}
 	for _, f := range startup.StateFiles {
 		// To change a file that the node deletes before the kubelet starts would have no effect.
-		if _, discarded := p.input.Discarded[f.Name]; !discarded {
+		_, discarded := p.input.Discarded[f.Name]
+		// With --only, the start of the other managers is not simulated, so nothing would check a change of their files.
+		isSelected := p.input.Only == "" || p.input.Only == kubelet.KindOfName(f.Name)
+		if isSelected && !discarded {
 			changes[f.Name] = p.planChange(f.Name)
 		}
 	}

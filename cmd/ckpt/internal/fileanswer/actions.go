@@ -1,7 +1,6 @@
 package fileanswer
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -92,9 +91,9 @@ func (b *builder) adviseRepair(release string) {
 	b.answer.KeepEdit = b.stepToKeepEdit()
 }
 
-// stepToKeepEdit advises ckpt fix --reseal if that works, and has another result than ckpt fix. Otherwise it returns "".
+// stepToKeepEdit advises ckpt fix --reseal, or returns "". For a file on its node, the node's answer has that advice.
 func (b *builder) stepToKeepEdit() string {
-	if b.Reseal.Steps == nil || bytes.Equal(b.Reseal.New, b.Fix.New) || b.Name == "-" || b.OnNode {
+	if !b.HasEditToKeep() || b.Name == "-" || b.OnNode {
 		return ""
 	}
 	if b.NeedsRename {

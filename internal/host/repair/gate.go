@@ -1,0 +1,165 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/kubeckpt/ckpt/internal/host/rewrite"
+	"github.com/kubeckpt/ckpt/internal/node/assess"
+)
+
+// This file has every decision about whether a plan may be carried out, and is the only one that tests --allow-loss.
+
+// Refusal says why a plan is not carried out.
+type Refusal int
+
+// The refusals. Allowing a loss lifts Loss, OtherAdvice and RiskyRestart.
+const (
+	NotRefused   Refusal = iota
+	Loss                 // pods would lose something
+	OtherAdvice          // ckpt verify advises a different solution
+	RiskyRestart         // running pods are not known to be safe from the kubelet's start
+	AfterBoot            // the plan is for a boot, but pods may have run since
+	NotConfirmed         // nobody has agreed to it
+)
+
+// refusalOf returns why the files of a plan may not be written, whoever starts the kubelet. There are two reasons:
+//
+//   - Loss: pods would lose something, either through the new files or when the kubelet starts with them.
+//   - OtherAdvice: ckpt verify advises something other than a fix, such as a change of the configuration. At boot, this
+//     reason applies only if the kubelet would not start even with the fix.
+func (r Request) refusalOf(p *Plan) Refusal {
+	fix := p.Assessment
+	switch {
+	case r.AllowLoss:
+		return NotRefused
+	case len(p.fileRisks) > 0:
+		return Loss
+	case fix == nil || len(fix.Plan.Changes) == 0:
+		return NotRefused
+	case fix.Plan.Lossy():
+		return Loss
+	case r.Boot && fix.Plan.After.Starts: // no pod is running at boot, so a start is enough
+		return NotRefused
+	case r.Boot || !fix.Before.Main.AdvisesFix():
+		return OtherAdvice
+	case fix.RestartHarms() || fix.StartEndangersPods():
+		return Loss
+	}
+	return NotRefused
+}
+
+// acceptsHarmOf reports whether the user accepts what a named file does to pods. ofFile is the assessment of that file.
+// isUsersChoice is set if the user has asked for the file's content, in this run or with an earlier --reseal.
+func (r Request) acceptsHarmOf(ofFile *assess.Result, isUsersChoice bool) bool {
+	onlyHarmsPods := ofFile.Outcome == assess.Bad && !ofFile.Main.Stops && !assess.MayCrash(ofFile)
+	return r.AllowLoss && onlyHarmsPods && isUsersChoice
+}
+
+// finishesUndo reports whether an undo only has to start the kubelet for earlierRun, which may be nil. That is so if the earlier
+// undo was killed after its writes, or if it has held the start back and the user now accepts the risk.
+func (r Request) finishesUndo(earlierRun *pending, dir *rewrite.Dir, onlyPath string) bool {
+	return earlierRun.isWrittenUndo(dir, onlyPath) && (!earlierRun.Held || r.AllowLoss)
+}
+
+// passGate decides whether the job may take the wanted steps on a service in this phase. It goes by the forecast for the whole
+// node, whatever the user has asked about. It returns the steps to take, which may hold a start back.
+//
+// A start needs consent for each of its risks. A kubelet that works now must also be known to come back.
+func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps, error) {
+	p := &j.Plan
+	stopsWorkingKubelet := steps.Stop && phase.isUp()
+	p.Accepted = p.risksThatNeedNoConsent(phase, interruptedRun)
+	isSafe := len(assess.NewRisks(p.Risks, p.Accepted)) == 0
+	isProvenSafe := isSafe && p.Outlook == WillRun
+	if j.AllowLoss {
+		p.Accepted = append(p.Accepted, p.Risks...)
+		isSafe, isProvenSafe = true, true
+	}
+	var err error
+	switch {
+	case p.Scope == LastFix: // an undo is meant to bring the fault back, so it is never refused
+		if steps.Start && !isSafe {
+			steps.Start, steps.StartIsHeld = false, true
+		}
+	case p.Scope == WholeNode && len(p.Files) == 0: // nobody has asked for a start, so an unsafe one is simply left out
+		if !isSafe || p.Outlook == WillFail {
+			steps.Stop, steps.Start = false, false
+		}
+	case stopsWorkingKubelet && p.Outlook == WillFail:
+		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
+			"run %s, and follow its advice first", assess.VerifyCommand(p.after))
+	case !steps.Start:
+	case stopsWorkingKubelet && p.after != nil && assess.MayCrash(p.after):
+		err = errors.New("nothing was changed: the kubelet is running, and may not survive a restart\n" +
+			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
+			"stop the kubelet, and follow the advice of ckpt verify")
+	case stopsWorkingKubelet && !isProvenSafe:
+		err = p.riskyRestartError()
+	case !isSafe:
+		err = fmt.Errorf("nothing was changed: starting the kubelet may harm running pods\n%s\nto start the kubelet anyway, add --allow-loss",
+			riskyRestartAdvice(p.after))
+	}
+	return steps, err
+}
+
+// risksThatNeedNoConsent returns the risks that do not hold up the start of a service in this phase. interruptedRun may be nil.
+func (p *Plan) risksThatNeedNoConsent(phase Phase, interruptedRun *pending) (risks []assess.Risk) {
+	// An earlier consent was for the files of that run, so it does not extend to further changes.
+	if interruptedRun != nil && len(p.Files) == 0 {
+		return interruptedRun.Accepted
+	}
+	// Missing evidence alone does not hold up the repair of a kubelet that is down. The plan names what is unknown.
+	repairsOutage := !phase.isUp() && len(p.Files) > 0 && p.Scope != LastFix
+	for _, risk := range p.Risks {
+		if repairsOutage && risk.Kind == assess.MissingEvidence {
+			risks = append(risks, risk)
+		}
+	}
+	return risks
+}
+
+// checkWritesCanBeMade is the last part of the gate, just before the stop. It fails if the job could not write its files once
+// the kubelet is down.
+func (j *Job) checkWritesCanBeMade(ctx context.Context) error {
+	dir := j.openDir()
+	if err := dir.Rehearse(j.Plan.Files); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	// The changes for a whole node with running pods are chosen again after the stop, from the files as they are then.
+	if j.Plan.Scope == WholeNode && j.Plan.Live {
+		return j.checkPlanSurvivesStop(ctx)
+	}
+	if err := dir.CheckUnchanged(j.Plan.Files); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	return nil
+}
+
+// riskyRestartError returns the error that refuses to restart a running kubelet, with advice on how to go on.
+func (p *Plan) riskyRestartError() error {
+	refusal := "nothing was changed: the kubelet is running, and ckpt cannot confirm that a restart is safe for its pods"
+	if p.describesWholeNode() { // otherwise Impact gives the cause
+		refusal += "\ncause: " + strings.Join(p.after.Main.Clauses, ", and ")
+	}
+	return fmt.Errorf("%s\n%s\nto restart the kubelet anyway, add --allow-loss", refusal, riskyRestartAdvice(p.after))
+}
+
+// riskyRestartAdvice tells the operator how to find out whether a restart is safe. after is the assessment of the node with the
+// planned files; it may be nil.
+func riskyRestartAdvice(after *assess.Result) string {
+	// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
+	podListWouldHelp := after != nil && after.Main.WithSpecs != ""
+	if !podListWouldHelp {
+		return "to find out more, run ckpt verify"
+	}
+	command := "sudo ckpt fix" + after.Options.Flags
+	if asked := after.Snapshot.Releases; len(asked) > 0 {
+		command += " --kubelet " + asked[0]
+	}
+	// On the node, kubectl can use the kubelet's credentials. With --root, the paths of those credentials would be wrong.
+	runsOnNode := !after.Snapshot.IsBelowRoot()
+	return "to check the pods, run " + assess.WithPodList(command, after.Snapshot, runsOnNode)
+}
