@@ -8,6 +8,9 @@
 //  4. A node has one history. Each undo takes back the latest fix, however that fix named its files.
 //  5. An edit is neither kept nor dropped silently.
 //
+// Some runs have flags such as --config or --only, or reach the files by a second name of their directory. The fake kubelet
+// always starts with the node's own settings and all its files.
+//
 // A fix that always refused would obey these laws, so the tests also demand each repair that they know to be possible.
 //
 // The tests see only the command's output, its calls of systemctl, and the files. They share no code with the planner. Only

@@ -29,6 +29,54 @@ func (n *node) checkLaws(r *run) {
 	} else {
 		n.remember(r)
 	}
+	n.checkOverrides(r)
+	n.rememberHeldStart(r)
+}
+
+func (n *node) checkOverrides(r *run) {
+	if r.override.disagrees() && !r.undo && r.started() {
+		n.t.Error("law 3: fix started a kubelet whose settings or machine differ from the flags")
+	}
+	if len(r.changed) == 0 {
+		return
+	}
+	if r.override.disagrees() {
+		n.counts["writes for other settings"]++
+	}
+	if r.override.isOneManager() {
+		n.counts["writes for one manager"]++
+	}
+	if r.bySecondName {
+		n.counts["writes by a second name"]++
+	}
+}
+
+func (n *node) rememberHeldStart(r *run) {
+	restored := files{}
+	for _, name := range r.changed {
+		restored[name] = r.after[name]
+	}
+	if r.resumes != nil {
+		for _, name := range r.resumes.changed {
+			restored[name] = r.after[name]
+		}
+	}
+	switch {
+	case r.holdsStart() && len(restored) > 0:
+		n.held = restored
+	case r.acted() && !(r.acceptsHeldStart && r.killed()):
+		n.held = nil
+	}
+}
+
+func (n *node) acceptsHeldStart(r *run) bool {
+	for name, restored := range n.held {
+		if r.before[name] != restored {
+			return false
+		}
+	}
+	isSameFile := r.names == nil || slices.Contains(slices.Collect(maps.Keys(n.held)), r.names[0])
+	return n.held != nil && r.allowLoss && isSameFile
 }
 
 func matches(text, pattern string) bool { return regexp.MustCompile(pattern).MatchString(text) }
@@ -205,6 +253,13 @@ func (n *node) checkUndo(r *run) {
 	position, want := n.latestFix(r)
 	isOutdated := slices.ContainsFunc(want, func(name string) bool { return r.before[name] != n.history[position][name].new })
 	onlyStartIsLeft := r.resumes != nil && r.resumes.kill == beforeStart
+	if r.acceptsHeldStart {
+		onlyStartIsLeft = true
+		n.counts["accepted starts after an undo"]++
+		if r.isConfirmed() && !r.started() {
+			n.t.Error("law 3: the advised --allow-loss has not started the kubelet")
+		}
+	}
 	if isOutdated || onlyStartIsLeft || !r.isConfirmed() {
 		want = nil
 	}
@@ -286,7 +341,7 @@ func (n *node) checkNoEditIsSealed(r *run, name string) {
 
 // checkPossibleRepair demands success if the request can repair everything that is wrong with the node.
 func (n *node) checkPossibleRepair(r *run) {
-	if r.undo || r.otherRelease || !r.isConfirmed() || (r.boot && (n.podsRun || r.unitBefore != stopped)) {
+	if r.undo || r.otherRelease || r.override.disagrees() || !r.isConfirmed() || (r.boot && (n.podsRun || r.unitBefore != stopped)) {
 		return
 	}
 	var broken []string
@@ -326,6 +381,9 @@ func (n *node) canRepair(r *run, name string) bool {
 	f := r.before[name]
 	how, isFaulty := n.faults[f]
 	switch {
+	case r.override.isOneManager():
+		isChosen := (r.override == onlyCPU && name == cpuFile) || (r.override == onlyMemory && name == memoryFile)
+		return isChosen && how.restorable && !r.reseal && n.isHealthy(name, how.from)
 	case name == deviceFile && !n.podsRun: // no repair is needed
 		return false
 	case !isFaulty: // the file may only need adapting to the machine

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
@@ -21,6 +22,7 @@ const (
 	root       = "host"
 	stateDir   = "/var/lib/kubelet/"
 	kubeletDir = root + stateDir
+	secondDir  = "/data/kubelet/" // another name of stateDir
 
 	cpuFile, memoryFile, deviceFile = fakenode.CPUFile, fakenode.MemoryFile, fakenode.DeviceFile
 
@@ -47,6 +49,10 @@ type node struct {
 	t      *testing.T
 	random *rand.Rand
 	counts map[string]int
+	// variation chooses overriding flags and second names, if varies is set. It is apart from random, so that the seeds of
+	// rare sequences keep their events.
+	variation *rand.Rand
+	varies    bool
 
 	release   string
 	podsRun   bool
@@ -65,10 +71,12 @@ type node struct {
 	approved []file         // contents that the user has accepted with --reseal or --allow-loss
 	lossy    []file         // contents that a rebuild has written although it lacked evidence
 	history  []fix
+	held     files // what an undo has restored, as long as its start is held back
 }
 
-func newNode(t *testing.T, seed int, counts map[string]int) *node {
+func newNode(t *testing.T, seed int, counts map[string]int, varies bool) *node {
 	n := &node{t: t, random: rand.New(rand.NewPCG(uint64(seed), 1)), counts: counts, faults: map[file]fault{}}
+	n.variation, n.varies = rand.New(rand.NewPCG(uint64(seed), 2)), varies
 	t.Chdir("..") // from where fakenode finds its files
 	fake := fakenode.New(t, nil)
 	if n.oneIn(3) {
@@ -94,7 +102,9 @@ func newNode(t *testing.T, seed int, counts map[string]int) *node {
 		app.Requests["nvidia.com/gpu"], app.Limits["nvidia.com/gpu"] = gpus, gpus
 	})
 	t.Chdir(t.TempDir()) // from where the name of a socket is short
+	n.addOverrides(fake)
 	fake.Write(root)
+	n.addSecondName()
 	n.original = n.readFiles()
 	n.serveSystemctl()
 	n.setUnit(stopped)
@@ -104,6 +114,31 @@ func newNode(t *testing.T, seed int, counts map[string]int) *node {
 	t.Logf("kubelet %s; pods run: %t", n.release, n.podsRun)
 	return n
 }
+
+// addOverrides gives the node a unit, which shows its own settings, and the files that overriding flags name.
+func (n *node) addOverrides(fake *fakenode.Node) {
+	fake.Others["usr/lib/systemd/system/kubelet.service"] = "[Service]\nExecStart=/usr/bin/kubelet --config=" + stateDir + "config.yaml\n"
+	config, err := json.Marshal(fake.Config)
+	n.must(err)
+	fake.Others["same.yaml"] = string(config)
+	fake.Others["other.yaml"] = strings.Replace(string(config), `"static"`, `"none"`, 1)
+	fake.Others["machine.json"] = `{"sockets": 2, "coresPerNuma": 8, "memoryPerNuma": [70000000000, 70000000000]}`
+}
+
+// addSecondName bind-mounts the kubelet's directory on secondDir. Without the right to mount, it makes a link instead.
+func (n *node) addSecondName() {
+	second, err := filepath.Abs(root + secondDir)
+	n.must(err)
+	n.must(os.MkdirAll(second, 0o755))
+	if syscall.Mount(kubeletDir, second, "", syscall.MS_BIND, "") == nil {
+		n.t.Cleanup(func() { n.must(syscall.Unmount(second, syscall.MNT_DETACH)) })
+		return
+	}
+	n.must(os.Remove(second))
+	n.must(os.Symlink(".."+stateDir, second))
+}
+
+func (n *node) sometimes(chances int) bool { return n.varies && n.variation.IntN(chances) == 0 }
 
 func (n *node) oneIn(chances int) bool { return n.random.IntN(chances) == 0 }
 
@@ -210,6 +245,9 @@ func (n *node) accepts(name string, f file) bool {
 	}
 	_, used := halves(f)
 	if name == cpuFile && used[fakenode.CachePod+"/sidecar"] == `"1"` { // a CPU that is shared as well
+		return false
+	}
+	if name == cpuFile && matches(f.text, `policyName": ?"none"`) {
 		return false
 	}
 	if name == memoryFile && !n.fitsMachine(f) {

@@ -14,9 +14,11 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
+const defaultCases = 60
+
 var (
 	firstSeed = flag.Int("first", 0, "the first seed")
-	cases     = flag.Int("cases", effort.Times(60), "the number of sequences")
+	cases     = flag.Int("cases", effort.Times(defaultCases), "the number of sequences")
 )
 
 func TestMain(m *testing.M) {
@@ -30,10 +32,22 @@ func TestMain(m *testing.M) {
 func TestSequences(t *testing.T) {
 	counts := map[string]int{}
 	for seed := *firstSeed; seed < *firstSeed+*cases; seed++ {
-		playSequence(t, seed, counts)
+		playSequence(t, seed, counts, true /* varies */)
 	}
 	t.Logf("%d sequences: %v", *cases, counts)
+	if *firstSeed != 0 || *cases < effort.Times(defaultCases) { // a few chosen seeds need not have every event
+		return
+	}
+	for _, event := range events {
+		if counts[event] == 0 {
+			t.Errorf("the sequences had no %s, so a law was not checked", event)
+		}
+	}
 }
+
+// events are what the laws count. A law about an event that never happens would pass without a check.
+var events = []string{"runs", "writes", "changed assignments", "harmful starts", "kills", "undone writes", "reseals", "demanded repairs",
+	"writes for other settings", "writes for one manager", "writes by a second name", "accepted starts after an undo"}
 
 func TestRareSequences(t *testing.T) {
 	for _, seed := range []int{
@@ -42,17 +56,20 @@ func TestRareSequences(t *testing.T) {
 		1487,  // an edited file with checksum 0 looks like one of another release
 		41977, // a resumed undo writes a file, and leaves the kubelet stopped
 	} {
-		playSequence(t, seed, map[string]int{})
+		playSequence(t, seed, map[string]int{}, false /* varies */)
 	}
 }
 
-func playSequence(t *testing.T, seed int, counts map[string]int) {
+func playSequence(t *testing.T, seed int, counts map[string]int, varies bool) {
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
-		n := newNode(t, seed, counts)
+		n := newNode(t, seed, counts, varies)
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		for range 3 {
 			n.playIncident()
+		}
+		if n.sometimes(3) {
+			n.playHeldUndo()
 		}
 	})
 }
@@ -67,7 +84,7 @@ func (n *node) playIncident() {
 		n.damage(name)
 	}
 	n.interfere()
-	req := n.chooseRequest(name, edited)
+	req := n.vary(n.chooseRequest(name, edited))
 	r := n.fix(req)
 	if r.code != 0 && !req.allowLoss && !req.boot && strings.Contains(r.output, "--allow-loss") && !n.oneIn(3) {
 		req.allowLoss = true
@@ -82,7 +99,28 @@ func (n *node) playIncident() {
 		if n.oneIn(4) {
 			undo.names = []string{pick(n, name, cpuFile)}
 		}
-		n.fix(undo)
+		n.undo(undo)
+	}
+}
+
+// playHeldUndo rebuilds a deleted file, and takes that back. A start without the file would harm running pods.
+func (n *node) playHeldUndo() {
+	n.t.Log("delete", cpuFile)
+	n.spoil(cpuFile, file{}, fault{from: n.readFiles()[cpuFile]})
+	n.fix(request{consent: flagYes})
+	undo := request{undo: true, consent: flagYes}
+	if n.sometimes(2) {
+		undo.names = []string{cpuFile}
+	}
+	n.undo(undo)
+}
+
+// undo runs an undo, and usually follows its advice to add --allow-loss.
+func (n *node) undo(q request) {
+	q = n.vary(q)
+	if r := n.fix(q); r.holdsStart() && n.varies && !n.sometimes(4) {
+		q.allowLoss = true
+		n.fix(q)
 	}
 }
 
@@ -111,6 +149,35 @@ type request struct {
 	reseal, allowLoss, undo, boot, otherRelease bool
 	asDirectory                                 bool // the node is the PATH argument
 	consent                                     consent
+	override                                    override
+	bySecondName                                bool // the names are below secondDir
+}
+
+// override are flags that narrow the question, or replace a part of the node.
+type override string
+
+const (
+	onlyCPU      override = "--only cpu"
+	onlyMemory   override = "--only memory"
+	sameConfig   override = "--config /same.yaml"
+	otherConfig  override = "--config /other.yaml"
+	otherFlags   override = "--kubelet-flags=--cpu-manager-policy=none"
+	otherMachine override = "--machine /machine.json"
+)
+
+func (o override) isOneManager() bool { return o == onlyCPU || o == onlyMemory }
+
+// disagrees reports whether the flags describe another node than the one that systemd starts.
+func (o override) disagrees() bool { return o == otherConfig || o == otherFlags || o == otherMachine }
+
+// vary sometimes adds overriding flags to a request, or reaches its files by the directory's second name.
+func (n *node) vary(q request) request {
+	if !q.boot && n.sometimes(3) {
+		all := []override{onlyCPU, onlyCPU, onlyMemory, sameConfig, otherConfig, otherFlags, otherMachine}
+		q.override = all[n.variation.IntN(len(all))]
+	}
+	q.bySecondName = q.names != nil && n.sometimes(3)
+	return q
 }
 
 type consent string
@@ -166,8 +233,13 @@ func (q request) args() []string {
 	addIf(q.boot, "--boot")
 	addIf(q.otherRelease, "--kubelet 1.36")
 	addIf(q.consent == flagYes || q.consent == dryRun, string(q.consent))
+	addIf(q.override != "", string(q.override))
+	dir := stateDir
+	if q.bySecondName {
+		dir = secondDir
+	}
 	for _, name := range q.names {
-		line += " " + stateDir + name
+		line += " " + dir + name
 	}
 	return strings.Fields(line)
 }
@@ -177,6 +249,8 @@ type run struct {
 	request
 	kill    killPoint
 	resumes *run // the killed run that this one repeats
+	// acceptsHeldStart is set for the undo with --allow-loss that an earlier undo has advised.
+	acceptsHeldStart bool
 
 	code          int
 	output        string
@@ -192,6 +266,11 @@ func (r *run) killed() bool  { return r.atKill != nil }
 func (r *run) stopped() bool { return r.atStop != nil }
 func (r *run) started() bool { return r.atStart != nil }
 func (r *run) acted() bool   { return r.stopped() || r.started() || len(r.changed) > 0 }
+
+// holdsStart reports whether the run was an undo that has left the kubelet stopped because of a risk.
+func (r *run) holdsStart() bool {
+	return r.undo && r.isConfirmed() && strings.Contains(r.plan, "the kubelet stays stopped")
+}
 
 // fix runs ckpt fix and checks the laws. It sometimes kills the command, and then runs it again.
 func (n *node) fix(q request) *run {
@@ -225,6 +304,7 @@ func (n *node) Write(p []byte) (int, error) {
 
 func (n *node) execute(r *run) {
 	n.current, r.unitBefore, r.before = r, n.unit, n.readFiles()
+	r.acceptsHeldStart = n.acceptsHeldStart(r)
 	n.t.Logf("$ ckpt %s  # %s", strings.Join(r.args(), " "), n.unit)
 	env := command.Env{Stdin: strings.NewReader(string(r.consent) + "\n"), Stdout: n, Stderr: n,
 		Interactive: r.consent == typesYes || r.consent == typesNo}

@@ -125,7 +125,7 @@ func (n *node) startKubelet() {
 		n.setUnit(n.onFailure)
 		return
 	}
-	n.loaded = found
+	n.loaded, n.held = found, nil
 	leftovers, err := filepath.Glob(kubeletDir + "device-plugins/*")
 	n.must(err)
 	for _, path := range leftovers {
