@@ -203,6 +203,9 @@ func (o *operator) take(a assess.Action, said advice) {
 	case assess.StopPods, assess.RestartPods:
 		o.evict(func(uid string) bool { return a.Pods == nil || hasUID(a.Pods, uid) })
 	case assess.StartService, assess.RestartService:
+		if o.Files != nil && !o.isIntact(fakenode.DeviceFile) {
+			o.Files[fakenode.DeviceFile] = o.Recorded("device/1.13/v1-fresh") // a starting kubelet replaces a damaged device file
+		}
 		for _, pod := range a.Pods {
 			o.announced[pod.UID] = true
 		}
@@ -333,22 +336,20 @@ func (o *operator) evict(leaves func(uid string) bool) {
 	}
 }
 
-// rewriteOtherFiles has a running kubelet drop the allocations of pods that have left, and replace a damaged device
-// file. Their memory stays in its file.
+// rewriteOtherFiles has a running kubelet drop the allocations of pods that have left. Their memory and
+// devices stay in the files.
 func (o *operator) rewriteOtherFiles(leaves func(uid string) bool) {
-	isIntact := func(file string) bool {
-		return kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).State == kubelet.StateOK
-	}
 	for _, file := range []string{fakenode.AllocatedFile, fakenode.ActuatedFile} {
-		if isIntact(file) {
+		if o.isIntact(file) {
 			st := kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).Content.(*kubelet.AllocatedState)
 			maps.DeleteFunc(st.Pods, func(uid string, _ kubelet.PodResources) bool { return leaves(uid) })
 			o.Encode(file, st)
 		}
 	}
-	if o.Files != nil && !isIntact(fakenode.DeviceFile) {
-		o.Files[fakenode.DeviceFile] = o.Recorded("device/1.13/v1-fresh")
-	}
+}
+
+func (o *operator) isIntact(file string) bool {
+	return kubelet.Judge(o.Files[file], kubelet.Options{FileName: file}).State == kubelet.StateOK
 }
 
 // edit changes a setting where the action says. Without a file, the distribution generates the one that its unit names.

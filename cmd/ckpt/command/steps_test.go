@@ -164,3 +164,14 @@ func TestSwitchToStaticMemoryOnlyNamesPods(t *testing.T) {
 		n.StartContainers()
 	}}, "the memory of prod/cache-0, prod/dpdk-7x and prod/upf-0 is not pinned", "kubectl d")
 }
+
+// A drain does not make the kubelet write its device file, so a check alone would never let the restart go ahead.
+func TestDamagedFileIsRepairedAfterTheDrain(t *testing.T) {
+	o := trialOperator(t, "../../../testdata/trials/1228-025-1", true)
+	o.kubeletRuns = true
+	said, _ := o.verify()
+	if steps := strings.Join(said.Fix, "\n"); !strings.Contains(steps, "kubectl drain") || !strings.Contains(steps, "sudo ckpt fix --pods -\nif the answer is good") {
+		t.Errorf("the steps are\n%s\nwant a drain, and ckpt fix before the restart", steps)
+	}
+	o.followAdvice()
+}

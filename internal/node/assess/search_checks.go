@@ -9,8 +9,26 @@ func (out *solution) addChecks(t *trial) {
 		acceptsLoss:  slices.ContainsFunc(t.steps, func(st step) bool { return st.letsLossHappen || st.deletesNeededFile() }),
 		needsPodList: slices.ContainsFunc(out.actions, func(a Action) bool { return a.isCheck }),
 	}
-	out.actions = guard.guarded(out.actions)
+	out.actions = guard.guarded(t.withFixAfterEviction(out.actions, guard.needsPodList))
 	for i := range out.problems {
-		out.problems[i].Actions = guard.guarded(out.problems[i].Actions)
+		out.problems[i].Actions = guard.guarded(t.withFixAfterEviction(out.problems[i].Actions, guard.needsPodList))
 	}
+}
+
+// withFixAfterEviction adds ckpt fix to actions that evict the pods of a damaged file, but leave the file as it is. A
+// restart would be harmless then, but the check before it would have a bad answer. ckpt fix replaces that check.
+func (t *trial) withFixAfterEviction(actions []Action, needsPodList bool) []Action {
+	if t.fix != nil || !slices.ContainsFunc(actions, Action.evicts) {
+		return actions
+	}
+	leftOver := findFirst(decisiveProblems(t.fixed.problems()), t.fixed.fixesWithoutLoss)
+	if leftOver == nil {
+		return actions
+	}
+	fix := t.fixed.fixAction(*leftOver)
+	if needsPodList || hasPodList(t.fixed.Node) { // a saved list would still have the evicted pods
+		fix = fix.withPodList(t.fixed.Node)
+	}
+	withoutCheck := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.isCheck })
+	return inOrder(append(withoutCheck, fix))
 }
