@@ -48,7 +48,7 @@ func (ev evictor) startsKubelet(a Action) bool {
 	switch a.Kind {
 	case RunFix: // ckpt fix leaves the kubelet stopped if the files are for another release
 		return !isOtherRelease(ev.Node, ev.Start.Release)
-	case StartService, RestartService, DeleteFile: // the instruction to delete a file ends with starting the kubelet
+	case StartService, RestartService:
 		return true
 	}
 	return false
