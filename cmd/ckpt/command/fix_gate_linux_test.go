@@ -36,7 +36,7 @@ func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 			future.MemoryKiB[1] += 1024
 			future.Write("future")
 			says(t, "fix --yes --root host "+flags, exitGood, "must stay stopped", step, "sudo ckpt verify --root host\n",
-				"only if that answer is good: sudo systemctl start kubelet")
+				"if the answer is good (exit code 0), start the kubelet with: sudo systemctl start kubelet")
 			wantVerbs(t, "stop")
 		})
 	}
@@ -83,7 +83,7 @@ func TestOnlyOneManagerAsksAboutOtherFiles(t *testing.T) {
 	says(t, "fix --yes --root host --only cpu", exitBad, "impact", "devices", "add --allow-loss")
 	wantVerbs(t, "")
 	fakeUnit(t, "inactive dead")
-	says(t, "fix --yes --root host --only cpu", exitGood, "sudo ckpt verify --root host\n", "only if that answer is good")
+	says(t, "fix --yes --root host --only cpu", exitGood, "sudo ckpt verify --root host\n", "if the answer is good")
 }
 
 func TestAcceptingAHeldStartUndoesNothingMore(t *testing.T) {
@@ -166,4 +166,11 @@ func TestAdviceAppliesOtherSettingsBeforeTheFix(t *testing.T) {
 	setContent(t, dir+"config.yaml", contentOf(t, "host/new.yaml"))
 	says(t, strings.TrimPrefix(fix, "ckpt ")+" --yes", exitGood)
 	wantVerbs(t, "stop start")
+}
+
+// After an accepted loss, ckpt verify has no good answer until the kubelet has started.
+func TestStepsAfterAnAcceptedLossDoNotWaitForAGoodAnswer(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { withOwnSettings(n, `"static"`, `"none"`) })
+	says(t, "fix --yes --allow-loss --root host --config /new.yaml", exitGood, "if the answer names no other problem, start the kubelet")
+	wantVerbs(t, "stop")
 }

@@ -135,9 +135,10 @@ func (j *Job) StepsToStart() []string {
 	}
 	start := "start the kubelet"
 	if j.Service != nil {
-		start = j.StartCommand()
+		start += " with: " + j.StartCommand()
 	}
-	return append(steps, "sudo ckpt verify"+j.Plan.ownFlags, "only if that answer is good: "+start)
+	condition := assess.StartCondition(j.Plan.isLossy())
+	return append(steps, "sudo ckpt verify"+j.Plan.ownFlags, condition+start)
 }
 
 // awaitedChanges returns an instruction for each change of the node that the job's files are meant for.

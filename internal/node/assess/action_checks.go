@@ -10,12 +10,14 @@ import (
 // This file makes a procedure look at the node just before it starts the kubelet. The steps were chosen by a simulation,
 // but a drain can fail, and an edit can be mistyped.
 
-// The conditions for a start that follows a check. The second is for a procedure that accepts a loss, whose check has a
-// bad answer even if all goes well.
-const (
-	ifAnswerIsGood   = "if the answer is good (exit code 0), "
-	ifNoOtherProblem = "if the answer names no other problem, "
-)
+// StartCondition returns the words before a start that follows a check. If the procedure accepts a loss, the check has a bad
+// answer even if all goes well.
+func StartCondition(acceptsLoss bool) string {
+	if acceptsLoss {
+		return "if the answer names no other problem, "
+	}
+	return "if the answer is good (exit code 0), "
+}
 
 // A startGuard puts a check before the starts of the kubelet in a procedure.
 type startGuard struct {
@@ -57,11 +59,7 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 	default:
 		steps = g.finalCheck(earlier)
 	}
-	condition := ifAnswerIsGood
-	if g.acceptsLoss && !start.beforeDrain {
-		condition = ifNoOtherProblem
-	}
-	start.Text = condition + start.Text
+	start.Text = StartCondition(g.acceptsLoss && !start.beforeDrain) + start.Text
 	return append(steps, start)
 }
 

@@ -164,7 +164,7 @@ func ActionsAfterRefusal(r *remedy.Refusal) (actions []Action) {
 	return []Action{
 		drain,
 		{Kind: RunFix, Text: onNode + "sudo " + fix, Run: "sudo " + fix, Command: fix},
-		{Kind: StartService, Text: ifAnswerIsGood + "start kubelet " + r.LossyRelease},
+		{Kind: StartService, Text: StartCondition(false /* acceptsLoss */) + "start kubelet " + r.LossyRelease},
 		*drain.undo,
 	}
 }
