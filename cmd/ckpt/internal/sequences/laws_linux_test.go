@@ -132,7 +132,7 @@ func (n *node) checkPlanNamesChanges(r *run) {
 		oldReadable, oldUsed := halves(n.legible(r.before[name]))
 		newReadable, newUsed := halves(r.after[name])
 		decoded, _ := halves(r.before[name])
-		isReplaced := r.plansFor(name, "without assignments") || (decoded == nil && r.plansFor(name, "rebuild"))
+		isReplaced := r.plansFor(name, "without assignments") || (len(decoded) == 0 && r.plansFor(name, "rebuild"))
 		if oldUsed == nil || isReplaced {
 			continue
 		}
