@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
@@ -22,16 +23,40 @@ import (
 // unreadable file, or an unusable kubelet directory, adds a gap. If Options.Only names a kind of file, the other kinds are
 // skipped, unless Options.Whole is set.
 func (r *reader) readState() {
+	// To admit a pod with devices, the kubelet writes the device manager's file and then allocated_pods_state. Each write also
+	// drops the pods that were deleted by force. Between the two, such a pod seems to have lost its devices.
+	const admissionTime, maxReads = 500 * time.Millisecond, 4
+	earlierGaps := slices.Clip(r.snap.Gaps)
+	for reads := 1; ; reads++ {
+		began := time.Now()
+		devicesWritten := r.readStateFiles()
+		mayBeAdmitting := r.snap.Kubelet.Running && devicesWritten.After(began.Add(-admissionTime)) && !devicesWritten.After(time.Now())
+		if !mayBeAdmitting || reads == maxReads {
+			break
+		}
+		r.snap.Gaps = earlierGaps
+		time.Sleep(admissionTime)
+	}
+	r.snap.Input.Cache = new(startup.Cache)
+	r.snap.Input.Backups = r.readCPUStateBackups()
+	r.checkKubeletDir()
+}
+
+// readStateFiles reads each state file once, and returns when the device manager's file was written.
+func (r *reader) readStateFiles() (devicesWritten time.Time) {
 	in := &r.snap.Input
 	in.Files = startup.Files{}
 	in.Directories = map[string]bool{}
-	in.Cache = new(startup.Cache)
 	for _, f := range filesInReadingOrder() {
 		isWanted := r.opts.Only == "" || r.opts.Only == f.Kind || r.opts.Whole
 		if !isWanted {
 			continue
 		}
-		blob, err := r.files.readFile(f.Path(in.RootDir))
+		contents, err := r.files.root.ReadFile(r.files.pathInRoot(f.Path(in.RootDir)), nil)
+		if f.Kind == kubelet.Device {
+			devicesWritten = contents.Written
+		}
+		blob := contents.Bytes
 		if r.opts.Bare && IsMissing(err) { // a copy of only the kubelet's directory may have the file outside its subdirectory
 			blob, err = r.files.readFile(node.StateDir + "/" + path.Base(f.Name))
 		}
@@ -48,8 +73,7 @@ func (r *reader) readState() {
 			r.snap.Gaps.Add(gap.StateFile, f.Path(in.RootDir), err)
 		}
 	}
-	in.Backups = r.readCPUStateBackups()
-	r.checkKubeletDir()
+	return devicesWritten
 }
 
 // filesInReadingOrder returns the state files with the device manager's file last. A kubelet writes that file before

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
@@ -182,6 +185,28 @@ func TestPodsWithoutEntries(t *testing.T) {
 			wantLossAnswer(n, true, c.withPods)
 		})
 	}
+}
+
+// An admission drops a pod that was deleted by force from the device file first, and then from allocated_pods_state.
+func TestCheckBetweenTheWritesOfAnAdmission(t *testing.T) {
+	n := newPodNode(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = true
+	n.forgetDB(fakenode.DeviceFile)
+	flags := n.write(false)
+	kubeletDir := flags[1] + "/var/lib/kubelet/"
+	n.forgetDB(fakenode.AllocatedFile)
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(fakenode.LongAgo)) // the moment at which the device file was written
+		var admission sync.WaitGroup
+		admission.Go(func() {
+			time.Sleep(100 * time.Millisecond)
+			setContent(t, kubeletDir+fakenode.AllocatedFile, string(n.Files[fakenode.AllocatedFile]))
+		})
+		if code, out, errs := runCkpt(append([]string{"verify"}, flags...)...); code != exitGood {
+			t.Errorf("exit code %d, want 0:\n%s%s", code, out, errs)
+		}
+		admission.Wait()
+	})
 }
 
 // The kubelet keeps the entries of running pods after it has forgotten their plugin.
