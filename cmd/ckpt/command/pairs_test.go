@@ -126,3 +126,14 @@ func (o *operator) verifyFile(file string) (said advice, isBad bool) {
 	})
 	return said, isBad
 }
+
+func TestCorruptBackupIsNotPutBack(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		fakenode.EditCPUNumber(n)
+		n.Files[fakenode.CPUFile+".ckpt-backup-20261217T080000Z"] = n.Files[fakenode.CPUFile]
+		delete(n.Files, fakenode.CPUFile)
+	}}.Tree(t, runCkpt)
+	if code, out, _ := runCkpt("verify", "--root", dir); code != exitBad || strings.Contains(out, "ckpt-backup") || strings.Contains(out, "corrupt") {
+		t.Errorf("exit code %d, want 1 and no word of the backup or its damage:\n%s", code, out)
+	}
+}

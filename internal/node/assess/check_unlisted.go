@@ -183,14 +183,15 @@ func (ch checker) adviceWithoutBackup() string {
 	return "wait for the kubelet's next start, and then " + mayNotReturn.instruction("recreate the pods that had guaranteed memory or devices, and any that are rejected")
 }
 
-// newestCompleteBackup looks for backups of the missing file p.File that list all of the problem's pods. It returns the
-// name of the newest, or "" if there is none. The names of backups sort by time.
+// newestCompleteBackup looks for intact backups of the missing file p.File that list all of the problem's pods. It returns
+// the name of the newest, or "" if there is none. The names of backups sort by time.
 func newestCompleteBackup(n *node.Snapshot, p problem.Problem) (newest string) {
 	for name, blob := range n.Backups {
 		old := startup.Input{Files: startup.Files{p.File: blob}}
 		held, _ := old.Holders(p.File)
 		lacks := func(pod startup.Holder) bool { return !problem.HasPod(held, pod.Pod) }
-		if strings.HasPrefix(name, p.File+".") && !slices.ContainsFunc(p.Pods, lacks) {
+		isIntact := old.IntactContent(p.File) != nil // most backups are of the damaged files that ckpt fix has replaced
+		if strings.HasPrefix(name, p.File+".") && isIntact && !slices.ContainsFunc(p.Pods, lacks) {
 			newest = max(newest, name)
 		}
 	}
