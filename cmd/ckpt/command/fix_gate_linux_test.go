@@ -83,7 +83,7 @@ func TestOnlyOneManagerAsksAboutOtherFiles(t *testing.T) {
 	says(t, "fix --yes --root host --only cpu", exitBad, "impact", "devices", "add --allow-loss")
 	wantVerbs(t, "")
 	fakeUnit(t, "inactive dead")
-	says(t, "fix --yes --root host --only cpu", exitGood, "sudo ckpt verify --root host\n", "if the answer is good")
+	says(t, "fix --yes --root host --only cpu", exitGood, "impact", "devices", "sudo ckpt verify --root host\n", "if the answer is good")
 }
 
 func TestAcceptingAHeldStartUndoesNothingMore(t *testing.T) {
@@ -173,4 +173,12 @@ func TestStepsAfterAnAcceptedLossDoNotWaitForAGoodAnswer(t *testing.T) {
 	serviceNode(t, "active running", func(n *fakenode.Node) { withOwnSettings(n, `"static"`, `"none"`) })
 	says(t, "fix --yes --allow-loss --root host --config /new.yaml", exitGood, "if the answer names no other problem, start the kubelet")
 	wantVerbs(t, "stop")
+}
+
+func TestUndoRejectsAFlagThatCannotBeUsed(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { addBrace(n, fakenode.CPUFile) })
+	says(t, "fix --yes --root host", exitGood)
+	wantVerbs(t, "stop start")
+	says(t, "fix --undo --yes --allow-loss --root host --machine nowhere.json", exitUndecided, "nowhere.json")
+	wantVerbs(t, "")
 }

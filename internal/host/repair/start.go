@@ -85,7 +85,9 @@ func (p *Plan) describesWholeNode() bool {
 // Impact describes the risks of a prepared job. It returns nil if the report on the whole node has its own account of them.
 func (j *Job) Impact() []string {
 	p := &j.Plan
-	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || (p.Scope == LastFix && len(p.Files) > 0 && p.Live)
+	isUndoUnderPods := p.Scope == LastFix && len(p.Files) > 0 && p.Live
+	writesForOneManager := p.Assessment != nil && !p.describesWholeNode() && j.Needed() // the report on that manager says nothing about the rest
+	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
 		return []string{assess.InOneLine(p.after)}

@@ -45,7 +45,7 @@ func Undo(ctx context.Context, r Request, name string) (Plan, error) {
 		plan.Items = append(plan.Items, Item{Change: remedy.Change{File: filepath.Base(f.Path), New: f.New}, Path: f.Path})
 	}
 	if o.isNode {
-		plan = r.withUndoForecast(ctx, plan, o.root)
+		return r.withUndoForecast(ctx, plan, o.root)
 	}
 	return plan, nil
 }
@@ -70,13 +70,13 @@ func (r Request) ownerToUndo(name string) (o owner, onNode, path string, err err
 }
 
 // withUndoForecast adds to a plan what the node's own kubelet will do with the restored files. An undo must work on a node that
-// cannot be assessed, so the start then stays unchecked.
-func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string) Plan {
+// cannot be assessed, so the start then stays unchecked. It fails only if the user has named an input that cannot be used.
+func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string) (Plan, error) {
 	plan := chosen
-	plan.again = func(ctx context.Context) (Plan, error) { return r.withUndoForecast(ctx, chosen, root), nil }
+	plan.again = func(ctx context.Context) (Plan, error) { return r.withUndoForecast(ctx, chosen, root) }
 	v, err := r.readViews(ctx, root)
 	if err != nil {
-		return plan
+		return Plan{}, err
 	}
 	v.next, v.changes = v.own, Changes{} // the restored files are not meant for any change
 	restored := startup.Files{}
@@ -88,5 +88,5 @@ func (r Request) withUndoForecast(ctx context.Context, chosen Plan, root string)
 	if after, err := assess.AtNextStart(node.WithFiles(v.own.snap, restored), v.own.options); err == nil {
 		plan.setForecast(v, after)
 	}
-	return plan
+	return plan, nil
 }
