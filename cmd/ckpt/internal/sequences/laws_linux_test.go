@@ -391,7 +391,9 @@ func (n *node) canRepair(r *run, name string) bool {
 	case how.edit == nil && !how.restorable: // the content is lost
 		// Kubelet 1.34 needs a memory entry for a finished init container, and the fake node does not record its request.
 		lacksEvidence := name == deviceFile || (name == memoryFile && n.release == "1.34")
-		return isWholeNode && n.podsRun && !lacksEvidence
+		// Nor is anything known of the CPUs of a container that only a resealed edit of the memory file has invented.
+		hasInventedContainer := strings.Contains(r.before[memoryFile].text, "sidecat")
+		return isWholeNode && n.podsRun && !lacksEvidence && !hasInventedContainer
 	case !n.isHealthy(name, how.from):
 		return false
 	case how.restorable:

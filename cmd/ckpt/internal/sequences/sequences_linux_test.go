@@ -162,7 +162,7 @@ const (
 	sameConfig   override = "--config /same.yaml"
 	otherConfig  override = "--config /other.yaml"
 	otherFlags   override = "--kubelet-flags=--cpu-manager-policy=none"
-	otherMachine override = "--machine /machine.json"
+	otherMachine override = "--machine " + root + "/machine.json"
 )
 
 func (o override) isOneManager() bool { return o == onlyCPU || o == onlyMemory }
