@@ -182,3 +182,8 @@ func TestUndoRejectsAFlagThatCannotBeUsed(t *testing.T) {
 	says(t, "fix --undo --yes --allow-loss --root host --machine nowhere.json", exitUndecided, "nowhere.json")
 	wantVerbs(t, "")
 }
+
+func TestOnlyOneManagerDoesNotHideTheRiskOfAnEdit(t *testing.T) {
+	serviceNode(t, "inactive dead", func(n *fakenode.Node) { n.ReplaceText(fakenode.MemoryFile, "sidecar", "sidecat") })
+	says(t, "fix --yes --reseal --root host --only memory /var/lib/kubelet/"+fakenode.MemoryFile, exitBad, "prod/cache-0", "--allow-loss")
+}

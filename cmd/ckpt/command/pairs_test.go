@@ -137,3 +137,11 @@ func TestCorruptBackupIsNotPutBack(t *testing.T) {
 		t.Errorf("exit code %d, want 1 and no word of the backup or its damage:\n%s", code, out)
 	}
 }
+
+// ckpt advises a deletion only for a release whose files it cannot write.
+func TestNodeIsCheckedAfterAnAdvisedDeletion(t *testing.T) {
+	dir := fakenode.Situation{Make: func(n *fakenode.Node) {
+		n.Release, n.Files["dra_manager_state"] = "1.45", []byte("damaged")
+	}}.Tree(t, runCkpt)
+	says(t, "verify --root "+dir, exitBad, "delete dra_manager_state\n  then    sudo ckpt verify --root "+dir+"\n  then    if the answer")
+}

@@ -109,7 +109,8 @@ func (r Request) planFor(ctx context.Context, o owner, files []NamedFile) (Plan,
 	return plan, nil
 }
 
-// assessOnNode gives the plan its forecast, risks and outcome. It may replace a file's change by a refusal.
+// assessOnNode gives the plan its forecast, risks and outcome. It may replace a file's change by a refusal. It looks at the
+// whole node even with --only, because the simulation of one manager does not compare its file with the running containers.
 func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, files []NamedFile) error {
 	v, err := r.readViews(ctx, root)
 	if err != nil {
@@ -118,18 +119,18 @@ func (r Request) assessOnNode(ctx context.Context, plan *Plan, root string, file
 	var ofEdits []*assess.Result
 	for i := range files {
 		f := &files[i]
-		if !assess.Covers(v.asked.snap, f.onNode) {
+		if !assess.Covers(v.next.snap, f.onNode) {
 			continue
 		}
-		question := v.asked.options
+		question := v.next.options
 		question.File = path.Base(f.onNode)
 		if refusal := remedy.RefusalOf(f.Change); refusal != nil {
 			if f.MayKeepEdit {
-				refusal.Alternative = assess.AdviceToKeepEdit(v.asked.snap, question)
+				refusal.Alternative = assess.AdviceToKeepEdit(v.next.snap, question)
 			}
 			continue
 		}
-		ofFile, err := assess.AtNextStart(withChanges(v.asked.snap, files), question)
+		ofFile, err := assess.AtNextStart(withChanges(v.next.snap, files), question)
 		if err != nil {
 			return err
 		}

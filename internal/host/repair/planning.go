@@ -108,10 +108,7 @@ func (p *Plan) forecastForNode(ctx context.Context, v views) error {
 	p.setForecast(v, after)
 	own := assessed[v.own.snap]
 	p.Harm = assess.Risks(own)
-	p.recovery = own.Main.Fix
-	if own.Main.AdvisesFix() {
-		p.recovery = slices.Concat(p.recovery, assess.NotesOnResealed(v.own.snap, fix.Plan.Changes))
-	}
+	p.recovery = slices.Concat(own.Main.Fix, own.Main.NotesOnUndoneEdits())
 	return nil
 }
 

@@ -131,6 +131,14 @@ func (a *Answer) AdvisesFix() bool {
 	return slices.ContainsFunc(a.Actions, func(do Action) bool { return do.Kind == RunFix })
 }
 
+// NotesOnUndoneEdits returns a note for each resealed file that the advised ckpt fix would change.
+func (a *Answer) NotesOnUndoneEdits() []string {
+	if !a.AdvisesFix() || a.scenario.Plan == nil {
+		return nil
+	}
+	return NotesOnResealed(a.scenario.Node, a.scenario.Plan.Changes)
+}
+
 // NoteBeforeLoss returns advice to correct unknown fields of the configuration before accepting a loss, or "" if there
 // are none. A misspelt policy field turns its manager off, and assignments can then be neither kept nor rebuilt.
 func (a *Answer) NoteBeforeLoss() string {

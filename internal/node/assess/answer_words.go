@@ -54,9 +54,7 @@ func (an answerer) wordAnswer(a *Answer) Wording {
 		w.Notes = addOnce(w.Notes, an.evict.pinningNote())
 	}
 	w.Notes = addOnce(w.Notes, an.kubeadmNote(a))
-	if a.AdvisesFix() && an.Plan != nil {
-		w.Notes = addOnce(w.Notes, NotesOnResealed(an.Node, an.Plan.Changes)...)
-	}
+	w.Notes = addOnce(w.Notes, a.NotesOnUndoneEdits()...)
 	an.adviseOnSpecs(&w, a)
 	an.adviseOnAdmissionDoubt(&w, a)
 	w.Notes = append(w.Notes, an.uncheckedContainerNotes(a)...)
