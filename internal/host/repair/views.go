@@ -6,6 +6,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/node/machine"
 )
 
 // Request says how to read a node, and what the user allows.
@@ -60,7 +61,7 @@ func (r Request) viewsOf(ctx context.Context, where host.Options, asked *node.Sn
 		v.changes.Release = asked.Releases[0]
 	}
 	v.changes.Settings = asked.HasOtherSettings() || asked.Dir != own.Dir
-	v.changes.Machine = !asked.Machine.IsLike(&own.Machine)
+	v.changes.Machine = !machine.AreAlike(asked.Machine, own.Machine)
 	switch {
 	case !v.changes.exist():
 		v.next = v.own

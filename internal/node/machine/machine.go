@@ -65,9 +65,9 @@ func (m *Machine) Online() []int {
 	return cpulist.New(all)
 }
 
-// IsLike reports whether two machines have the same CPUs, memory and hugepages on each NUMA node.
-func (m *Machine) IsLike(other *Machine) bool {
-	return slices.EqualFunc(m.Nodes, other.Nodes, func(a, b Node) bool {
+// AreAlike reports whether two machines have the same CPUs, memory and hugepages on each NUMA node.
+func AreAlike(one, other Machine) bool {
+	return slices.EqualFunc(one.Nodes, other.Nodes, func(a, b Node) bool {
 		onlyA, onlyB := Machine{Nodes: []Node{a}}, Machine{Nodes: []Node{b}}
 		sameCPUs := slices.Equal(onlyA.Online(), onlyB.Online())
 		return a.ID == b.ID && sameCPUs && a.Memory == b.Memory && a.hugepagesKiB() == b.hugepagesKiB()
