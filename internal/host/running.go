@@ -57,6 +57,7 @@ func (r *reader) readRunning(ctx context.Context) {
 	pods := runningReader{r.snap, r.files, r.opts}
 	observed := recordOrReplay(r, &r.facts.Pods, func() running.Observation { return pods.observeSettledPods(ctx) })
 	r.snap.Gaps = append(r.snap.Gaps, pods.gapsOf(observed)...)
+	r.snap.PodsInFlux = observed.Transient
 	if foundAllPods := observed.Incomplete == ""; foundAllPods {
 		r.snap.Running = &startup.Running{
 			Alive:          observed.Busy,
@@ -107,7 +108,7 @@ func (r runningReader) isWorthRepeating(observed running.Observation) bool {
 	if !r.snap.Kubelet.Running || !mayUseStaticPolicy(r.snap) {
 		return false
 	}
-	if observed.Transient { // a container that is being created may have made the list of pods incomplete
+	if observed.Transient {
 		return true
 	}
 	// If everything could be read and a pod is still not understood, that pod is probably changing.

@@ -46,6 +46,8 @@ type Snapshot struct {
 	// StrayPods is set if the running pods seem to have been started by a kubelet with another state directory: none of
 	// them has its own directory in Dir, or in the default StateDir.
 	StrayPods bool
+	// PodsInFlux is set if a container that was being created or removed may have left a gap in the evidence on pods.
+	PodsInFlux bool
 	// Live is set if the node has /proc/self, which a running system has and most copies lack. SOS is set for an sos report.
 	// Both can be set.
 	Live, SOS bool

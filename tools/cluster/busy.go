@@ -78,43 +78,17 @@ func (v *visits) end() {
 
 // countAlarms runs ckpt verify --strict on a node so many times, and prints each failure. It gives up if a visit fails.
 func (c *cluster) countAlarms(node string, checks int, v *visits) (alarms int, err error) {
-	trueWarnings := 0
 	for i := range checks {
 		if v.ctx.Err() != nil {
 			return alarms, context.Cause(v.ctx)
 		}
-		said, err := c.output(node, "ckpt", "verify", "--strict")
-		switch {
-		case err == nil:
-		case onlyWarnsOfLatePlugin(said):
-			trueWarnings++
-		default:
+		if _, err := c.output(node, "ckpt", "verify", "--strict"); err != nil {
 			alarms++
 			fmt.Printf("check %d: %v\n", i+1, err)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	if trueWarnings > 0 {
-		fmt.Printf("%d checks only warned that a restart may reject a pod whose container with a device does not run\n", trueWarnings)
-	}
 	return alarms, nil
-}
-
-// onlyWarnsOfLatePlugin reports whether an answer's only objection is to passing pods that have a device but do not run. That
-// is no false alarm: a kubelet that restarts at this moment rejects them, unless their plugin registers in time.
-func onlyWarnsOfLatePlugin(answer string) bool {
-	warns := false
-	for row := range strings.Lines(answer) {
-		label, text, _ := strings.Cut(strings.TrimSpace(row), " ")
-		if label != "cause" && label != "warning" && label != "impact" {
-			continue
-		}
-		if !strings.Contains(text, "it is not running, so the device plugin") || strings.Contains(text, "/pinned") {
-			return false
-		}
-		warns = true
-	}
-	return warns
 }
 
 func (c *cluster) startBusyNode() error {
@@ -146,7 +120,8 @@ func limited(cpus string, command ...string) map[string]any {
 	return map[string]any{"command": command, "resources": map[string]any{"limits": map[string]any{"cpu": cpus, "memory": "32Mi"}}}
 }
 
-// visit creates a pod and deletes it, sometimes by force or before it runs.
+// visit creates a pod and deletes it, sometimes by force or before it runs. No init container and no crashing container has a
+// device, because a restart of the kubelet can reject such a pod at any time, and ckpt rightly says so.
 func (c *cluster) visit(name string, r *rand.Rand) error {
 	specs := []map[string]any{
 		{"containers": []any{limited("1")}},
@@ -157,7 +132,7 @@ func (c *cluster) visit(name string, r *rand.Rand) error {
 		{"containers": []any{map[string]any{}}},
 		{"containers": []any{usingDevice(limited("1"))}},
 		{"containers": []any{usingDevice(limited("500m")), limited("1")}},
-		{"containers": []any{usingDevice(limited("1"))}, "initContainers": []any{usingDevice(limited("1", "sleep", "2"))}},
+		{"containers": []any{usingDevice(limited("1"))}, "initContainers": []any{limited("1", "sleep", "2")}},
 		{"containers": []any{usingDevice(limited("1", "true"))}, "restartPolicy": "Never"},
 	}
 	if err := c.send(busyNode, manifest(name, busyNode, specs[r.IntN(len(specs))])); err != nil {

@@ -75,18 +75,3 @@ func TestARunHasSlowKubeletsAndValidButWrongFiles(t *testing.T) {
 		t.Errorf("the device file is %v, want it outdated and forgotten too", deviceDamage)
 	}
 }
-
-func TestLatePluginExcusesNoOtherAlarm(t *testing.T) {
-	const late = "  cause  node-1/p1 may be rejected: it is not running, so the device plugin must register\n"
-	for answer, want := range map[string]bool{
-		late:                                     true,
-		"":                                       false,
-		strings.Replace(late, "p1", "pinned", 1): false,
-		late + "  cause  node-1/p2 has devices that the file does not list\n": false,
-		late + "  warning  node-1/p2 runs on other CPUs\n":                    false,
-	} {
-		if got := onlyWarnsOfLatePlugin(answer); got != want {
-			t.Errorf("%q: got %t, want %t", answer, got, want)
-		}
-	}
-}

@@ -30,5 +30,6 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(dir)
 	sharedTrees.dir, sharedTrees.once = dir, make([]sync.Once, len(fakenode.Situations))
+	runCkpt("version") // the first command sets up the handling of signals, which must not happen within synctest
 	m.Run()
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"time"
 )
 
 // System returns the Env of this process.
@@ -19,6 +20,8 @@ func System() Env {
 		Getenv:  os.Getenv,
 		Columns: columns,
 		Journal: journal,
+
+		settleTime: 10 * time.Second,
 	}
 	if stdoutIsTerminal {
 		env.terminal = "/dev/tty"

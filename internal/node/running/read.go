@@ -165,6 +165,7 @@ func (r *reader) checkTaskWithoutCgroup(t task, podsWithDir []string) {
 	p := r.getOrAddPod(rec.pod, rec.guaranteed)
 	p.Stopped = false
 	p.markUnknown("the runtime has container %s, but its cgroup was not found", rec.Name)
+	r.Transient = true
 }
 
 // isHarmlessTask reports whether it does not matter that the cgroup of the task t was not found. rec and readErr are the result

@@ -44,8 +44,8 @@ type Observation struct {
 	// NoTrace is set if the lists are incomplete only because no cgroups are visible, and there is no other sign of a
 	// container either.
 	NoTrace bool
-	// Transient is set if a container that is being created may have made the lists incomplete. Reading again may then
-	// succeed.
+	// Transient is set if a container that is being created or removed may have made the lists incomplete, or a pod unknown.
+	// Reading again may then succeed.
 	Transient bool
 	// NoRecords says why records of the runtime are not available.
 	NoRecords string
