@@ -54,18 +54,20 @@ func TestWorkingKubeletIsNotStranded(t *testing.T) {
 	}
 }
 
-// A container on other CPUs than its entry counts only once no kubelet runs. The plan before the stop must foresee that.
+// A container on other CPUs than its entry counts only once no kubelet runs. The plan before the stop must foresee that,
+// even if the CPU file has just been written.
 func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
 	n, root := fakenode.New(t, nil), t.TempDir()
 	n.StartContainers()
 	n.Files[fakenode.MemoryFile] = []byte{}
 	n.Write(root)
-	plan := func(kubeletRuns bool) Plan {
+	plan := func(kubeletRuns bool, fileAge time.Duration) Plan {
 		snap, err := host.Read(t.Context(), host.Options{Root: root})
 		if err != nil {
 			t.Fatal(err)
 		}
 		snap.Kubelet.Running, snap.Running.KubeletRuns = kubeletRuns, kubeletRuns
+		snap.Running.Changed = snap.Running.At.Add(-fileAge)
 		for _, pod := range snap.Running.Pods {
 			for i, c := range pod.Containers {
 				if c.Name == "sidecar" {
@@ -79,11 +81,13 @@ func TestPlanOnceStoppedIsThePlanAfterTheStop(t *testing.T) {
 		}
 		return p
 	}
-	before, after := plan(true), plan(false)
-	predicted, err := before.onceStopped(t.Context())
-	if err != nil || len(before.Files) != 2 || !before.isConfirmedBy(after) || !predicted.isConfirmedBy(after) {
-		t.Errorf("%d files are planned before the stop, %d are predicted (%v), and %d are planned after it; want the same two",
-			len(before.Files), len(predicted.Files), err, len(after.Files))
+	for _, fileAge := range []time.Duration{10 * time.Second, time.Hour} {
+		before, after := plan(true, fileAge), plan(false, fileAge)
+		predicted, err := before.onceStopped(t.Context())
+		if err != nil || len(before.Files) != 2 || !before.isConfirmedBy(after) || !predicted.isConfirmedBy(after) {
+			t.Errorf("after %v, %d files are planned before the stop, %d are predicted (%v), and %d are planned after it; want the same two",
+				fileAge, len(before.Files), len(predicted.Files), err, len(after.Files))
+		}
 	}
 }
 
