@@ -22,11 +22,11 @@ func checkKey(key string) error {
 		return filestore.ValidateKey(key)
 	}
 	// The store's error is wrapped for errors.As. Its text is left out, because it names the store's higher limit.
-	invalid := filestore.ValidateKey(key + ".old-00000000")
+	invalid := filestore.ValidateKey(copyKey(key, 0))
 	return fmt.Errorf("invalid key: the key of a State can have up to %d characters%.0w", maxKey, invalid)
 }
 
-func (s *State[T]) copyKey(n uint64) string { return fmt.Sprintf("%s.old-%08x", s.key, n) }
+func copyKey(key string, n uint64) string { return fmt.Sprintf("%s.old-%08x", key, n) }
 
 // keepCopy saves a copy of a file from which an update is about to drop data, and returns the path of the copy.
 func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
@@ -46,16 +46,16 @@ func (s *State[T]) keepCopy(ctx context.Context, file []byte) (string, error) {
 	}
 	// If an interrupted update is repeated, the newest copy already has this content. It is written again under the same name,
 	// because it may not be durable yet.
-	if newest, err := s.store.Read(s.copyKey(last)); err != nil || !bytes.Equal(newest, file) {
+	if newest, err := s.store.Read(copyKey(s.key, last)); err != nil || !bytes.Equal(newest, file) {
 		last++
-		copies = append(copies, s.copyKey(last))
+		copies = append(copies, copyKey(s.key, last))
 	}
-	if err := s.store.Update(ctx, s.copyKey(last), func([]byte) ([]byte, error) { return file, nil }); err != nil {
+	if err := s.store.Update(ctx, copyKey(s.key, last), func([]byte) ([]byte, error) { return file, nil }); err != nil {
 		return "", err
 	}
 	for i := 1; i < len(copies)-newestCopies; i++ {
 		// If this fails, the next copy tries again.
 		_ = s.store.Update(ctx, copies[i], func([]byte) ([]byte, error) { return nil, nil })
 	}
-	return s.store.Path(s.copyKey(last)), nil
+	return s.store.Path(copyKey(s.key, last)), nil
 }

@@ -30,7 +30,7 @@ func summaryOfFixLog(log []byte) []byte {
 func summaryOfChange(c rewrite.Change) rewrite.Change {
 	return rewrite.Change{
 		File:     maskLoggedPath(c.File),
-		Why:      maskUnless(c.Why, "undo"),
+		Why:      maskUnless(c.Why, rewrite.ReasonUndo),
 		Was:      maskUnless(c.Was, "" /* there was no file */),
 		Is:       maskUnless(c.Is, "" /* the file was deleted */),
 		Resealed: c.Resealed,

@@ -80,12 +80,11 @@ func nodeWithCustomRootDir(opts Options, file string) (owner Options, onNode str
 	if dir == ownDir {
 		return opts, file, true
 	}
-	reached, err := s.files.Resolve(file)
-	if err != nil || ownDir == "" {
+	if ownDir == "" {
 		return opts, file, false
 	}
-	onNode, ok = UsedPath(opts.Root, ownDir, reached) // dir may be a link to the kubelet's directory, or a bind mount of it
-	return opts, onNode, ok && path.Base(onNode) == path.Base(file)
+	onNode, ok = PathInKubeletDir(s.files, opts.Root, ownDir, file)
+	return opts, onNode, ok
 }
 
 // kubeletDir returns the path of the kubelet's directory (--root-dir) on the node at opts, or "" if the node cannot be

@@ -1,6 +1,8 @@
 package host
 
 import (
+	"path/filepath"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/host/input"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
@@ -41,4 +43,14 @@ func UsedPath(root, kubeletDir, file string) (onNode string, isUsed bool) {
 		}
 	}
 	return "", false
+}
+
+// PathInKubeletDir is like UsedPath, for a name as the user has given it to files. The name's directory may be a link to the
+// kubelet's directory, or a bind mount of it. A link to the file under another name does not count.
+func PathInKubeletDir(files *input.Reader, root, kubeletDir, name string) (onNode string, isUsed bool) {
+	reached, err := files.Resolve(name)
+	if err != nil || filepath.Base(reached) != filepath.Base(name) {
+		return "", false
+	}
+	return UsedPath(root, kubeletDir, reached)
 }

@@ -61,12 +61,12 @@ func (n *fileNodes) readNodeOf(name string) (snap *node.Snapshot, judgeOnNode bo
 	if err := n.loadNode(at.Root); err != nil {
 		return nil, false, err
 	}
-	if !assess.Covers(n.snap, file) { // the kubelet may know the file's directory by another name
-		if reached, err := n.o.newReader(n.cmd).Resolve(name); err == nil && filepath.Base(reached) == filepath.Base(name) {
-			file, _ = host.UsedPath(at.Root, n.snap.Dir, reached)
-		}
+	if assess.Covers(n.snap, file) {
+		return n.snap, true, nil
 	}
-	return n.snap, assess.Covers(n.snap, file), nil
+	// The kubelet may know the file's directory by another name.
+	file, isUsed := host.PathInKubeletDir(n.o.newReader(n.cmd), at.Root, n.snap.Dir, name)
+	return n.snap, isUsed && assess.Covers(n.snap, file), nil
 }
 
 // loadNode makes n.where and n.snap describe the node below root. It does not read the same node twice in a row.

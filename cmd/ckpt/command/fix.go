@@ -48,8 +48,8 @@ If you have edited a file on purpose, --reseal keeps the edit and computes new
 checksums.
 
 Before fix restarts the kubelet, it checks the whole node with its own settings.
-If flags such as --config or --kubelet describe another node, fix writes the
-files for that node and leaves the kubelet stopped.
+Flags such as --config or --kubelet can describe a change that you have not made
+yet. fix then writes the files for that change and leaves the kubelet stopped.
 
 --boot is meant to run before each start of the kubelet. With it, fix does not
 ask, changes files only if no pod has run since the machine booted, and always

@@ -100,7 +100,7 @@ func (n *podNode) statesWith(pods map[string]podNeeds) map[string]any {
 	allocated := &kubelet.AllocatedState{Pods: map[string]kubelet.PodResources{}}
 	for uid, pod := range pods {
 		var resources kubelet.Requirements
-		if err := json.Unmarshal(n.encodeJSON(pod.resources()), &resources); err != nil {
+		if err := json.Unmarshal([]byte(toJSON(pod.resources())), &resources); err != nil {
 			n.T.Fatal(err)
 		}
 		allocated.Pods[uid] = kubelet.PodResources{ContainerResources: map[string]kubelet.Requirements{"app": resources}}
@@ -204,14 +204,6 @@ func (n *podNode) podObject(uid string, pod podNeeds) map[string]any {
 	return map[string]any{"kind": "Pod", "metadata": metadata, "spec": spec, "status": status}
 }
 
-func (n *podNode) encodeJSON(value any) []byte {
-	text, err := json.Marshal(value)
-	if err != nil {
-		n.T.Fatal(err)
-	}
-	return text
-}
-
 // write writes the node, and returns the flags with which ckpt reads it.
 func (n *podNode) write(withPods bool) (flags []string) {
 	root := socketDir(n.T)
@@ -227,7 +219,7 @@ func (n *podNode) write(withPods bool) (flags []string) {
 	}
 	items := []any{n.podObject(dbUID, n.db), n.podObject(webUID, podNeeds{})}
 	list := filepath.Join(n.T.TempDir(), "pods.json")
-	if err := os.WriteFile(list, n.encodeJSON(map[string]any{"kind": "List", "items": items}), 0o600); err != nil {
+	if err := os.WriteFile(list, []byte(toJSON(map[string]any{"kind": "List", "items": items})), 0o600); err != nil {
 		n.T.Fatal(err)
 	}
 	return []string{"--root", root, "--pods", list}

@@ -11,7 +11,7 @@ type storedClaimEvidence struct {
 	InvalidCDIFiles []string                    `json:"invalidCDIFiles,omitzero"`
 	Unread          []string                    `json:"unread,omitzero"`
 	Settling        bool                        `json:"settling,omitzero"`
-	NoDriver        bool                        `json:"noDriver,omitzero"` // from format 4 on
+	NoDriver        bool                        `json:"noDriver,omitzero"`
 }
 
 type storedCDIDevice struct {

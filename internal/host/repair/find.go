@@ -116,11 +116,5 @@ func bootedWithSystemd() bool {
 // isSameAsLocalFile reports whether two paths lead to the same existing file. local is a path as the kubelet of this
 // machine knows it, and is looked up below OwnRoot. path is a path of this process.
 func isSameAsLocalFile(local, path string) bool {
-	return isSameFile(filepath.Join(OwnRoot, local), path)
-}
-
-func isSameFile(pathA, pathB string) bool {
-	a, errA := os.Stat(pathA)
-	b, errB := os.Stat(pathB)
-	return errA == nil && errB == nil && os.SameFile(a, b)
+	return rewrite.IsSameFile(filepath.Join(OwnRoot, local), path)
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// This file has every decision about whether a plan may be carried out, and is the only one that tests --allow-loss.
+// This file decides whether a job may stop or start the kubelet, and which losses --allow-loss accepts.
 
 // Refusal says why a plan is not carried out.
 type Refusal int
 
-// The refusals. Allowing a loss lifts Loss, OtherAdvice and RiskyRestart.
+// The refusals. Allowing a loss lifts Loss and OtherAdvice. It also lifts RiskyRestart, unless the kubelet may fail to come
+// back, or the plan would no longer hold after the stop.
 const (
 	NotRefused   Refusal = iota
 	Loss                 // pods would lose something

@@ -25,7 +25,7 @@ type pending struct {
 	Accepted []assess.Risk `json:"accepted,omitempty"`
 	// Undo is set while an undo is in progress. It has the hash of each restored file, by its path.
 	Undo map[string]string `json:"undo,omitempty"`
-	// Held is set once that undo has ended, and has held the start back.
+	// Held is set if the undo has restored its files, and has left the kubelet stopped because the start needs consent.
 	Held bool `json:"held,omitempty"`
 }
 

@@ -82,11 +82,16 @@ func (p *Plan) describesWholeNode() bool {
 	return p.Assessment != nil && p.Assessment.Before.Snapshot.Only == ""
 }
 
+// describesOneManager reports whether p.Assessment is limited by --only. Its report then says nothing about the other managers.
+func (p *Plan) describesOneManager() bool {
+	return p.Assessment != nil && p.Assessment.Before.Snapshot.Only != ""
+}
+
 // Impact describes the risks of a prepared job. It returns nil if the report on the whole node has its own account of them.
 func (j *Job) Impact() []string {
 	p := &j.Plan
 	isUndoUnderPods := p.Scope == LastFix && len(p.Files) > 0 && p.Live
-	writesForOneManager := p.Assessment != nil && !p.describesWholeNode() && j.Needed() // the report on that manager says nothing about the rest
+	writesForOneManager := p.describesOneManager() && j.Needed()
 	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
@@ -131,8 +136,8 @@ func (j *Job) WhyNoStart() string {
 // plan is for the whole node as it is, because the report on that node has the steps.
 func (j *Job) StepsToStart() []string {
 	steps := j.awaitedChanges()
-	isNarrow := j.Plan.Assessment != nil && !j.Plan.describesWholeNode()
-	if steps == nil && !(isNarrow && j.Steps.Down && j.Steps.Obstacle == nil) {
+	staysDownAfterNarrowFix := j.Plan.describesOneManager() && j.Steps.Down && j.Steps.Obstacle == nil
+	if steps == nil && !staysDownAfterNarrowFix {
 		return nil
 	}
 	start := "start the kubelet"

@@ -99,10 +99,10 @@ func (d *Dir) FixedAtBoot(path string, current []byte) (fixed bool, revert *File
 				return false, nil
 			}
 			backup, err := d.readBackup(path, oldHash)
-			if err != nil || change.Why == reasonUndo {
+			if err != nil || change.Why == ReasonUndo {
 				return true, nil
 			}
-			return true, &File{Path: path, Old: current, New: backup, Why: reasonUndo}
+			return true, &File{Path: path, Old: current, New: backup, Why: ReasonUndo}
 		}
 	}
 	return false, nil
@@ -133,7 +133,7 @@ func (d *Dir) fixesInEffect(log []Entry) (fixes []Entry) {
 	for i, entry := range log {
 		var kept []Change
 		for _, change := range entry.Files {
-			if change.Why != reasonUndo {
+			if change.Why != ReasonUndo {
 				kept = append(kept, change)
 			} else if d.wasMade(change, log[i+1:]) {
 				removeUndone(fixes, change)
@@ -218,7 +218,7 @@ func (d *Dir) planUndoOf(change Change) (*File, error) {
 			"an undo would discard that change; to see an earlier version, run ckpt diff with the file and one of its backups in %q",
 			path, backupDir(path))
 	}
-	undo := &File{Path: path, Old: current, Why: reasonUndo} // without a New, it deletes the file
+	undo := &File{Path: path, Old: current, Why: ReasonUndo} // without a New, it deletes the file
 	if existedBefore {
 		undo.New, err = d.readBackup(path, oldHash)
 		if err != nil {
@@ -259,10 +259,12 @@ func (d *Dir) HasContent(path, hash string) bool {
 // IsSamePlace reports whether two paths have the same name in the same directory, also through a bind mount. The file need
 // not exist.
 func IsSamePlace(a, b string) bool {
-	if filepath.Base(a) != filepath.Base(b) {
-		return false
-	}
-	dirA, errA := os.Stat(filepath.Dir(a))
-	dirB, errB := os.Stat(filepath.Dir(b))
-	return errA == nil && errB == nil && os.SameFile(dirA, dirB)
+	return filepath.Base(a) == filepath.Base(b) && IsSameFile(filepath.Dir(a), filepath.Dir(b))
+}
+
+// IsSameFile reports whether two paths lead to the same existing file or directory.
+func IsSameFile(pathA, pathB string) bool {
+	a, errA := os.Stat(pathA)
+	b, errB := os.Stat(pathB)
+	return errA == nil && errB == nil && os.SameFile(a, b)
 }

@@ -44,7 +44,7 @@ func LastFixOf(log []Entry, name string, current []byte) Change {
 				continue
 			}
 			changedSince := change.Is != ContentHash(current)
-			if changedSince || change.Why == reasonUndo {
+			if changedSince || change.Why == ReasonUndo {
 				return Change{}
 			}
 			return change

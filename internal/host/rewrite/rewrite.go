@@ -35,8 +35,8 @@ import (
 // Log is the file beside the state files that lists what was replaced.
 const Log = "ckpt-fix.log"
 
-// reasonUndo is the Why of a change that takes an earlier one back.
-const reasonUndo = "undo"
+// ReasonUndo is the Why of a change that takes an earlier one back.
+const ReasonUndo = "undo"
 
 // BackupMark separates the file name from the time in the name of a backup.
 const BackupMark = ".ckpt-backup-"

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/node/holdings"
 )
 
 // This file makes a procedure look at the node just before it starts the kubelet. The steps were chosen by a simulation,
@@ -134,8 +136,8 @@ func (cmd commands) withOtherSettings(actions []Action) []Action {
 // timeToForgetPods returns how long pods that have left may stay in cpu_manager_state. The running kubelet removes them
 // in its next reconciliation. A check before that would have a bad answer, and a restart could fail.
 func (cmd commands) timeToForgetPods() time.Duration {
-	const defaultPeriod, timeToReconcile = 10 * time.Second, 5 * time.Second
+	const timeToReconcile = 5 * time.Second
 	own := cmp.Or(cmd.Node.Overridden, &cmd.Node.Configured)
 	period, _ := time.ParseDuration(own.CPUManagerReconcilePeriod) // 0 if it is not set
-	return max(period, defaultPeriod) + timeToReconcile
+	return max(period, holdings.DefaultReconcilePeriod) + timeToReconcile
 }

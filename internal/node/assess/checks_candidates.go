@@ -245,19 +245,16 @@ func (ch checker) fixAction(p problem.Problem) Action {
 // If the user asks about another release, as before an upgrade, the flag names that release. If the installed release
 // is unknown and the repair depends on it, the flag has the placeholder RELEASE.
 func (ch checker) releaseFlagForFix(p problem.Problem) string {
-	installed := ch.Node.Kubelet.Minor()
-	knowsInstalled := installed != ""
+	knowsInstalled := ch.Node.Kubelet.Minor() != ""
 	isPartialCopy := ch.Copied && ch.lacksLiveEvidence()
 	if isPartialCopy && !knowsInstalled && !ch.Planned {
 		// The user plans no change, so any --kubelet merely states the installed release, which the copy does not show.
 		// ckpt fix runs on the node, and finds the release there.
 		return ""
 	}
-	userNamesRelease := len(ch.Node.Releases) > 0
-	asksAboutOtherRelease := userNamesRelease && ch.Start.Release != installed
-	switch {
-	case asksAboutOtherRelease:
-		return " --kubelet " + ch.command.versionAsked(ch.Start.Release)
+	switch flag := ch.command.releaseFlag(); {
+	case flag != "":
+		return flag
 	case knowsInstalled:
 		return ""
 	case ch.Node.IsBroken(p.File) && ch.onlyRestores(p): // undoing damage works the same for all releases

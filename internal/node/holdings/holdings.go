@@ -113,8 +113,8 @@ func (o *Observed) ListsAllPods() bool {
 func (o *Observed) OverridesFiles() bool { return o.HasRunningPods() && !o.KubeletRuns }
 
 const (
-	// defaultPeriod is the kubelet's default for ReconcilePeriod.
-	defaultPeriod = 10 * time.Second
+	// DefaultReconcilePeriod is the kubelet's default for cpuManagerReconcilePeriod.
+	DefaultReconcilePeriod = 10 * time.Second
 	// cgroupSetupTime is how long a runtime may take from writing a record to setting up the cgroup.
 	cgroupSetupTime = 10 * time.Second
 )
@@ -124,7 +124,7 @@ const (
 // time too. A zero time counts as long ago.
 func (o *Observed) hadTimeToReconcile(event time.Time) bool {
 	const passes = 3
-	period := max(o.ReconcilePeriod, defaultPeriod)
+	period := max(o.ReconcilePeriod, DefaultReconcilePeriod)
 	elapsed := o.At.Sub(event)
 	return event.IsZero() || elapsed/passes > period // to multiply a huge period could overflow
 }

@@ -28,7 +28,7 @@ func (p *planner) salvage(file string) *Step {
 		users = p.dependentsOf(file)
 	}
 	if users != nil && len(users.pods) == 0 {
-		return nil // an empty file is right, while no checksum confirms the readable part
+		return nil // no pod needs the file, so an empty one is safer than a part that no checksum confirms
 	}
 	// A truncated CPU state is always adapted: the kubelet may accept what is left, even an empty state, and would then
 	// give away the CPUs of the pods that are cut off.
