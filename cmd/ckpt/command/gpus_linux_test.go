@@ -83,3 +83,12 @@ func TestGPUMachine(t *testing.T) {
 	}
 	golden(t, "testdata/gpus.txt", got.String())
 }
+
+// The kubelet takes the GPUs of both pods to be free, so the replacement of one pod can get the GPU of the other.
+func TestRecreatingPodsWithLostDevicesWarnsOfReplacements(t *testing.T) {
+	dir := gpuNode(t)
+	file := dir + "/var/lib/kubelet/" + fakenode.DeviceFile
+	intact := contentOf(t, file)
+	setContent(t, file, intact[:len(intact)/2])
+	wantVerify(t, dir, exitBad, "cordon the node before you begin")
+}

@@ -47,12 +47,19 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 		return append([]Action{ch.evict.lookForRejected(pods)}, ch.evict.recreateIfUnpinned(waiting)...)
 	case len(pods) == 0 && p.File == startup.DeviceCheckpoint:
 		return []Action{ch.recreateDeviceUsers()}
+	case len(pods) > 1 && p.File == startup.DeviceCheckpoint:
+		actions := ch.evict.recreateEach(pods)
+		actions[len(actions)-1].note = replacementMayTakeDevices // an earlier command already has the note on deleting pods
+		return actions
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
 		return []Action{{Kind: RestartPods, Text: mayNotReturn.instruction("recreate the pods that have " + assignments)}}
 	}
 	return ch.evict.recreateEach(pods)
 }
+
+const replacementMayTakeDevices = "until all of these pods have ended, the kubelet may give their devices to a new pod, even to a replacement. " +
+	"To prevent that, cordon the node before you begin, and uncordon it afterwards"
 
 // recreateDeviceUsers returns the instruction for a device file that is too damaged to name its pods. It has no command,
 // because an extended resource need not be a device.
@@ -63,5 +70,5 @@ func (ch checker) recreateDeviceUsers() Action {
 	if len(requesting) > 0 {
 		text += "; " + namedPods(ch.Node, requesting) + words.Plural(len(requesting), " requests", " request") + " extended resources"
 	}
-	return Action{Kind: RestartPods, Text: text, Pods: ch.evict.podsOf(requesting)}
+	return Action{Kind: RestartPods, Text: text, Pods: ch.evict.podsOf(requesting), note: replacementMayTakeDevices}
 }
