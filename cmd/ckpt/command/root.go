@@ -32,7 +32,7 @@ type Env struct {
 
 	// terminal is the device from which to read a confirmation if Stdin is a pipe. It is empty if there is none.
 	terminal string
-	// settleTime is how long a check waits for the containers of a live node to finish starting or ending.
+	// settleTime is how long a check waits for a pod of a live node to finish starting or ending.
 	settleTime time.Duration
 }
 

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 // A restart can reject a pod whose container with a device does not run. That is so for a moment whenever such a pod starts or ends.
@@ -42,21 +44,48 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 				setContent(t, filepath.Dir(scopes[0])+"/cgroup.events", events)
 			}
 			setEvents("populated 0\n")
-			synctest.Test(t, func(t *testing.T) {
-				var runtime sync.WaitGroup
-				defer runtime.Wait()
-				runtime.Go(func() {
-					time.Sleep(c.startsAfter)
-					setEvents("populated 1\n")
-				})
-				var said strings.Builder
-				began := time.Now()
-				code := Run(Env{Stdin: strings.NewReader(""), Stdout: &said, Stderr: &said, settleTime: limit}, append([]string{"verify"}, flags...))
-				namesPod := strings.Contains(said.String(), "prod/db may be rejected")
-				if waited := time.Since(began); exitCode(code) != c.wantCode || waited != c.wantWait || namesPod != (c.wantCode == exitBad) {
-					t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, c.wantCode, c.wantWait, &said)
-				}
-			})
+			code, said, waited := verifyDuring(t, c.startsAfter, func() { setEvents("populated 1\n") }, flags)
+			namesPod := strings.Contains(said, "prod/db may be rejected")
+			if code != c.wantCode || waited != c.wantWait || namesPod != (c.wantCode == exitBad) {
+				t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, c.wantCode, c.wantWait, said)
+			}
 		})
 	}
+}
+
+// The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
+func TestCheckWaitsForAPodThatIsDeletedByForce(t *testing.T) {
+	for delay, want := range map[time.Duration]exitCode{1200 * time.Millisecond: exitGood, time.Hour: exitBad} {
+		n := newPodNode(t, podNeeds{pinned: true})
+		n.kubeletRuns = true
+		n.forgetDB(fakenode.CPUFile)
+		flags := n.write(false)
+		n.forgetDB(fakenode.AllocatedFile)
+		secondWrite := func() {
+			setContent(t, flags[1]+"/var/lib/kubelet/"+fakenode.AllocatedFile, string(n.Files[fakenode.AllocatedFile]))
+		}
+		if code, said, waited := verifyDuring(t, delay, secondWrite, flags); code != want || waited == 0 {
+			t.Errorf("exit code %d after %v, want %d after a wait:\n%s", code, waited, want, said)
+		}
+	}
+}
+
+// verifyDuring runs ckpt verify on a fake clock, at which the state files are recent but the containers are no longer new.
+// change happens after delay.
+func verifyDuring(t *testing.T, delay time.Duration, change func(), flags []string) (code exitCode, said string, waited time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(fakenode.LongAgo.Add(15 * time.Second)))
+		var runtime sync.WaitGroup
+		defer runtime.Wait()
+		runtime.Go(func() {
+			time.Sleep(delay)
+			change()
+		})
+		var out strings.Builder
+		env := Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, settleTime: System().settleTime}
+		began := time.Now()
+		code = exitCode(Run(env, append([]string{"verify"}, flags...)))
+		said, waited = out.String(), time.Since(began)
+	})
+	return code, said, waited
 }

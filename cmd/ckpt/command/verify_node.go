@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -257,32 +256,6 @@ func (o *verifyOptions) assessNode(cmd *cobra.Command, options, location host.Op
 		}
 	}
 	return o.assessOnceSettled(cmd, options, snap, how)
-}
-
-// assessOnceSettled assesses snap, the node that was read from where. While containers that are starting or ending keep the
-// answer from being good, it reads the node again for a limited time. Nothing is excused: the answer is that of the last reading.
-func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
-	const interval = 500 * time.Millisecond
-	deadline := time.Now().Add(o.env.settleTime)
-	for {
-		result, err := o.assessInTime(cmd, snap, how)
-		if err != nil {
-			return nil, err
-		}
-		// A list of pods cannot be read again, and would no longer fit the node.
-		if !result.MayImproveSoon() || where.Pods != "" || !time.Now().Before(deadline) {
-			return result, nil
-		}
-		select {
-		case <-cmd.Context().Done():
-			return nil, cmd.Context().Err()
-		case <-time.After(interval):
-		}
-		snap, err = readNode(cmd.Context(), where)
-		if err != nil {
-			return nil, err
-		}
-	}
 }
 
 // assessInTime assesses the node in snap, with a time limit on the search for what has damaged its files. Any error

@@ -2,10 +2,8 @@ package assess
 
 import (
 	"reflect"
-	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/admission"
-	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -41,32 +39,6 @@ func (s *Scenario) isPassingRisk(uid string, rejection *admission.Rejection) boo
 	}
 	isTerminating := pod.Spec != nil && pod.Spec.Terminating
 	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
-}
-
-// MayImproveSoon reports whether the answer for a live node is bad or unknown because of a container that the running
-// kubelet may be starting or removing at this moment.
-func (r *Result) MayImproveSoon() bool {
-	n, s := r.Snapshot, r.worstAnswer().scenario
-	if r.Outcome == Good || !n.Kubelet.Running || n.Collected {
-		return false
-	}
-	if r.Outcome == Unknown && n.PodsInFlux {
-		return true
-	}
-	out := s.simulateAdmission()
-	return slices.ContainsFunc(out.Losses, func(l admission.Loss) bool { return s.isBrieflyStopped(l.Pod, l.Rejection) }) ||
-		slices.ContainsFunc(out.Unknown, func(u admission.UnknownOutcome) bool { return s.isBrieflyStopped(u.Pod, u.Rejection) })
-}
-
-// isBrieflyStopped reports whether a rejection needs a late device plugin, and a container that may be about to start or to be
-// removed. The risk lasts for an init container, which ends for good, and for a container that restarts.
-func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
-	pod := s.pods().Pod(uid)
-	if pod == nil || rejection == nil || rejection.Cause != admission.PluginLate {
-		return false
-	}
-	c := pod.Container(rejection.Container)
-	return c != nil && c.Role != inventory.Init && c.Starts <= 1
 }
 
 // doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt

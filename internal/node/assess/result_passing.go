@@ -1,0 +1,50 @@
+package assess
+
+import (
+	"github.com/kubeckpt/ckpt/internal/collections"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
+	"github.com/kubeckpt/ckpt/internal/node/admission"
+	"github.com/kubeckpt/ckpt/internal/node/inventory"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
+)
+
+// PassingObjections returns the UIDs of the pods that keep the answer for a live node from being good, but that the running
+// kubelet may be starting or removing at this moment. The UID "" stands for a pod that is not known.
+func (r *Result) PassingObjections() (pods []string) {
+	n, a := r.Snapshot, r.worstAnswer()
+	if r.Outcome == Good || !n.Kubelet.Running || n.Collected {
+		return nil
+	}
+	if r.Outcome == Unknown && n.PodsInFlux {
+		pods = append(pods, "")
+	}
+	// A pod that is deleted by force loses its entries one file after another, while its containers still run.
+	for _, p := range a.found {
+		if p.Code == finding.EntryMissing.Code && n.Running != nil && n.Running.MayBeChanging() {
+			pods = append(pods, collections.MapSlice(p.Pods, func(h startup.Holder) string { return h.Pod })...)
+		}
+	}
+	admitted := a.scenario.simulateAdmission()
+	for _, loss := range admitted.Losses {
+		if a.scenario.isBrieflyStopped(loss.Pod, loss.Rejection) {
+			pods = append(pods, loss.Pod)
+		}
+	}
+	for _, doubt := range admitted.Unknown {
+		if a.scenario.isBrieflyStopped(doubt.Pod, doubt.Rejection) {
+			pods = append(pods, doubt.Pod)
+		}
+	}
+	return pods
+}
+
+// isBrieflyStopped reports whether a rejection needs a late device plugin, and a container that may be about to start or to be
+// removed. The risk lasts for an init container, which ends for good, and for a container that restarts.
+func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
+	pod := s.pods().Pod(uid)
+	if pod == nil || rejection == nil || rejection.Cause != admission.PluginLate {
+		return false
+	}
+	c := pod.Container(rejection.Container)
+	return c != nil && c.Role != inventory.Init && c.Starts <= 1
+}
