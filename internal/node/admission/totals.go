@@ -270,7 +270,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	var admitted []*podResult
 	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results)), leastTotal: amounts{}}
 	for _, p := range results {
-		if mayBeAdmitted := p.mayKeepAssignments || p.moved; !mayBeAdmitted {
+		if mayBeAdmitted := p.mayKeepAssignments || p.moved; !mayBeAdmitted && !p.countsWhenRejected() {
 			continue // the resource managers have rejected it in every simulated restart
 		}
 		admitted = append(admitted, p)
@@ -305,6 +305,10 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	}
 }
 
+// countsWhenRejected reports whether the pod's requests may take up room even after its rejection. That is so for a static pod
+// that has run. Its mirror pod makes the kubelet terminate it, and a pod counts until its termination has finished.
+func (r *resident) countsWhenRejected() bool { return r.IsStatic() && !r.AwaitsStart }
+
 // isCritical reports whether a pod from the API server is known to preempt others if it does not fit.
 func (r *resident) isCritical() bool { return r.Spec != nil && r.Spec.Critical && !r.IsStatic() }
 
@@ -335,7 +339,7 @@ func (c *overcommitCheck) admit(batches [][]*podResult) map[*podResult]kubelet.R
 		}
 		// A rejected pod uses no resources. Rely on that only if its position in the order and its requests are known.
 		certainlyRejected := len(batch) == 1 && lacking[batch[0]] != "" && batch[0].Spec != nil
-		if !certainlyRejected {
+		if !certainlyRejected || batch[0].countsWhenRejected() {
 			used = usedWithBatch
 		}
 	}
