@@ -268,3 +268,14 @@ func TestPluginsShowWhetherClaimsMayExist(t *testing.T) {
 		})
 	}
 }
+
+func TestStepsAfterADrainDoNotUseASavedListOfPods(t *testing.T) {
+	n := newPodNode(t, podNeeds{pinned: true})
+	n.kubeletRuns = true
+	n.Files[fakenode.MemoryFile] = []byte{}
+	_, out, _ := runCkpt(append([]string{"verify", "--set", "reservedSystemCPUs=0-3"}, n.write(true)...)...)
+	_, afterDrain, _ := strings.Cut(out, "kubectl drain")
+	if !strings.Contains(afterDrain, "-o json | sudo ckpt fix") || strings.Contains(afterDrain, "pods.json") {
+		t.Errorf("want a drain, and then ckpt fix with a new list of pods:\n%s", out)
+	}
+}

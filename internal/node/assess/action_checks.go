@@ -45,11 +45,22 @@ func (g startGuard) guarded(actions []Action) (all []Action) {
 		case a.isStart():
 			all = append(all, a)
 		default:
-			all = append(all, a)
+			all = append(all, g.withCurrentPodList(a, all))
 			sinceStart = append(sinceStart, a)
 		}
 	}
 	return all
+}
+
+// withCurrentPodList makes a ckpt fix after an eviction ask for the pods again. The user's list would still have the evicted pods.
+func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
+	if a.fixLine == "" || !hasPodList(g.Node) || !slices.ContainsFunc(earlier, Action.evicts) {
+		return a
+	}
+	if a.AllowLoss {
+		return a.withPodList(g.Node).allowingLoss()
+	}
+	return a.withPodList(g.Node)
 }
 
 // guardedStart returns start with its condition, and before it a check unless the last of the earlier steps is one.

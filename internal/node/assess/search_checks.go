@@ -26,7 +26,7 @@ func (t *trial) withFixAfterEviction(actions []Action, needsPodList bool) []Acti
 		return actions
 	}
 	fix := t.fixed.fixAction(*leftOver)
-	if needsPodList || hasPodList(t.fixed.Node) { // a saved list would still have the evicted pods
+	if needsPodList {
 		fix = fix.withPodList(t.fixed.Node)
 	}
 	withoutCheck := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.isCheck })
