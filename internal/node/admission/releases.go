@@ -32,6 +32,9 @@ type rules struct {
 	// fillsActuated: if actuated_pods_state does not list a pod, the kubelet assumes that the pod has its allocated
 	// resources, and does not resize it.
 	fillsActuated bool
+	// doublesOverhead: the requests of a pod are read from its status, which includes the pod's overhead. The overhead is
+	// then added again.
+	doublesOverhead bool
 	// restoresPodLevel: a pod keeps its pod-level assignments, instead of getting new ones.
 	restoresPodLevel bool
 	// exactPodHints: in pod scope, memory hints cover hugepages that only init containers
@@ -74,6 +77,7 @@ func rulesOf(minor, version string) rules {
 		keepsPartialCores:    from("1.37"),
 		skipsSharedMemory:    from("1.37"),
 		fillsActuated:        from("1.37"),
+		doublesOverhead:      from("1.37") && !from("1.38"),
 		restoresPodLevel:     from("1.38"),
 		exactPodHints:        from("1.38"),
 		spreadsOverHint:      from("1.38"),

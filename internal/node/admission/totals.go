@@ -103,14 +103,16 @@ type bounds struct{ least, most amounts }
 // is maxAmount.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	b := k.boundsFromSpecs(r)
-	if r.Spec != nil {
-		return b
-	}
-	if k.mayRequestMoreThanRecorded(r) {
+	if r.Spec == nil && k.mayRequestMoreThanRecorded(r) {
 		b.most[cpu], b.most[memory] = maxAmount, maxAmount
 	}
-	if r.Observed != nil {
+	if r.Spec == nil && r.Observed != nil {
 		b.correctByCgroup(r.Observed)
+	}
+	if k.doublesOverhead && k.recordsPodLevel && !r.IsStatic() { // the kubelet's own copy of a static pod has no status
+		overhead := k.knownOverhead(r)
+		b.least.add(overhead)
+		b.most.add(overhead)
 	}
 	return b
 }
@@ -245,6 +247,22 @@ const maxSandboxedPods = 4
 func (r *resident) mayHideOverhead() bool {
 	// MinMilliCPU is the smallest CPU request that the weight can stand for. It is 0 for an unknown or minimal weight.
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
+}
+
+// knownOverhead returns a lower bound for a pod's RuntimeClass overhead. Without a spec, that is what the pod's cgroup has
+// beyond the requests in allocated_pods_state.
+func (k *Kubelet) knownOverhead(r *resident) amounts {
+	if r.Spec != nil {
+		return amountsOf(r.Spec.Overhead)
+	}
+	if r.Observed == nil || !r.IsAllocated() {
+		return nil
+	}
+	recorded := k.boundsFromSpecs(r).most
+	return amounts{
+		cpu:    max(0, r.Observed.MinMilliCPU-recorded[cpu]),
+		memory: max(0, inventory.ClampAmount(r.Observed.Memory)-recorded[memory]),
+	}
 }
 
 // unseenOverhead returns the CPU and memory to allow for RuntimeClass overhead that the node does not record. It counts
