@@ -3,7 +3,6 @@ package assess
 import (
 	"github.com/kubeckpt/ckpt/internal/collections"
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
-	"github.com/kubeckpt/ckpt/internal/node/admission"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
@@ -35,16 +34,4 @@ func (r *Result) PassingObjections() (pods []string) {
 		}
 	}
 	return pods
-}
-
-// isBrieflyStopped reports whether a rejection needs a late device plugin, and a container that may be about to start or to be
-// removed. The risk lasts for a container that restarts. It also lasts for an init container that has completed, but the first
-// container to stop in a deleted pod looks the same.
-func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
-	pod := s.pods().Pod(uid)
-	if pod == nil || rejection == nil || rejection.Cause != admission.PluginLate {
-		return false
-	}
-	c := pod.Container(rejection.Container)
-	return c != nil && c.Starts <= 1
 }

@@ -41,6 +41,18 @@ func (s *Scenario) isPassingRisk(uid string, rejection *admission.Rejection) boo
 	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
 }
 
+// isBrieflyStopped reports whether a rejection needs a late device plugin, and a container that may be about to start or to be
+// removed. The risk lasts for a container that restarts. It also lasts for an init container that has completed, but the first
+// container to stop in a deleted pod looks the same.
+func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
+	pod := s.pods().Pod(uid)
+	if pod == nil || rejection == nil || rejection.Cause != admission.PluginLate {
+		return false
+	}
+	c := pod.Container(rejection.Container)
+	return c != nil && c.Starts <= 1
+}
+
 // doubtAboutRequests returns the reason why the simulated kubelet k may reject pods for resource requests that ckpt
 // cannot see, or "" if there is no such doubt. That the pods run now proves only that they fit the kubelet which
 // admitted them, and k may have less room.
