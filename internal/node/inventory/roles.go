@@ -38,7 +38,8 @@ func (src *Sources) markInitContainers(p *Pod) {
 //   - Not started: that entry omits it.
 //   - Unknown: that entry omits it, or its memory was released.
 //   - Any other state: that entry omits it, its memory was released, it has completed, or it is [NotRunning] while another
-//     container runs. None of these counts if the entry lists it, in a release that lists no init containers there.
+//     container runs. None of these counts if the entry lists it, in a release that lists no init containers there. The last
+//     two do not count if another container was given other devices of the same resource.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	if src.isReusedByLaterContainer(p, c) {
 		return true
@@ -60,8 +61,25 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 			return false
 		}
 		stoppedWhileOthersRun := c.State == NotRunning && p.HasRunningContainer()
-		return isOmitted || c.State == Completed || stoppedWhileOthersRun || p.hasReleasedMemoryOf(c)
+		hasEnded := c.State == Completed || stoppedWhileOthersRun
+		return isOmitted || p.hasReleasedMemoryOf(c) || (hasEnded && !p.passedOverDevicesOf(c))
 	}
+}
+
+// passedOverDevicesOf reports whether another container of the pod has devices of the same resource as c, but none of c's.
+// The kubelet would have given it those of an init container first.
+func (p *Pod) passedOverDevicesOf(c *Container) bool {
+	return p.hasContainer(func(other Container) bool {
+		if other.Name == c.Name || c.SharesAssignment(&other) {
+			return false
+		}
+		for name := range c.Assigned.Devices {
+			if other.Assigned.Devices[name] > 0 {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // isReusedByLaterContainer reports whether a container that may start after c is assigned some of the same CPUs or
