@@ -40,7 +40,10 @@ func (op *operator) fix(line string) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errStepFailed, err)
 	}
-	r.Plan, op.said.repair = onCopy.plan, real
+	op.said.repair = real
+	if !real.refused() { // on a copy, ckpt fix may write what it refuses beside a working kubelet
+		r.Plan = onCopy.plan
+	}
 	op.last = objection{Exit: real.exit, Text: fmt.Sprintf("ckpt fix exited with %d. %s", real.exit, real.Error)}
 	if real.refused() && r.DrainFailed {
 		r.HeldBack = &op.last
