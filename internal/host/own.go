@@ -45,8 +45,8 @@ func UsedPath(root, kubeletDir, file string) (onNode string, isUsed bool) {
 	return "", false
 }
 
-// PathInKubeletDir is like UsedPath, for a name as the user has given it to files. The name's directory may be a link to the
-// kubelet's directory, or a bind mount of it. A link to the file under another name does not count.
+// PathInKubeletDir is like UsedPath, but first resolves name, a path from the command line, with the reader files. The user may
+// have reached the kubelet's directory through a link or a bind mount. A link that gives the file another name does not count.
 func PathInKubeletDir(files *input.Reader, root, kubeletDir, name string) (onNode string, isUsed bool) {
 	reached, err := files.Resolve(name)
 	if err != nil || filepath.Base(reached) != filepath.Base(name) {

@@ -10,10 +10,10 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 )
 
-// assessOnceSettled assesses snap, the node that was read from where. While pods that are starting or ending keep the answer
-// from being good, it reads the node again. Nothing is excused: the answer is that of the last reading.
+// assessOnceSettled assesses the node snap. If the answer is not good, and a pod that is starting or ending may be the reason,
+// it reads the node again with the options where. It returns the answer for the last reading.
 //
-// Each pod gets Env.settleTime. On a busy node one pod follows another, so the whole wait may be three times as long.
+// It waits up to Env.settleTime for each pod. On a busy node one pod follows another, so the total may be three times as long.
 func (o *verifyOptions) assessOnceSettled(cmd *cobra.Command, where host.Options, snap *node.Snapshot, how assess.Options) (*assess.Result, error) {
 	const interval = 500 * time.Millisecond
 	began := time.Now()

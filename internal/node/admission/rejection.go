@@ -35,6 +35,9 @@ func (r Rejection) String() string {
 // IsForPodLimit reports whether the node has reached its limit on the number of pods, so that no request is small enough.
 func (r Rejection) IsForPodLimit() bool { return r.Reason == "OutOf"+string(podCount) }
 
+// NeedsLatePlugin reports whether the pod is rejected only if its device plugin registers late. It is false for a nil r.
+func (r *Rejection) NeedsLatePlugin() bool { return r != nil && r.Cause == PluginLate }
+
 // Cause is the kind of a rejection. It determines which advice is given.
 type Cause string
 

@@ -100,7 +100,7 @@ type bounds struct{ least, most amounts }
 
 // requestBounds returns a lower and an upper bound for a pod's total requests. If the spec is known, the bounds are
 // equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. An upper bound that is not known
-// is maxAmount.
+// is maxAmount. The bounds include the pod's overhead twice if this release counts it twice.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	b := k.boundsFromSpecs(r)
 	if r.Spec == nil && k.mayRequestMoreThanRecorded(r) {

@@ -52,9 +52,14 @@ func (g startGuard) guarded(actions []Action) (all []Action) {
 	return all
 }
 
-// withCurrentPodList makes a ckpt fix after an eviction ask for the pods again. The user's list would still have the evicted pods.
+// isPodListOutdated reports whether the user has given a list of pods, and the earlier steps evict some of them.
+func (g startGuard) isPodListOutdated(earlier []Action) bool {
+	return hasPodList(g.Node) && slices.ContainsFunc(earlier, Action.evicts)
+}
+
+// withCurrentPodList makes a ckpt fix ask for the pods again if the user's list is outdated.
 func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
-	if a.fixLine == "" || !hasPodList(g.Node) || !slices.ContainsFunc(earlier, Action.evicts) {
+	if a.fixLine == "" || !g.isPodListOutdated(earlier) {
 		return a
 	}
 	if a.AllowLoss {
@@ -78,10 +83,8 @@ func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action
 
 // finalCheck returns the steps that check the node for the kubelet that the user asks about, after the earlier steps.
 func (g startGuard) finalCheck(earlier []Action) []Action {
-	evicts := slices.ContainsFunc(earlier, Action.evicts)
-	hasOutdatedList := evicts && hasPodList(g.Node)
-	check := g.check(g.releaseFlag(), g.needsPodList || hasOutdatedList)
-	if evicts {
+	check := g.check(g.releaseFlag(), g.needsPodList || g.isPodListOutdated(earlier))
+	if slices.ContainsFunc(earlier, Action.evicts) {
 		check.Run = fmt.Sprintf("sleep %.0f && %s", g.timeToForgetPods().Seconds(), check.Run)
 		check.Text = check.where + check.Run
 	}

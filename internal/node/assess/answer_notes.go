@@ -188,7 +188,7 @@ func (an answerer) adviseOnSpecs(w *Wording, a *Answer) {
 }
 
 func dependsOnPlugin(doubt admission.UnknownOutcome) bool {
-	return doubt.Rejection != nil && doubt.Rejection.Cause == admission.PluginLate
+	return doubt.Rejection.NeedsLatePlugin()
 }
 
 // adviseOnAdmissionDoubt adds advice to an answer that is unknown because pods may be rejected. If no evidence that the

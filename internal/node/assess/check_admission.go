@@ -70,7 +70,7 @@ func (ch readmissionCheck) problemOfLoss(loss admission.Loss) (p problem.Problem
 		row, p.Cause, p.File = finding.PodLevelMoved, podLevelMoved, startup.CPUManagerState
 	// The usual advice for a rejected pod is to recreate it. A static pod that has not started yet would only be rejected
 	// again, unless its device plugin was late, so it gets a cause with advice of its own.
-	case known.IsStatic() && known.AwaitsStart && rejection.Cause != admission.PluginLate:
+	case known.IsStatic() && known.AwaitsStart && !rejection.NeedsLatePlugin():
 		row, p.Cause = finding.PodRejected, lockedOut
 		pod.Why = rejection.String()
 	default:

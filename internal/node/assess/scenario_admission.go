@@ -33,20 +33,18 @@ func (s *Scenario) simulateAdmission() *admission.Outcome {
 // or removes the pod. A kubelet creates a pod's cgroup right after admission, unless it has to wait for the network.
 func (s *Scenario) isPassingRisk(uid string, rejection *admission.Rejection) bool {
 	pod, observed := s.pods().Pod(uid), s.Node.Running
-	needsLatePlugin := pod != nil && rejection != nil && rejection.Cause == admission.PluginLate
-	if !needsLatePlugin || !observed.HasRunningPods() || !observed.KubeletRuns {
+	if pod == nil || !rejection.NeedsLatePlugin() || !observed.HasRunningPods() || !observed.KubeletRuns {
 		return false
 	}
 	isTerminating := pod.Spec != nil && pod.Spec.Terminating
 	return isTerminating || (pod.AwaitsStart && !observed.NoNetwork)
 }
 
-// isBrieflyStopped reports whether a rejection needs a late device plugin, and a container that may be about to start or to be
-// removed. The risk lasts for a container that restarts. It also lasts for an init container that has completed, but the first
-// container to stop in a deleted pod looks the same.
+// isBrieflyStopped reports whether a pod is rejected only because a container with devices is not running, and that may soon
+// change. A container that has been restarted is probably crashing, so waiting for it would not help.
 func (s *Scenario) isBrieflyStopped(uid string, rejection *admission.Rejection) bool {
 	pod := s.pods().Pod(uid)
-	if pod == nil || rejection == nil || rejection.Cause != admission.PluginLate {
+	if pod == nil || !rejection.NeedsLatePlugin() {
 		return false
 	}
 	c := pod.Container(rejection.Container)

@@ -303,7 +303,7 @@ var evidenceSources = []struct{ by, phrase string }{
 	{"runtime record", "read from the container runtime's records"},
 	{byOldEntry, "kept from the existing file"},
 	{bySamePod, "added so that the kubelet assigns nothing new to completed init containers"},
-	{byAdmission, "new, and made as the kubelet would make it"},
+	{byAdmission, "new, and chosen by the kubelet's rules"},
 	{byActuated, "read from " + startup.ActuatedPods},
 	{byAllocated, "read from " + startup.AllocatedPods},
 }
