@@ -47,6 +47,8 @@ func (a action) needsPerson() bool {
 	return a.Run == ""
 }
 
+func (a action) isCordon() bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }
+
 // removesPods reports whether the instruction takes pods off the node before the kubelet restarts.
 func (a action) removesPods() bool { return a.Kind == "drain" || a.Kind == "stop-pods" }
 

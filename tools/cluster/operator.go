@@ -211,6 +211,9 @@ func (op *operator) do(step action) error {
 	if step.isCheck() {
 		return op.check(step)
 	}
+	if step.isCordon() {
+		return op.runKubectl(step)
+	}
 	op.started = false
 	return op.runOn(op.node, step.Run)
 }

@@ -73,8 +73,8 @@ type Action struct {
 	beforeDrain bool
 	// isCheck is set if the action runs ckpt verify after the changes.
 	isCheck bool
-	// afterStart is set for a manual step that follows the start of the kubelet.
-	afterStart bool
+	// when is the phase of an action whose kind does not decide it.
+	when phase
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one
 	// line.
 	lead, key string
@@ -101,7 +101,9 @@ type phase int
 // Pods leave while the old kubelet runs. The machine and the configuration come before the state
 // files, so that ckpt fix adapts the files to the corrected node.
 const (
-	reviving phase = iota // a stopped kubelet is brought up, because the drain needs one
+	byKind     phase = iota // no phase is given, so it follows from the kind of action
+	reviving                // a stopped kubelet is brought up, because the drain needs one
+	recovering              // pods are recreated whose assignments the running kubelet may have forgotten already
 	draining
 	stopping       // pods that a drain leaves running are stopped by hand
 	stoppingStatic // static pods are stopped last, because they may be the control plane, which the steps before need
@@ -114,14 +116,14 @@ const (
 	uncordoning
 )
 
-// phase returns when the action is taken. That follows from its kind, except that actions which bring up a stopped
+// phase returns when the action is taken. That normally follows from its kind. Actions that bring up a stopped
 // kubelet for a drain come first.
 func (a Action) phase() phase {
 	if a.beforeDrain {
 		return reviving
 	}
-	if a.afterStart {
-		return resuming
+	if a.when != byKind {
+		return a.when
 	}
 	switch a.Kind {
 	case Drain:
@@ -170,6 +172,11 @@ func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.befor
 // kind, but starts nothing.
 func (a Action) isStart() bool {
 	return a.Kind == RestartService || (a.Kind == StartService && a.Run == "")
+}
+
+// changesNode reports whether the action does more than replace pods, and cordon the node for that.
+func (a Action) changesNode() bool {
+	return !a.Instead && !slices.Contains([]phase{recovering, restarting, uncordoning}, a.phase())
 }
 
 // evicts reports whether the action takes pods off the node in an orderly way.

@@ -9,7 +9,7 @@ func (ev evictor) closingActions(actions []Action) []Action {
 	closing := undoingActions(actions)
 	restartsPods := func(a Action) bool { return a.Kind == RestartPods && !a.Instead }
 	movesPods := slices.ContainsFunc(actions, Action.evicts) || slices.ContainsFunc(actions, restartsPods)
-	changesNode := ev.Planned || slices.ContainsFunc(actions, func(a Action) bool { return a.Kind != RestartPods && !a.Instead })
+	changesNode := ev.Planned || slices.ContainsFunc(actions, Action.changesNode)
 	if !movesPods || !changesNode || slices.ContainsFunc(actions, ev.startsKubelet) {
 		return closing
 	}
@@ -33,7 +33,8 @@ func (ev evictor) withoutNeedlessRestart(actions []Action) []Action {
 		return others
 	}
 	restart := *findFirst(actions, isRestart)
-	if !ev.Planned && !slices.ContainsFunc(others, func(a Action) bool { return a.phase() < starting }) {
+	preparesRestart := func(a Action) bool { return a.phase() < starting && a.phase() != recovering }
+	if !ev.Planned && !slices.ContainsFunc(others, preparesRestart) {
 		restart.Text += " only when you have to; the pods are safe until then"
 	}
 	return append(others, restart)

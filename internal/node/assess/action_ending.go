@@ -135,9 +135,13 @@ func crictlCommand(n *node.Snapshot) string {
 // drainAction returns the command that drains a node. It never has --force, so the safeguards of Kubernetes apply.
 func drainAction(nodeName string) Action {
 	drain := commandAction(Drain, "kubectl drain "+nodeName+" --ignore-daemonsets --delete-emptydir-data", nil)
-	drain.undo = new(commandAction(Uncordon, "kubectl uncordon "+nodeName, nil))
-	drain.undo.Text = "unless the node was cordoned before: " + drain.undo.Run
+	drain.undo = new(uncordonAction(nodeName))
 	return drain
+}
+
+func uncordonAction(nodeName string) Action {
+	command := "kubectl uncordon " + nodeName
+	return Action{Kind: Uncordon, Text: "unless the node was cordoned before: " + command, Run: command}
 }
 
 // costOfDraining returns the warning for pods that block a drain because they have no controller. It is "" without pods.

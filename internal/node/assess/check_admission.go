@@ -224,7 +224,7 @@ func (ch readmissionCheck) relaxTopologyPolicy(p problem.Problem) Action {
 	relax.note = "with best-effort, the kubelet also admits new pods whose CPUs, memory and devices are on different NUMA nodes"
 	text := "once " + podsHave(ch.Node, p.Pods, "ended or been replaced") + ", set " + p.Field + " back to " +
 		ch.settings().TopologyManagerPolicy + "; the setting takes effect at the kubelet's next start"
-	relax.undo = &Action{Kind: Manual, Text: text, afterStart: true}
+	relax.undo = &Action{Kind: Manual, Text: text, when: resuming}
 	return relax
 }
 

@@ -138,10 +138,14 @@ func (ch unlistedPodsCheck) restartAfterAcceptedLoss(p problem.Problem) candidat
 // recoverEntries returns the candidate for claims or devices that the kubelet has already forgotten. A restart does not
 // bring them back. A drain would end other pods too, and would leave the devices of claims prepared.
 func (ch unlistedPodsCheck) recoverEntries(p problem.Problem) candidate {
-	if ch.Node.Kubelet.Running {
-		return candidate{actions: ch.cleanUpAfter(p), letsLossHappen: true}
+	if !ch.Node.Kubelet.Running {
+		return candidate{actions: ch.startDespite(p), letsLossHappen: true}
 	}
-	return candidate{actions: ch.startDespite(p), letsLossHappen: true}
+	actions := ch.cleanUpAfter(p)
+	for i := range actions {
+		actions[i].when = recovering // a restart for another problem may be put off, but these steps must not be
+	}
+	return candidate{actions: actions, letsLossHappen: true}
 }
 
 // askForCopy returns the candidate for a missing file that ckpt can neither restore nor rebuild: the operator puts a

@@ -48,18 +48,13 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 	case len(pods) == 0 && p.File == startup.DeviceCheckpoint:
 		return []Action{ch.recreateDeviceUsers()}
 	case len(pods) > 1 && p.File == startup.DeviceCheckpoint:
-		actions := ch.evict.recreateEach(pods)
-		actions[len(actions)-1].note = replacementMayTakeDevices // an earlier command already has the note on deleting pods
-		return actions
+		return ch.evict.recreateWithLostDevices(pods)
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
 		return []Action{{Kind: RestartPods, Text: mayNotReturn.instruction("recreate the pods that have " + assignments)}}
 	}
 	return ch.evict.recreateEach(pods)
 }
-
-const replacementMayTakeDevices = "until all of these pods have ended, the kubelet may give their devices to a new pod, even to a replacement. " +
-	"To prevent that, cordon the node before you begin, and uncordon it afterwards"
 
 // recreateDeviceUsers returns the instruction for a device file that is too damaged to name its pods. It has no command,
 // because an extended resource need not be a device.

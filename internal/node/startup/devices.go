@@ -28,20 +28,21 @@ func (in *Input) CompareDevices() (result DeviceComparison) {
 		return result
 	}
 	fromPlugins := pluginResources(state)
-	mayPredatePlugin := len(fromPlugins) == 0 && in.PluginSockets == SocketsFound
-	if len(fromPlugins) == 0 && !mayPredatePlugin {
+	// A file that knows none of the node's plugins is older than they are. As for a missing file, any extended resource counts.
+	predatesPlugins := len(fromPlugins) == 0 && in.PluginSockets == SocketsFound
+	if len(fromPlugins) == 0 && !predatesPlugins {
 		return result
 	}
 	for _, p := range in.Inventory().Pods {
 		if !in.IsEstablished(p) {
 			continue
 		}
-		unlisted := resourcesWithoutDevices(p)
-		lacksDevice := slices.ContainsFunc(unlisted, func(name kubelet.ResourceName) bool { return fromPlugins[name] })
+		isDevice := func(name kubelet.ResourceName) bool { return predatesPlugins || fromPlugins[name] }
+		lacksDevice := slices.ContainsFunc(resourcesWithoutDevices(p), isDevice)
 		switch {
 		case lacksDevice && !in.MayBeDeleted(p) && !in.mayHaveExtendedClaim(p):
 			result.Unlisted = append(result.Unlisted, Holder{Pod: p.UID})
-		case lacksDevice, mayPredatePlugin && len(unlisted) > 0, showsNothingAboutDevices(p):
+		case lacksDevice, showsNothingAboutDevices(p):
 			result.Undecided = append(result.Undecided, Holder{Pod: p.UID})
 		}
 	}

@@ -1,0 +1,92 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// The kubelet takes the GPUs of both pods to be free, so the replacement of one pod can get the GPU of the other.
+func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
+	const trial = "../../../testdata/trials/3014-004-1/"
+	dir := withEditedDevices(t, trial, func(state *kubelet.DeviceState) { state.PodDeviceEntries = nil })
+	afterCordon := []string{
+		"kubectl cordon node-5",
+		"kubectl delete pod -n node-5 sidecar-0-bz7vk",
+		"kubectl delete pod -n node-5 sidecar-2-zqrvg",
+		"kubectl uncordon node-5",
+	}
+	for _, c := range []struct {
+		first, second string // the controllers of the two pods
+		want          []string
+	}{
+		{"StatefulSet", "StatefulSet", afterCordon},
+		{"StatefulSet", "DaemonSet", nil},
+		{"DaemonSet", "DaemonSet", nil},
+		{"StatefulSet", "Job", nil},
+	} {
+		controllers := strings.NewReplacer(
+			`"DaemonSet","name":"sidecar-0"`, `"`+c.first+`","name":"sidecar-0"`,
+			`"DaemonSet","name":"sidecar-2"`, `"`+c.second+`","name":"sidecar-2"`)
+		podsFile := t.TempDir() + "/pods.json"
+		setContent(t, podsFile, controllers.Replace(contentOf(t, trial+"pods.json")))
+		if got := advisedCommands(t, dir, podsFile); !slices.Equal(got, c.want) {
+			t.Errorf("%s and %s: the commands are %q, want %q", c.first, c.second, got, c.want)
+		}
+		wantVerify(t, dir, exitBad, "cordon", "--pods", podsFile)
+	}
+}
+
+// One pod has lost its device. A restart may reject another pod, and is therefore put off.
+func TestLostDeviceDoesNotWaitForARestart(t *testing.T) {
+	const trial = "../../../testdata/trials/3014-058-2/"
+	dir := withEditedDevices(t, trial, func(state *kubelet.DeviceState) {
+		isSidecar := func(e kubelet.DeviceEntry) bool { return e.ContainerName == "sidecar" }
+		state.PodDeviceEntries = slices.DeleteFunc(state.PodDeviceEntries, isSidecar)
+	})
+	for _, want := range []string{"fix    kubectl delete pod -n node-8 sidecar-1-", "restart the kubelet only when you have to"} {
+		wantVerify(t, dir, exitBad, want, "--pods", trial+"pods.json")
+	}
+}
+
+func TestDeviceFileFromBeforeThePlugin(t *testing.T) {
+	for want, db := range map[lossAnswer]podNeeds{isQuiet: {}, namesPod: {extended: oneGPU}} {
+		n := newPodNode(t, db)
+		n.kubeletRuns = true
+		n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{})
+		wantLossAnswer(n, false, want)
+		wantLossAnswer(n, true, want)
+	}
+}
+
+// withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.
+func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceState)) (dir string) {
+	dir = unpackNode(t, trial+"node.tar.gz")
+	file := dir + "/var/lib/kubelet/" + fakenode.DeviceFile
+	state, _, err := kubelet.ReadDevices([]byte(contentOf(t, file)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit(state)
+	blob, err := kubelet.Encode(state, "1.37", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	setContent(t, file, string(blob))
+	return dir
+}
+
+func advisedCommands(t *testing.T, dir, podsFile string) (commands []string) {
+	_, out, _ := runCkpt("verify", "-o", "jsonl", "--root", dir, "--pods", podsFile)
+	var said struct{ Answers []advice }
+	decodeJSON(t, []byte(out), &said)
+	for _, a := range said.Answers[0].Actions {
+		if a.Run != "" {
+			commands = append(commands, a.Run)
+		}
+	}
+	return commands
+}
