@@ -376,6 +376,10 @@ func (o *operator) edit(a assess.Action) {
 		o.Others[file] = text
 		return
 	}
+	if a.Flag != "" && file == kubeletUnit && a.Kind != assess.SetConfig {
+		o.Others[file] = regexp.MustCompile(" "+a.Flag+`\S*`).ReplaceAllString(o.Others[file], "")
+		return
+	}
 	if a.Flag != "" { // the node has no unit yet
 		others := o.Others
 		o.LaunchWithFlags(a.Flag+"="+a.Value, "")
