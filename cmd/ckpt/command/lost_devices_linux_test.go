@@ -62,6 +62,18 @@ func TestDeviceFileFromBeforeThePlugin(t *testing.T) {
 	}
 }
 
+// The readable part of the file is about a pod that no longer needs a device.
+func TestTruncatedDeviceFileThatNoPodNeeds(t *testing.T) {
+	for tenthsLeft := 1; tenthsLeft < 10; tenthsLeft++ {
+		for _, withPods := range []bool{false, true} {
+			n := newPodNode(t, podNeeds{})
+			earlier := newPodNode(t, podNeeds{extended: oneGPU}).Files[fakenode.DeviceFile]
+			n.Files[fakenode.DeviceFile] = earlier[:len(earlier)*tenthsLeft/10]
+			wantLossAnswer(n, withPods, isRepaired)
+		}
+	}
+}
+
 // withEditedDevices unpacks the node of a recorded trial, and gives it a valid device file with other content.
 func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceState)) (dir string) {
 	dir = unpackNode(t, trial+"node.tar.gz")

@@ -7,8 +7,8 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// This file decides who needs a file of claims or of allocated pods whose content is lost. The kubelet rewrites these
-// files whenever a pod starts, so a power cut often damages them, while most nodes have no claim and no pending resize.
+// This file decides who needs a file of claims, allocated pods or devices whose content is lost. The kubelet rewrites these
+// files when a pod starts, so a power cut often damages them. But most nodes have no claim, pending resize or device in use.
 
 // dependents are the pods that may need their entries in a state file.
 type dependents struct {
@@ -25,6 +25,10 @@ func (p *planner) dependentsOf(file string) *dependents {
 		return p.podsWithClaims()
 	case startup.AllocatedPods:
 		return p.podsWithPendingResize()
+	case startup.DeviceCheckpoint:
+		if p.input.RunsWithoutDevices() {
+			return &dependents{whyNone: "no pod requests a device"}
+		}
 	}
 	return nil
 }

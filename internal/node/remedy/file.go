@@ -74,9 +74,6 @@ func (p *planner) lossByEmptying(file string) (losers []startup.Holder, lossUnkn
 	if readable {
 		return holders, false, "no pod has an assignment in this file"
 	}
-	if file == startup.DeviceCheckpoint { // emptyState has checked this
-		return nil, false, "no pod requests a device"
-	}
 	if users := p.dependentsOf(file); users != nil {
 		if len(users.pods) == 0 {
 			return nil, false, users.whyNone
