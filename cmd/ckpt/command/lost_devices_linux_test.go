@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -62,12 +63,13 @@ func TestDeviceFileFromBeforeThePlugin(t *testing.T) {
 	}
 }
 
-// The readable part of the file is about a pod that no longer needs a device.
+// The readable part of the file is about a pod that has left the node.
 func TestTruncatedDeviceFileThatNoPodNeeds(t *testing.T) {
 	for tenthsLeft := 1; tenthsLeft < 10; tenthsLeft++ {
 		for _, withPods := range []bool{false, true} {
 			n := newPodNode(t, podNeeds{})
 			earlier := newPodNode(t, podNeeds{extended: oneGPU}).Files[fakenode.DeviceFile]
+			earlier = bytes.ReplaceAll(earlier, []byte(dbUID), []byte("0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f10"))
 			n.Files[fakenode.DeviceFile] = earlier[:len(earlier)*tenthsLeft/10]
 			wantLossAnswer(n, withPods, isRepaired)
 		}

@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
@@ -26,11 +27,20 @@ func (p *planner) dependentsOf(file string) *dependents {
 	case startup.AllocatedPods:
 		return p.podsWithPendingResize()
 	case startup.DeviceCheckpoint:
-		if p.input.RunsWithoutDevices() {
-			return &dependents{whyNone: "no pod requests a device"}
-		}
+		return p.podsWithDevices()
 	}
 	return nil
+}
+
+// podsWithDevices can only show that there are none: no pod requests a device, and what is left of the file names no pod of the node.
+func (p *planner) podsWithDevices() *dependents {
+	isNamed := func(pod *inventory.Pod) bool {
+		return pod.MayExist() && bytes.Contains(p.input.Files[startup.DeviceCheckpoint], []byte(pod.UID))
+	}
+	if !p.input.RunsWithoutDevices() || slices.ContainsFunc(p.input.Inventory().Pods, isNamed) {
+		return nil
+	}
+	return &dependents{whyNone: "no pod requests a device"}
 }
 
 // podsWithClaims needs a list of pods, or a node without a DRA driver. The state files alone are not enough, because they
