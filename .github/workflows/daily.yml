@@ -7,7 +7,7 @@ permissions:
 jobs:
   daily:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
