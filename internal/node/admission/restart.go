@@ -230,7 +230,7 @@ func (k *Kubelet) whyUnknown(p *podResult) (why string, rejection *Rejection) {
 // Such resources cannot be ruled out if the pod's requests are not recorded, and one of the managers has no entries at
 // all. The pod may then lack entries either because they were lost, or because it never had any.
 func (k *Kubelet) dependsOnHiddenPodLevel(p *podResult) bool {
-	if p.rejection == nil || p.rejection.Cause == PluginLate || p.rejection.Cause == Overcommitted {
+	if p.rejection == nil || p.rejection.NeedsLatePlugin() || p.rejection.Cause == Overcommitted {
 		return false // the CPU and memory managers have not rejected the pod
 	}
 	return p.IsUnrecorded() && k.hasEmptyManager && k.mayBeSkipped(p.resident)

@@ -69,8 +69,6 @@ type Action struct {
 	effect func(*node.Snapshot)
 	// undo takes back a temporary action, such as a drain. It is nil if the action is meant to last.
 	undo *Action
-	// beforeDrain is set if the action brings up the kubelet that a drain needs.
-	beforeDrain bool
 	// isCheck is set if the action runs ckpt verify after the changes.
 	isCheck bool
 	// when is the phase of an action whose kind does not decide it.
@@ -116,12 +114,8 @@ const (
 	uncordoning
 )
 
-// phase returns when the action is taken. That normally follows from its kind. Actions that bring up a stopped
-// kubelet for a drain come first.
+// phase returns when the action is taken. That normally follows from its kind.
 func (a Action) phase() phase {
-	if a.beforeDrain {
-		return reviving
-	}
 	if a.when != byKind {
 		return a.when
 	}
@@ -164,9 +158,12 @@ func (a Action) hasStaticPod() bool {
 // actions is never applied.
 func (a Action) isSimulated() bool { return !a.Instead && (a.edit != nil || a.effect != nil) }
 
+// preparesDrain reports whether the action brings up the kubelet that a drain needs.
+func (a Action) preparesDrain() bool { return a.when == reviving }
+
 // isFix reports whether the action is a plan's final run of ckpt fix, and not an alternative or a run that prepares a
 // drain.
-func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.beforeDrain }
+func (a Action) isFix() bool { return a.Kind == RunFix && !a.Instead && !a.preparesDrain() }
 
 // isStart reports whether the action starts or restarts the kubelet. The command that unmasks its service has the same
 // kind, but starts nothing.
@@ -174,10 +171,13 @@ func (a Action) isStart() bool {
 	return a.Kind == RestartService || (a.Kind == StartService && a.Run == "")
 }
 
-// changesNode reports whether the action does more than replace pods, and cordon the node for that.
-func (a Action) changesNode() bool {
-	return !a.Instead && !slices.Contains([]phase{recovering, restarting, uncordoning}, a.phase())
+// onlyReplacesPods reports whether the action recreates pods, or cordons or uncordons the node for that. Such an action
+// changes nothing that the kubelet reads when it starts.
+func (a Action) onlyReplacesPods() bool {
+	return slices.Contains([]phase{recovering, restarting, uncordoning}, a.phase())
 }
+
+func (a Action) changesNode() bool { return !a.Instead && !a.onlyReplacesPods() }
 
 // evicts reports whether the action takes pods off the node in an orderly way.
 func (a Action) evicts() bool { return !a.Instead && (a.Kind == Drain || a.Kind == StopPods) }

@@ -72,12 +72,12 @@ func (g startGuard) withCurrentPodList(a Action, earlier []Action) Action {
 func (g startGuard) guardedStart(earlier []Action, start Action) (steps []Action) {
 	switch last := earlier[len(earlier)-1]; {
 	case last.isCheck, last.Kind == RunFix:
-	case start.beforeDrain: // the installed kubelet starts, without the change that the user asks about
+	case start.preparesDrain(): // the installed kubelet starts, without the change that the user asks about
 		steps = []Action{g.check("", false /* freshPodList */)}
 	default:
 		steps = g.finalCheck(earlier)
 	}
-	start.Text = StartCondition(g.acceptsLoss && !start.beforeDrain) + start.Text
+	start.Text = StartCondition(g.acceptsLoss && !start.preparesDrain()) + start.Text
 	return append(steps, start)
 }
 
@@ -139,7 +139,9 @@ func (cmd commands) releaseFlag() string {
 // withOtherSettings adds the step that gives the node the settings of flags such as --config, if it lacks them. The step
 // comes before ckpt fix, which otherwise leaves the kubelet stopped.
 func (cmd commands) withOtherSettings(actions []Action) []Action {
-	needsSettings := func(a Action) bool { return !a.Instead && !a.beforeDrain && (a.isFix() || a.isCheck || a.isStart()) }
+	needsSettings := func(a Action) bool {
+		return !a.Instead && !a.preparesDrain() && (a.isFix() || a.isCheck || a.isStart())
+	}
 	i := slices.IndexFunc(actions, needsSettings)
 	if i < 0 || !cmd.Node.HasOtherSettings() {
 		return actions

@@ -33,7 +33,7 @@ func (ev evictor) withoutNeedlessRestart(actions []Action) []Action {
 		return others
 	}
 	restart := *findFirst(actions, isRestart)
-	preparesRestart := func(a Action) bool { return a.phase() < starting && a.phase() != recovering }
+	preparesRestart := func(a Action) bool { return a.phase() < starting && !a.onlyReplacesPods() }
 	if !ev.Planned && !slices.ContainsFunc(others, preparesRestart) {
 		restart.Text += " only when you have to; the pods are safe until then"
 	}
@@ -43,7 +43,7 @@ func (ev evictor) withoutNeedlessRestart(actions []Action) []Action {
 // startsKubelet reports whether an action itself starts the kubelet that the user asks about, so that the plan needs no
 // separate restart. Alternatives do not count, nor does a start that only makes a drain possible.
 func (ev evictor) startsKubelet(a Action) bool {
-	if a.Instead || a.beforeDrain {
+	if a.Instead || a.preparesDrain() {
 		return false
 	}
 	switch a.Kind {
@@ -88,7 +88,7 @@ func withoutRepeats(actions []Action) (distinct []Action) {
 // of their own. The operator would otherwise miss that step before kubectl uncordon. It returns "" for other steps.
 func noteOnRestartByFix(actions []Action) string {
 	has := func(kind Kind) bool {
-		return slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == kind && !a.Instead && !a.beforeDrain })
+		return slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == kind && !a.Instead && !a.preparesDrain() })
 	}
 	hasOwnRestart := has(StartService) || has(RestartService)
 	if !has(Drain) || !has(RunFix) || hasOwnRestart {

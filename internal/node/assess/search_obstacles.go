@@ -126,7 +126,7 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 		if x.node.lacksLiveEvidence() { // nothing shows that it is down
 			return nil, true
 		}
-		start := Action{Kind: StartService, Text: "start the installed kubelet with its current settings, and wait until the node is Ready", beforeDrain: true}
+		start := Action{Kind: StartService, Text: "start the installed kubelet with its current settings, and wait until the node is Ready", when: reviving}
 		if installed != nil && len(newChecker(installed).harmfulProblems()) > 0 {
 			start.Kind = Manual
 			start.Text = "the kubelet is down, and its start would affect pods even without your change; " +
@@ -153,7 +153,7 @@ func (x *search) canDrainWithInstalledKubelet() (needs []Action, possible bool) 
 	}
 	needs = append(needs, startKubeletAction())
 	for i := range needs {
-		needs[i].beforeDrain = true
+		needs[i].when = reviving
 	}
 	return needs, true
 }

@@ -38,8 +38,9 @@ func (src *Sources) markInitContainers(p *Pod) {
 //   - Not started: that entry omits it.
 //   - Unknown: that entry omits it, or its memory was released.
 //   - Any other state: that entry omits it, its memory was released, it has completed, or it is [NotRunning] while another
-//     container runs. None of these counts if the entry lists it, in a release that lists no init containers there. The last
-//     two do not count if another container was given other devices of the same resource.
+//     container runs. None of these counts if the entry lists it, in a release that lists no init containers there.
+//
+// That a container has ended is no sign if another container was given other devices of the same resource.
 func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	if src.isReusedByLaterContainer(p, c) {
 		return true
@@ -66,8 +67,8 @@ func (src *Sources) looksLikeInit(p *Pod, c *Container) bool {
 	}
 }
 
-// passedOverDevicesOf reports whether another container of the pod has devices of the same resource as c, but none of c's.
-// The kubelet would have given it those of an init container first.
+// passedOverDevicesOf reports whether another container of the pod has devices of the same resource as c, but shares
+// none with c. Then c is no init container, because the kubelet reuses an init container's devices before it takes free ones.
 func (p *Pod) passedOverDevicesOf(c *Container) bool {
 	return p.hasContainer(func(other Container) bool {
 		if other.Name == c.Name || c.SharesAssignment(&other) {

@@ -32,7 +32,8 @@ func (p *planner) dependentsOf(file string) *dependents {
 	return nil
 }
 
-// podsWithDevices can only show that there are none: no pod requests a device, and what is left of the file names no pod of the node.
+// podsWithDevices returns nil unless the node shows that no pod has a device. For that, no pod may request a device, and
+// the damaged file may not contain the UID of a pod on the node.
 func (p *planner) podsWithDevices() *dependents {
 	isNamed := func(pod *inventory.Pod) bool {
 		return pod.MayExist() && bytes.Contains(p.input.Files[startup.DeviceCheckpoint], []byte(pod.UID))
