@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -72,6 +73,24 @@ func TestTruncatedDeviceFileThatNoPodNeeds(t *testing.T) {
 			earlier = bytes.ReplaceAll(earlier, []byte(dbUID), []byte("0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f10"))
 			n.Files[fakenode.DeviceFile] = earlier[:len(earlier)*tenthsLeft/10]
 			wantLossAnswer(n, withPods, isRepaired)
+		}
+	}
+}
+
+// The file ends before its first entry names a device, so nothing can be salvaged.
+func TestTruncatedDeviceFileThatNamesARunningPod(t *testing.T) {
+	n := newPodNode(t, podNeeds{})
+	complete := newPodNode(t, podNeeds{extended: oneGPU}).Files[fakenode.DeviceFile]
+	endOfUID := bytes.Index(complete, []byte(dbUID)) + len(dbUID)
+	n.Files[fakenode.DeviceFile] = complete[:endOfUID]
+	flags := n.write(true)
+	file := flags[1] + "/var/lib/kubelet/" + fakenode.DeviceFile
+	for _, consent := range []string{"--allow-loss=false", "--allow-loss=true"} {
+		_, said := runWithInput("", append([]string{"fix", "--yes", consent}, flags...)...)
+		content, err := os.ReadFile(file)
+		isReplaced := !bytes.Equal(content, complete[:endOfUID])
+		if err != nil || isReplaced != (consent == "--allow-loss=true") {
+			t.Errorf("after fix %s, the file has %q (%v):\n%s", consent, content, err, said)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -38,19 +39,63 @@ func TestCheckWaitsForContainersThatStartOrEnd(t *testing.T) {
 				n.Others[fmt.Sprint("var/log/pods/prod_db_", dbUID, "/app/", c.restarts, ".log")] = ""
 			}
 			flags := n.write(c.list)
-			scopes, _ := filepath.Glob(fmt.Sprintf("%s/sys/fs/cgroup/*/*/*/crio-%x.scope", flags[1], sha256.Sum256([]byte(dbUID))))
-			setEvents := func(events string) {
-				setContent(t, scopes[0]+"/cgroup.events", events)
-				setContent(t, filepath.Dir(scopes[0])+"/cgroup.events", events)
-			}
-			setEvents("populated 0\n")
-			code, said, waited := verifyDuring(t, c.startsAfter, func() { setEvents("populated 1\n") }, flags)
+			setRunning(t, flags[1], dbUID, false)
+			code, said, waited := verifyDuring(t, c.startsAfter, func() { setRunning(t, flags[1], dbUID, true) }, flags)
 			namesPod := strings.Contains(said, "prod/db may be rejected")
 			if code != c.wantCode || waited != c.wantWait || namesPod != (c.wantCode == exitBad) {
 				t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, c.wantCode, c.wantWait, said)
 			}
 		})
 	}
+}
+
+// On a busy node, the next pod can begin to start whenever the last one is up.
+func TestCheckStopsWaitingOnABusyNode(t *testing.T) {
+	const timeToStart = 8 * time.Second
+	n := newPodNode(t, podNeeds{})
+	n.kubeletRuns = true
+	pods := n.pods()
+	devices := &kubelet.DeviceState{RegisteredDevices: map[string][]string{}}
+	var uids []string
+	for i := range 5 {
+		uid, gpu := fmt.Sprint("0e5d1a52-7c3b-4f0e-9a61-2b8c4d7e9f1", i), fmt.Sprint("gpu-", i)
+		uids = append(uids, uid)
+		pods[uid] = podNeeds{extended: oneGPU}
+		n.Pods[uid] = fmt.Sprint("prod_trainer-", i)
+		n.addCgroups(uid, pods[uid])
+		devices.RegisteredDevices[gpuResource] = append(devices.RegisteredDevices[gpuResource], gpu)
+		devices.PodDeviceEntries = append(devices.PodDeviceEntries, kubelet.DeviceEntry{
+			PodUID: uid, ContainerName: "app", ResourceName: gpuResource, DeviceIDs: kubelet.DevicesPerNUMA{0: {gpu}},
+		})
+	}
+	for file, content := range n.statesWith(pods) {
+		n.Encode(file, content)
+	}
+	n.Encode(fakenode.DeviceFile, devices)
+	flags := n.write(false)
+	setRunning(t, flags[1], uids[0], false)
+	oneAfterAnother := func() {
+		for i := 1; i < len(uids); i++ {
+			setRunning(t, flags[1], uids[i], false)
+			setRunning(t, flags[1], uids[i-1], true)
+			time.Sleep(timeToStart)
+		}
+	}
+	code, said, waited := verifyDuring(t, timeToStart-time.Millisecond, oneAfterAnother, flags)
+	if want := 3 * System().settleTime; code != exitBad || waited != want {
+		t.Errorf("exit code %d after %v, want %d after %v:\n%s", code, waited, exitBad, want, said)
+	}
+}
+
+// setRunning changes the cgroups of a pod with one container, on the node under root.
+func setRunning(t *testing.T, root, uid string, runs bool) {
+	events := "populated 0\n"
+	if runs {
+		events = "populated 1\n"
+	}
+	scopes, _ := filepath.Glob(fmt.Sprintf("%s/sys/fs/cgroup/*/*/*/crio-%x.scope", root, sha256.Sum256([]byte(uid))))
+	setContent(t, scopes[0]+"/cgroup.events", events)
+	setContent(t, filepath.Dir(scopes[0])+"/cgroup.events", events)
 }
 
 // The kubelet drops a pod that is deleted by force from the CPU file first, and then from allocated_pods_state.
