@@ -6,6 +6,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -97,36 +99,51 @@ func find(root string) ([]target, error) {
 	return found, err
 }
 
-// fuzz runs one target. When the time is up, the fuzzer may report its own
-// deadline as a failure (go.dev/issue/75804); a finding always names the input
-// that it wrote, so that is told apart and tried once more.
-func fuzz(root string, t target, each time.Duration) error {
-	for try := 0; ; try++ {
-		cmd := exec.Command("go", "test", "-vet=off", "-run=^$", "-fuzz=^"+t.name+"$", "-fuzztime="+each.String(), t.dir)
+// fuzz runs one target, and fails if it tries no new input. The fuzzer first runs the known
+// inputs. If they take all of the time, the target runs again for four times as long.
+func fuzz(root string, t target, limit time.Duration) error {
+	for range 3 {
+		// By default, the fuzzer spends up to a minute on shrinking each input that reaches new code.
+		cmd := exec.Command("go", "test", "-v", "-vet=off", "-run=^$", "-fuzz=^"+t.name+"$",
+			"-fuzztime="+limit.String(), "-fuzzminimizetime=5x", t.dir)
 		cmd.Dir = root
 		out, err := cmd.CombinedOutput()
 		text := string(out)
-		if err == nil {
-			fmt.Printf("ok   %s: %s\n", t, last(text))
-			return nil
-		}
-		if try == 0 && strings.Contains(text, "context deadline exceeded") && !strings.Contains(text, "Failing input") {
+		// The fuzzer may report its own deadline as a failure (go.dev/issue/75804). A real failure names its input.
+		if strings.Contains(text, "context deadline exceeded") && !strings.Contains(text, "Failing input") {
 			continue
 		}
-		fmt.Print(text)
-		return err
+		if err != nil {
+			fmt.Print(text)
+			return err
+		}
+		if strings.Contains(text, "--- SKIP: "+t.name+" ") {
+			fmt.Printf("skip %s\n", t)
+			return nil
+		}
+		if n := newInputs(text); n > 0 {
+			fmt.Printf("ok   %s: %d new inputs in %v\n", t, n, limit)
+			return nil
+		}
+		limit *= 4
 	}
+	return errors.New("none of three runs both tried a new input and ended in time")
 }
 
-// last returns the fuzzer's last progress line.
-func last(out string) string {
-	line := "no progress printed"
-	for l := range strings.Lines(out) {
-		if _, after, ok := strings.Cut(l, "fuzz: elapsed: "); ok {
-			if _, after, ok := strings.Cut(after, ", "); ok {
-				line = strings.TrimSpace(after)
-			}
+var (
+	knownInputs = regexp.MustCompile(`gathering baseline coverage: \d+/(\d+) completed`)
+	allInputs   = regexp.MustCompile(`(?s).*, execs: (\d+) `) // in the last line of progress
+)
+
+// newInputs returns how many inputs the fuzzer has tried after the known ones, according to its output.
+func newInputs(out string) int {
+	number := func(pattern *regexp.Regexp) int {
+		match := pattern.FindStringSubmatch(out)
+		if match == nil {
+			return 0
 		}
+		n, _ := strconv.Atoi(match[1]) // the pattern matches only digits
+		return n
 	}
-	return line
+	return max(number(allInputs)-number(knownInputs), 0)
 }

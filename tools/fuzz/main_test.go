@@ -35,3 +35,23 @@ func TestFind(t *testing.T) {
 		t.Errorf("found %v, want %v", got, want)
 	}
 }
+
+func TestNewInputs(t *testing.T) {
+	const (
+		begun   = "fuzz: elapsed: 0s, gathering baseline coverage: 0/204 completed\n"
+		halfway = "fuzz: elapsed: 2s, gathering baseline coverage: 56/204 completed\n"
+		warm    = "fuzz: elapsed: 2s, gathering baseline coverage: 204/204 completed, now fuzzing with 2 workers\n"
+		stalled = "fuzz: elapsed: 3s, execs: 204 (68/sec), new interesting: 0 (total: 204)\n"
+		fuzzed  = "fuzz: elapsed: 6s, execs: 704 (166/sec), new interesting: 3 (total: 207)\n"
+	)
+	for out, want := range map[string]int{
+		"":                              0,
+		begun + halfway:                 0,
+		begun + warm + stalled:          0,
+		begun + warm + stalled + fuzzed: 500,
+	} {
+		if got := newInputs(out); got != want {
+			t.Errorf("%d new inputs, want %d:\n%s", got, want, out)
+		}
+	}
+}
