@@ -127,7 +127,7 @@ func fuzz(root string, t target, limit time.Duration) error {
 		}
 		limit *= 4
 	}
-	return errors.New("none of three runs both tried a new input and ended in time")
+	return errors.New("three runs ran out of time; try a longer -time")
 }
 
 var (
