@@ -6,13 +6,45 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node/config"
+	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// setFlag defines --set, with its shell completion.
-func setFlag(cmd *cobra.Command, settings *[]string, usage string) {
-	cmd.Flags().StringArrayVar(settings, "set", nil, usage)
-	_ = cmd.RegisterFlagCompletionFunc("set", completeSetting) // cannot fail: the flag was just defined
+// formsAnnotation is the key under which an output flag lists its forms.
+const formsAnnotation = "ckpt_forms"
+
+// addCompletions makes the shell offer values for the flags of cmd and its subcommands. cobra keeps these flags, and all
+// that they refer to, until the process ends.
+func addCompletions(cmd *cobra.Command) {
+	completions := map[string]cobra.CompletionFunc{
+		"as":      completeWith(releaseNames),
+		"gates":   completeWith(gateNames),
+		"kind":    completeWith(kindNames),
+		"kubelet": completeRelease,
+		"only":    completeWith(func() []string { return []string{"cpu", "memory"} }),
+		"policy":  completeWith(policyNames),
+		"set":     completeSetting,
+	}
+	if cmd.Name() == "dump" {
+		completions["as"] = completeWith(formatIDs)
+	}
+	if output := cmd.Flags().Lookup("output"); output != nil && output.Annotations[formsAnnotation] != nil {
+		completions["output"] = cobra.FixedCompletions(output.Annotations[formsAnnotation], cobra.ShellCompDirectiveNoFileComp)
+	}
+	for flag, complete := range completions {
+		_ = cmd.RegisterFlagCompletionFunc(flag, complete) // fails only if the command does not have this flag
+	}
+	for _, sub := range cmd.Commands() {
+		addCompletions(sub)
+	}
+}
+
+// completeWith returns a shell completion that offers the result of words, which is computed only when the shell asks.
+func completeWith(words func() []string) cobra.CompletionFunc {
+	return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		return words(), cobra.ShellCompDirectiveNoFileComp
+	}
 }
 
 // settingValues are the values that the shell offers for the policies of the resource managers.
@@ -38,23 +70,18 @@ func completeSetting(_ *cobra.Command, _ []string, typed string) ([]cobra.Comple
 	return offers, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// completeReleases registers the shell completion of --kubelet. It offers releases, and keywords such as "next" that
-// are relative to the node's release. ckpt fix with a PATH gets no keywords, because it may repair files without a
-// node. In a list such as "1.36,1.37", the last element is completed.
-func completeReleases(cmd *cobra.Command, releases []string, keywords ...string) {
-	// cobra keeps this function forever, so it must not capture the command.
-	complete := func(cmd *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0
-		values := releases
-		if !mayFixSingleFiles {
-			values = slices.Concat(releases, keywords)
-		}
-		earlier := typed[:strings.LastIndex(typed, ",")+1] // up to and including the last comma; "" if there is none
-		var offers []cobra.Completion
-		for _, release := range values {
-			offers = append(offers, earlier+release)
-		}
-		return offers, cobra.ShellCompDirectiveNoFileComp
+// completeRelease offers releases, and keywords such as "next" that are relative to the node's release. A command that
+// may run without a node gets no keywords. In a list such as "1.36,1.37", the last element is completed.
+func completeRelease(cmd *cobra.Command, paths []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	values := startup.Releases()
+	mayFixSingleFiles := cmd.Name() == "fix" && len(paths) > 0
+	if hasNodeFlags := cmd.Flags().Lookup("only") != nil; hasNodeFlags && !mayFixSingleFiles {
+		values = slices.Concat(values, []string{host.Current, host.Next})
 	}
-	_ = cmd.RegisterFlagCompletionFunc("kubelet", complete) // fails only if the flag does not exist
+	earlier := typed[:strings.LastIndex(typed, ",")+1] // up to and including the last comma; "" if there is none
+	var offers []cobra.Completion
+	for _, release := range values {
+		offers = append(offers, earlier+release)
+	}
+	return offers, cobra.ShellCompDirectiveNoFileComp
 }

@@ -57,7 +57,6 @@ be read.`,
 	o.rootFlag.addFlags(cmd)
 	o.console.addFlags(cmd)
 	cmd.Flags().StringVar(&o.kind, "kind", "", kindUsage())
-	completeFlag(cmd, "kind", kindNames())
 	outputFlag(cmd, &o.output, textOrJSON...)
 	return cmd
 }

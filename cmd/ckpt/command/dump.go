@@ -50,8 +50,6 @@ Exit codes: 0 the file's checksum matches one of the texts; 1 it matches none;
 	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this `FORMAT`, such as cpu/v2 (default: detected from the content)")
 	showSecretsFlag(cmd, &o.showSecrets)
 	outputFlag(cmd, &o.output, "text", "raw", "json")
-	completeFlag(cmd, "kind", kindNames())
-	_ = cmd.RegisterFlagCompletionFunc("as", completeWith(formatIDs)) // cannot fail: the flag is defined above
 	return cmd
 }
 

@@ -68,7 +68,7 @@ A log gives exit code 0 only if a node was checked too.`,
 	f.IntVar(&o.who.NUMA, "numa", -1, "show only NUMA node `N`")
 	f.StringVar(&o.who.Pod, "pod", "", "show only this `POD`, given as [NAMESPACE/]NAME or UID")
 	f.StringVar(&o.fits, "fits", "", "check whether the kubelet would admit a new `POD`, given as a manifest file or as cpu=8,memory=16Gi")
-	setFlag(cmd, &o.set, "with --fits, assume `FIELD=VALUE` in the kubelet's configuration; can be repeated")
+	cmd.Flags().StringArrayVar(&o.set, "set", nil, "with --fits, assume `FIELD=VALUE` in the kubelet's configuration; can be repeated")
 	f.Lookup("cpu").DefValue, f.Lookup("numa").DefValue = "0", "0" // so that the help shows no default
 	outputFlag(cmd, &o.output, textOrJSON...)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

@@ -103,6 +103,6 @@ var textOrJSON = []string{"text", "json"}
 // outputFlag defines -o with its forms, the first of which is the default. It sets cmd.PreRunE to refuse any other.
 func outputFlag(cmd *cobra.Command, value *string, forms ...string) {
 	cmd.Flags().StringVarP(value, "output", "o", forms[0], "output `FORMAT`: "+strings.Join(forms, ", "))
-	completeFlag(cmd, "output", forms)
+	cmd.Flags().Lookup("output").Annotations = map[string][]string{formsAnnotation: forms}
 	cmd.PreRunE = func(*cobra.Command, []string) error { return checkValue("--output", *value, forms) }
 }

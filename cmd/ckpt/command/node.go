@@ -46,11 +46,9 @@ func (o *nodeFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.kubeletFlags, "kubelet-flags", "", "the kubelet's `FLAGS`, as one argument (default: from the kubelet's service)")
 	f.StringSliceVar(&o.releases, "kubelet", nil,
 		"check for these kubelet `RELEASES`, such as 1.36,1.37 (default: the node's release, or all known releases if that is not found)")
-	completeReleases(cmd, startup.Releases(), host.Current, host.Next)
 	f.StringSliceVar(&o.gates, "gates", nil, gatesUsage)
 	f.StringVar(&o.containers, "containers", "", containersUsage)
 	f.StringVar(&o.only, "only", "", "check only one `MANAGER`, cpu or memory, and treat unknown fields in the configuration as errors")
-	completeFlag(cmd, "only", []string{"cpu", "memory"})
 	o.machineFlags.addFlags(cmd)
 }
 

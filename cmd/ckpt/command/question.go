@@ -44,22 +44,6 @@ func (q *fileFlags) addFlags(cmd *cobra.Command) {
 	f.StringVar(&q.policy, "policy", "", policyUsage)
 	f.StringVar(&q.kind, "kind", "", kindUsage())
 	f.StringVar(&q.containers, "containers", "", containersUsage)
-	completeFlag(cmd, "gates", gateNames())
-	completeFlag(cmd, "policy", policyNames())
-	completeFlag(cmd, "kind", kindNames())
-}
-
-// completeWith returns a shell completion that offers the result of words, which is computed only when the shell asks.
-func completeWith(words func() []string) cobra.CompletionFunc {
-	return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		return words(), cobra.ShellCompDirectiveNoFileComp
-	}
-}
-
-// completeFlag makes the shell offer words as the values of a flag. The flag must already be defined on cmd.
-func completeFlag(cmd *cobra.Command, flag string, words []string) {
-	// This fails only if the flag does not exist, which the test of completions would notice.
-	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // kubeletOptions validates the flags, and returns them as options for judging a file. It reads the file of

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,6 +39,12 @@ type Env struct {
 
 // New returns the ckpt command with all its subcommands.
 func New(env Env) *cobra.Command {
+	root := newRoot(env)
+	addCompletions(root)
+	return root
+}
+
+func newRoot(env Env) *cobra.Command {
 	if env.Getenv == nil {
 		env.Getenv = func(string) string { return "" }
 	}
@@ -95,7 +102,11 @@ func Run(env Env, args []string) int {
 // exit code.
 func runUntil(ctx context.Context, env Env, args []string) int {
 	env.Stdin = &cancellableReader{ctx: ctx, r: env.Stdin}
-	root := New(env)
+	root := newRoot(env)
+	// Completions are never freed, so a program that runs many commands must not register them each time.
+	if slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd) {
+		addCompletions(root)
+	}
 	root.SetArgs(args)
 	noteMasks := watchForMasks(root)
 	cmd, err := root.ExecuteContextC(ctx)

@@ -43,7 +43,6 @@ code 1.`,
 	cmd.Flags().StringVar(&o.as, "as", "", "read the file as this kubelet `RELEASE` does, such as 1.37")
 	o.fileFlags.addFlags(cmd)
 	showSecretsFlag(cmd, &o.showSecrets)
-	completeFlag(cmd, "as", releaseNames())
 	return cmd
 }
 

@@ -73,7 +73,7 @@ Exit codes: 0 good; 1 a problem was found; 2 wrong usage; 3 unknown.`,
 	o.addFlags(cmd)
 	o.repeatFlags.addFlags(cmd)
 	f := cmd.Flags()
-	setFlag(cmd, &o.set, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
+	cmd.Flags().StringArrayVar(&o.set, "set", nil, "check what would happen with `FIELD=VALUE` in the kubelet's configuration; can be repeated")
 	f.BoolVar(&o.steps, "steps", false, "show each check that the kubelet makes when it starts, with its error messages")
 	f.BoolVar(&o.strict, "strict", false, "also exit with code 1 if there is a warning")
 	var formats []string
@@ -95,9 +95,6 @@ func (o *verifyOptions) addFlags(cmd *cobra.Command) {
 	o.addPodsFlag(cmd)
 	f.StringVar(&o.policy, "policy", "", policyUsage)
 	f.StringVar(&o.kind, "kind", "", kindUsage())
-	completeFlag(cmd, "policy", policyNames())
-	completeFlag(cmd, "kind", kindNames())
-	completeFlag(cmd, "gates", gateNames())
 }
 
 // run runs ckpt verify once. Without paths it checks this node, and otherwise the nodes or single files at paths.
