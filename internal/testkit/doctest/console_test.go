@@ -21,8 +21,8 @@ var notRun = map[string]string{
 	"go run -C tools ./changes -w 1.37.2 1.38.0-rc.0": "needs the network, and writes into the checkout",
 	"go run -C tools ./live 1.35 1.37":                "builds kubelets, and needs root; CI runs the same program",
 
-	"go test ./filestore ./checkpoint -run 'Crash|Fault'":                      "is a part of go test ./...",
-	"go test ./checkpoint/kubelet -run '^$' -fuzz '^FuzzJudge$' -fuzztime 30s": "takes minutes to build; .ci/daily runs every fuzz target",
+	"go test ./filestore ./checkpoint -run 'Crash|Fault'":                                           "is a part of go test ./...",
+	"go test ./checkpoint/kubelet -run '^$' -fuzz '^FuzzJudge$' -fuzztime 30s -fuzzminimizetime 5x": "takes minutes to build; .ci/daily runs every fuzz target",
 }
 
 // mayRun are the beginnings of commands that a document may run: none of them
