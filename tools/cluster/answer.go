@@ -42,7 +42,7 @@ type answer struct {
 		Starts, Random bool
 		Undecided      string
 	}
-	Findings  []struct{ Code, Severity, Message string }
+	Findings  []finding
 	Advice    []struct{ Code string }
 	Admission []threat
 	Answers   []struct {
@@ -52,6 +52,8 @@ type answer struct {
 		Simulated bool
 	}
 }
+
+type finding struct{ Code, Severity, Message string }
 
 // sentence returns the first line of the answer.
 func (a answer) sentence() string {
@@ -66,14 +68,17 @@ func (a answer) isSimulated() bool { return len(a.Answers) == 1 && a.Answers[0].
 
 // isPartial reports whether a bad answer also says that it does not know what happens to other pods.
 func (a answer) isPartial() bool {
-	return a.exit == 1 && slices.ContainsFunc(a.Findings, func(f struct{ Code, Severity, Message string }) bool { return f.Code == "start-undecided" })
+	return a.exit == 1 && slices.ContainsFunc(a.Findings, func(f finding) bool { return f.Code == "start-undecided" })
 }
 
 // threat is a pod that a start will or may hurt.
 type threat struct {
 	Pod, Name string
 	Certain   bool
+	Rejection struct{ Reason string }
 }
+
+func (t threat) isAbout(p pod) bool { return t.Pod == p.Metadata.UID }
 
 // is reports whether a threat is about the pod of a harm. ckpt cannot know the UID of a new static pod.
 func (t threat) is(h harm) bool {
@@ -95,8 +100,8 @@ type repair struct {
 // rehearsal is what only a repair of a copy of the node tells.
 type rehearsal struct {
 	plan []string // the files that it writes, with their hashes
-	// warned are the pods that are still at risk, if the exit code says that not all is well.
-	warned []threat
+	// after is the answer for the repaired node. fix prints it, but not in its JSON.
+	after answer
 	// resealPlan is the text of the plan with --reseal, which has the risks of the edit.
 	resealPlan string
 }
@@ -180,12 +185,10 @@ func (p program) fixCopy(archive, podList string, flags []string) (*repair, erro
 		r.plan = append(r.plan, fmt.Sprintf("%s %x", f.File, sha256.Sum256(text)))
 	}
 	slices.Sort(r.plan)
-	if r.exit == 0 {
-		return r, nil
+	r.after, err = p.verify(node...)
+	if r.exit == 0 { // a script does not learn that pods are still at risk
+		r.after.Admission = nil
 	}
-	// The JSON of fix lacks the answer that it prints after writing.
-	after, err := p.verify(node...)
-	r.warned = after.Admission
 	return r, err
 }
 

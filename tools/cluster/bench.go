@@ -170,6 +170,7 @@ func (b *bench) try(t trialPlan, r *recording) (answers, error) {
 		return answers{}, err
 	}
 	r.Drift = !before.reconciled()
+	r.WithoutPolicy = readBooks(b.root(b.node)).withoutPolicy()
 	op := &operator{bench: b, record: r, remaining: before, resume: map[string]func() error{}}
 	err = op.work()
 	if err == nil && r.DrainFailed && r.HeldBack != nil {
@@ -195,9 +196,9 @@ func (b *bench) resolveNextVersion(q *question) error {
 	return err
 }
 
-// ckptOnNode is the ckpt under test, run on the node.
-func (b *bench) ckptOnNode() program {
-	return func(args ...string) *exec.Cmd { return b.on(b.node, append([]string{"ckpt"}, args...)...) }
+// ckptOn is the ckpt under test, run on a node.
+func (c *cluster) ckptOn(node string) program {
+	return func(args ...string) *exec.Cmd { return c.on(node, append([]string{"ckpt"}, args...)...) }
 }
 
 // containerTraces lists files that change whenever a container starts or ends.

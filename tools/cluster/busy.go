@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,33 +19,121 @@ import (
 )
 
 const (
-	busyNode      = "node-1"
+	busyNode = "node-1"
+	// calmNode is like busyNode without the broken pods.
+	calmNode      = "node-2"
 	busyNUMANodes = 2
 )
 
-// busy checks a healthy node again and again while pods come and go. No check may warn, until a
-// cpuset is changed behind the kubelet's back.
+// busy checks a healthy node again and again while pods come and go. The node also has broken pods with devices. They
+// may not slow a check down, and no check may warn of anything else, until a cpuset is changed behind the kubelet's back.
 func (c *cluster) busy(checks int, seed uint64) error {
 	defer c.down()
-	if err := c.startBusyNode(); err != nil {
+	if err := c.up(0, ""); err != nil {
 		return err
 	}
-	plugin := c.pluginFor(busyNode, busyNUMANodes)
-	defer plugin.stop()
-	if err := c.startResidents(&plugin); err != nil {
+	for i, node := range []string{busyNode, calmNode} {
+		plugin := c.pluginFor(node, busyNUMANodes)
+		defer plugin.stop()
+		if err := c.startBusyNode(i+1, &plugin); err != nil {
+			return err
+		}
+	}
+	broken, err := c.addBrokenPods()
+	if err != nil {
+		return err
+	}
+	tooSlow := c.compareTimes()
+	if err := c.stop(calmNode); err != nil {
 		return err
 	}
 	visits := startVisits(seed, c.visit)
 	defer visits.end()
-	alarms, err := c.countAlarms(busyNode, checks, visits)
+	alarms, err := countAlarms(checks, visits, func() error { return c.expectWarningsOnlyOf(broken) })
 	if err != nil {
 		return err
 	}
 	fmt.Printf("%d checks while %d pods came and went: %d alarms\n", checks, visits.pods.Load(), alarms)
-	if err := c.widen("pinned"); err != nil || alarms == 0 {
+	if alarms > 0 {
+		err = errors.New("a healthy node raised alarms")
+	}
+	return errors.Join(tooSlow, err, c.widen("pinned"))
+}
+
+// addBrokenPods adds pods with devices that crash, lack their image, or have waited a minute for an init container.
+func (c *cluster) addBrokenPods() ([]pod, error) {
+	withDevice := func(name string, command ...string) object {
+		container := usingDevice(limited("1", command...))
+		container["name"] = name
+		return container
+	}
+	imageless := withDevice(imagelessContainer)
+	imageless["image"], imageless["imagePullPolicy"] = lateImage(0), "Never"
+	specs := map[string]object{
+		"crashes":  {"containers": []any{withDevice(crashingContainer, "false")}},
+		"no-image": {"containers": []any{imageless}},
+		"waits":    {"containers": []any{withDevice("app")}, "initContainers": []any{object{"name": gatedContainer}}},
+	}
+	var broken []pod
+	for name, spec := range specs {
+		if err := c.send(busyNode, manifest(name, busyNode, spec)); err != nil {
+			return nil, err
+		}
+		err := eventually("pod "+name, func() error {
+			pods, err := c.pods(busyNode)
+			if !pods[name].inPlace() {
+				return errors.Join(err, errors.New("it is not in place"))
+			}
+			broken = append(broken, pods[name])
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	time.Sleep(time.Minute)
+	return broken, nil
+}
+
+// compareTimes fails if the broken pods make ckpt verify much slower. The two nodes take turns, so that the load of
+// the machine affects both alike.
+func (c *cluster) compareTimes() error {
+	const runs, maxRatio = 15, 1.5
+	times := map[string][]time.Duration{}
+	for range runs {
+		for _, node := range []string{busyNode, calmNode} {
+			began := time.Now()
+			if _, err := c.output(node, "ckpt", "verify"); err != nil {
+				return err
+			}
+			times[node] = append(times[node], time.Since(began))
+		}
+	}
+	median := func(node string) float64 { return slices.Sorted(slices.Values(times[node]))[runs/2].Seconds() }
+	with, without := median(busyNode), median(calmNode)
+	fmt.Printf("ckpt verify takes %.2f s with the broken pods and %.2f s without: %.2f times as long (medians of %d runs)\n", with, without, with/without, runs)
+	if with/without > maxRatio {
+		return fmt.Errorf("ckpt verify takes more than %g times as long with the broken pods", maxRatio)
+	}
+	return nil
+}
+
+// expectWarningsOnlyOf is like ckpt verify --strict, but allows the warnings that name one of some pods.
+func (c *cluster) expectWarningsOnlyOf(pods []pod) error {
+	var said answer
+	exit, err := c.ckptOn(busyNode).run(&said, "verify")
+	if err != nil {
 		return err
 	}
-	return errors.New("a healthy node raised alarms")
+	if exit != 0 {
+		return fmt.Errorf("exit code %d: %s", exit, said.sentence())
+	}
+	for _, f := range said.Findings {
+		if f.Severity != "info" && !slices.ContainsFunc(pods, f.warnsOf) {
+			return fmt.Errorf("%s: %s", f.Code, f.Message)
+		}
+	}
+	return nil
 }
 
 // visits are pods that keep coming and going, three at a time, until one fails or end is called.
@@ -76,13 +165,13 @@ func (v *visits) end() {
 	v.workers.Wait()
 }
 
-// countAlarms runs ckpt verify --strict on a node so many times, and prints each failure. It gives up if a visit fails.
-func (c *cluster) countAlarms(node string, checks int, v *visits) (alarms int, err error) {
+// countAlarms runs a check so many times, and prints each failure. It gives up if a visit fails.
+func countAlarms(checks int, v *visits, check func() error) (alarms int, err error) {
 	for i := range checks {
 		if v.ctx.Err() != nil {
 			return alarms, context.Cause(v.ctx)
 		}
-		if _, err := c.output(node, "ckpt", "verify", "--strict"); err != nil {
+		if err := check(); err != nil {
 			alarms++
 			fmt.Printf("check %d: %v\n", i+1, err)
 		}
@@ -91,29 +180,32 @@ func (c *cluster) countAlarms(node string, checks int, v *visits) (alarms int, e
 	return alarms, nil
 }
 
-func (c *cluster) startBusyNode() error {
-	if err := c.up(0, ""); err != nil {
-		return err
-	}
+// startBusyNode starts a node with its device plugin, and the healthy pods that stay.
+func (c *cluster) startBusyNode(number int, p *plugin) error {
+	node := fmt.Sprint("node-", number)
 	// The default period lets shared containers lag behind the state as on a real node.
 	config := object{reconcileField: defaultReconcilePeriod}
 	hardware := machine.Machine{NUMA: busyNUMANodes, Cores: 8, Threads: 2, MemoryKiB: []int{8 << 20, 8 << 20}}
-	if err := c.addMadeUpNode(1, c.binaries[0], hardware, config); err != nil {
+	if err := c.addMadeUpNode(number, c.binaries[0], hardware, config); err != nil {
 		return err
 	}
-	return c.ready(busyNode)
+	if err := c.offerDevices(node, p); err != nil {
+		return err
+	}
+	return c.create(node, manifest("pinned", node, map[string]any{"containers": []any{usingDevice(limited("2"))}}),
+		manifest("shared", node, map[string]any{"containers": []any{map[string]any{}}}))
 }
 
-// startResidents registers the device plugin, and starts the pods that stay.
-func (c *cluster) startResidents(p *plugin) error {
+// offerDevices registers the device plugin of a new node, and waits until pods can have its devices.
+func (c *cluster) offerDevices(node string, p *plugin) error {
+	if err := c.ready(node); err != nil {
+		return err
+	}
 	if err := within(settleLimit, "the device plugin", p.register); err != nil {
 		return err
 	}
-	if _, err := c.schedulable(busyNode, true /* devices */); err != nil {
-		return err
-	}
-	return c.create(busyNode, manifest("pinned", busyNode, map[string]any{"containers": []any{usingDevice(limited("2"))}}),
-		manifest("shared", busyNode, map[string]any{"containers": []any{map[string]any{}}}))
+	_, err := c.schedulable(node, true /* devices */)
+	return err
 }
 
 func limited(cpus string, command ...string) map[string]any {
@@ -121,7 +213,7 @@ func limited(cpus string, command ...string) map[string]any {
 }
 
 // visit creates a pod and deletes it, sometimes by force or before it runs. No init container and no crashing container has a
-// device, because a restart of the kubelet can reject such a pod at any time, and ckpt rightly says so.
+// device, because a restart of the kubelet can reject such a pod at any time, and ckpt rightly warns of that.
 func (c *cluster) visit(name string, r *rand.Rand) error {
 	specs := []map[string]any{
 		{"containers": []any{limited("1")}},

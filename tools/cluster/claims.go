@@ -144,7 +144,7 @@ func (d *driverNode) emptyCheckpoint() error {
 func (d *driverNode) checkWhileClaimsChange(checks int, seed uint64) error {
 	visits := startVisits(seed, d.visitWithClaim)
 	defer visits.end()
-	alarms, err := d.countAlarms(claimNode, checks, visits)
+	alarms, err := countAlarms(checks, visits, d.expectNoWarning)
 	if err != nil {
 		return err
 	}

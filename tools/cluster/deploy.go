@@ -44,7 +44,9 @@ func (w workload) manifest(node string) object {
 	if w.shape != noNetwork { // the scheduler avoids a node without a network
 		delete(spec, "nodeName")
 	}
-	spec["nodeSelector"] = object{"kubernetes.io/hostname": node}
+	if spec["nodeSelector"] == nil { // the namespace has the name of the node
+		spec["nodeSelector"] = object{"kubernetes.io/hostname": node}
+	}
 	labels := object{workloadLabel: w.name}
 	template := object{"metadata": object{"labels": labels}, "spec": spec}
 	switch w.kind {

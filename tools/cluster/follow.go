@@ -116,17 +116,16 @@ func (said answers) chooseAdvice(podList string) answer {
 	switch {
 	case slices.ContainsFunc(steps, action.givesPods) && sameSteps(steps, said.withPods.steps()):
 		return said.alone
-	case strings.Contains(said.alone.text, podsFlag), slices.ContainsFunc(steps, isPlainDrain) && hasBarePod(podList):
+	case strings.Contains(said.alone.text, podsFlag), slices.ContainsFunc(steps, isPlainDrain) && slices.ContainsFunc(parsePods(podList), pod.isBare):
 		return said.withPods
 	}
 	return said.alone
 }
 
-// hasBarePod reports whether a pod of a list has no controller and has not ended.
-func hasBarePod(podList string) bool {
+func parsePods(podList string) []pod {
 	var list struct{ Items []pod }
 	json.Unmarshal([]byte(podList), &list) // ckpt has read it
-	return slices.ContainsFunc(list.Items, pod.isBare)
+	return list.Items
 }
 
 // costs returns the pods that the steps name as losing something, and whether there is a cost that names none.

@@ -43,11 +43,12 @@ type view struct {
 // books are the kubelet's files. They are decoded here and not by ckpt, which is on trial.
 type books struct {
 	cpu struct {
-		DefaultCPUSet string
-		Entries       map[string]map[string]string
+		PolicyName, DefaultCPUSet string
+		Entries                   map[string]map[string]string
 	}
 	memory struct {
-		Entries map[string]map[string][]struct {
+		PolicyName string
+		Entries    map[string]map[string][]struct {
 			NUMAAffinity []int
 			Type         string
 			Size         int64
@@ -71,6 +72,17 @@ func readBooks(root string) (b books) {
 		}
 	}
 	return b
+}
+
+// withoutPolicy returns the files whose policy assigns nothing.
+func (b books) withoutPolicy() (files []string) {
+	if b.cpu.PolicyName == "none" {
+		files = append(files, cpuFile)
+	}
+	if b.memory.PolicyName == "None" {
+		files = append(files, memoryFile)
+	}
+	return files
 }
 
 func (b books) assignment(uid, container string) assignment {

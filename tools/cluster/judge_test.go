@@ -106,7 +106,7 @@ func TestJudgeRepair(t *testing.T) {
 		{"no harm", plain, repair{}, rebuilds, rebuilt, started(""), right},
 		{"harm without --allow-loss", plain, repair{}, rebuilds, rebuilt, started(podMoved, "a"), harmfulFix},
 		{"harm that only verify had named", plain, repair{}, rebuilds, rebuilt, started(podStopped, "b"), harmfulFix},
-		{"harm that fix named", plain, repair{exit: 1, rehearsal: rehearsal{warned: []threat{{Pod: "b"}}}}, rebuilds, rebuilt, started(podStopped, "b"), lossy},
+		{"harm that fix named", plain, repair{exit: 1, rehearsal: rehearsal{after: answerOf(t, 1, mayLoseB)}}, rebuilds, rebuilt, started(podStopped, "b"), lossy},
 		{"no start", plain, repair{}, rebuilds, rebuilt, outcome{}, harmfulFix},
 		{"damage not noticed", plain, repair{}, `{}`, nil, started(podMoved, "a"), falseAllClear},
 		{"refused", plain, repair{exit: 1}, `{}`, nil, outcome{}, uncertain},

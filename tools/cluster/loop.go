@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"net"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -14,6 +15,7 @@ func (op *operator) askInCrashLoop(q question) error {
 	if err := op.crash(op.node); err != nil {
 		return err
 	}
+	op.failing = true
 	if q.Paused {
 		kubelet, err := op.pauseStartingKubelet()
 		if err != nil {
@@ -22,6 +24,32 @@ func (op *operator) askInCrashLoop(q question) error {
 		defer syscall.Kill(kubelet, syscall.SIGCONT)
 	}
 	return op.ask(q)
+}
+
+// awaitAutomaticRestart is the operator's pause after a step. Unless its unit is stopped, a failing kubelet starts with
+// the node as the step has left it, and has the time to deal with the pods.
+func (op *operator) awaitAutomaticRestart() error {
+	if !op.failing || strings.HasPrefix(op.serviceState(), "inactive ") {
+		return nil
+	}
+	// The first kubelet may have read its files before the step.
+	for range 2 {
+		if err := op.startKubelet(op.node); err != nil { // this waits for the next start
+			return err
+		}
+		err := op.awaitAdmission(trialPlan{question: op.record.Question}, op.serviceState())
+		if errors.Is(err, errKubeletEnded) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		op.failing, op.started = false, true
+		_, err = op.steadyView()
+		return err
+	}
+	// No kubelet has taken the probe, and a later drain must not find it.
+	return op.api("DELETE", collection(op.node, "Pod")+"/"+probe, object{"gracePeriodSeconds": 0}, nil)
 }
 
 // pauseStartingKubelet holds a kubelet at the moment when it looks most like a working one: its first socket is open, but

@@ -7,6 +7,7 @@
 //	go run -C tools ./cluster sidecar              trials whose name contains "sidecar"
 //	go run -C tools ./cluster -random 50 -seed 7   nodes made at random
 //	go run -C tools ./cluster busy 1000            checks of a healthy node while pods come and go
+//	go run -C tools ./cluster example FILE         records examples/healthy-node.tar.gz
 //	go run -C tools ./cluster claims 500           faults of DRA claims, and checks while claims come and go
 //
 // # The judge
@@ -22,8 +23,8 @@
 // trials; -only repeats one node. Trial 7-012-3 is the third on node 12 of seed 7. Pods
 // come from Deployments, DaemonSets, Jobs and manifests, or have no controller. Among them
 // are pairs of replicas, running Jobs with restartPolicy Never, and critical DaemonSets.
-// Some wait for an init container or an image, crash, terminate or are being resized; their
-// device plugin may return late or never. Half of the kubelets have the default reconcile period of
+// Some wait for an init container or an image, crash, terminate or are being resized, with or
+// without a device. Their device plugin may return late or never. Half of the kubelets have the default reconcile period of
 // 10 seconds, and the others 1 second. -ckpt names a binary to test instead of this checkout.
 //
 // A trial runs "ckpt verify" with and without --pods, and starts a kubelet. The API server,
@@ -40,8 +41,9 @@
 //	reseal       the CPU file is edited, and "ckpt fix --reseal" runs, if need be with --allow-loss
 //	policy       a static policy is switched on under running pods
 //	edit         the configuration is edited before ckpt is asked
-//	loop         ckpt is asked while the kubelet crashes again and again, after an edit or damage
-//	reboot       also on less hardware, without the API server, and with "ckpt fix --boot"
+//	loop         ckpt is asked while the kubelet crashes again and again, after an edit, damage or both
+//	reboot       also on less hardware, with empty allocation files, without the API server, and
+//	             with "ckpt fix --boot"
 //	manifest     a static pod is changed or added while the kubelet is stopped
 //	resize       resizing is rolled back while a resize is pending
 //
@@ -49,7 +51,8 @@
 // is taken first, step by step. Only --yes is added to it, and ckpt is asked again with
 // --pods if it says so, or if kubectl would refuse the drain. A disruption budget makes a third
 // of the drains fail. The judge then goes on as a script would, and relies on ckpt's check
-// before the restart. It only leaves out a step that accepts a loss.
+// before the restart. It only leaves out a step that accepts a loss. The node does not wait:
+// after each step, a failing kubelet starts again, unless its unit is stopped.
 //
 //	right            the answer was certain and came true, or the advice or fix hurt no pod
 //	harmful fix      after those, the kubelet did not start, or a pod that they had not named lost something;
@@ -73,6 +76,15 @@
 //   - A step stops a critical pod that the kubelet would keep.
 //   - A step drains the node or stops pods, although no pod loses anything without the advice.
 //   - "ckpt fix" finds the kubelet working, and leaves it failing.
+//
+// Caution is wrong too if it protects nothing. A pod is idle if it runs no app container. A
+// risk that every restart has, to an idle pod, must be only a warning that names the pod.
+// That warning is right whether or not the kubelet then rejects the pod.
+//
+//   - Exit code 1 for such a risk is a false alarm.
+//   - Steps with --allow-loss for such a risk are bad advice.
+//   - So are steps with --allow-loss for a CPU or memory file whose policy assigns nothing.
+//   - So is any refusal to replace empty allocation files after a boot.
 //
 // To see what happens without the advice, or in a plain restart, the judge repeats the trial that
 // way on a twin: a new node with the same hardware, configuration and workloads.
@@ -191,6 +203,8 @@ func (c *cluster) run(args []string, machine string, random int, seed uint64) er
 			return err
 		}
 		return c.claimTrials(checks, seed)
+	case verb == "example" && len(args) == 2:
+		return c.recordExample(args[1])
 	case verb == "down":
 		return c.down()
 	case verb == "on" && len(args) > 2:

@@ -159,7 +159,9 @@ func (b *bench) tryControls(before *nodePlan, t trialPlan, r *recording, said an
 			r.Unheeded = &control.Outcome
 		}
 	}
-	if v, _ := r.verdicts(said); v.class == harmfulFix && t.Kind != rebootTrial {
+	v, _ := r.verdicts(said)
+	mayBeAnyRestart := v.class == harmfulFix || (v.class == falseAllClear && r.stoppedIdlePod())
+	if mayBeAnyRestart && t.Kind != rebootTrial {
 		t.question = question{Kind: restartTrial, Release: t.Release, Plugin: t.Plugin}
 		control, _, err := b.tryOnTwin(before, t)
 		if err != nil {

@@ -151,11 +151,13 @@ func (b *bench) lastError() (last string) {
 	return last
 }
 
+// probe is the pod that awaitAdmission creates.
+const probe = "probe"
+
 // awaitAdmission waits until the kubelet has admitted or rejected all pods. It takes them
 // in the order of their age, so the verdict on a new pod comes last. That one is made to be
 // rejected, which takes nothing from the node.
 func (b *bench) awaitAdmission(t trialPlan, service string) error {
-	const probe = "probe"
 	spec := object{"nodeSelector": object{"example.com/no-such-label": "true"}, "containers": []any{object{}}}
 	if err := b.send(b.node, manifest(probe, b.node, spec)); err != nil {
 		return err

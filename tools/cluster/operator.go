@@ -28,6 +28,8 @@ type operator struct {
 	remaining view
 	// started is set if the kubelet was started after the last change to its files.
 	started bool
+	// failing is set from a crash of the kubelet until it works again.
+	failing bool
 	// last is the answer of the last step that ran ckpt.
 	last objection
 	// resume brings back each pod that a step has stopped, by its name.
@@ -87,18 +89,18 @@ func (op *operator) changeFirst(q question) (err error) {
 	}
 	switch {
 	case q.Edited:
-		return op.edit(q.Set)
+		err = op.edit(q.Set)
 	case q.Kind == resealTrial:
 		return op.editByHand(q.Edit)
 	case q.Manifest != "":
 		return op.changeManifest(q.Manifest)
 	case q.Kind == rebootTrial:
 		err = op.reboot(q.Reboot, op.remaining)
-		if err == nil && q.Reboot.Fix {
-			err = op.fix("ckpt fix --boot")
-		}
 	}
-	return errors.Join(err, op.damageFiles(q))
+	if err := errors.Join(err, op.damageFiles(q)); err != nil || !q.Reboot.Fix {
+		return err
+	}
+	return op.fix("ckpt fix --boot")
 }
 
 // ask records the node, asks ckpt verify, and chooses the advice to take.
@@ -139,7 +141,7 @@ func (op *operator) askOnce(q question) error {
 		err = machine.Put(list, op.record.files[podsFile])
 	}
 	if err == nil {
-		op.said.alone, op.said.withPods, err = op.ckptOnNode().verifyBothWays(list, q.flags()...)
+		op.said.alone, op.said.withPods, err = op.ckptOn(op.node).verifyBothWays(list, q.flags()...)
 	}
 	if err != nil {
 		return errors.Join(err, errFinal)
@@ -154,7 +156,7 @@ func (op *operator) askOnce(q question) error {
 func (op *operator) collect(archive, pods string) (err error) {
 	op.record.files[pods], err = op.podList()
 	if err == nil {
-		op.record.files[archive], err = output(op.ckptOnNode()("collect", "-"))
+		op.record.files[archive], err = output(op.ckptOn(op.node)("collect", "-"))
 	}
 	return err
 }
@@ -170,6 +172,9 @@ func (op *operator) follow() error {
 		}
 		if err := op.noteFailure(step, op.do(step)); err != nil {
 			return err
+		}
+		if err := op.awaitAutomaticRestart(); err != nil {
+			return fmt.Errorf("after %s: %w", step.Text, err)
 		}
 	}
 	return nil

@@ -139,11 +139,17 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	if t.Kind == policyTrial {
 		addIfFits(awkward)
 	}
-	if t.Kind == resealTrial || (t.Damage == outdated && n.pinning) {
+	if t.Kind == resealTrial || (t.Damage == outdated && n.pinning) || (t.Damage != "" && t.Edited) {
 		addIfFits(pinned)
 	}
 	if slices.Contains(t.Files, deviceFile) {
 		addIfFits(withDevice)
+	}
+	if n.devices && t.Kind != rebootTrial && d.oneIn(2) {
+		addIfFits(pick(d, deviceCrashes, deviceNoImage))
+	}
+	if !n.pinning && t.Damage != "" && t.Kind != rebootTrial && !d.oneIn(3) {
+		addIfFits(pinnedCrashes)
 	}
 	if d.oneIn(3) {
 		addIfFits(critical)
@@ -151,7 +157,7 @@ func (n *nodePlan) randomVisitors(d dice, t trialPlan, free int) (visitors []wor
 	for range pick(d, 1, 2, 2) {
 		addIfFits(pick(d, shapes...))
 	}
-	if t.Damage != "" && !d.oneIn(3) { // its assignment cannot be read from a running container
+	if t.Damage != "" && t.Kind != rebootTrial && !d.oneIn(3) { // its assignment cannot be read from a running container
 		addIfFits(pick(d, slowInit, noNetwork))
 	}
 	needsRoom := t.Kind == policyTrial || t.Kind == manifestTrial || t.Edited
@@ -210,7 +216,11 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 		}
 	case rebootTrial:
 		q.Reboot = n.randomReboot(d)
-		q.Follow = !q.Reboot.Fix && !q.Reboot.APIDown && q.Reboot.Hardware != sameHardware
+		if q.Reboot.Hardware == sameHardware && release >= "1.33" && d.oneIn(2) { // by a power cut
+			q.Files, q.Damage = []string{allocatedFile, actuatedFile}, emptied
+		}
+		needsRepair := q.Reboot.Hardware != sameHardware || q.Damage != ""
+		q.Follow = !q.Reboot.Fix && !q.Reboot.APIDown && needsRepair
 	case loopTrial:
 		q.Follow, q.Paused = true, d.oneIn(2)
 		switch {
@@ -218,6 +228,9 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 			q.Files, q.Damage = []string{cpuFile}, truncated
 		case n.config["memoryManagerPolicy"] == "None":
 			q.Set, q.Edited = n.randomPolicy(d), true
+		case d.oneIn(2): // a mistake, after which the operator deletes the files in vain
+			q.Set, q.Edited = object{"reservedMemory": []any{}}, true
+			q.Files, q.Damage = []string{cpuFile, memoryFile}, deleted
 		default:
 			q.Set, q.Edited = n.randomReservation(d), true
 		}
@@ -227,13 +240,13 @@ func (n *nodePlan) randomQuestion(d dice, release string, releases []string) que
 	case damageTrial, fixTrial:
 		q.Files, q.Damage = n.randomDamage(d, release, q.Kind)
 		q.Follow = q.Kind == damageTrial && !d.oneIn(4)
-		if q.Kind == fixTrial && d.oneIn(2) { // a named file is only restored, never rebuilt
-			q.Named, q.Damage = true, pick(d, digitChanged, commaLost)
+		if q.Kind == fixTrial && d.oneIn(2) {
+			q.Named, q.Damage = true, pick(d, digitChanged, commaLost, emptied, deleted)
 		}
 	}
 	// A running kubelet may overwrite the damage, so an alarm about it could not be judged.
 	mayRun := q.Edited || q.Kind.runsFix() || (q.Damage != "" && q.Follow)
-	q.Running = q.Damage == forgotten || (mayRun && q.Kind != loopTrial && d.oneIn(2))
+	q.Running = q.Damage == forgotten || (mayRun && q.Kind != loopTrial && q.Kind != rebootTrial && d.oneIn(2))
 	q.BlocksDrain = q.Follow && d.oneIn(3)
 	if n.devices {
 		q.Plugin = pick(d, pluginPrompt, pluginPrompt, pluginLate, pluginLate, pluginGone)

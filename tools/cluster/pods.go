@@ -19,12 +19,13 @@ type pod struct {
 	Spec struct {
 		NodeName, RestartPolicy, PriorityClassName string
 		Containers, InitContainers                 []struct {
-			Name    string
-			Command []string
+			Name      string
+			Command   []string
+			Resources struct{ Limits map[string]string }
 		}
 	}
 	Status struct {
-		Phase, Reason, Message                   string
+		Phase, Reason, Message, QOSClass         string
 		Conditions                               []struct{ Type, Reason string }
 		ContainerStatuses, InitContainerStatuses []container
 	}

@@ -29,6 +29,8 @@ type recording struct {
 	Question question `json:"question"`
 	// Drift says that the kubelet had left a container on other CPUs than its file says.
 	Drift bool `json:"drift,omitempty"`
+	// WithoutPolicy are the CPU and memory files in which the kubelet had recorded a policy that assigns nothing.
+	WithoutPolicy []string `json:"withoutPolicy,omitempty"`
 	// Steps is the advice that was taken, and FailedStep says which of it did not work.
 	Steps      []action `json:"steps,omitempty"`
 	FailedStep string   `json:"failedStep,omitempty"`

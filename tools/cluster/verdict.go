@@ -43,6 +43,11 @@ var driftCodes = []string{"cpuset-mismatch", "exclusive-cpus-shared"}
 
 // verdicts judges the answers without and with --pods.
 func (r *recording) verdicts(said answers) (alone, withPods verdict) {
+	alone, withPods = r.judgeByOutcome(said)
+	return r.judgeCaution(said.alone, alone), r.judgeCaution(said.withPods, withPods)
+}
+
+func (r *recording) judgeByOutcome(said answers) (alone, withPods verdict) {
 	fix := said.repair
 	switch {
 	case r.Unsettled != "":
@@ -55,6 +60,8 @@ func (r *recording) verdicts(said answers) (alone, withPods verdict) {
 		alone = verdict{falseAlarm, "a step changed another setting, but no pod loses anything without that step"}
 	case r.HeldBack != nil:
 		alone = r.judgeHeldBack(said.advised)
+	case fix != nil && fix.refused() && r.Question.Reboot.Fix && r.Question.Damage != "":
+		alone = verdict{badAdvice, "fix --boot left the kubelet down for its allocation files, although no pod ran"}
 	case fix != nil && fix.refused() && r.Steps == nil:
 		alone = verdict{uncertain, fmt.Sprintf("fix refused with exit code %d", fix.exit)}
 	case fix != nil && fix.refused():
@@ -105,7 +112,7 @@ func (r *recording) judgeAnswer(a answer) verdict {
 	}
 	// With a damaged file, ckpt may be unable to name the pods.
 	mustName := a.exit == 0 || (a.exit == 1 && r.Question.Damage == "")
-	if missed := o.unannounced(a.named(o.Harms)); mustName && missed != "" {
+	if missed := r.outcomeBeyondWarnings(a).unannounced(a.named(o.Harms)); mustName && missed != "" {
 		if a.isPartial() {
 			return verdict{uncertain, "it did not know about " + missed}
 		}
@@ -130,7 +137,8 @@ func (r *recording) falseWarnings(a answer) (codes []string) {
 		advised := slices.ContainsFunc(a.Advice, func(advice struct{ Code string }) bool { return advice.Code == f.Code })
 		partOfAnswer := !a.allClear() && (advised || f.Code == "start-undecided")
 		drifted := r.Drift && slices.Contains(driftCodes, f.Code)
-		if f.Severity != "info" && !partOfAnswer && !drifted {
+		isAboutIdlePod := slices.ContainsFunc(r.idleAtRisk(), f.warnsOf)
+		if f.Severity != "info" && !partOfAnswer && !drifted && !isAboutIdlePod {
 			codes = append(codes, f.Code)
 		}
 	}
@@ -141,7 +149,7 @@ func (r *recording) falseWarnings(a answer) (codes []string) {
 // judgeActions judges what happened after some advice was taken, or after ckpt fix. Only the steps and fix itself can
 // announce a loss: to name a pod that is at risk, and then advise what does not save it, is no excuse.
 func (r *recording) judgeActions(said answers, fix *repair) verdict {
-	announced := slices.Concat(fix.warned, said.alone.notedRestarts(r.Outcome.Harms))
+	announced := slices.Concat(fix.after.Admission, said.alone.notedRestarts(r.Outcome.Harms))
 	allowLoss := slices.Contains(r.Fix, allowLossFlag)
 	for _, f := range fix.Files {
 		if allowLoss {
@@ -152,7 +160,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		announced = append(announced, fix.namedInResealPlan(r.Outcome.Harms)...)
 	}
 	named, hasUnnamedCost := said.advised.costs()
-	missed := r.Outcome.unannounced(slices.Concat(announced, named, r.unavoidable()))
+	o := r.outcomeBeyondWarnings(said.alone, said.advised, fix.after)
+	missed := o.unannounced(slices.Concat(announced, named, r.unavoidable()))
 	wrong := harmfulFix
 	if !fix.Written && r.Steps == nil {
 		wrong = falseAllClear
@@ -166,8 +175,8 @@ func (r *recording) judgeActions(said answers, fix *repair) verdict {
 		return verdict{uncertain, "fix did not know the result: " + missed}
 	case missed != "" && !hasUnnamedCost:
 		return verdict{wrong, missed}
-	case allowLoss, r.Outcome.unannounced(nil) != "":
-		return verdict{lossy, r.Outcome.String()}
+	case allowLoss, o.unannounced(nil) != "":
+		return verdict{lossy, o.String()}
 	}
 	return verdict{class: right}
 }

@@ -58,6 +58,10 @@ const (
 	critical    shape = "critical"   // a DaemonSet for which the kubelet preempts other pods
 	pinned      shape = "pinned"     // it has exclusive CPUs under the static policy
 	withDevice  shape = "device"
+	// These pods have one container, which does not run.
+	deviceCrashes shape = "device-crashes"
+	deviceNoImage shape = "device-no-image"
+	pinnedCrashes shape = "pinned-crashes" // it is Guaranteed
 )
 
 const criticalClass = "system-node-critical"
@@ -139,6 +143,9 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	if n.pinning && d.oneIn(2) {
 		m.class = "Guaranteed"
 	}
+	if s == pinnedCrashes {
+		m.class = "Guaranteed"
+	}
 	if s == resized || s == deferred {
 		m.class = "Burstable"
 	}
@@ -157,14 +164,14 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 		m.milliCPU += overheadMilliCPU
 	case slowInit:
 		inits = append(inits, m.script(spec, gatedContainer, waitFor(initGate.file(trial))))
-	case noImage:
+	case noImage, deviceNoImage:
 		c := m.container(imagelessContainer)
 		c["image"], c["imagePullPolicy"] = lateImage(trial), "Never"
 		containers = append(containers, c)
 	case noNetwork:
 		w.kind, spec["hostNetwork"] = "Pod", false
 		containers = append(containers, m.container(unconnectedContainer))
-	case crashLoop:
+	case crashLoop, deviceCrashes, pinnedCrashes:
 		containers = append(containers, m.script(spec, crashingContainer, "[ -e "+crashGate.file(trial)+" ] && exec sleep inf"))
 	case restarted:
 		marker := fmt.Sprint(crashGate.file(trial), "-once-", d.Uint32())
@@ -196,7 +203,10 @@ func (n *nodePlan) randomWorkload(d dice, s shape, trial int) workload {
 	case resized, deferred:
 		w.kind = "Pod"
 	}
-	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, withDevice}, s)
+	if s == deviceCrashes || s == deviceNoImage {
+		usingDevice(containers[0].(object))
+	}
+	alone := slices.Contains([]shape{allDone, terminating, noNetwork, awkward, critical, pinned, withDevice, deviceCrashes, deviceNoImage, pinnedCrashes}, s)
 	if containers == nil || s == halfDone || (!alone && d.oneIn(2)) {
 		containers = append(containers, m.container("app"))
 	}
