@@ -21,17 +21,24 @@ const mostDisks = 10_000
 // each state in which a power cut could have left the disk. These states include those that a killed process leaves. The argument
 // done says whether work had returned before the power cut. If prepare is nil, work starts with an empty disk.
 //
-// Crashes stops at the first error of check. Its error then shows the operations of work, the moment of the power cut, and the files
-// and directories that were not synced. Crashes also returns the number of disk states that it checked.
+// Crashes stops at the first error of check. Its error then shows the operations of work, the moment of the power cut, what was not
+// synced, and the start and end of each file. Crashes also returns the number of disk states that it checked.
 //
 // The number of possible states multiplies with each file that is not synced. If there may be more than 10,000 states, Crashes checks
-// a sample of them, and says so in a warning to log/slog. The limit is lower if the disk holds more than a few kilobytes. The sample
-// is the same in each run. For every point of work, it has the states in which all and none of the unsynced changes have survived.
+// a sample of them, and says so in a warning to log/slog, which go test -v shows. The limit is lower if the disk holds more than a few
+// kilobytes. The sample is the same in each run. For every point of work, it has the states in which all and none of the unsynced
+// changes have survived, and states in which just one of the newest changes is lost or torn.
 //
 // Open the state with filestore.Open(disk, dir) and checkpoint.OpenIn, and set Options.Observe to a function that does not log. Put
 // any other files that the program writes, such as CDI files, on the same disk.
 //
-// The disk ignores O_SYNC, so only a call of Sync makes data durable.
+// The disk gives the results of package os on Linux, with these exceptions:
+//   - It has only regular files and directories. It has no links, sockets, owners, times, file locks or mount points.
+//   - It stores permissions, but does not enforce them. It has no umask, and no setuid, setgid or sticky bit.
+//   - It cleans each path as [path.Clean] does, so "file/" and "missing/../file" both name the file. Relative paths start at "/".
+//   - It knows only the open flags of package os. Data becomes durable through Sync or O_SYNC, but not through O_DSYNC.
+//   - It lists a directory in the order of the names, which a real disk does not.
+//   - It has no sparse files, so a hole in a file takes memory.
 func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, done bool) error) (disks int, err error) {
 	disk := crashfs.New()
 	if err := prepareDisk(disk, prepare); err != nil {
@@ -56,8 +63,8 @@ func Crashes(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, 
 }
 
 // Faults injects I/O errors into work. Each run calls prepare and then work on a new in-memory disk. If prepare is nil, work starts
-// with an empty disk. In the first run no operation fails, and work must succeed. Then each disk operation of work fails in turn, in
-// three ways:
+// with an empty disk. The disk has the same limits as that of [Crashes]. In the first run no operation fails, and work must succeed.
+// Then each disk operation of work fails in turn, in three ways:
 //   - The operation fails with EIO, and has no effect.
 //   - The operation takes effect, but still reports EIO.
 //   - The disk is full and stays full: the operation and all later ones fail with ENOSPC. So even work that retries can fail.
@@ -75,9 +82,15 @@ func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, e
 	if err := work(healthy); err != nil {
 		return 0, fmt.Errorf("work fails without a fault: %w", err)
 	}
-	for _, rule := range []faultfs.Rule{
-		{Err: syscall.EIO}, {Err: syscall.EIO, After: true}, {Err: syscall.ENOSPC, To: -1},
+	for _, fault := range []struct {
+		rule faultfs.Rule
+		how  string
+	}{
+		{faultfs.Rule{Err: syscall.EIO}, "failed with EIO and had no effect"},
+		{faultfs.Rule{Err: syscall.EIO, After: true}, "took effect but reported EIO"},
+		{faultfs.Rule{Err: syscall.ENOSPC, To: -1}, "and all later operations failed with ENOSPC"},
 	} {
+		rule := fault.rule
 		for rule.From = 1; ; rule.From++ {
 			disk := faultfs.Wrap(crashfs.New())
 			if err := prepareDisk(disk, prepare); err != nil {
@@ -93,7 +106,7 @@ func Faults(prepare, work func(disk afero.Fs) error, check func(disk afero.Fs, e
 			disk.Clear()
 			if err := check(disk, result); err != nil {
 				failed := disk.Calls()[before+rule.From-1]
-				return faults, fmt.Errorf("when %s of %q failed, and work returned %v: %w", failed.Call, failed.Path, result, err)
+				return faults, fmt.Errorf("when %s of %q %s, and work returned %v: %w", failed.Call, failed.Path, fault.how, result, err)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ type disk struct {
 	live    tree
 	entries []change
 	files   map[int]*pending
+	latest  int // the inode that was last changed or renamed
 	step    int
 }
 
@@ -50,15 +51,12 @@ func (d *disk) do(op Op, split bool) {
 		d.entry(set{op.Dir, op.Name, 0})
 	case Rename:
 		d.rename(op, split)
+		d.latest = op.Ino
 	case SyncDir:
 		d.syncDir(op.Ino)
+		d.syncContent(op.Ino)
 	case Sync:
-		n := d.durable.edit(op.Ino)
-		n.data, n.mode = d.live[op.Ino].data, d.live[op.Ino].mode
-		delete(d.files, op.Ino)
-	}
-	op.apply(d.live)
-	switch op.Kind {
+		d.syncContent(op.Ino)
 	case Write, Truncate, Chmod:
 		p := d.files[op.Ino]
 		if p == nil {
@@ -67,7 +65,15 @@ func (d *disk) do(op Op, split bool) {
 		}
 		p.steps = append(p.steps, d.step)
 		p.ops = append(p.ops, op)
+		d.latest = op.Ino
 	}
+	op.apply(d.live)
+}
+
+// syncContent makes the bytes and the mode of a file or directory durable.
+func (d *disk) syncContent(ino int) {
+	d.durable.setContent(ino, content{d.live[ino].data, d.live[ino].mode})
+	delete(d.files, ino)
 }
 
 func (d *disk) entry(sets ...set) {

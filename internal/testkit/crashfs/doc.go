@@ -15,5 +15,6 @@
 //     blocks: each there, or not (its old bytes, zeros behind the old end), one of
 //     them garbage or cut in the middle, and the file ending after any of them.
 //
-// Not modelled: hard links, sparse files, times, and disks that lie about a flush.
+// While the system runs, calls give the results of package os on Linux. The comment
+// of checkpointtest.Crashes lists what this disk lacks.
 package crashfs

@@ -2,6 +2,7 @@ package crashfs
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -50,7 +51,7 @@ func Explore(f *FS, m Model, o Outcomes, invariant func(Image) error) Report {
 }
 
 func (f *FS) counterexample(m Model, after int, found tree, err error) *Counterexample {
-	c := &Counterexample{Trace: f.Trace(), After: after, Files: newFromTree(found, f.next).String(), Err: err}
+	c := &Counterexample{Trace: f.Trace(), After: after, Files: found.show(excerpt), Err: err}
 	for i, d := range f.points(m) {
 		if i == after {
 			c.Unsynced = d.unsynced()
@@ -88,12 +89,31 @@ func (c *Counterexample) String() string {
 func (f *FS) String() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.live.show(escape)
+}
+
+// show lists the files, each with the text that format makes of its bytes.
+func (t tree) show(format func([]byte) string) string {
 	var b strings.Builder
-	f.live.visit(func(name string, _ int, n *node) {
+	t.visit(func(name string, _ int, n *node) {
 		if n.mode.IsRegular() {
-			q := fmt.Sprintf("%q", n.data)
-			fmt.Fprintf(&b, "-- %s --\n%s\n", name, q[1:len(q)-1])
+			fmt.Fprintf(&b, "-- %s --\n%s\n", name, format(n.data))
 		}
 	})
 	return b.String()
+}
+
+// escape makes bytes printable. It leaves quotation marks as they are, so that JSON stays readable.
+func escape(data []byte) string {
+	quoted := strconv.Quote(string(data))
+	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
+}
+
+// excerpt is like escape, but leaves out the middle of a long file.
+func excerpt(data []byte) string {
+	const shown = 80 // bytes at each end
+	if len(data) <= 3*shown {
+		return escape(data)
+	}
+	return fmt.Sprintf("%s[… %d more bytes …]%s", escape(data[:shown]), len(data)-2*shown, escape(data[len(data)-shown:]))
 }

@@ -1,24 +1,31 @@
 package crashfs
 
 import (
+	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 )
 
 // file is an open file. It stays usable when its name is gone.
 type file struct {
-	fs       *FS
-	ino      int
-	name     string // as it was opened
-	base     string // as its directory has it
-	off      int64
-	writable bool
-	closed   bool
+	fs     *FS
+	ino    int
+	name   string // as it was opened
+	base   string // as its directory has it
+	flag   int
+	off    int64
+	listed string // the last name that Readdir has returned
+	closed bool
 }
+
+var (
+	errNegativeOffset = errors.New("negative offset")
+	errAppendOnly     = errors.New("invalid use of WriteAt on file opened with O_APPEND")
+)
 
 // use takes the lock and returns the node, or why the call cannot be.
 func (h *file) use(op string, ok func(*node) error) (*node, error) {
@@ -37,16 +44,29 @@ func (h *file) use(op string, ok func(*node) error) (*node, error) {
 
 func always(*node) error { return nil }
 
-func isFile(n *node) error {
-	if n.mode.IsDir() {
+func (h *file) mayRead(n *node) error {
+	switch {
+	case h.flag&os.O_WRONLY != 0:
+		return syscall.EBADF
+	case n.mode.IsDir():
 		return syscall.EISDIR
 	}
 	return nil
 }
 
 func (h *file) mayWrite(*node) error {
-	if !h.writable {
+	if h.flag&writing == 0 {
 		return syscall.EBADF
+	}
+	return nil
+}
+
+func (h *file) mayList(n *node) error {
+	switch {
+	case !n.mode.IsDir():
+		return syscall.ENOTDIR
+	case len(n.kids) == 0 && !h.fs.live.reachableFrom(rootIno)[h.ino]:
+		return syscall.ENOENT // the directory was removed
 	}
 	return nil
 }
@@ -61,61 +81,94 @@ func (h *file) Close() error {
 	defer h.fs.mu.Unlock()
 	h.closed = true
 	h.fs.open--
-	if h.writable || n.mode.IsDir() {
+	if h.flag&writing != 0 || n.mode.IsDir() {
 		h.fs.do(Op{Kind: Close, Ino: h.ino, Name: h.base})
 	}
 	return nil
 }
 
 func (h *file) Read(p []byte) (int, error) {
-	n, err := h.ReadAt(p, h.off)
-	h.off += int64(n)
-	if n > 0 {
-		err = nil
-	}
-	return n, err
-}
-
-func (h *file) ReadAt(p []byte, off int64) (int, error) {
-	n, err := h.use("read", isFile)
+	n, err := h.use("read", h.mayRead)
 	if err != nil {
 		return 0, err
 	}
 	defer h.fs.mu.Unlock()
-	if off >= int64(len(n.data)) {
+	count := n.read(p, h.off)
+	h.off += int64(count)
+	if count == 0 && len(p) > 0 {
 		return 0, io.EOF
 	}
-	c := copy(p, n.data[off:])
-	if c < len(p) {
-		return c, io.EOF
-	}
-	return c, nil
+	return count, nil
 }
 
+func (h *file) ReadAt(p []byte, off int64) (int, error) {
+	if off < 0 {
+		return 0, &fs.PathError{Op: "readat", Path: h.name, Err: errNegativeOffset}
+	}
+	n, err := h.use("read", h.mayRead)
+	if err != nil {
+		return 0, err
+	}
+	defer h.fs.mu.Unlock()
+	count := n.read(p, off)
+	if count < len(p) {
+		return count, io.EOF
+	}
+	return count, nil
+}
+
+func (n *node) read(p []byte, off int64) int { return copy(p, n.data[min(off, int64(len(n.data))):]) }
+
 func (h *file) Write(p []byte) (int, error) {
-	n, err := h.WriteAt(p, h.off)
-	h.off += int64(n)
-	return n, err
+	n, err := h.use("write", h.mayWrite)
+	if err != nil {
+		return 0, err
+	}
+	defer h.fs.mu.Unlock()
+	if h.flag&os.O_APPEND != 0 && len(p) > 0 {
+		h.off = int64(len(n.data))
+	}
+	h.write(p, h.off)
+	h.off += int64(len(p))
+	return len(p), nil
 }
 
 func (h *file) WriteAt(p []byte, off int64) (int, error) {
+	switch {
+	case h.flag&os.O_APPEND != 0:
+		return 0, &fs.PathError{Op: "writeat", Path: h.name, Err: errAppendOnly}
+	case off < 0:
+		return 0, &fs.PathError{Op: "writeat", Path: h.name, Err: errNegativeOffset}
+	}
 	if _, err := h.use("write", h.mayWrite); err != nil {
 		return 0, err
 	}
 	defer h.fs.mu.Unlock()
-	if len(p) > 0 {
-		h.fs.do(Op{Kind: Write, Ino: h.ino, Name: h.base, Off: off, Data: slices.Clone(p)})
-	}
+	h.write(p, off)
 	return len(p), nil
+}
+
+// write changes the file. The caller holds the lock.
+func (h *file) write(p []byte, off int64) {
+	if len(p) == 0 {
+		return
+	}
+	h.fs.do(Op{Kind: Write, Ino: h.ino, Name: h.base, Off: off, Data: slices.Clone(p)})
+	if h.flag&os.O_SYNC != 0 {
+		h.fs.do(Op{Kind: Sync, Ino: h.ino, Name: h.base})
+	}
 }
 
 func (h *file) WriteString(s string) (int, error) { return h.Write([]byte(s)) }
 
 func (h *file) Truncate(size int64) error {
-	if _, err := h.use("truncate", h.mayWrite); err != nil {
+	if _, err := h.use("truncate", always); err != nil {
 		return err
 	}
 	defer h.fs.mu.Unlock()
+	if size < 0 || h.flag&writing == 0 {
+		return &fs.PathError{Op: "truncate", Path: h.name, Err: syscall.EINVAL}
+	}
 	h.fs.do(Op{Kind: Truncate, Ino: h.ino, Name: h.base, Off: size})
 	return nil
 }
@@ -150,6 +203,9 @@ func (h *file) Seek(off int64, whence int) (int64, error) {
 		return 0, &fs.PathError{Op: "seek", Path: h.name, Err: syscall.EINVAL}
 	}
 	h.off = off
+	if off == 0 {
+		h.listed = ""
+	}
 	return off, nil
 }
 
@@ -162,23 +218,25 @@ func (h *file) Stat() (fs.FileInfo, error) {
 	return infoOf(h.base, n), nil
 }
 
-// Readdir returns all entries whatever count is: directories here are small.
-func (h *file) Readdir(int) ([]fs.FileInfo, error) {
-	n, err := h.use("readdir", func(n *node) error {
-		if !n.mode.IsDir() {
-			return syscall.ENOTDIR
-		}
-		return nil
-	})
+// Readdir continues after the last name that it has returned, so a caller may remove entries between two calls.
+func (h *file) Readdir(count int) ([]fs.FileInfo, error) {
+	n, err := h.use("readdir", h.mayList)
 	if err != nil {
 		return nil, err
 	}
 	defer h.fs.mu.Unlock()
-	infos := make([]fs.FileInfo, 0, len(n.kids))
-	for name, ino := range n.kids {
-		infos = append(infos, infoOf(name, h.fs.live[ino]))
+	names := slices.DeleteFunc(n.names(), func(name string) bool { return name <= h.listed })
+	if count > 0 {
+		if len(names) == 0 {
+			return nil, io.EOF
+		}
+		names = names[:min(count, len(names))]
 	}
-	slices.SortFunc(infos, func(a, b fs.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
+	infos := make([]fs.FileInfo, 0, len(names))
+	for _, name := range names {
+		infos = append(infos, infoOf(name, h.fs.live[n.kids[name]]))
+		h.listed = name
+	}
 	return infos, nil
 }
 

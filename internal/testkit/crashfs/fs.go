@@ -1,10 +1,12 @@
 package crashfs
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -104,13 +106,13 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (afero.File, erro
 		at.ino = f.create(at, perm&fs.ModePerm)
 	case excl:
 		return fail(syscall.EEXIST)
-	case n.mode.IsDir() && flag&writing != 0:
+	case n.mode.IsDir() && flag&(writing|os.O_CREATE|os.O_TRUNC) != 0:
 		return fail(syscall.EISDIR)
 	case flag&os.O_TRUNC != 0:
 		f.do(Op{Kind: Truncate, Ino: at.ino, Name: at.name})
 	}
 	f.open++
-	return &file{fs: f, ino: at.ino, name: name, base: at.name, writable: flag&writing != 0}, nil
+	return &file{fs: f, ino: at.ino, name: name, base: at.name, flag: flag}, nil
 }
 
 // Mkdir makes a directory.
@@ -130,62 +132,102 @@ func (f *FS) Mkdir(name string, perm fs.FileMode) error {
 
 // MkdirAll makes a directory and those above it.
 func (f *FS) MkdirAll(name string, perm fs.FileMode) error {
-	if info, err := f.Stat(name); err == nil {
-		if info.IsDir() {
-			return nil
-		}
-		return &fs.PathError{Op: "mkdir", Path: name, Err: syscall.ENOTDIR}
-	}
-	if parent := filepath.Dir(name); parent != name {
+	err := f.Mkdir(name, perm)
+	if parent := filepath.Dir(name); errors.Is(err, syscall.ENOENT) && parent != name {
 		if err := f.MkdirAll(parent, perm); err != nil {
 			return err
 		}
+		err = f.Mkdir(name, perm)
 	}
-	return f.Mkdir(name, perm)
+	if !errors.Is(err, syscall.EEXIST) {
+		return err
+	}
+	if info, err := f.Stat(name); err != nil || info.IsDir() {
+		return err
+	}
+	return &fs.PathError{Op: "mkdir", Path: name, Err: syscall.ENOTDIR}
 }
 
 // Remove removes a file or an empty directory.
 func (f *FS) Remove(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at, err := f.live.lookup(name)
+	at, err := f.live.find(name)
 	if err == nil {
-		if n := f.live[at.ino]; n == nil {
-			err = syscall.ENOENT
-		} else if len(n.kids) > 0 {
-			err = syscall.ENOTEMPTY
-		}
+		err = f.remove(at)
 	}
 	if err != nil {
 		return &fs.PathError{Op: "remove", Path: name, Err: err}
+	}
+	return nil
+}
+
+func (f *FS) remove(at place) error {
+	switch {
+	case at.ino == rootIno:
+		return syscall.EBUSY
+	case len(f.live[at.ino].kids) > 0:
+		return syscall.ENOTEMPTY
 	}
 	f.do(Op{Kind: Remove, Ino: at.ino, Dir: at.dir, Name: at.name})
 	return nil
 }
 
-// RemoveAll always fails with ENOSYS. The interface afero.Fs requires the method, but ckpt never deletes a directory tree.
-// The error makes a test fail if the code under test starts to do so.
+// RemoveAll removes a file or a directory tree, if it exists. It removes one entry at a time, so a crash can leave a part of the tree.
 func (f *FS) RemoveAll(name string) error {
-	return &fs.PathError{Op: "removeall", Path: name, Err: syscall.ENOSYS}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	at, err := f.live.find(name)
+	switch {
+	case name == "." || strings.HasSuffix(name, "/."):
+		err = syscall.EINVAL // package os refuses such a name
+	case err == syscall.ENOENT:
+		return nil
+	case err == nil:
+		err = f.removeTree(at)
+	}
+	if err != nil {
+		return &fs.PathError{Op: "removeall", Path: name, Err: err}
+	}
+	return nil
 }
 
-// Rename renames a file, atomically replacing what is there.
+func (f *FS) removeTree(at place) error {
+	n := f.live[at.ino]
+	for _, name := range n.names() {
+		if err := f.removeTree(place{dir: at.ino, name: name, ino: n.kids[name]}); err != nil {
+			return err
+		}
+	}
+	return f.remove(at)
+}
+
+// Rename renames a file or directory. It replaces a file atomically. Like os.Rename, it never replaces a directory, not even an
+// empty one.
 func (f *FS) Rename(from, to string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	fail := func(err error) error { return &os.LinkError{Op: "rename", Old: from, New: to, Err: err} }
 	src, err := f.live.lookup(from)
-	if err == nil && src.ino == 0 {
-		err = syscall.ENOENT
-	}
-	var dst place
-	if err == nil {
-		dst, err = f.live.lookup(to)
-	}
-	if err == nil && dst.ino != 0 && f.live[dst.ino].mode.IsDir() != f.live[src.ino].mode.IsDir() {
-		err = syscall.EEXIST
-	}
 	if err != nil {
-		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
+		return fail(err)
+	}
+	dst, err := f.live.lookup(to)
+	if err != nil {
+		return fail(err)
+	}
+	moved, replaced := f.live[src.ino], f.live[dst.ino]
+	switch {
+	case moved == nil:
+		return fail(syscall.ENOENT)
+	case replaced != nil && replaced.mode.IsDir():
+		return fail(syscall.EEXIST)
+	case f.live.reachableFrom(src.ino)[dst.dir]:
+		return fail(syscall.EINVAL)
+	case replaced != nil && moved.mode.IsDir():
+		return fail(syscall.ENOTDIR)
+	case src == dst:
+		return nil
 	}
 	f.do(Op{Kind: Rename, Ino: src.ino, Dir: src.dir, Name: src.name, ToDir: dst.dir, To: dst.name})
 	return nil
@@ -195,10 +237,7 @@ func (f *FS) Rename(from, to string) error {
 func (f *FS) Stat(name string) (fs.FileInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at, err := f.live.lookup(name)
-	if err == nil && at.ino == 0 {
-		err = syscall.ENOENT
-	}
+	at, err := f.live.find(name)
 	if err != nil {
 		return nil, &fs.PathError{Op: "stat", Path: name, Err: err}
 	}
@@ -209,10 +248,7 @@ func (f *FS) Stat(name string) (fs.FileInfo, error) {
 func (f *FS) Chmod(name string, mode fs.FileMode) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at, err := f.live.lookup(name)
-	if err == nil && at.ino == 0 {
-		err = syscall.ENOENT
-	}
+	at, err := f.live.find(name)
 	if err != nil {
 		return &fs.PathError{Op: "chmod", Path: name, Err: err}
 	}

@@ -50,6 +50,9 @@ func (f *FS) Images(m Model, o Outcomes) iter.Seq[Image] {
 			}
 			seen, seed := map[uint64]bool{}, maphash.MakeSeed()
 			for t := range states {
+				if t.hasLoop(rootIno, nil) {
+					continue // two moves of directories survived in part; no mounted file system shows that
+				}
 				key := maphash.Bytes(seed, t.key())
 				if seen[key] {
 					continue
@@ -92,7 +95,7 @@ func (d *disk) possibleStates(m Model, o Outcomes) iter.Seq[tree] {
 			}
 			here := inos
 			if len(inos) > 0 {
-				reach := t.reachable()
+				reach := t.reachableFrom(rootIno)
 				here = slices.DeleteFunc(slices.Clone(inos), func(ino int) bool { return !reach[ino] })
 			}
 			if !d.yieldMixtures(t, here, o, yield) {
@@ -145,10 +148,31 @@ func (d *disk) dirtyInodes() []int {
 	return inos
 }
 
-func (t tree) reachable() map[int]bool {
-	reach := map[int]bool{}
-	t.visit(func(_ string, ino int, _ *node) { reach[ino] = true })
+// reachableFrom returns an inode and all inodes below it. The tree may have a loop.
+func (t tree) reachableFrom(ino int) map[int]bool {
+	reach := map[int]bool{ino: true}
+	for queue := []int{ino}; len(queue) > 0; queue = queue[1:] {
+		for _, kid := range t[queue[0]].kids {
+			if !reach[kid] {
+				reach[kid] = true
+				queue = append(queue, kid)
+			}
+		}
+	}
 	return reach
+}
+
+// hasLoop reports whether a directory at or below ino contains itself. above lists the directories that lead to ino.
+func (t tree) hasLoop(ino int, above []int) bool {
+	if slices.Contains(above, ino) {
+		return true
+	}
+	for _, kid := range t[ino].kids {
+		if t[kid].mode.IsDir() && t.hasLoop(kid, append(above, ino)) {
+			return true
+		}
+	}
+	return false
 }
 
 // visit goes through the tree in order of names.
@@ -160,12 +184,7 @@ func (t tree) visitDir(name string, ino int, f func(string, int, *node)) {
 		return
 	}
 	f("/"+strings.TrimPrefix(name, "/"), ino, n)
-	names := make([]string, 0, len(n.kids))
-	for kid := range n.kids {
-		names = append(names, kid)
-	}
-	sort.Strings(names)
-	for _, kid := range names {
+	for _, kid := range n.names() {
 		t.visitDir(name+"/"+kid, n.kids[kid], f)
 	}
 }

@@ -5,12 +5,16 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
 
 // rootIno is the inode of "/".
 const rootIno = 1
+
+// maxName is the length of the longest name in a directory, as on ext4 and xfs.
+const maxName = 255
 
 // node is an inode. It is never changed in place, so that trees share it: edit
 // puts a copy in its place.
@@ -48,6 +52,9 @@ type place struct {
 
 // lookup walks to name, whose last component may be missing.
 func (t tree) lookup(name string) (place, error) {
+	if name == "" {
+		return place{}, syscall.ENOENT
+	}
 	at := place{dir: rootIno, name: "/", ino: rootIno}
 	for part := range strings.FieldsFuncSeq(path.Clean("/"+filepath.ToSlash(name)), func(r rune) bool { return r == '/' }) {
 		switch n := t[at.ino]; {
@@ -55,9 +62,23 @@ func (t tree) lookup(name string) (place, error) {
 			return place{}, syscall.ENOENT
 		case !n.mode.IsDir():
 			return place{}, syscall.ENOTDIR
+		case len(part) > maxName:
+			return place{}, syscall.ENAMETOOLONG
 		default:
 			at = place{dir: at.ino, name: part, ino: n.kids[part]}
 		}
 	}
 	return at, nil
 }
+
+// find walks to name, which must exist.
+func (t tree) find(name string) (place, error) {
+	at, err := t.lookup(name)
+	if err == nil && at.ino == 0 {
+		err = syscall.ENOENT
+	}
+	return at, err
+}
+
+// names returns the entries of a directory in sorted order.
+func (n *node) names() []string { return slices.Sorted(maps.Keys(n.kids)) }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 )
 
 const (
@@ -12,8 +13,10 @@ const (
 	smallDisk = 16 << 10
 	// nodeSize is the number of bytes that take about as long to handle as one file or directory.
 	nodeSize = 512
-	// smallestSample has room for one state of each sort that sampleStates lists, whatever the budget.
-	smallestSample = 4
+	// newestEntries is how many of the newest directory entries every sample loses, one at a time.
+	newestEntries = 3
+	// smallestSample has room for each sort of state that sampleStates lists, whatever the budget.
+	smallestSample = 6 + newestEntries
 )
 
 // countStates returns an upper bound for the number of states that possibleStates lists. It can exceed every integer type.
@@ -58,21 +61,22 @@ func (t tree) size() (size int) {
 	return size
 }
 
-// sampleStates lists count of the possible states, and the same ones each time. In the first, all that is pending has reached the
-// disk, as after a killed process. In the second, none of it has. Up to half of the rest lack one directory entry or the changes of
-// one file, because that is what a single missing sync does. The others are random.
+// sampleStates lists count of the possible states, and the same ones each time. It begins with the chosenStates. Up to half of the
+// rest lack one directory entry or the changes of one file, because that is what a single missing sync does. The others are random.
 func (d *disk) sampleStates(o Outcomes, count int) iter.Seq[tree] {
 	return func(yield func(tree) bool) {
-		if !yield(maps.Clone(d.live)) || !yield(maps.Clone(d.durable)) {
-			return
+		chosen := d.chosenStates(o)
+		for _, t := range chosen {
+			if !yield(t) {
+				return
+			}
 		}
 		r := rand.New(rand.NewPCG(uint64(d.step), 0))
 		parts := r.Perm(len(d.entries) + len(d.files))
-		rest := count - 2
+		rest := count - len(chosen)
 		lostAlone := parts[:min(len(parts), rest/2)]
 		for _, lost := range lostAlone {
-			isHit := func(part int) bool { return part == lost }
-			if !yield(d.stateAfter(o, isHit, func(int) int { return 0 })) {
+			if !yield(d.stateAfter(o, only(lost), lastSynced)) {
 				return
 			}
 		}
@@ -86,6 +90,27 @@ func (d *disk) sampleStates(o Outcomes, count int) iter.Seq[tree] {
 	}
 }
 
+// chosenStates returns the states that every sample has. In the first, all that is pending has reached the disk, as after a killed
+// process. In the second, none of it has. The others each damage one of the newest changes. A sync that comes too late shows only in
+// those, and only for one or two operations, so random states would miss it.
+func (d *disk) chosenStates(o Outcomes) []tree {
+	states := []tree{maps.Clone(d.live), maps.Clone(d.durable)}
+	for entry := max(len(d.entries)-newestEntries, 0); entry < len(d.entries); entry++ {
+		states = append(states, d.stateAfter(o, only(entry), lastSynced))
+	}
+	if i := slices.Index(d.dirtyInodes(), d.latest); i >= 0 {
+		isHit := only(len(d.entries) + i)
+		states = append(states, d.stateAfter(o, isHit, lastSynced), d.stateAfter(o, isHit, tornAtTheEnd))
+	}
+	return states
+}
+
+func only(hit int) func(part int) bool { return func(part int) bool { return part == hit } }
+
+// lastSynced and tornAtTheEnd choose among the count contents that disk.content numbers.
+func lastSynced(int) int         { return 0 }
+func tornAtTheEnd(count int) int { return count - 1 }
+
 // stateAfter returns the state after a crash that hits some parts of what is pending. The parts are numbered: first the entries, then
 // the dirty files. An entry that is hit is lost. A file that is hit gets the content that choose picks from its possible contents.
 func (d *disk) stateAfter(o Outcomes, isHit func(part int) bool, choose func(count int) int) tree {
@@ -96,10 +121,11 @@ func (d *disk) stateAfter(o Outcomes, isHit func(part int) bool, choose func(cou
 		}
 	}
 	for i, ino := range d.dirtyInodes() {
-		t[ino] = d.live[ino]
+		c := content{d.live[ino].data, d.live[ino].mode}
 		if isHit(len(d.entries) + i) {
-			t.setContent(ino, d.content(ino, choose(d.countContents(ino, o)), o))
+			c = d.content(ino, choose(d.countContents(ino, o)), o)
 		}
+		t.setContent(ino, c)
 	}
 	return t
 }
