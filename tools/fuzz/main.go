@@ -6,7 +6,6 @@
 package main
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -46,7 +45,8 @@ func run(root string, each time.Duration, only string) error {
 			continue
 		}
 		ran++
-		if err := fuzz(root, t, each); err != nil {
+		runFuzzer := func(limit time.Duration) (string, error) { return goTest(root, t, limit) }
+		if err := fuzz(t, each, runFuzzer); err != nil {
 			fmt.Printf("FAIL %s: %v\n", t, err)
 			failed = append(failed, t.String())
 		}
@@ -99,23 +99,30 @@ func find(root string) ([]target, error) {
 	return found, err
 }
 
+// goTest runs the fuzzer once, and returns its output.
+func goTest(root string, t target, limit time.Duration) (string, error) {
+	// By default, the fuzzer spends up to a minute on shrinking each input that reaches new code.
+	cmd := exec.Command("go", "test", "-v", "-vet=off", "-run=^$", "-fuzz=^"+t.name+"$",
+		"-fuzztime="+limit.String(), "-fuzzminimizetime=5x", t.dir)
+	cmd.Dir = root
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
 // fuzz runs one target, and fails if it tries no new input. The fuzzer first runs the known
 // inputs. If they take all of the time, the target runs again for four times as long.
-func fuzz(root string, t target, limit time.Duration) error {
+// An error includes the output of the last run.
+func fuzz(t target, limit time.Duration, runFuzzer func(limit time.Duration) (string, error)) error {
+	var text string
 	for range 3 {
-		// By default, the fuzzer spends up to a minute on shrinking each input that reaches new code.
-		cmd := exec.Command("go", "test", "-v", "-vet=off", "-run=^$", "-fuzz=^"+t.name+"$",
-			"-fuzztime="+limit.String(), "-fuzzminimizetime=5x", t.dir)
-		cmd.Dir = root
-		out, err := cmd.CombinedOutput()
-		text := string(out)
+		var err error
+		text, err = runFuzzer(limit)
 		// The fuzzer may report its own deadline as a failure (go.dev/issue/75804). A real failure names its input.
 		if strings.Contains(text, "context deadline exceeded") && !strings.Contains(text, "Failing input") {
 			continue
 		}
 		if err != nil {
-			fmt.Print(text)
-			return err
+			return fmt.Errorf("%w; the fuzzer printed:\n%s", err, text)
 		}
 		if strings.Contains(text, "--- SKIP: "+t.name+" ") {
 			fmt.Printf("skip %s\n", t)
@@ -127,7 +134,7 @@ func fuzz(root string, t target, limit time.Duration) error {
 		}
 		limit *= 4
 	}
-	return errors.New("three runs ran out of time; try a longer -time")
+	return fmt.Errorf("three runs ran out of time, so try a longer -time; the last run printed:\n%s", text)
 }
 
 var (

@@ -1,10 +1,14 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 )
 
 func TestFind(t *testing.T) {
@@ -33,6 +37,28 @@ func TestFind(t *testing.T) {
 	}
 	if want := []target{{"./a", "FuzzB"}, {"./a", "FuzzA"}}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
+	}
+}
+
+func TestAFailureShowsTheOutputOfTheLastRun(t *testing.T) {
+	exit := errors.New("exit status 1")
+	for _, c := range []struct {
+		out  string
+		err  error
+		runs int
+	}{
+		{"fuzz: elapsed: 2s, gathering baseline coverage: 56/204 completed\n", nil, 3},
+		{"context deadline exceeded\n", exit, 3},
+		{"Failing input written to testdata/fuzz/FuzzA/1\n", exit, 1},
+	} {
+		runs := 0
+		err := fuzz(target{"./a", "FuzzA"}, time.Second, func(time.Duration) (string, error) {
+			runs++
+			return fmt.Sprintf("run %d\n%s", runs, c.out), c.err
+		})
+		if want := fmt.Sprintf("run %d\n%s", c.runs, c.out); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("got the error %v, want one that ends with %q", err, want)
+		}
 	}
 }
 
