@@ -5,6 +5,8 @@ package filestore_test
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -85,5 +87,39 @@ func TestRemovalOnAFullDiskAfterAFailedSync(t *testing.T) {
 	disk.Inject(faultfs.Rule{Call: faultfs.Create, Err: syscall.ENOSPC, To: -1})
 	if err := requestRemoval(t.Context(), s, func() {}); !errors.Is(err, filestore.ErrUncertain) {
 		t.Errorf("repeated on a full disk: got %v, want ErrUncertain", err)
+	}
+}
+
+// The first removal takes effect, but its fsync fails. Without a lock file, the second has no way to change the directory again.
+func TestRemovalWithoutALockFileAfterAFailedSync(t *testing.T) {
+	disk := &flakyOS{full: true}
+	s, err := filestore.Open(disk, filepath.Join(t.TempDir(), "store"))
+	must(t, err)
+	must(t, os.WriteFile(s.Path("k"), []byte("old"), 0o600))
+	disk.call, disk.err, disk.times = "sync store", syscall.EIO, 1
+	for _, cause := range []error{syscall.EIO, syscall.ENOSPC} {
+		if err := requestRemoval(t.Context(), s, func() {}); !errors.Is(err, filestore.ErrUncertain) || !errors.Is(err, cause) {
+			t.Errorf("got %v, want ErrUncertain because of %v", err, cause)
+		}
+		wantNoValue(t, s, "k")
+	}
+	disk.full = false
+	must(t, requestRemoval(t.Context(), s, func() {}))
+}
+
+// The removal cannot rule out another writer if it cannot lock the directory, or read the value again.
+func TestRemovalWithoutALockFileKeepsTheValueAfterAFault(t *testing.T) {
+	for _, call := range []string{"open .ckpt.lock", "open k"} {
+		disk := &flakyOS{full: true, call: call, err: syscall.EIO}
+		s, err := filestore.Open(disk, t.TempDir())
+		must(t, err)
+		must(t, os.WriteFile(s.Path("k"), []byte("old"), 0o600))
+		err = requestRemoval(t.Context(), s, func() { disk.times = 1 })
+		if !errors.Is(err, syscall.EIO) || errors.Is(err, filestore.ErrUncertain) {
+			t.Errorf("%s fails: got %v, want a certain failure with EIO", call, err)
+		}
+		wantValue(t, s, "k", "old")
+		must(t, requestRemoval(t.Context(), s, func() {}))
+		wantNoValue(t, s, "k")
 	}
 }
