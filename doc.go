@@ -1,5 +1,5 @@
-// Package ckpt has no code. This module has a command that verifies, explains and repairs the kubelet's checkpoint files, and
-// libraries for programs that read those files or keep checkpoints of their own.
+// Package ckpt verifies, explains and repairs the kubelet's checkpoint files. The module has a command for operators, and libraries
+// for programs that read those files or keep checkpoints of their own. Its code is in these packages:
 //
 //   - [github.com/kubeckpt/ckpt/cmd/ckpt] is the command.
 //   - [github.com/kubeckpt/ckpt/checkpoint] keeps a program's state in a file. Start here if you write a driver.
