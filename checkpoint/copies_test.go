@@ -1,0 +1,64 @@
+package checkpoint_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint"
+	"github.com/kubeckpt/ckpt/filestore"
+)
+
+// docs/switch.md says to delete the keys of Store.Backups before a rollback to a program that lists its checkpoints.
+func TestDeletingTheBackupsLeavesOnlyTheCheckpointsInUse(t *testing.T) {
+	type claim struct{ Device string }
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir := t.TempDir()
+	// The kubelet's manager lists every name that does not start with a dot.
+	wantListed := func(want ...string) {
+		t.Helper()
+		entries, err := os.ReadDir(dir)
+		check(err)
+		var got []string
+		for _, entry := range entries {
+			if !strings.HasPrefix(entry.Name(), ".") {
+				got = append(got, entry.Name())
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the old program lists %q, want %q", got, want)
+		}
+	}
+	for _, key := range []string{"deleted", "kept"} {
+		path := filepath.Join(dir, key)
+		check(os.WriteFile(path, []byte(`{"Device":"gpu-0"}`), 0o600))
+		state, err := checkpoint.Open(path, &checkpoint.Options[claim]{
+			Import:  func(file []byte) (c claim, err error) { err = json.Unmarshal(file, &c); return c, err },
+			Export:  func(c claim) ([]byte, error) { return json.Marshal(c) },
+			Observe: func(checkpoint.Event) {},
+		})
+		check(err)
+		check(state.Update(t.Context(), func(c *claim) error { c.Device = "gpu-1"; return nil }))
+		if key == "deleted" {
+			check(state.Delete(t.Context()))
+		}
+	}
+	wantListed("deleted.old-00000001", "kept", "kept.old-00000001")
+
+	store, err := filestore.Open(filestore.OS{}, dir)
+	check(err)
+	backups, err := store.Backups()
+	check(err)
+	for _, key := range backups {
+		check(store.Delete(key))
+	}
+	wantListed("kept")
+}
