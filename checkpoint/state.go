@@ -44,12 +44,19 @@ type Options[T any] struct {
 	// not recognize. The first Update keeps a copy of the imported file. A file of the form {"checksum":…,"v1":{…}} needs no Import
 	// if its checksum covers its JSON.
 	//
-	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible or
-	// errors.ErrUnsupported, or comes from a context, the network or a system call.
+	// An error means that the file is damaged, unless it matches ErrNewer, ErrIncompatible, errors.ErrUnsupported, fs.ErrNotExist
+	// or fs.ErrPermission, or comes from a context, the network or a system call.
+	//
+	// Import is never called for a file that starts like a State's own, with the members checksum, checksums and a version. If the
+	// State cannot read such a file, it treats the file as damaged.
 	Import func(file []byte) (T, error)
 	// Export returns the JSON object that the old program would write for a value. The members of that object are written next to
 	// the versions, so that a rollback to the old program loses nothing. After a rollback, Import reads what the old program wrote.
 	// Export receives a copy of the value, and may modify it.
+	//
+	// Some old programs keep the members that they do not know, in their original order. A file that such a program has changed still
+	// looks like the State's own, so the State mistakes the changes for damage. It continues with the value from before the rollback,
+	// and reports an event. The changes remain only in the copy that the next Update makes.
 	//
 	// If Import is set and Export is not, the State adds members that the old program cannot decode. After a rollback, the old
 	// program then fails instead of starting with an empty state. This is not always possible; see
@@ -228,7 +235,8 @@ func (s *State[T]) noteFile(file []byte) {
 // Delete also works on a disk on which no file can be created; see [docs/durability.md].
 //
 // Delete leaves any copies that an Update has saved, which are named KEY.old-NUMBER. A program with many short-lived States can
-// list them with [filestore.Store.Backups], and delete them from the store.
+// list them with [filestore.Store.Backups], and delete them from the store. Also delete them before a rollback to a program that
+// calls ListCheckpoints of the kubelet's manager, which lists the copies as checkpoints.
 //
 // [docs/durability.md]: https://github.com/kubeckpt/ckpt/blob/main/docs/durability.md
 func (s *State[T]) Delete(ctx context.Context) error {

@@ -8,6 +8,8 @@
 // Most programs need only [Open], [Store.Read], [Store.Write] and [Store.Delete], and
 // [Store.Update] to change a value that others change too.
 //
+// The deprecated names exist so that older programs still compile. New code needs none of them.
+//
 // # Guarantees
 //
 // When Write, Update or Delete returns nil, the change is on disk. After a crash at any moment, a key has either its complete old

@@ -7,6 +7,8 @@
 //
 // With a checkpoint.State, a program needs only [First] and [Next].
 //
+// The deprecated names exist so that older programs still compile. New code needs none of them.
+//
 // A chain of versions is typed, so the compiler checks every conversion. Versions are named like Kubernetes API versions, such as
 // v1beta1. The chain determines their order, not the names.
 //
