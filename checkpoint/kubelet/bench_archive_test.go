@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && commandbench
 
 package kubelet_test
 
@@ -22,6 +22,9 @@ import (
 // BenchmarkArchive compares ckpt verify on an archive of a thousand nodes with what
 // gzip -dc and one kubelet's own check of these files take together. All may use
 // all processors.
+//
+// The benchmarks of the command need -tags commandbench. Otherwise every run of this package's tests would compile the whole
+// command a second time.
 func BenchmarkArchive(b *testing.B) {
 	const nodes = 1000
 	files := kubelet.SampleFiles(b, 110)

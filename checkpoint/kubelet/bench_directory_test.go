@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && commandbench
 
 package kubelet_test
 

@@ -47,7 +47,7 @@ func (c *countedContext) Err() error {
 func TestDiagnoseDeepNesting(t *testing.T) {
 	const mostQuestions = 1000
 	for _, level := range []string{`{"a":`, `[`, `{"a":[`} {
-		for _, depth := range []int{90, 20_000} {
+		for _, depth := range effort.Few(1, []int{90, 20_000}) {
 			blob := []byte(strings.Repeat(level, depth) + "?}")
 			ctx := &countedContext{Context: t.Context(), left: mostQuestions}
 			Diagnose(ctx, blob, DiagnoseOptions{Options: Options{Kind: CPU}})

@@ -280,6 +280,9 @@ func TestDiagnoseEdits(t *testing.T) {
 	n := effort.Times(2)
 	measure(t, "cpu/1.29/static-3pods.json", cpuEdits, n)
 	measure(t, "memory/1.29/static-2numa-hugepages.json", memoryEdits, n)
+	if effort.Quick() {
+		return
+	}
 	measure(t, "cpu/1.29/static-110pods.json", cpuEdits, max(1, n/20))
 	measure(t, "memory/1.29/static-110pods.json", memoryEdits, max(1, n/20))
 }

@@ -58,7 +58,11 @@ func removing[D any](t *testing.T, file string, n int, remove func(r *rand.Rand,
 // what the node's other files say.
 func TestDiagnoseRemoved(t *testing.T) {
 	n := effort.Times(1)
-	removing(t, "cpu/1.29/static-110pods.json", n, func(r *rand.Rand, d *cpuV2) string {
+	cpuFile := "cpu/1.29/static-110pods.json"
+	if effort.Quick() {
+		cpuFile = "cpu/1.29/static-3pods.json"
+	}
+	removing(t, cpuFile, n, func(r *rand.Rand, d *cpuV2) string {
 		pod := pick(r, d.Entries)
 		delete(d.Entries, pod)
 		return pod

@@ -3,31 +3,7 @@ package kubelet
 import (
 	"slices"
 	"testing"
-
-	"github.com/kubeckpt/ckpt/internal/kubelet/format"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 )
-
-// UpdateGoldens is the flag -update.
-var UpdateGoldens = update
-
-// ExampleFile is a file that uses every field that its writer knows.
-type ExampleFile struct {
-	Writer release.Kubelet
-	Format string
-	Blob   []byte
-}
-
-// FilesOfAllWriters returns a file of this kind for each release and each setting of its feature gates.
-func FilesOfAllWriters(t *testing.T, kind Kind) []ExampleFile { return testedKind(kind).examples(t) }
-
-func (k typed[S]) examples(t *testing.T) (files []ExampleFile) {
-	running := map[string]ContainerRef{format.ExampleContainer: {format.ExamplePod, "app"}}
-	for _, w := range k.kubelets() {
-		files = append(files, ExampleFile{w, k.Name() + "/" + format.WrittenBy(k.Kind, w).Name, k.write(t, k.Example(w), w, running)})
-	}
-	return files
-}
 
 // SampleNode yields files of nodes with different numbers of pods, for tests
 // outside of the package, each with a function that checks it as a kubelet does.

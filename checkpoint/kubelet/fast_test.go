@@ -70,7 +70,7 @@ func TestScanAllocates(t *testing.T) {
 
 // FuzzShortCuts holds both ways together.
 func FuzzShortCuts(f *testing.F) {
-	for _, g := range goldens(f) {
+	for _, g := range effort.Some(goldens(f)) {
 		if b := g.read(f); len(b) < 4<<10 {
 			f.Add(b)
 		}

@@ -34,7 +34,6 @@ type tested interface {
 	checkRows(t *testing.T)
 	Gates() release.Gates
 	kubelets() []release.Kubelet
-	examples(t *testing.T) []ExampleFile
 }
 
 func testedKind(name Kind) tested { return kindNamed(name).(tested) }

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Not -update: what was released does not change with the goldens.
@@ -45,6 +46,10 @@ func TestReleased(t *testing.T) {
 		"TMP", writableNodes(t),
 	)
 	addAnswerSections(t, released)
+	if effort.Quick() { // the sections with TMP depend on each other, and those with a pattern are slow
+		quick := slices.DeleteFunc(released.Files, func(f txtar.File) bool { return strings.Contains(f.Name, "TMP") || strings.Contains(f.Name, "*") })
+		released.Files = effort.Few(15, quick)
+	}
 	for i, section := range released.Files {
 		var has []string
 		switch words := strings.Fields(placeholders.Replace(section.Name)); words[0] {

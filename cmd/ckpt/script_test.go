@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected outputs in the scripts")
@@ -55,8 +56,15 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	scripts, err := filepath.Glob("testdata/script/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if effort.Quick() { // each command is a process, which is slow to start
+		scripts = []string{"testdata/script/exitcode.txtar", "testdata/script/fix.txtar"}
+	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Files:               scripts,
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,

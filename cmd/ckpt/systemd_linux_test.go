@@ -10,11 +10,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // A real systemd runs the unit that is shipped before each start of a kubelet: after a boot
 // it repairs a file, at any other start it leaves all as it is, and the kubelet always starts.
 func TestSystemd(t *testing.T) {
+	effort.Mounts(t)
 	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 || testing.Short() {
 		t.Skip("needs root and systemd, and boots a node")
 	}

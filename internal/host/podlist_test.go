@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/internal/host/input"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // The limit is on one pod, not on the list.
 func TestLargePodList(t *testing.T) {
+	effort.Long(t)
 	var list strings.Builder
 	count := 0
 	for list.WriteString(`{"items":[{}`); list.Len() <= input.MaxSize; count++ {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const yamlPods = `apiVersion: v1
@@ -90,6 +92,7 @@ func TestFormsOfPodLists(t *testing.T) {
 }
 
 func TestYAMLLimitIsPerPod(t *testing.T) {
+	effort.Long(t)
 	var text strings.Builder
 	count := 0
 	for text.WriteString("items:\n"); text.Len() <= 2*maxYAMLPodSize; count++ {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -47,7 +48,7 @@ func withOldClaims(drained bool) func(*fakenode.Node) {
 
 func TestAdvice(t *testing.T) {
 	const inDefaults, turnOn = "in /etc/default/kubelet correct or remove", "under featureGates set DynamicResourceAllocation: true\n"
-	for _, test := range []struct {
+	for _, test := range effort.Few(8, []struct {
 		fakenode.Situation
 		code int
 		want string
@@ -176,7 +177,7 @@ func TestAdvice(t *testing.T) {
 		}}, exitUndecided, "next   set --root-dir back to /var/lib/kubelet"},
 		{fakenode.Situation{Title: "file that is not read", Make: func(n *fakenode.Node) { n.Files["dra_manager_state"] = nil }, Args: "/var/lib/kubelet/dra_manager_state --kubelet 1.33"},
 			exitGood, "will not read dra_manager_state"},
-	} {
+	}) {
 		t.Run(test.Title, func(t *testing.T) {
 			t.Parallel()
 			if code, out, errs := run(0, nil, test.CommandLine(test.Tree(t, runCkpt), "verify")...); code != test.code || !strings.Contains(out, test.want) {

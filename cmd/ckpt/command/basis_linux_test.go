@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/internal/node/assess"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // "will start" has no qualifier only if the running kubelet has started with all the settings that ckpt does not check.
@@ -17,7 +18,7 @@ func TestAnswerNamesItsBasis(t *testing.T) {
 		assess.ByRunningKubelet: ", and running pods keep their CPUs, memory and devices.\n",
 		assess.BySimulation:     ", judging by the state files and resource settings. Running pods keep their CPUs, memory and devices.\n",
 	}
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		title, args, edited string
 		exited, copied      bool
 		want                assess.Basis
@@ -31,7 +32,7 @@ func TestAnswerNamesItsBasis(t *testing.T) {
 		{title: "an edited configuration", edited: "var/lib/kubelet/config.yaml", want: assess.BySimulation},
 		{title: "a kubelet that has exited", exited: true, want: assess.BySimulation},
 		{title: "a copy", copied: true, want: assess.BySimulation},
-	} {
+	}) {
 		t.Run(test.title, func(t *testing.T) {
 			n, dir := newFakeNode(t), t.TempDir()
 			n.StartContainers()

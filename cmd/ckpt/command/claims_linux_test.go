@@ -86,7 +86,7 @@ func TestClaims(t *testing.T) {
 	}
 	unchanged := func(map[string]string) {}
 	moveSpec := func(files map[string]string, to string) { files[to] = files[claimSpec]; delete(files, claimSpec) }
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(3, map[string]struct {
 		change  func(files map[string]string)
 		driver  func(t *testing.T, kubeletDir string)
 		row     string // of explain: checkpoint, socket, CDI
@@ -117,7 +117,7 @@ func TestClaims(t *testing.T) {
 			"which does not listen"},
 		"forgotten":      {func(f map[string]string) { f[claimCheckpoint] = emptyCheckpoint }, listening, "missing listening defined", "missing from the checkpoint"},
 		"truncated file": {func(f map[string]string) { f[claimCheckpoint] = "" }, listening, "corrupt listening defined", "is corrupt"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n, dir := newFakeNode(t), socketDir(t)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -25,7 +26,7 @@ func TestAdviceNamesTheFault(t *testing.T) {
 	const inMain, inDropIn, inDefaults = "in /var/lib/kubelet/config.yaml ", "in /etc/kubelet.d/90-site.conf ", "in /etc/default/kubelet "
 	const remove = inDefaults + "correct or remove "
 	const unquote = "in /etc/rancher/rke2/config.yaml remove the quotes around the value of "
-	for _, test := range []struct {
+	for _, test := range effort.Few(8, []struct {
 		title string
 		make  func(*fakenode.Node)
 		args  string
@@ -87,7 +88,7 @@ func TestAdviceNamesTheFault(t *testing.T) {
 			n.Files[fakenode.CPUFile] = nil
 		}, "", []string{inMain + "change cpuManagerPolcy to cpuManagerPolicy", "sudo ckpt fix"}},
 		{"misspelt field of no concern", func(n *fakenode.Node) { n.Config["maxPod"] = 50; fakenode.EditCPUNumber(n) }, "", []string{"sudo ckpt fix"}},
-	} {
+	}) {
 		t.Run(test.title, func(t *testing.T) {
 			t.Parallel()
 			s := fakenode.Situation{Make: test.make, Args: test.args}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -88,7 +89,7 @@ func TestDistributions(t *testing.T) {
 	wrongChecksum := func(n *fakenode.Node) { n.ReplaceText(fakenode.CPUFile, "worker", "worked") }
 	truncated := func(n *fakenode.Node) { n.Files[fakenode.CPUFile] = n.Files[fakenode.CPUFile][:40] }
 	moreMemory := "--set kubeReserved.memory=2972Mi --set reservedMemory=[{numaNode:_0,limits:_{memory:_3Gi}}]"
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(6, map[string]struct {
 		changes []nodeChange
 		flags   string
 		code    int
@@ -123,7 +124,7 @@ func TestDistributions(t *testing.T) {
 		"Bottlerocket, first reserved CPUs": {[]nodeChange{withoutState, withReservedCgroup, onBottlerocket}, "--set reservedSystemCPUs=0-1", 3, "reserved cgroups"},
 		"Bottlerocket, other reserved CPUs": {[]nodeChange{onBottlerocket}, "--set reservedSystemCPUs=0-3", 1, "will not start"},
 		"Bottlerocket cannot delete":        {[]nodeChange{onBottlerocket}, "--set kubeReserved.memory=null", 1, "replace the node with one that does not have"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n, dir := launched(t, nil), t.TempDir()

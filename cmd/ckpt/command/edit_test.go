@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -36,13 +37,13 @@ func indentAndSort(t *testing.T, text string) string {
 func TestPlanNamesTheEditThatItDrops(t *testing.T) {
 	file := editedCopy(t, twoHalves, editOfOlderHalf...)
 	edited := contentOf(t, file)
-	for name, text := range map[string]string{
+	for name, text := range effort.FewOf(2, map[string]string{
 		"no other damage": edited,
 		"byte order mark": "\ufeff" + edited,
 		"extra comma":     strings.Replace(edited, `"2-3"`, `"2-3",`, 1),
 		"missing comma":   strings.Replace(indentAndSort(t, edited), `15,4",`, `15,4"`, 1),
 		"tail":            edited + "\x00",
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			want := []string{"from 0-1,9,11,13-15,4 to 0-1,9,11,13-15", "add the entry of container sidecar"}
 			setContent(t, file, text)

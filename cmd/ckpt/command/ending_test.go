@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -142,7 +143,7 @@ func TestEndingCommandsOnFakeNodes(t *testing.T) {
 	for workload := range workloads {
 		podsFiles = append(podsFiles, writeWorkload(t, workload))
 	}
-	for _, s := range fakenode.Situations {
+	for _, s := range effort.Few(2, fakenode.Situations) {
 		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
 			args := s.CommandLine(s.Tree(t, runCkpt), "verify")
@@ -161,7 +162,7 @@ func TestEndingCommandsOnRecordings(t *testing.T) {
 		if len(archives) == 0 {
 			t.Fatalf("found no archives in %s", pattern)
 		}
-		for _, archive := range archives {
+		for _, archive := range effort.Few(1, archives) {
 			t.Run(archive, func(t *testing.T) {
 				t.Parallel()
 				dir, args := filepath.Dir(archive), []string{"verify", archive}

@@ -8,11 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
 func TestFitsAlwaysSaysWhatToDo(t *testing.T) {
-	for _, s := range fakenode.Situations {
+	for _, s := range effort.Few(4, fakenode.Situations) {
 		t.Run(s.Title, func(t *testing.T) {
 			t.Parallel()
 			code, out, errs := runCkpt(s.CommandLine(s.Tree(t, runCkpt), "explain", "--fits", "cpu=2,memory=1Gi")...)

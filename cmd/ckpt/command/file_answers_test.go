@@ -10,18 +10,24 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
-// recordedStateFiles returns the content of all files that real kubelets wrote, and of the edited ones, by path.
+// recordedStateFiles returns the content of the files that real kubelets wrote, and of the edited ones, by path. The quick
+// run takes two of each kind.
 func recordedStateFiles(t *testing.T) map[string][]byte {
 	t.Helper()
 	files := map[string][]byte{}
-	for _, pattern := range []string{"kubelets/*/*/*.json", "edited/*.json"} {
+	patterns := []string{"edited/*.json"}
+	for _, kind := range kindNames() {
+		patterns = append(patterns, "kubelets/"+kind+"/*/*.json")
+	}
+	for _, pattern := range patterns {
 		paths, err := filepath.Glob("../../../testdata/" + pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no files match %s: %v", pattern, err)
 		}
-		for _, path := range paths {
+		for _, path := range effort.Few(2, paths) {
 			files[path], err = os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -17,7 +18,7 @@ func withOwnSettings(n *fakenode.Node, old, replacement string) {
 
 func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 	const settings, machine = "give the kubelet the settings that your flags describe", "change the machine as your flags describe"
-	for flags, step := range map[string]string{
+	for flags, step := range effort.FewOf(3, map[string]string{
 		"--config /new.yaml":                           settings,
 		"--config /new.yaml " + namedCPUFile:           settings,
 		"--config /new.yaml --only cpu":                settings,
@@ -25,7 +26,7 @@ func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 		"--gates CPUManagerPolicyAlphaOptions=true":    settings,
 		"--sysfs future/sys":                           machine,
 		"--kubelet 1.36 --only cpu --config /new.yaml": "install kubelet 1.36",
-	} {
+	}) {
 		t.Run(flags, func(t *testing.T) {
 			var future fakenode.Node
 			serviceNode(t, "active running", func(n *fakenode.Node) {
@@ -43,8 +44,8 @@ func TestFlagsThatDisagreeWithTheNodePlanNoStart(t *testing.T) {
 }
 
 func TestFlagsThatAgreeWithTheNodeStillRestart(t *testing.T) {
-	for _, flags := range []string{"--config /new.yaml", "--kubelet-flags=--v=4", "--sysfs host/sys", "--only cpu", "--kubelet 1.37",
-		"--gates CPUManagerPolicyAlphaOptions=false"} {
+	for _, flags := range effort.Few(2, []string{"--config /new.yaml", "--kubelet-flags=--v=4", "--sysfs host/sys", "--only cpu", "--kubelet 1.37",
+		"--gates CPUManagerPolicyAlphaOptions=false"}) {
 		t.Run(flags, func(t *testing.T) {
 			serviceNode(t, "active running", func(n *fakenode.Node) {
 				withOwnSettings(n, `{`, `{"healthzPort":10249,`)

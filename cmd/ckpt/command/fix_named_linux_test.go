@@ -10,6 +10,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/host/repair"
 	"github.com/kubeckpt/ckpt/internal/host/rewrite"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -103,7 +104,7 @@ func TestRiskyUndoSaysSoFirst(t *testing.T) {
 
 func TestNodeHasOneHistory(t *testing.T) {
 	const device, log = dir + fakenode.DeviceFile, dir + rewrite.Log
-	for _, how := range []string{"by name", "through a link", "by an earlier release"} {
+	for _, how := range effort.Few(1, []string{"by name", "through a link", "by an earlier release"}) {
 		t.Run(how, func(t *testing.T) {
 			serviceNode(t, "inactive dead", fakenode.EditCPUNumber)
 			says(t, "fix --yes --root host", exitGood)

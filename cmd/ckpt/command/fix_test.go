@@ -110,7 +110,7 @@ func TestFixNamesUnsolvedLoss(t *testing.T) {
 
 // The plan names the damaged value, and never quotes a device plugin's response.
 func TestRestoreIsWorded(t *testing.T) {
-	for _, test := range []struct{ file, old, damaged, want string }{
+	for _, test := range effort.Few(2, []struct{ file, old, damaged, want string }{
 		{fakenode.CPUFile, `"static"`, `"statid"`, "policyName changed from static to statid\n"},
 		{fakenode.CPUFile, fakenode.UPFPod, "4" + fakenode.UPFPod[1:], `undo this damage: the UID of a pod changed from "` + fakenode.UPFPod + `" to "4` + fakenode.UPFPod[1:]},
 		{fakenode.MemoryFile, `"free":6442450944`, `"free":7442450944`, "the free hugepages-1Gi of NUMA node 0 changed from 6 GiB to 6.93 GiB\n"},
@@ -119,7 +119,7 @@ func TestRestoreIsWorded(t *testing.T) {
 		{"dra_manager_state", "claim-1", "claim-7", ".ClaimName changed from claim-1 to claim-7\n"},
 		{fakenode.DeviceFile, "nvidia.com", "nvidib.com", `ResourceName changed from nvidia.com/gpu to nvidib.com/gpu`},
 		{fakenode.DeviceFile, `"AllocResp":"C`, `"AllocResp":"D`, "AllocResp was changed\n"},
-	} {
+	}) {
 		var response string
 		dir := fakenode.Situation{Make: func(n *fakenode.Node) {
 			n.UseFilesOf("1.36", "1.29/static-3pods")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/text/termtext"
 )
 
@@ -133,7 +134,7 @@ func TestFileCutBetweenItsHalvesIsNotRestored(t *testing.T) {
 		file := editedCopy(t, source)
 		whole := contentOf(t, file)
 		between := strings.Index(whole, `,"data"`)
-		for end := between - 2; end < between+14; end++ {
+		for end := between - 2; end < between+14; end += effort.Every(1) {
 			for _, tail := range []string{"", "\n", strings.Repeat("\x00", len(whole)-end)} {
 				setContent(t, file, whole[:end]+tail)
 				says(t, "fix --yes "+file, exitBad, nothingChanged)

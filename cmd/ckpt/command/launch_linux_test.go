@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -45,7 +46,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 	deletesList := map[string]string{dropIn: "[Service]\nExecStartPre=/prepare", "prepare": "#!/bin/sh\nxargs rm </etc/list"}
 	toNone := func(n *fakenode.Node) { n.Config["cpuManagerPolicy"] = "none" }
 	noMemory := func(n *fakenode.Node) { delete(n.Files, fakenode.MemoryFile) }
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(3, map[string]struct {
 		files  map[string]string
 		change func(*fakenode.Node)
 		code   int
@@ -68,7 +69,7 @@ func TestHowTheKubeletIsLaunched(t *testing.T) {
 		"flags alone": {map[string]string{dropIn: starts("--cpu-manager-policy=static --reserved-cpus=0-1 --memory-manager-policy=Static --kube-reserved=memory=2Gi")},
 			nil, 1, "in /" + dropIn + " set --reserved-memory=0:memory=1Gi;1:memory=1Gi"},
 		"unknown vendor": {map[string]string{"usr/bin/kubelet": "\x00v1.37.2-acme\x00"}, func(n *fakenode.Node) { setSharedPool(n, "9,11,13-15") }, 3, "exactly the reserved CPUs 0-1"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			n := launched(t, tt.files)
 			if tt.change != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -98,7 +99,7 @@ func TestListShowsLostClaims(t *testing.T) {
 	oneClaim := &kubelet.DRAState{ClaimInfoStateList: []kubelet.Claim{
 		{ClaimUID: "c1", Namespace: "lab", ClaimName: "accel", PodUIDs: kubelet.NameSet{fakenode.DPDKPod: {}}},
 	}}
-	for title, test := range map[string]struct {
+	for title, test := range effort.FewOf(3, map[string]struct {
 		file *kubelet.DRAState
 		pod  podAdditions
 		want int
@@ -115,7 +116,7 @@ func TestListShowsLostClaims(t *testing.T) {
 		"not needed":                 {empty, podAdditions{spec: template, status: `"resourceClaimStatuses":[{"name":"gpu"}],`}, exitGood},
 		"starting":                   {empty, podAdditions{spec: named, state: "waiting"}, exitGood},
 		"ending":                     {empty, podAdditions{spec: named, metadata: `"deletionTimestamp":"2026-01-01T00:00:00Z",`}, exitGood},
-	} {
+	}) {
 		n := fakenode.New(t, runCkpt)
 		n.StartContainers()
 		n.EditAllocated(func(pods map[string]kubelet.PodResources) { // only the list is to show claims

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -66,7 +67,7 @@ func TestDeviceFileFromBeforeThePlugin(t *testing.T) {
 
 // The readable part of the file is about a pod that has left the node.
 func TestTruncatedDeviceFileThatNoPodNeeds(t *testing.T) {
-	for tenthsLeft := 1; tenthsLeft < 10; tenthsLeft++ {
+	for tenthsLeft := 1; tenthsLeft < 10; tenthsLeft += effort.Every(1) {
 		for _, withPods := range []bool{false, true} {
 			n := newPodNode(t, podNeeds{})
 			earlier := newPodNode(t, podNeeds{extended: oneGPU}).Files[fakenode.DeviceFile]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -128,7 +129,7 @@ func TestEachWayToLoseEachFile(t *testing.T) {
 		},
 	}
 	for file, dependent := range dependentOn {
-		for way, lose := range waysToLose {
+		for way, lose := range effort.FewOf(1, waysToLose) {
 			for column, want := range table[file][way] {
 				hasDependent, withPods := column >= 2, column%2 == 1
 				t.Run(fmt.Sprintf("%s/%s/dependent=%t/pods=%t", path.Base(file), way, hasDependent, withPods), func(t *testing.T) {
@@ -155,7 +156,7 @@ func wantLossAnswer(n *podNode, withPods bool, want lossAnswer) {
 // Each of these nodes has a running kubelet, and a pod that may seem to have lost an entry.
 func TestPodsWithoutEntries(t *testing.T) {
 	const devices, allocated = fakenode.DeviceFile, fakenode.AllocatedFile
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(3, map[string]struct {
 		db                podNeeds
 		lackingDB         []string
 		without, withPods lossAnswer
@@ -174,7 +175,7 @@ func TestPodsWithoutEntries(t *testing.T) {
 		"sidecar, lost entry":    {podNeeds{extended: oneGPU, role: "sidecar"}, []string{devices}, namesPod, namesPod},
 		"init, lost entry":       {podNeeds{extended: oneGPU, role: "init"}, []string{devices}, namesPod, namesPod},
 		"no file has requests":   {podNeeds{extended: oneGPU}, []string{devices, allocated, fakenode.ActuatedFile}, skipsDevices, namesPod},
-	} {
+	}) {
 		t.Run(title, func(t *testing.T) {
 			n := newPodNode(t, c.db)
 			n.kubeletRuns = true
@@ -223,7 +224,7 @@ func TestDevicePluginHasGone(t *testing.T) {
 // A pod's start rewrites three files, so a power cut can damage all of them.
 func TestPowerCutDuringPodStart(t *testing.T) {
 	const driver = "var/lib/kubelet/plugins/accel.example.com/checkpoint.json"
-	for title, c := range map[string]struct {
+	for title, c := range effort.FewOf(1, map[string]struct {
 		db         podNeeds
 		checkpoint string // of a DRA driver
 		withPods   lossAnswer
@@ -234,7 +235,7 @@ func TestPowerCutDuringPodStart(t *testing.T) {
 		"a claim":              {podNeeds{claim: true}, "", namesPod},
 		"a claim for a GPU":    {podNeeds{extended: oneGPU, extendedClaim: true}, "", namesPod},
 		"a driver has a claim": {podNeeds{}, strings.Replace(emptyCheckpoint, "}", `,"preparedClaims":[{"uid":"c1"}]}`, 1), needsConsent},
-	} {
+	}) {
 		for _, tenthsLeft := range []int{0, 5} {
 			t.Run(fmt.Sprint(title, "/", tenthsLeft), func(t *testing.T) {
 				n := newPodNode(t, c.db)

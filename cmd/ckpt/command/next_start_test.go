@@ -12,6 +12,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
 	"github.com/kubeckpt/ckpt/internal/node/remedy"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -90,7 +91,7 @@ func TestNextKubeletGetsAllPods(t *testing.T) {
 			n.Others["var/lib/kubelet/pods/"+fakenode.DPDKPod+"/volumes/kubernetes.io~projected/"+token] = ""
 		}
 	}
-	for name, c := range map[string]struct {
+	for name, c := range effort.FewOf(3, map[string]struct {
 		change  func(*fakenode.Node)
 		code    int
 		finding string
@@ -112,7 +113,7 @@ func TestNextKubeletGetsAllPods(t *testing.T) {
 		}, exitBad, "pod-rejected"},
 		"a pod with a device waits":        {waitsForGPU("kube-api-access-x/"), exitUndecided, "start-undecided"},
 		"a pod with a device has finished": {waitsForGPU(""), exitGood, ""},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n, dir := pinnedControlPlane(t), t.TempDir()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -35,7 +36,7 @@ func TestPlaces(t *testing.T) {
 		stateOnly = "mkdir -p x/{one,two}; cp all/a/var/lib/kubelet/*_state x/one; cp bad/var/lib/kubelet/*_state x/two; "
 		sparse    = "rm bad/usr/bin/kubelet; truncate -s 1T bad/usr/bin/kubelet; "
 	)
-	for _, tt := range []struct {
+	for _, tt := range effort.Few(5, []struct {
 		name, script, args string
 		code               int
 		want               string
@@ -80,7 +81,7 @@ func TestPlaces(t *testing.T) {
 		{"sos without numactl", sos + "rm -r all/a/sys/devices/system/node", "all/a", 3, "numactl"},
 		{"nothing but archives", "tar czf c.tgz bad; tar cf x c.tgz", "x", 3, "unpack the outer one"},
 		{"own release first", "", "all bad --kubelet current,next", 1, "1.36     cpu_manager_state is corrupt  sudo ckpt fix\n"},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			shell(t, tt.script)
 			code, out, errs := run(0, nil, strings.Fields("verify "+tt.args)...)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/cpulist"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -50,7 +51,7 @@ func setContent(t *testing.T, file, text string) {
 }
 
 func TestResealKeepsTheEdit(t *testing.T) {
-	for _, test := range []struct {
+	for _, test := range effort.Few(2, []struct {
 		source, old, edited string
 		copies              int
 	}{
@@ -62,7 +63,7 @@ func TestResealKeepsTheEdit(t *testing.T) {
 		{"device/1.29/2resources-numa", `"ContainerName":"`, `"ContainerName":"renamed`, 1},
 		{"dra/1.35/2claims", "claim-1", "renamed", 1},
 		{"allocated/1.35/2pods", `\"app`, `\"renamed`, 1},
-	} {
+	}) {
 		file := editedCopy(t, test.source, test.old, test.edited)
 		edited := contentOf(t, file)
 		if _, answer, _ := run(0, nil, "verify", file); !strings.Contains(answer, "run: ckpt fix --reseal "+file+"\n") {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -76,7 +77,7 @@ func TestArchiveChoosesNoAdvice(t *testing.T) {
 	oddPod := func(n *fakenode.Node) { n.Pods[fakenode.CachePod] = "prod_x; sudo chosen" }
 	const deletion = `"Deleted":[{"Name":"cpu_manager_state","By":"sudo chosen","File":"/x; sudo chosen","When":`
 	instruction := regexp.MustCompile(`(?m)^  (fix|then|next) .*chosen`)
-	for name, tt := range map[string]struct {
+	for name, tt := range effort.FewOf(2, map[string]struct {
 		change       nodeChange
 		facts, flags string
 		code         int
@@ -91,7 +92,7 @@ func TestArchiveChoosesNoAdvice(t *testing.T) {
 		"pod name":         {func(n *fakenode.Node) { toNone(n); oddPod(n) }, `{}`, "", 1},
 		"service":          {nil, `{"Service":"--root=/chosen","Mask":"/etc/x"}`, "", 1},
 		"generated file":   {toNone, `{"Generated":["/var/lib/kubelet/*"],"GeneratedFrom":"sudo chosen"}`, "", 1},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := launched(t, nil)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const deviceFile = "device-plugins/kubelet_internal_checkpoint"
@@ -55,6 +57,9 @@ func TestRehearsalFindsWhatStopsAWrite(t *testing.T) {
 		{"full disk", "device-plugins", "mount -t tmpfs -o size=4k none $0 && printf old >$0/kubelet_internal_checkpoint", "umount $0", "no space"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if strings.HasPrefix(c.do, "mount") {
+				effort.Mounts(t)
+			}
 			d, files := newStateDir(t, "cpu_manager_state", deviceFile)
 			target := filepath.Join(d.Path, c.target)
 			if out, err := exec.Command("sh", "-c", c.do, target).CombinedOutput(); err != nil {

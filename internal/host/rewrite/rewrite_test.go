@@ -17,6 +17,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/filestore"
 	"github.com/kubeckpt/ckpt/internal/testkit/crashfs"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/faultfs"
 )
 
@@ -96,6 +97,7 @@ func TestUndoNeedsIntactBackup(t *testing.T) {
 
 // A node that needs a fix after each boot does not fill its disk.
 func TestBackupsAreBounded(t *testing.T) {
+	effort.Long(t)
 	d, files := newStateDir(t, "cpu_manager_state", "memory_manager_state")
 	if err := d.Replace(files[1:]); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // The archives in testdata were made of these members by GNU tar, Info-ZIP and the
@@ -93,7 +95,7 @@ func TestWindowLimit(t *testing.T) {
 }
 
 func TestZip(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range effort.Few(3, []struct {
 		header zip.FileHeader
 		count  int
 		want   string
@@ -104,7 +106,7 @@ func TestZip(t *testing.T) {
 		{zip.FileHeader{Name: "a", Flags: flagEncrypted}, 1, "encrypted"},
 		{zip.FileHeader{Name: "a", CompressedSize64: 200}, 10, "overlap"},
 		{zip.FileHeader{Name: "a"}, MaxZipIndex / indexCost, "its index needs more"},
-	} {
+	}) {
 		var b bytes.Buffer
 		w := zip.NewWriter(&b)
 		for range c.count {

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"runtime"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const (
@@ -84,7 +86,7 @@ func TestMemory(t *testing.T) {
 			overlap[i+3+j] |= byte(rest >> (7 * j) & 0x7f)
 		}
 	}
-	for _, test := range []struct {
+	for _, test := range effort.Few(1, []struct {
 		name         string
 		message      []byte
 		gogo, google string
@@ -93,7 +95,7 @@ func TestMemory(t *testing.T) {
 		{"empty entries", bytes.Repeat([]byte{0x0a, 0}, size/2), "", ""},
 		{"groups", bytes.Repeat([]byte{0x4b}, size), gogoEOF, googleDecode},
 		{"overlapping keys", overlap, ErrTooLarge.Error(), googleDecode},
-	} {
+	}) {
 		for dialect, want := range map[Dialect]string{Gogo: test.gogo, Google: test.google} {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 type doc struct {
@@ -67,7 +69,7 @@ func TestParse(t *testing.T) {
 
 // No text is too deep or too long to be read.
 func TestParseHostile(t *testing.T) {
-	for _, text := range []string{strings.Repeat("[", 1e6), strings.Repeat(`{"a":`, 1e6), "[" + strings.Repeat("0,", 2e6), strings.Repeat(`\`, 1e6)} {
+	for _, text := range effort.Few(1, []string{strings.Repeat("[", 1e6), strings.Repeat(`{"a":`, 1e6), "[" + strings.Repeat("0,", 2e6), strings.Repeat(`\`, 1e6)}) {
 		if tree := Parse([]byte(text), nil); tree.Complete() || len(tree.Nodes) > maxNodes+1 {
 			t.Errorf("%.10q…: %d values", text, len(tree.Nodes))
 		}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // lists returns the PodLists that kubelets wrote.
@@ -57,6 +59,7 @@ func TestJSON(t *testing.T) {
 }
 
 func TestTooLarge(t *testing.T) {
+	effort.Long(t)
 	if _, err := Pods(bytes.Repeat([]byte{0x12, 0}, maxMembers+1)); err != ErrTooLarge {
 		t.Error(err)
 	}

@@ -160,7 +160,7 @@ func (r *recording) check(t *testing.T, out Outcome, evidence string) {
 
 func TestRecordedRestarts(t *testing.T) {
 	count := map[string]int{}
-	for _, r := range readRecordings(t, false) {
+	for _, r := range effort.Some(readRecordings(t, false)) {
 		k := started(t, r.question())
 		if k == nil {
 			t.Errorf("%s: the kubelet is said not to start", r.Name)
@@ -185,7 +185,7 @@ func TestRecordedRestarts(t *testing.T) {
 			count["may"]++
 		}
 	}
-	if count["may"] > count["loss"]/4 {
+	if !effort.Quick() && count["may"] > count["loss"]/4 {
 		t.Errorf("too many answers are uncertain: %v", count)
 	}
 }
@@ -235,7 +235,7 @@ var pluginDevices = holdings.DeviceNodes{"example.com/device": {"device-0": {0},
 
 func TestRecordedOffers(t *testing.T) {
 	count := map[string]int{}
-	for _, r := range readRecordings(t, true) {
+	for _, r := range effort.Some(readRecordings(t, true)) {
 		spec, err := inventory.ParseManifest(fmt.Appendf(nil, `{"spec": %s}`, r.Offered))
 		if err != nil {
 			t.Fatal(r.Name, err)
@@ -272,7 +272,7 @@ func TestRecordedOffers(t *testing.T) {
 			}
 		}
 	}
-	if count["sum unknown"]+count["plugin"] > count["admitted"]/8 {
+	if !effort.Quick() && count["sum unknown"]+count["plugin"] > count["admitted"]/8 {
 		t.Errorf("too many answers are unknown: %v", count)
 	}
 }

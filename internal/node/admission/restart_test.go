@@ -17,6 +17,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/running"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // busyNode has 64 CPUs and 64 GiB on each NUMA node, and a pod for each size of a completed
@@ -95,7 +96,7 @@ func TestOrders(t *testing.T) {
 }
 
 func TestFullNode(t *testing.T) {
-	for mib, lossy := range map[uint64]bool{64: false, 1800: false, 2020: true} {
+	for mib, lossy := range effort.FewOf(1, map[uint64]bool{64: false, 1800: false, 2020: true}) {
 		out := started(t, busyNode(t, 8, "single-numa-node", slices.Repeat([]uint64{mib}, 250))).Restart()
 		if out.Unknown != nil || (out.Losses != nil) != lossy || (out.Placeholders != nil) != lossy {
 			t.Errorf("init containers of %d MiB: %d losses, unknown: %v", mib, len(out.Losses), out.Unknown)

@@ -159,7 +159,7 @@ func checkQuote(t *testing.T, f *Finding, log string) {
 // A mangled log gives the answer of the clean one. If it was cut, or mangled twice, that may be less certain.
 func TestLawOfMangledLogs(t *testing.T) {
 	laterStart := onHost("node-b", "kubelet", []string{"I1226 23:00:00.000000       9 plugin_manager.go:118] \"Starting Kubelet Plugin Manager\""})
-	for name, want := range recorded {
+	for name, want := range effort.FewOf(3, recorded) {
 		t.Run(name, func(t *testing.T) {
 			raw := readLog(t, name)
 			clean := scan(t, strings.Join(raw, "\n"))

@@ -14,6 +14,7 @@ import (
 	"testing/iotest"
 
 	"github.com/kubeckpt/ckpt/internal/node/message"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 func scan(t testing.TB, text string) *Report {
@@ -120,7 +121,7 @@ func TestEveryTextInEveryForm(t *testing.T) {
 				for i, name := range names {
 					values[name] = fmt.Sprintf("v%d-%d,12", i, i+4)
 				}
-				for name, form := range forms {
+				for name, form := range effort.FewOf(2, forms) {
 					err := text.Fill(values)
 					if name != "bare" && isStatus(text) {
 						err = "reason: " + err

@@ -3,6 +3,8 @@ package logscan
 import (
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const (
@@ -56,7 +58,7 @@ func TestMessageBelongsToItsOwnRecord(t *testing.T) {
 func TestLongLogInAString(t *testing.T) {
 	packed := strings.Trim(toJSON(twoPodsLog), `"`)
 	start := `{"stdout":` + strings.TrimSuffix(toJSON(strings.Repeat(journal+healthyEntry, 2)), `"`)
-	for inFirstPiece := 0; inFirstPiece <= len(packed); inFirstPiece += 7 {
+	for inFirstPiece := 0; inFirstPiece <= len(packed); inFirstPiece += effort.Every(1) * 7 {
 		padding := strings.Repeat("-", maxLine-len(start)-len(`\n`)-inFirstPiece)
 		if got := summary(scan(t, start+padding+`\n`+packed+`"}`)); got != rejectedDB {
 			t.Errorf("with %d bytes in the first piece: got %q, want %q", inFirstPiece, got, rejectedDB)

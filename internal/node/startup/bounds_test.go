@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/machine"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // largest is a machine of 8192 CPUs on 1024 nodes.
@@ -31,7 +32,7 @@ func static(options map[string]string, reserved string) startup.Config {
 // TestLargestMachine judges it with every way of choosing CPUs: what is slower
 // than the size of the machine would not end here.
 func TestLargestMachine(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range effort.Few(2, []struct {
 		options, reserved, want string
 	}{
 		{"", "8", "0-7"},
@@ -40,7 +41,7 @@ func TestLargestMachine(t *testing.T) {
 		{"prefer-align-cpus-by-uncorecache", "13", "0-12"},
 		{"distribute-cpus-across-numa", "4", "0-3"},
 		{"distribute-cpus-across-numa", "4000", ""}, // nobody can weigh these
-	} {
+	}) {
 		config := static(nil, c.reserved)
 		if c.options != "" {
 			config.CPUManagerPolicyOptions = map[string]string{c.options: "true"}

@@ -57,11 +57,11 @@ type ending struct {
 // releases.
 func TestRecordedStarts(t *testing.T) {
 	c := checker{t: t}
-	for _, r := range readRecorded(t, filepath.Join(recordings, "cases.jsonl.gz")) {
+	for _, r := range effort.Some(readRecorded(t, filepath.Join(recordings, "cases.jsonl.gz"))) {
 		c.check(r)
 	}
 	t.Logf("%d answers equal in all parts, %d more are random and all that was seen is possible", c.equal, c.random)
-	if c.equal+c.random != 4986 || c.random != 59 {
+	if c.equal == 0 || !effort.Quick() && (c.equal+c.random != 4986 || c.random != 59) {
 		t.Errorf("%d answers, %d of them random, want 4986 and 59", c.equal+c.random, c.random)
 	}
 }

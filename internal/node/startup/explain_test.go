@@ -81,6 +81,9 @@ func TestEveryFailureHasAdvice(t *testing.T) {
 		}
 	}
 	t.Logf("%v", codes)
+	if effort.Quick() { // a small sample does not have every code
+		return
+	}
 	for _, code := range []string{"config-refused", "config-unfit", "reserved-memory-sum", "no-cpus", "policy-changed", "state-file-refused",
 		"default-set-empty", "reserved-cpus-changed", "assignment-overlap", "cpus-changed", "memory-changed", "reserved-memory-changed",
 		"memory-books-differ", "start-crash", "start-by-chance"} {

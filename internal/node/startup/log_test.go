@@ -109,7 +109,7 @@ func TestLogAgreesWithNode(t *testing.T) {
 func TestLogNamesDamagedFile(t *testing.T) {
 	files, _ := filepath.Glob("../../../testdata/mutations/*.gz")
 	kindOf := map[string]string{}
-	for _, name := range files {
+	for _, name := range effort.Few(1, files) {
 		lines, err := oracle.ReadLines[struct {
 			Kind     string
 			Kubelets json.RawMessage
@@ -129,7 +129,7 @@ func TestLogNamesDamagedFile(t *testing.T) {
 			}
 		}
 	}
-	if len(kindOf) < 100 {
+	if len(kindOf) < 100/effort.Every(1) {
 		t.Fatalf("%d errors, want hundreds", len(kindOf))
 	}
 	t.Logf("%d errors", len(kindOf))

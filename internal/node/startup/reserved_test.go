@@ -9,13 +9,14 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node/config"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // TestReservedElsewhere: from one release to the next, other CPUs may be reserved, and the
 // file of a busy node is refused. The way out is to reserve those of before by name.
 func TestReservedElsewhere(t *testing.T) {
 	refused := 0
-	for _, r := range readRecorded(t, filepath.Join(recordings, "reserved.jsonl.gz")) {
+	for _, r := range effort.Some(readRecorded(t, filepath.Join(recordings, "reserved.jsonl.gz"))) {
 		old := r.Kubelets[0]
 		for _, want := range r.Kubelets {
 			q, err := r.input(want.Version)
@@ -44,7 +45,7 @@ func TestReservedElsewhere(t *testing.T) {
 			}
 		}
 	}
-	if refused != 169 {
+	if refused == 0 || !effort.Quick() && refused != 169 {
 		t.Errorf("%d are refused, want 169", refused)
 	}
 }

@@ -34,7 +34,7 @@ func refusal(t *testing.T, source config.Source, release string) (start startup.
 // refused if the configuration is masked, or if the value comes from --set.
 func TestRules(t *testing.T) {
 	n := 0
-	for r := range recordedConfigs(t, "rules.jsonl.gz", func(int, []byte) bool { return true }) {
+	for r := range recordedConfigs(t, "rules.jsonl.gz", func(line int, _ []byte) bool { return line%effort.Every(1) == 0 }) {
 		for _, k := range r.Kubelets {
 			for _, release := range k.Releases {
 				start, want := refusal(t, r.source(), release)
@@ -60,7 +60,7 @@ func TestRules(t *testing.T) {
 			}
 		}
 	}
-	if n < 250 {
+	if n < 250/effort.Every(1) {
 		t.Errorf("%d answers", n)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Every block does what the document says.
@@ -18,6 +20,9 @@ func TestDocuments(t *testing.T) {
 		t.Skip("builds ckpt and every Go block")
 	}
 	all := blocks(t)
+	if effort.Quick() { // each Go block is a program to link
+		all = slices.DeleteFunc(all, func(b block) bool { return b.file != "README.md" || b.lang == "go" })
+	}
 	texts := map[string]string{"cmd/ckpt": patientMain}
 	for _, b := range all {
 		if b.lang == "go" {
@@ -47,7 +52,7 @@ func TestDocuments(t *testing.T) {
 		})
 	}
 	for text := range notRun {
-		if !used[text] && runtime.GOOS != "windows" {
+		if !used[text] && !effort.Quick() && runtime.GOOS != "windows" {
 			t.Errorf("no document has the command %q any more", text)
 		}
 	}

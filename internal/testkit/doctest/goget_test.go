@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 var goGetLine = regexp.MustCompile("`(go get [^`]+)`")
@@ -19,6 +21,7 @@ var goGetLine = regexp.MustCompile("`(go get [^`]+)`")
 // In a new module, the README's "go get" line is all that its Go example needs. The checkout stands
 // in for a published release, and its dependencies come from the module cache.
 func TestReadmeGoGet(t *testing.T) {
+	effort.Long(t)
 	if testing.Short() {
 		t.Skip("builds a new module")
 	}

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Alone reports whether this process has mounts that no other sees. If not, it runs
@@ -14,6 +16,7 @@ import (
 // power, and Restart would find it as dead as before.
 func Alone(t *testing.T) bool {
 	t.Helper()
+	effort.Mounts(t)
 	const role = "CKPT_TEST_POWERCUT"
 	if os.Getenv(role) != "" {
 		return true

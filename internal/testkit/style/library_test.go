@@ -44,6 +44,7 @@ func TestLibrariesKeepQuiet(t *testing.T) {
 }
 
 func TestPackageComments(t *testing.T) {
+	ruleOfTaste(t)
 	documented := make(map[string]string)
 	for _, f := range sources(t) {
 		if f.test {
@@ -75,6 +76,7 @@ func TestPackageComments(t *testing.T) {
 }
 
 func TestExportedIsDocumented(t *testing.T) {
+	ruleOfTaste(t)
 	for _, f := range sources(t) {
 		if !f.library() {
 			continue
@@ -138,6 +140,7 @@ var (
 
 // What is not done is an issue or a sentence, not a mark in the code.
 func TestNothingUnfinished(t *testing.T) {
+	ruleOfTaste(t)
 	walk(t, func(name string) {
 		switch filepath.Ext(name) {
 		case ".go", ".md":

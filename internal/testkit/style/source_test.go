@@ -11,12 +11,22 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 const (
 	module = "github.com/kubeckpt/ckpt"
 	root   = "../../.."
 )
+
+// ruleOfTaste leaves a rule to the lint step, so that unfinished work does not fail a plain "go test".
+func ruleOfTaste(t *testing.T) {
+	t.Helper()
+	if effort.Quick() {
+		t.Skip("is a rule of taste; run bash .ci/lint, or set CKPT_EFFORT=1")
+	}
+}
 
 // file is one Go file of the module, parsed. Build tags are not looked at, so
 // that what holds on Linux holds for the other systems' files too.

@@ -46,6 +46,7 @@ func isPlainHeader(s ast.Stmt) bool {
 }
 
 func TestOneIdeaPerStatement(t *testing.T) {
+	ruleOfTaste(t)
 	for _, f := range sources(t) {
 		if f.test {
 			continue

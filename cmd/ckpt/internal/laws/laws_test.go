@@ -3,6 +3,7 @@ package laws
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -23,7 +24,7 @@ import (
 
 var (
 	firstSeed = flag.Int("first", 0, "the first seed")
-	cases     = flag.Int("cases", effort.Times(120), "the number of seeds for each kind")
+	cases     = flag.Int("cases", 0, "the number of seeds for each kind; by default, it depends on the effort")
 	onlyKind  = flag.String("kind", "", "test only this kind of file, such as cpu")
 )
 
@@ -32,6 +33,7 @@ func TestLaws(t *testing.T) {
 	if *onlyKind != "" {
 		kinds = []kubelet.Kind{kubelet.Kind(*onlyKind)}
 	}
+	count := cmp.Or(*cases, effort.Cases(120, 4))
 	total := map[string]int{}
 	for _, kind := range kinds {
 		samples := samplesByFormat(kind)
@@ -44,7 +46,7 @@ func TestLaws(t *testing.T) {
 			}
 		}
 		counts := map[string]int{"collisions": 0}
-		for seed := *firstSeed; seed < *firstSeed+*cases; seed++ {
+		for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 			t.Run(fmt.Sprint(kind, "-", seed), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(uint64(seed), 1))
 				c := newTrial(t, kind, generate(r, kind, samples))
@@ -56,17 +58,17 @@ func TestLaws(t *testing.T) {
 				c.checkLaws()
 			})
 		}
-		t.Logf("%d cases of %s: %v", *cases, sorted.Keys(samples), counts)
+		t.Logf("%d cases of %s: %v", count, sorted.Keys(samples), counts)
 		for event, n := range counts {
 			total[event] += n
 		}
 	}
-	if total["trials"] >= len(fileNames)*fewestCases && *onlyKind == "" { // flags can select too few cases
+	if total["trials"] >= len(fileNames)*fewestCases && *onlyKind == "" { // flags and the quick run can select too few cases
 		requireAllEvents(t, total)
 	}
 }
 
-// fewestCases is the number of seeds for each kind in a run without flags or CKPT_EFFORT.
+// fewestCases is the number of seeds for each kind that is enough for every event.
 const fewestCases = 40
 
 // requireAllEvents fails if a law was never put to the test. For law 3, a reworded answer can cause that.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
 // Law 7 for files that the generator does not make.
@@ -25,7 +26,7 @@ func TestLimits(t *testing.T) {
 		return fmt.Sprintf(`{"policyName":"static","defaultCpuSet":"0","entries":{%q:{%s}},"checksum":1}`, pod, strings.Join(list, ","))
 	}
 	const cutShort, notDecoded = "search for the damage was cut short", "more entries than any node"
-	for _, tt := range []struct {
+	for _, tt := range effort.Few(2, []struct {
 		name       string
 		kind       kubelet.Kind
 		file, want string
@@ -38,7 +39,7 @@ func TestLimits(t *testing.T) {
 		{"long paths", kubelet.CPU, cpus(strings.Repeat("p", 100_000), 1000), notDecoded},
 		{"members in another order", kubelet.CPU,
 			`{"checksum":1,"data":"{\"entries\":{\"p\":{\"c\":\"2\"}},\"defaultCpuSet\":\"0-1\"}","dataChecksum":1}`, "is corrupt"},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newTrial(t, tt.kind, input{blob: []byte(tt.file)})
 			r := c.run("verify", c.file)
@@ -49,6 +50,7 @@ func TestLimits(t *testing.T) {
 
 // A file that is too large to decode is still known to be corrupt, and every command says that the search was cut short.
 func TestHugeCorruptFile(t *testing.T) {
+	effort.Long(t)
 	var pods []string
 	for i := range 130_000 {
 		pods = append(pods, fmt.Sprintf(`"%06d":{"c":{"cpu":"1","memory":"1Gi"}}`, i))
@@ -65,6 +67,7 @@ func TestHugeCorruptFile(t *testing.T) {
 
 // The limits leave room for the whole search in the files of a full node.
 func TestFullNodeIsSearchedToTheEnd(t *testing.T) {
+	effort.Long(t)
 	for kind, name := range map[kubelet.Kind]string{kubelet.Memory: "1.29/static-110pods", kubelet.Device: "1.29/110pods"} {
 		root := parse(must(os.ReadFile(testdata + "kubelets/" + string(kind) + "/" + name + ".json")))
 		root.children[len(root.children)-1].set("1") // the checksum

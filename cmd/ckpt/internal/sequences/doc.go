@@ -16,5 +16,7 @@
 // The tests see only the command's output, its calls of systemctl, and the files. They share no code with the planner. Only
 // checksums are left to package kubelet, which is tested against real kubelets. A seed reproduces a sequence:
 //
-//	go test ./cmd/ckpt/internal/sequences -v -first 513 -cases 1
+//	CKPT_EFFORT=1 go test ./cmd/ckpt/internal/sequences -run TestSequences -v -first 513 -cases 1
+//
+// The second name is a bind mount only for root with CKPT_EFFORT set. Otherwise it is a link.
 package sequences

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
@@ -125,12 +126,12 @@ func (n *node) addOverrides(fake *fakenode.Node) {
 	fake.Others["machine.json"] = `{"sockets": 2, "coresPerNuma": 8, "memoryPerNuma": [70000000000, 70000000000]}`
 }
 
-// addSecondName bind-mounts the kubelet's directory on secondDir. Without the right to mount, it makes a link instead.
+// addSecondName bind-mounts the kubelet's directory on secondDir. If it may not mount, it makes a link instead.
 func (n *node) addSecondName() {
 	second, err := filepath.Abs(root + secondDir)
 	n.must(err)
 	n.must(os.MkdirAll(second, 0o755))
-	if syscall.Mount(kubeletDir, second, "", syscall.MS_BIND, "") == nil {
+	if effort.MayMount() && syscall.Mount(kubeletDir, second, "", syscall.MS_BIND, "") == nil {
 		n.t.Cleanup(func() { n.must(syscall.Unmount(second, syscall.MNT_DETACH)) })
 		return
 	}

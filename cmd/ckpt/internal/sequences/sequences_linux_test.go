@@ -1,6 +1,7 @@
 package sequences
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"slices"
@@ -14,11 +15,9 @@ import (
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
 
-const defaultCases = 60
-
 var (
 	firstSeed = flag.Int("first", 0, "the first seed")
-	cases     = flag.Int("cases", effort.Times(defaultCases), "the number of sequences")
+	cases     = flag.Int("cases", 0, "the number of sequences; by default, it depends on the effort")
 )
 
 func TestMain(m *testing.M) {
@@ -30,12 +29,14 @@ func TestMain(m *testing.M) {
 }
 
 func TestSequences(t *testing.T) {
+	const enoughForAllEvents = 20
+	count := cmp.Or(*cases, effort.Cases(60, 2))
 	counts := map[string]int{}
-	for seed := *firstSeed; seed < *firstSeed+*cases; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		playSequence(t, seed, counts, true /* varies */)
 	}
-	t.Logf("%d sequences: %v", *cases, counts)
-	if *firstSeed != 0 || *cases < effort.Times(defaultCases) { // a few chosen seeds need not have every event
+	t.Logf("%d sequences: %v", count, counts)
+	if *firstSeed != 0 || count < enoughForAllEvents { // a few chosen seeds need not have every event
 		return
 	}
 	for _, event := range events {
@@ -50,12 +51,12 @@ var events = []string{"runs", "writes", "changed assignments", "harmful starts",
 	"writes for other settings", "writes for one manager", "writes by a second name", "accepted starts after an undo"}
 
 func TestRareSequences(t *testing.T) {
-	for _, seed := range []int{
+	for _, seed := range effort.Few(1, []int{
 		323,   // a second repair, after the kubelet has started with an accepted loss
 		564,   // a file needs a rebuild only once the kubelet has stopped
 		1487,  // an edited file with checksum 0 looks like one of another release
 		41977, // a resumed undo writes a file, and leaves the kubelet stopped
-	} {
+	}) {
 		playSequence(t, seed, map[string]int{}, false /* varies */)
 	}
 }

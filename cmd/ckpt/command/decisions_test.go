@@ -1,78 +1,25 @@
-package assess_test
+package command
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/host/repair"
-	"github.com/kubeckpt/ckpt/internal/kubelet/release"
 	"github.com/kubeckpt/ckpt/internal/node/assess"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/situations.txt")
-
-func TestMain(m *testing.M) {
-	release.KnowUpTo(37) // so that a new release changes no golden
-	effort.RelaxGC()
-	effort.UseTmpfs()
-	m.Run()
-}
-
-func runCkpt(args ...string) (code int, stdout, stderr string) {
-	var out, errs strings.Builder
-	env := command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(string) string { return "" }, Patience: time.Minute}
-	code = command.Run(env, args)
-	return code, out.String(), errs.String()
-}
-
 // TestSituations holds the decisions about each situation, without their wording.
 func TestSituations(t *testing.T) {
-	const golden = "testdata/situations.txt"
-	situations := fakenode.Situations
-	if !*update {
-		situations = effort.Some(situations)
-	}
-	decisions := make([]string, len(situations))
-	t.Run("all", func(t *testing.T) {
-		for i, s := range situations {
-			t.Run(s.Title, func(t *testing.T) {
-				t.Parallel()
-				decisions[i] = decide(t, s)
-			})
-		}
-	})
-	got := strings.Join(decisions, "")
-	if *update {
-		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(situations) < len(fakenode.Situations) {
-		for _, part := range decisions {
-			if !strings.Contains(string(want), part) {
-				t.Errorf("%s does not have this; CKPT_EFFORT=1 shows the difference:\n%s", golden, part)
-			}
-		}
+	const file = "testdata/situations.txt"
+	if !effort.Quick() {
+		golden(t, file, transcript(t, decide))
 		return
 	}
-	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
-		t.Errorf("decisions differ from %s (-want +got):\n%s", golden, diff)
-	}
+	goldenTranscript(t, file, decide)
 }
 
 // decide assesses a situation, checks what has to hold for every result, and lists its decisions.

@@ -1,8 +1,9 @@
-package kubelet_test
+package laws
 
 import (
 	"bytes"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,31 +15,36 @@ import (
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/command"
+	"github.com/kubeckpt/ckpt/internal/kubelet/allocation"
+	"github.com/kubeckpt/ckpt/internal/kubelet/cpumanager"
+	"github.com/kubeckpt/ckpt/internal/kubelet/devicemanager"
+	"github.com/kubeckpt/ckpt/internal/kubelet/dra"
 	"github.com/kubeckpt/ckpt/internal/kubelet/format"
+	"github.com/kubeckpt/ckpt/internal/kubelet/memorymanager"
 	"github.com/kubeckpt/ckpt/internal/kubelet/release"
+	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 )
+
+var update = flag.Bool("update", false, "rewrite the tables of docs/compatibility.md")
 
 // TestCompatibilityDocument generates the tables of docs/compatibility.md from the answers of ckpt verify.
 func TestCompatibilityDocument(t *testing.T) {
-	const file = "../../docs/compatibility.md"
+	effort.Long(t) // each cell is the worst result of all files
+	const file = "../../../../docs/compatibility.md"
 	old, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	text, _, _ := strings.Cut(string(old), "\n## cpu")
-	for _, kind := range []kubelet.Kind{kubelet.CPU, kubelet.Memory, kubelet.Device, kubelet.DRA, kubelet.Allocated} {
-		readers, rows := compatibilityRows(t, kind)
-		text += "\n" + compatibilityTable(kind, readers, rows)
-		if kind == kubelet.Device {
-			text += "\n¹ From 1.34, a kubelet drops an entry in the rare case that the device plugin's response in it has\ninvalid UTF-8.\n"
-		}
-	}
+	text += section(t, cpumanager.Kind{}) + section(t, memorymanager.Kind{}) + section(t, devicemanager.Kind{})
+	text += "\n¹ From 1.34, a kubelet drops an entry in the rare case that the device plugin's response in it has\ninvalid UTF-8.\n"
+	text += section(t, dra.Kind{}) + section(t, allocation.Kind{})
 	var versions []string
 	for _, r := range release.All() {
 		versions = append(versions, r.Patch)
 	}
 	text += "\n## Releases\n\nckpt models these kubelet releases:\n" + strings.Join(versions, ", ") + ".\n"
-	if *kubelet.UpdateGoldens {
+	if *update {
 		err = os.WriteFile(file, []byte(text), 0o644)
 	} else if d := cmp.Diff(string(old), text); d != "" {
 		t.Errorf("%s differs (-update if it should):\n%s", file, d)
@@ -46,6 +52,31 @@ func TestCompatibilityDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// exampleFile is a file that uses every field that its writer knows.
+type exampleFile struct {
+	Writer release.Kubelet
+	Format string
+	Blob   []byte
+}
+
+// section returns the heading and the table for a kind of file.
+func section[S any](t *testing.T, k format.Kind[S]) string {
+	running := map[string]format.Container{format.ExampleContainer: {PodUID: format.ExamplePod, Name: "app"}}
+	var examples []exampleFile
+	for _, writer := range format.Kubelets(k, &format.Question{}) {
+		full, version := k.Example(writer), format.WrittenBy(k, writer)
+		restored := format.Restore(k, full, writer, &format.Node{Policy: k.Policy(full), Containers: running})
+		if restored.Held == nil {
+			t.Fatal(restored.Error)
+		}
+		blob := must(version.Encode(k.ToWrite(full, restored.Held)))
+		examples = append(examples, exampleFile{writer, k.Name() + "/" + version.Name, blob})
+	}
+	kind := kubelet.Kind(k.Name())
+	readers, rows := compatibilityRows(t, kind, examples)
+	return "\n" + compatibilityTable(kind, readers, rows)
 }
 
 // reading is what ckpt verify says that one kubelet does with one file.
@@ -89,7 +120,7 @@ type compatibilityRow struct {
 // compatibilityRows finds the worst result for each writer and reader. One example is not enough, because the result
 // depends on the content: ignoring a pod's memory stops a kubelet only if the containers do not use all of it. So a
 // writer also gets every recorded file in its format that it reads completely.
-func compatibilityRows(t *testing.T, kind kubelet.Kind) (readers []release.Kubelet, rows []compatibilityRow) {
+func compatibilityRows(t *testing.T, kind kubelet.Kind, examples []exampleFile) (readers []release.Kubelet, rows []compatibilityRow) {
 	dir := t.TempDir()
 	save := func(name string, blob []byte) string {
 		path := filepath.Join(dir, name)
@@ -101,7 +132,6 @@ func compatibilityRows(t *testing.T, kind kubelet.Kind) (readers []release.Kubel
 	containers := save("containers.json", fmt.Appendf(nil,
 		`{"containers": [{"id": %q, "metadata": {"name": "app"}, "labels": {"io.kubernetes.pod.uid": %q, "io.kubernetes.container.name": "app"}}]}`,
 		format.ExampleContainer, format.ExamplePod))
-	examples := kubelet.FilesOfAllWriters(t, kind)
 	for _, example := range examples {
 		readers = append(readers, example.Writer)
 	}
@@ -112,7 +142,7 @@ func compatibilityRows(t *testing.T, kind kubelet.Kind) (readers []release.Kubel
 		return readings
 	}
 
-	paths, err := filepath.Glob("../../testdata/kubelets/" + string(kind) + "/*/*.json")
+	paths, err := filepath.Glob(testdata + "kubelets/" + string(kind) + "/*/*.json")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no recorded %s files: %v", kind, err)
 	}
