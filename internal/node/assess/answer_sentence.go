@@ -260,7 +260,7 @@ func areAll(problems []Problem, findings ...finding.Row) bool {
 func areAllDamagedFiles(problems []Problem) bool {
 	for _, p := range problems {
 		isDamaged := p.Cause == problem.FileCorrupt || p.Cause == problem.FileTruncated || p.Cause == problem.FileEmpty
-		if !isDamaged {
+		if !isDamaged || kubelet.KindOfName(p.File) == "" { // a configuration file can be corrupt too
 			return false
 		}
 	}
