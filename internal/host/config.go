@@ -66,6 +66,7 @@ func (r *reader) readOverriddenConfig() *config.Config {
 	opts.Config, opts.ConfigDir, opts.NoConfig, opts.Flags = "", "", false, nil
 	own := reader{snap: new(node.Snapshot), opts: opts, files: r.files}
 	own.snap.Layout, own.snap.Kubelet = r.facts.Launch.Layout, r.snap.Kubelet
+	own.snap.Live = r.snap.Live // on a running system, a missing file is a known fault and not missing evidence
 	if own.snap.Origin == node.Presumed || r.facts.Launch.Gaps.Has(gap.Config) {
 		return nil
 	}

@@ -40,8 +40,9 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 	}
 	keyboard, closeKeyboard := o.openKeyboard(cmd)
 	defer closeKeyboard()
+	endUnapplied := func(jobErr error) error { return o.reportResult(cmd, job, job.Conclude(ctx, jobErr), show) }
 	if prepareErr != nil || !job.Needed() || o.dryRun {
-		return o.reportResult(cmd, job, prepareErr, show)
+		return endUnapplied(prepareErr)
 	}
 	if !o.yes {
 		confirmed, err := o.confirm(cmd, job.Plan, keyboard)
@@ -50,11 +51,11 @@ func (o *fixOptions) confirmAndApply(cmd *cobra.Command, job *repair.Job) error 
 		}
 		if !confirmed {
 			job.Plan.Refusal = repair.NotConfirmed
-			return o.reportResult(cmd, job, nil /* jobErr */, show)
+			return endUnapplied(nil)
 		}
 		// The node may have changed while ckpt waited for the answer.
 		if err := job.Recheck(ctx); err != nil {
-			return o.reportResult(cmd, job, err, show)
+			return endUnapplied(err)
 		}
 	}
 	releaseSignals := repair.HoldSignals() // no signal may end ckpt while the kubelet is stopped
@@ -82,14 +83,11 @@ func writeRows(w io.Writer, rows output.Rows, show report.Options) error {
 	return err
 }
 
-// rowsToStart returns the steps that bring back a kubelet which the job leaves stopped on purpose.
-func rowsToStart(job *repair.Job, jobErr error) (rows output.Rows) {
-	isStillToDo := job.Needed() && !job.Applied.Written && !job.DryRun
-	if jobErr != nil || isStillToDo {
-		return nil
-	}
+// rowsToStart says if the job has ended with the kubelet stopped, and lists the steps that start it.
+func rowsToStart(job *repair.Job) (rows output.Rows) {
+	rows.Add("now", job.Ending.Status)
 	label := "next"
-	for _, step := range job.StepsToStart() {
+	for _, step := range job.Ending.Steps {
 		rows.Add(label, step)
 		label = "then"
 	}
@@ -123,7 +121,7 @@ func (o *fixOptions) confirm(cmd *cobra.Command, plan repair.Plan, keyboard io.R
 // because the terminal may have been closed in the meantime.
 func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 	stopShowing := showWaiting(o.env, job)
-	jobErr := job.Apply(ctx)
+	jobErr := job.Conclude(ctx, job.Apply(ctx))
 	// Begun says that the job may have stopped or started the kubelet's service.
 	touchedNode := job.Applied.Written || job.Applied.Begun
 	if job.OwnNode && touchedNode {
@@ -134,9 +132,7 @@ func (o *fixOptions) applyJob(ctx context.Context, job *repair.Job) error {
 }
 
 // reportResult prints how a job ended, and returns the error that carries the exit code. jobErr is the error from
-// preparing or applying the job, or nil. After an undo for the whole node, it also prints the node's new answer,
-// because the undo may have broken the node again. That answer is printed only as text, and a bad answer does not make
-// the command fail.
+// preparing or applying the job, or nil.
 func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr error, show report.Options) error {
 	ctx := cmd.Context()
 	if err := o.printResult(cmd, job, jobErr, show); err != nil {
@@ -147,16 +143,6 @@ func (o *fixOptions) reportResult(cmd *cobra.Command, job *repair.Job, jobErr er
 	}
 	if jobErr != nil {
 		return &exitError{job.Outcome(jobErr), jobErr}
-	}
-	undidWholeNode := o.undo && job.Applied.Written && len(o.paths) == 0
-	if undidWholeNode && o.output == "text" {
-		// Planning reads and assesses the node. Only that assessment is used. If planning fails, the answer is left out
-		// and the error is ignored, because the undo itself has succeeded.
-		if plan, err := job.Replan(ctx); err == nil {
-			fmt.Fprintln(cmd.OutOrStdout(), "\nAfter the undo, ckpt checked the node again:")
-			answer := report.AnswerOf(plan.Assessment.Before)
-			return asUndecided(report.WriteNode(cmd.OutOrStdout(), report.Text, answer, show))
-		}
 	}
 	return exitWith(job.Outcome(nil))
 }
@@ -171,7 +157,7 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 		for _, text := range impact {
 			printNote(cmd, "impact: "+text)
 		}
-		for _, row := range rowsToStart(job, jobErr) {
+		for _, row := range rowsToStart(job) {
 			printNote(cmd, row.Label+": "+row.Text)
 		}
 		for i, f := range result.Files {
@@ -188,13 +174,29 @@ func (o *fixOptions) printResult(cmd *cobra.Command, job *repair.Job, jobErr err
 	if err := report.WriteFixed(out, result, show); err != nil {
 		return err
 	}
-	if err := writeRows(out, rowsToStart(job, jobErr), show); err != nil {
+	if undidWholeNode := o.undo && job.Applied.Written && len(o.paths) == 0; undidWholeNode && jobErr == nil {
+		if err := writeAnswerAfterUndo(cmd, job, show); err != nil {
+			return err
+		}
+	}
+	if err := writeRows(out, rowsToStart(job), show); err != nil {
 		return err
 	}
 	if text := o.whyNothingChanged(job); jobErr == nil && text != "" {
 		fmt.Fprintln(out, text)
 	}
 	return nil
+}
+
+// writeAnswerAfterUndo writes the node's new answer, because an undo may have broken the node again. A bad answer does not make
+// the command fail. If the node cannot be assessed, the answer is left out, because the undo itself has succeeded.
+func writeAnswerAfterUndo(cmd *cobra.Command, job *repair.Job, show report.Options) error {
+	plan, err := job.Replan(cmd.Context())
+	if err != nil {
+		return nil
+	}
+	fmt.Fprintln(cmd.OutOrStdout(), "\nAfter the undo, ckpt checked the node again:")
+	return report.WriteNode(cmd.OutOrStdout(), report.Text, report.AnswerOf(plan.Assessment.Before), show)
 }
 
 const nothingChanged = "Nothing was changed."
@@ -252,7 +254,6 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 
 		// What the plan does with the kubelet's service.
 		Stop: steps.Stop, Start: steps.Start, Resume: steps.Resume,
-		Down: steps.Down && job.StepsToStart() == nil, // those steps replace the report's advice to start the kubelet
 
 		// How far the job has got.
 		Written: job.Applied.Written,
@@ -262,10 +263,9 @@ func (o *fixOptions) reportOfJob(job *repair.Job, jobErr error) report.Fix {
 	}
 	if job.Service != nil {
 		fix.Services = append([]string{job.Service.Name()}, steps.Dependents...)
-		fix.StartCommand = job.StartCommand()
 	}
 	if steps.Obstacle != nil {
-		fix.Obstacle, fix.Remedy = steps.Obstacle.Reason, steps.Obstacle.Remedy
+		fix.Obstacle = steps.Obstacle.Reason // rowsToStart has the remedy
 	}
 	for _, item := range plan.Items {
 		file := report.Fixed{Change: item.Change, Path: item.Path, Left: item.Left, Foreign: item.Foreign, Backup: job.Backup(item.Path)}
@@ -314,7 +314,7 @@ func (o *fixOptions) logToJournal(job *repair.Job, jobErr error) {
 	// Writes to a strings.Builder cannot fail.
 	_ = o.writePlan(&text, job, report.Options{})
 	_ = report.WriteFixed(&text, f, report.Options{})
-	_ = writeRows(&text, rowsToStart(job, jobErr), report.Options{})
+	_ = writeRows(&text, rowsToStart(job), report.Options{})
 	if f.Err != nil {
 		text.WriteString(termtext.SanitizeLines(f.Err.Error()))
 	}

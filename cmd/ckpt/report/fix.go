@@ -261,7 +261,7 @@ func (f *Fix) addImpact(rows *output.Rows, node *assess.Fix) {
 		rows.Add("note", "to avoid this impact, do this before the fix: "+text)
 	}
 	// Gap is the missing evidence that makes the outcome unknown.
-	if after := node.After.Main; f.Start && after.Outcome == assess.Unknown {
+	if after := node.After.Main; (f.Stop || f.Start) && after.Outcome == assess.Unknown {
 		rows.Add("note", "ckpt cannot tell whether starting the kubelet affects running pods: "+after.Gap.Err.Error())
 	}
 }
@@ -301,38 +301,27 @@ func describeAssignments(h startup.Holder) string {
 // startCommand returns f.StartCommand, or by default the systemctl command that starts the kubelet.
 func (f *Fix) startCommand() string { return cmp.Or(f.StartCommand, "sudo systemctl start kubelet") }
 
-// startHint returns the advice to start the kubelet by hand, for a fix that does not start it. It returns "" if there
-// is no such advice.
-//
-// ckpt fix does not start a kubelet that somebody else has stopped. If that kubelet can now start safely, the advice is
-// the start command. That advice is not given if the files were prepared for another release than the installed one.
-//
-// If files were written, but the service cannot start and a start would not be safe yet either, the advice is to wait
-// until ckpt verify finds no more problems. If the obstacle is the only problem, writeBlocked gives the advice instead.
+// startHint returns the advice to start a kubelet that somebody else has stopped, or "" if there is none. For a node, the
+// installed kubelet must be safe to start.
 func (f *Fix) startHint() string {
-	node := f.nodeAssessment()
-	if node == nil && f.Down && f.Obstacle == "" && !f.Undo {
-		return "the kubelet is stopped; check the whole node with ckpt verify, and then run: " + f.startCommand()
-	}
-	if node == nil {
+	if !f.Down || f.Obstacle != "" {
 		return ""
 	}
-	isSafeToStart := node.After.SparesRunningPods()
-	isBlocked := f.Obstacle != "" // something keeps the kubelet's service from starting
-	stoppedByOthers := f.Down
-	isForInstalledKubelet := !node.Planned // Planned: the files are prepared for another release
+	node := f.nodeAssessment()
 	switch {
-	case stoppedByOthers && isSafeToStart && !isBlocked && isForInstalledKubelet:
+	case node == nil:
+		return "the kubelet is stopped; check the whole node with ckpt verify, and then run: " + f.startCommand()
+	case node.After.SparesRunningPods() && !node.Planned:
 		return f.startCommand()
-	case f.Written && isBlocked && !isSafeToStart:
-		return "when ckpt verify finds no more problems, run: " + f.startCommand()
 	}
 	return ""
 }
 
-// writeBlocked writes that an obstacle kept the kubelet from being started, with the commands that remove the obstacle
-// and start the kubelet. The given rows follow.
+// writeBlocked writes that an obstacle kept the kubelet from being started. If f has a Remedy, it adds the commands that remove
+// the obstacle and start the kubelet. The given rows follow.
 func (f *Fix) writeBlocked(p *page.Page, rows []page.Row) {
-	rows = append([]page.Row{{Label: "fix", Text: f.Remedy}, {Label: "then", Text: f.startCommand()}}, rows...)
+	if f.Remedy != "" {
+		rows = append([]page.Row{{Label: "fix", Text: f.Remedy}, {Label: "then", Text: f.startCommand()}}, rows...)
+	}
 	p.Answer(page.Bad, "The kubelet was not started: "+f.Obstacle+".", rows...)
 }

@@ -101,7 +101,11 @@ func startsKubelet(c command) bool {
 // readKubelet takes the kubelet's arguments from c, and its version from the binary that c runs.
 func (l *launch) readKubelet(c command) {
 	l.setArgs(c.argv[1:])
-	l.readVersion(l.lookPath(c))
+	binary := l.lookPath(c)
+	l.readVersion(binary)
+	if l.versionErr != nil && path.IsAbs(binary) && !l.host.Exists(binary) {
+		l.versionErr = &MissingError{l.versionErr, l.printablePath(binary)}
+	}
 }
 
 // followMainCommand follows a service's main command through wrappers and scripts to the command that starts the kubelet.

@@ -60,6 +60,12 @@ type Result struct {
 	Gaps gap.List
 }
 
+// MissingError is the error of a gap if a file that the kubelet's unit cannot start without does not exist.
+type MissingError struct {
+	error
+	File string
+}
+
 // word is an argument and the file in which it is written.
 type word = systemd.Word
 

@@ -227,7 +227,8 @@ func (l *launch) checkEnvFiles(service *systemd.Service, start systemd.Command) 
 		isNeeded := !file.Optional || likelyLeftOut
 		mayBeNeeded := isKubeadmFlags || maySetMissingVariables
 		if isNeeded {
-			l.addGap(file.Path, fmt.Errorf("%s is missing, and %s reads variables from it", file.Path, service.Name))
+			err := fmt.Errorf("%s is missing, and %s reads variables from it", file.Path, service.Name)
+			l.addGap(file.Path, &MissingError{err, file.Path})
 		} else if mayBeNeeded {
 			l.Omitted = append(l.Omitted, file.Path)
 		}

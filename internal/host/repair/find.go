@@ -49,6 +49,9 @@ func (j *Job) FindService(ctx context.Context) error {
 	}
 	j.stateDir, _ = resolvePath(j.Root, layout.Dir) // on failure, the plan's directory is used
 	j.Service = &systemd{unit: unit, kubelet: j.kubelet(), manual: layout.ManualStop}
+	if len(j.Plan.Files) > 0 {
+		j.missingFile = host.MissingFile(root)
+	}
 	return nil
 }
 

@@ -68,7 +68,8 @@ func (r Request) finishesUndo(earlierRun *pending, dir *rewrite.Dir, onlyPath st
 // passGate decides whether the job may take the wanted steps on a service in this phase. It goes by the forecast for the whole
 // node, whatever the user has asked about. It returns the steps to take, which may hold a start back.
 //
-// A start needs consent for each of its risks. A kubelet that works now must also be known to come back.
+// A start needs consent for each of its risks. A kubelet that works now must also be known to come back. That holds even
+// if the plan leaves the start to the operator, because a node without a kubelet can no longer be drained.
 func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps, error) {
 	p := &j.Plan
 	stopsWorkingKubelet := steps.Stop && phase.isUp()
@@ -92,14 +93,16 @@ func (j *Job) passGate(steps Steps, phase Phase, interruptedRun *pending) (Steps
 	case stopsWorkingKubelet && p.Outlook == WillFail:
 		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, even with these changes\n"+
 			"run %s, and follow its advice first", assess.VerifyCommand(p.after))
-	case !steps.Start:
+	case stopsWorkingKubelet && j.missingFile != "":
+		err = fmt.Errorf("nothing was changed: the kubelet is running, and would not come back after a restart, because %s is missing\n"+
+			"put it back, and run ckpt fix again", j.missingFile)
 	case stopsWorkingKubelet && p.after != nil && assess.MayCrash(p.after):
 		err = errors.New("nothing was changed: the kubelet is running, and may not survive a restart\n" +
 			"cause: with cgroupsPerQOS false, this kubelet crashes if actuated_pods_state lacks a running pod\n" +
 			"stop the kubelet, and follow the advice of ckpt verify")
 	case stopsWorkingKubelet && !isProvenSafe:
 		err = p.riskyRestartError()
-	case !isSafe:
+	case steps.Start && !isSafe:
 		err = fmt.Errorf("nothing was changed: starting the kubelet may harm running pods\n%s\nto start the kubelet anyway, add --allow-loss",
 			riskyRestartAdvice(p.after))
 	}
@@ -154,7 +157,7 @@ func riskyRestartAdvice(after *assess.Result) string {
 	// WithSpecs is the command that asks again with a list of the pods. It is empty if the answer suggests no such command.
 	podListWouldHelp := after != nil && after.Main.WithSpecs != ""
 	if !podListWouldHelp {
-		return "to find out more, run ckpt verify"
+		return "to find out more, run " + assess.VerifyCommand(after)
 	}
 	command := "sudo ckpt fix" + after.Options.Flags
 	if asked := after.Snapshot.Releases; len(asked) > 0 {

@@ -53,7 +53,7 @@ func (j *Job) prepareServiceSteps(ctx context.Context) error {
 		steps.Start, steps.Obstacle = false, constraints.NoStart
 	}
 	steps, refusal := j.passGate(steps, state.Phase, interruptedRun)
-	if err := checkConstraints(steps, constraints); err != nil { // this comes first, because no consent would help
+	if err := checkConstraints(steps, state.Phase, constraints); err != nil { // this comes first, because no consent would help
 		return err
 	}
 	if refusal != nil {
@@ -111,16 +111,16 @@ func (j *Job) chooseSteps(phase Phase, dependents []string, interruptedRun *pend
 	return steps
 }
 
-// checkConstraints returns an error if the steps would stop a service that must not be stopped, or restart one that could not be
-// started again.
-func checkConstraints(steps Steps, constraints Constraints) error {
+// checkConstraints returns an error if the steps would stop a service that must not be stopped, or one that could not be started
+// again although it works now or is meant to start.
+func checkConstraints(steps Steps, phase Phase, constraints Constraints) error {
 	if !steps.Stop {
 		return nil
 	}
 	if constraints.NoStop != nil { // the reason why the service must not be stopped
 		return constraints.NoStop
 	}
-	if obstacle := constraints.NoStart; obstacle != nil && steps.Start {
+	if obstacle := constraints.NoStart; obstacle != nil && (steps.Start || phase.isUp()) {
 		return fmt.Errorf("nothing was changed: the kubelet cannot be restarted safely, because %s\nrun %s, and then run ckpt fix again",
 			obstacle.Reason, obstacle.Remedy)
 	}

@@ -35,7 +35,7 @@ import (
 )
 
 // Job carries out one Plan: it stops the kubelet, writes the state files, and starts the kubelet again. Prepare fills
-// in Steps, and Apply fills in Applied.
+// in Steps, Apply fills in Applied, and Conclude fills in Ending.
 type Job struct {
 	Root    string // the root directory of the node; empty for this machine
 	Plan    Plan
@@ -55,10 +55,12 @@ type Job struct {
 
 	Steps   Steps
 	Applied Applied
+	Ending  Ending
 
-	stateDir   string // the directory of the Service's kubelet, which may differ from Plan.Dir
-	manualStop string // tells the operator how to stop the kubelet; "" unless ckpt cannot do that safely
-	writeOnly  bool   // the job comes from Write, and never stops or starts the service
+	stateDir    string // the directory of the Service's kubelet, which may differ from Plan.Dir
+	manualStop  string // tells the operator how to stop the kubelet; "" unless ckpt cannot do that safely
+	missingFile string // a file without which the Service cannot start again, if one does not exist
+	writeOnly   bool   // the job comes from Write, and never stops or starts the service
 }
 
 // Steps say whether a job stops and starts the kubelet's service, or why the service stays down.

@@ -18,10 +18,8 @@ import (
 // the node again. If it finds a new risk, it leaves the kubelet stopped and returns an error.
 func (j *Job) startService(ctx context.Context) (err error) {
 	isAsPlanned := j.Applied.Written && j.Steps.Start
-	var recovery []string
 	if !isAsPlanned {
-		var harm error
-		recovery, harm = j.findNewRisks(ctx)
+		recovery, harm := j.findNewRisks(ctx)
 		if harm == nil && j.Steps.StartIsHeld && j.filesAreInPlace() {
 			harm = riskError(j.Plan.Risks) // the plan has said that the kubelet stays stopped
 		}
@@ -31,18 +29,19 @@ func (j *Job) startService(ctx context.Context) (err error) {
 	}
 	j.Progress("the kubelet to come up") // tells the user what the job is waiting for
 	if err := retry(func() error { return j.Service.Start(ctx, j.Steps.Dependents) }); err != nil {
-		return fmt.Errorf("the kubelet could not be started: %w\nrun ckpt fix again, or start the kubelet with: %s", err, j.StartCommand())
+		err = fmt.Errorf("the kubelet could not be started: %w", err)
+		return &advisedError{err, "run ckpt fix again, or start the kubelet with: " + j.StartCommand()}
 	}
 	j.Applied.Seen, err = j.waitUntilUp(ctx)
 	if err == nil {
 		j.clearPending()
 		return nil
 	}
-	if isAsPlanned && j.Plan.Outlook == WillFail {
-		recovery, _ = j.findNewRisks(ctx)
-	}
-	if len(recovery) > 0 {
-		return fmt.Errorf("%w\n%s", err, j.recoveryAdvice(recovery))
+	// The steps are chosen only now, because systemd may go on restarting the kubelet while the operator takes them.
+	if startErr, ok := errors.AsType[*StartError](err); ok && !startErr.TimedOut {
+		if recovery, _ := j.findNewRisks(ctx); len(recovery) > 0 {
+			return &advisedError{err, j.recoveryAdvice(recovery)}
+		}
 	}
 	return err
 }
@@ -53,7 +52,7 @@ func (j *Job) leftStoppedError(ctx context.Context, harm error, recovery []strin
 	if state, err := j.serviceState(ctx); err == nil && state.Phase.hasStarted() {
 		return fmt.Errorf("%s was started by something other than ckpt\n%w", j.Service.Name(), harm)
 	}
-	return fmt.Errorf("the kubelet was left stopped: %w\n%s", harm, j.recoveryAdvice(recovery))
+	return &advisedError{fmt.Errorf("the kubelet was left stopped: %w", harm), j.recoveryAdvice(recovery)}
 }
 
 // findNewRisks checks the node again. harm names the risks of a start with the files that are now on disk, apart from the accepted
@@ -92,7 +91,8 @@ func (j *Job) Impact() []string {
 	p := &j.Plan
 	isUndoUnderPods := p.Scope == LastFix && len(p.Files) > 0 && p.Live
 	writesForOneManager := p.describesOneManager() && j.Needed()
-	concernsStart := j.Steps.owesStart() || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
+	acceptsLaterStart := j.Steps.Down && j.AllowLoss && j.Needed()
+	concernsStart := j.Steps.Stop || j.Steps.owesStart() || acceptsLaterStart || p.Refusal == RiskyRestart || isUndoUnderPods || writesForOneManager
 	switch {
 	case p.describesWholeNode() && p.Outlook == WillFail && p.Refusal == RiskyRestart:
 		return []string{assess.InOneLine(p.after)}
@@ -126,42 +126,8 @@ func (j *Job) WhyNoStart() string {
 	if j.Steps.StartIsHeld {
 		return "the kubelet stays stopped; to accept this impact and start the kubelet, add --allow-loss"
 	}
-	if changes := j.awaitedChanges(); changes != nil {
-		return "the kubelet must stay stopped until you " + words.And(changes...)
+	if j.Plan.Awaits.exist() && j.Needed() && !j.Boot {
+		return "the kubelet must stay stopped until you " + words.And(j.Plan.Awaits.instructions()...)
 	}
 	return ""
-}
-
-// StepsToStart returns what the operator has to do after a job that leaves the kubelet stopped, in order. It returns nil if the
-// plan is for the whole node as it is, because the report on that node has the steps.
-func (j *Job) StepsToStart() []string {
-	steps := j.awaitedChanges()
-	staysDownAfterNarrowFix := j.Plan.describesOneManager() && j.Steps.Down && j.Steps.Obstacle == nil
-	if steps == nil && !staysDownAfterNarrowFix {
-		return nil
-	}
-	start := "start the kubelet"
-	if j.Service != nil {
-		start += " with: " + j.StartCommand()
-	}
-	condition := assess.StartCondition(j.Plan.isLossy())
-	return append(steps, "sudo ckpt verify"+j.Plan.ownFlags, condition+start)
-}
-
-// awaitedChanges returns an instruction for each change of the node that the job's files are meant for.
-func (j *Job) awaitedChanges() (steps []string) {
-	awaited := j.Plan.Awaits
-	if len(j.Plan.Files) == 0 || j.Plan.Refused() || j.Boot {
-		return nil
-	}
-	if awaited.Machine {
-		steps = append(steps, "change the machine as your flags describe")
-	}
-	if awaited.Release != "" {
-		steps = append(steps, "install kubelet "+awaited.Release)
-	}
-	if awaited.Settings {
-		steps = append(steps, assess.ApplyOtherSettings)
-	}
-	return steps
 }

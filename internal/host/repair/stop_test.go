@@ -2,6 +2,7 @@ package repair
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -138,6 +139,22 @@ func TestResumedUndoHoldsTheStartAsPlanned(t *testing.T) {
 		err := fix(t.Context(), j)
 		if !j.Steps.StartIsHeld || n.starts > 0 {
 			t.Errorf("steps %+v, %d starts, %v; want the kubelet to stay stopped", j.Steps, n.starts, err)
+		}
+	})
+}
+
+func TestKubeletIsNotStoppedForAPlanThatTheUserHasNotSeen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFakeNode(t, Running, "bad")
+		j := n.job()
+		j.Plan.onceStopped = func(context.Context) (Plan, error) {
+			harmless := n.plan()
+			harmless.Files[0].Why = "another change"
+			return harmless, nil
+		}
+		j.Replan = func(context.Context) (Plan, error) { return j.Plan, nil }
+		if err := fix(t.Context(), j); !errors.Is(err, ErrChanged) || j.Applied.Begun {
+			t.Errorf("got %+v, %v; want no step, and an error that says the node has changed", j.Applied, err)
 		}
 	})
 }

@@ -57,7 +57,6 @@ func (s *systemd) State(ctx context.Context) (State, error) {
 // state files, so the kubelet's sockets decide between Starting, Active and Running.
 func (s *systemd) phaseOf(ctx context.Context, properties map[string]string) Phase {
 	activeState, subState := properties["ActiveState"], properties["SubState"]
-	hasLoadedFiles, _ := s.kubelet.Ready()
 	down := activeState == "inactive" || activeState == "failed"
 	hasQueuedJob := properties["Job"] != "" && properties["Job"] != "0"
 	beforeExecStart := subState == "auto-restart-queued" || subState == "condition" || subState == "start-pre"
@@ -77,7 +76,7 @@ func (s *systemd) phaseOf(ctx context.Context, properties map[string]string) Pha
 		return Failed
 	case activeState == "deactivating":
 		return Stopping
-	case hasLoadedFiles:
+	case s.kubelet.HasStarted():
 		return Running
 	case activeState == "activating" || s.kubelet.Visible(): // systemd or the kubelet itself shows that the start is not complete
 		return Starting

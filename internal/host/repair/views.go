@@ -2,6 +2,7 @@ package repair
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/kubeckpt/ckpt/internal/host"
 	"github.com/kubeckpt/ckpt/internal/node"
@@ -26,6 +27,20 @@ type Changes struct {
 
 func (c Changes) exist() bool { return c != Changes{} }
 
+// instructions returns a step for each change.
+func (c Changes) instructions() (steps []string) {
+	if c.Machine {
+		steps = append(steps, "change the machine as your flags describe")
+	}
+	if c.Release != "" {
+		steps = append(steps, "install kubelet "+c.Release)
+	}
+	if c.Settings {
+		steps = append(steps, assess.ApplyOtherSettings)
+	}
+	return steps
+}
+
 // view is one way of reading a node.
 type view struct {
 	snap *node.Snapshot
@@ -44,8 +59,11 @@ type views struct {
 	changes Changes
 }
 
-// viewsOf completes asked, the node that was read with where.
+// viewsOf completes asked, the node that was read with where. It fails if a path in where cannot be read.
 func (r Request) viewsOf(ctx context.Context, where host.Options, asked *node.Snapshot) (v views, err error) {
+	if err := where.CheckOverrides(asked); err != nil {
+		return views{}, fmt.Errorf("nothing was changed: %w", err)
+	}
 	v.asked = r.viewOf(where, asked)
 	ownOptions, differs := where.WithoutOverrides(asked)
 	if !differs {

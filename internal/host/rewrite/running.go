@@ -187,19 +187,20 @@ func Listens(root, dir string) bool {
 }
 
 // HasStarted reports whether a kubelet listens in dir, a path on the node at root, and has accepted its state files.
-// Listening is not enough: a kubelet in a crash loop opens its pod resources socket at every attempt.
 func HasStarted(root, dir string) bool {
 	resolved, err := (&input.Reader{Root: root}).Resolve(dir)
-	if err != nil || !Listens(root, dir) {
-		return false
-	}
-	k := Kubelet{Root: root, Dir: resolved}
+	return err == nil && Listens(root, dir) && Kubelet{Root: root, Dir: resolved}.HasStarted()
+}
+
+// HasStarted reports whether the kubelet runs, and has accepted its state files. Listening is not enough: a kubelet in a crash
+// loop opens its pod resources socket at every attempt.
+func (k Kubelet) HasStarted() bool {
 	if ready, created := k.Ready(); !created.IsZero() {
 		return ready
 	}
 	// The device manager's socket may have been deleted, or a mount may hide it. A failing kubelet does not last this long.
-	opened, _ := k.probeSocket(podsSocket)
-	return time.Since(opened) > time.Minute
+	opened, err := k.probeSocket(podsSocket)
+	return err == nil && time.Since(opened) > time.Minute
 }
 
 // Ready reports whether the kubelet's device manager listens at its socket, which shows that the CPU and memory managers

@@ -1,0 +1,190 @@
+package command
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+// damagedNode makes a node with a unit and a damaged CPU file. Its /new.yaml reserves other CPUs, which harms no pod.
+func damagedNode(t *testing.T, state string, change func(*fakenode.Node)) {
+	serviceNode(t, state, func(n *fakenode.Node) {
+		withOwnSettings(n, `"reservedSystemCPUs":"0-1"`, `"reservedSystemCPUs":"0"`)
+		addBrace(n, fakenode.CPUFile)
+		if change != nil {
+			change(n)
+		}
+	})
+}
+
+const saysStopped, startCommand = "the kubelet is stopped", "sudo systemctl start kubelet"
+
+func TestFixSaysThatTheKubeletIsStopped(t *testing.T) {
+	for _, flags := range []string{"", "--dry-run", "--only cpu", namedCPUFile, "--config /new.yaml", "--config /new.yaml " + namedCPUFile,
+		"--undo", "--undo -o json", "--undo " + namedCPUFile} {
+		t.Run(flags, func(t *testing.T) {
+			damagedNode(t, "active running", nil)
+			says(t, "fix --yes --root host --config /new.yaml", exitGood, saysStopped, startCommand)
+			says(t, "fix --yes --root host "+flags, exitGood, saysStopped, startCommand)
+			wantVerbs(t, "stop")
+		})
+	}
+}
+
+func TestRepeatedFixRepeatsTheRemainingSteps(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { withOwnSettings(n, `"static"`, `"none"`) })
+	const fix, step = "fix --yes --allow-loss --root host --config /new.yaml", "give the kubelet the settings that your flags describe"
+	says(t, fix, exitGood, step)
+	_, out, _ := run(0, nil, strings.Fields(fix)...)
+	if !strings.Contains(out, "next   "+step) || !strings.Contains(out, "if the answer names no other problem, start the kubelet with") {
+		t.Errorf("want the steps of the first run:\n%s", out)
+	}
+}
+
+func TestFailedFixSaysThatTheKubeletIsStopped(t *testing.T) {
+	damagedNode(t, "inactive dead", nil)
+	if err := os.Mkdir(dir+"ckpt-fix.log", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --yes --root host", exitUndecided, saysStopped, startCommand)
+}
+
+func TestFixDoesNotCallAKubeletStoppedThatSomethingHasStarted(t *testing.T) {
+	damagedNode(t, "inactive dead", nil)
+	var out strings.Builder
+	start := answerer(func() { setContent(t, "state", "LoadState=loaded\nActiveState=active\nSubState=running\n") })
+	Run(Env{Stdin: start, Stdout: &out, Stderr: &out, Interactive: true}, strings.Fields("fix --root host"))
+	if !strings.Contains(out.String(), "has changed") || strings.Contains(out.String(), saysStopped) {
+		t.Errorf("want a refusal that does not call the kubelet stopped:\n%s", &out)
+	}
+}
+
+func TestStopForAChangeNeedsConsentToItsRisks(t *testing.T) {
+	for _, scope := range []string{namedCPUFile, "--only cpu"} {
+		t.Run(scope, func(t *testing.T) {
+			damagedNode(t, "active running", func(n *fakenode.Node) { n.Files[fakenode.DeviceFile] = []byte{} })
+			fix := "fix --yes --root host --config /new.yaml " + scope
+			says(t, fix, exitBad, "impact", "devices", "add --allow-loss")
+			wantVerbs(t, "")
+			says(t, fix+" --allow-loss", exitGood, "impact", "devices", "if the answer names no other problem")
+			wantVerbs(t, "stop")
+		})
+	}
+}
+
+func TestStopForAChangeNeedsAUnitThatCanStart(t *testing.T) {
+	damagedNode(t, "active running\nNeedDaemonReload=yes", nil)
+	const fix, reload = "fix --yes --root host --config /new.yaml", "sudo systemctl daemon-reload"
+	says(t, fix, exitUndecided, "nothing was changed", reload)
+	fakeUnit(t, "inactive dead\nNeedDaemonReload=yes")
+	says(t, fix, exitGood, reload+"\n", startCommand)
+	wantVerbs(t, "")
+}
+
+func TestMistypedPathChangesNothing(t *testing.T) {
+	damagedNode(t, "active running", nil)
+	before := contents(t, "host")
+	for _, flag := range []string{"--config", "--config-dir", "--kubelet-flags=--config", "--sysfs", "--procfs", "--machine", "--containers", "--pods"} {
+		for _, scope := range []string{"", namedCPUFile, "--only cpu", "--undo"} {
+			says(t, "fix --yes --allow-loss --root host "+flag+"=/mistyped "+scope, exitUndecided, "/mistyped")
+		}
+	}
+	wantVerbs(t, "")
+	if contents(t, "host") != before {
+		t.Error("fix has changed the node")
+	}
+}
+
+func TestKubeletWithoutItsDeviceSocketStillWorks(t *testing.T) {
+	damagedNode(t, "active running", func(n *fakenode.Node) {
+		addBrace(n, fakenode.MemoryFile)
+		n.Others["var/lib/kubelet/pod-resources/x"] = ""
+	})
+	const socket = dir + "pod-resources/kubelet.sock"
+	listenAt(t, socket)
+	if err := os.Chtimes(socket, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --yes --root host "+namedCPUFile, exitBad, "would not come back")
+	wantVerbs(t, "")
+}
+
+func TestFlagDoesNotHideAMissingFileOfTheUnit(t *testing.T) {
+	const unit = "[Service]\nEnvironmentFile=/etc/kubelet.env\nExecStart=/usr/bin/kubelet --config=/var/lib/kubelet/config.yaml --config-dir=/etc/drop-ins\n"
+	for missing, flags := range map[string]string{
+		"/var/lib/kubelet/config.yaml": "--config /new.yaml",
+		"/etc/drop-ins":                "--config-dir /other",
+		"/etc/kubelet.env":             "--kubelet-flags=--config=/new.yaml",
+		"/usr/bin/kubelet":             "--kubelet 1.37",
+	} {
+		t.Run(missing, func(t *testing.T) {
+			damagedNode(t, "active running", func(n *fakenode.Node) {
+				n.Others[kubeletUnit], n.Others["etc/kubelet.env"], n.Others["etc/drop-ins/x"], n.Others["other/x"] = unit, "", "", ""
+			})
+			if err := os.RemoveAll("host" + missing); err != nil {
+				t.Fatal(err)
+			}
+			says(t, "fix --yes --allow-loss --root host "+flags, exitBad, "would not come back", missing+" is missing")
+			wantVerbs(t, "")
+		})
+	}
+}
+
+func TestUnreadableConfigurationIsNoDamagedStateFile(t *testing.T) {
+	damagedNode(t, "inactive dead", nil)
+	setContent(t, dir+"config.yaml", "{")
+	says(t, "verify --root host", exitBad, "there are problems with its settings and its state files")
+}
+
+func TestNothingToWritePlansNoUnsafeStart(t *testing.T) {
+	serviceNode(t, "failed failed", func(n *fakenode.Node) { n.Config["maxPods"] = 1 })
+	code, out, errs := run(0, nil, "fix", "--yes", "--root", "host")
+	if code != exitBad || strings.Contains(out, "\n  start ") || !strings.Contains(out, saysStopped+"; follow the advice above") {
+		t.Errorf("code %d, want 1, the advice of ckpt verify and no planned start:\n%s%s", code, out, errs)
+	}
+	wantVerbs(t, "")
+}
+
+func TestUndoAfterAHeldStartTakesBackAnotherRepair(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) { addBrace(n, fakenode.MemoryFile) })
+	damaged := contentOf(t, dir+fakenode.MemoryFile)
+	says(t, "fix --yes --root host", exitGood)
+	if err := os.Remove("host" + namedCPUFile); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --yes --root host", exitGood)
+	says(t, "fix --undo --yes --root host", exitUndecided, "add --allow-loss")
+	says(t, "fix --undo --yes --root host", exitGood, "restored "+fakenode.MemoryFile)
+	if contentOf(t, dir+fakenode.MemoryFile) != damaged {
+		t.Error("the second undo has not taken back the first repair")
+	}
+}
+
+// The device file stays in /var/lib/kubelet, so the present kubelet has to stop. The other files are not meant for it.
+func TestOtherRootDirPlansNoStart(t *testing.T) {
+	serviceNode(t, "active running", func(n *fakenode.Node) {
+		withOwnSettings(n, "", "")
+		addBrace(n, fakenode.DeviceFile)
+	})
+	if err := os.CopyFS("host/data", os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	says(t, "fix --yes --root host --config /new.yaml --kubelet-flags=--root-dir=/data", exitGood, "must stay stopped")
+	wantVerbs(t, "stop")
+}
+
+func TestOneManagerWithOtherSettingsIsJudgedWithAllFiles(t *testing.T) {
+	damagedNode(t, "active running", func(n *fakenode.Node) { addBrace(n, fakenode.MemoryFile) })
+	says(t, "fix --yes --allow-loss --root host --only cpu --config /new.yaml", exitBad, "would not come back", fakenode.MemoryFile)
+	wantVerbs(t, "")
+}
+
+func TestUndoDoesNotAwaitTheSettingsOfItsFlags(t *testing.T) {
+	damagedNode(t, "active running", nil)
+	says(t, "fix --yes --root host", exitGood)
+	says(t, "fix --undo --yes --root host --config /new.yaml", exitGood, "restarted the kubelet")
+	wantVerbs(t, "stop start stop start")
+}
