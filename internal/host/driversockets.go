@@ -173,18 +173,9 @@ func isNotListening(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist)
 }
 
-// registeredDrivers asks the plugin at each socket for its type and name over gRPC, as the kubelet does, and returns the
-// names of the DRA drivers. complete is false if a plugin listens but does not answer, so that a driver may be missing from
-// the result.
+// registeredDrivers returns the names of the DRA drivers that answer at the sockets. complete is false if a plugin listens
+// but does not answer, so that a driver may be missing from the result.
 func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (drivers []string, complete bool) {
-	const method = "/pluginregistration.Registration/GetInfo" // its request is empty, and it needs no metadata
-	const fieldType, fieldName = 1, 2                         // in its response, the protobuf message PluginInfo
-	addIfDRADriver := func(info unixgrpc.Message) error {
-		if info.Get(fieldType).String() == "DRAPlugin" {
-			drivers = append(drivers, info.Get(fieldName).String())
-		}
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
 	defer cancel()
 	complete = true
@@ -192,13 +183,31 @@ func (r driverReader) registeredDrivers(ctx context.Context, sockets []string) (
 		if isNotListening(r.files.probe(socket)) {
 			continue
 		}
-		resolved, err := r.files.resolve(socket)
-		if err == nil {
-			err = unixgrpc.Call(ctx, resolved, method, nil, nil, addIfDRADriver)
-		}
+		plugin, err := r.files.askPlugin(ctx, socket)
 		if err != nil {
 			complete = false
 		}
+		if plugin.kind == "DRAPlugin" {
+			drivers = append(drivers, plugin.name)
+		}
 	}
 	return drivers, complete
+}
+
+// pluginInfo is what a plugin in the kubelet's registry says about itself.
+type pluginInfo struct{ kind, name string }
+
+// askPlugin asks the plugin at a socket for its type and name over gRPC, as the kubelet does.
+func (f nodeFiles) askPlugin(ctx context.Context, socket string) (plugin pluginInfo, err error) {
+	const method = "/pluginregistration.Registration/GetInfo" // its request is empty, and it needs no metadata
+	const fieldType, fieldName = 1, 2                         // in its response, the protobuf message PluginInfo
+	resolved, err := f.resolve(socket)
+	if err != nil {
+		return plugin, err
+	}
+	err = unixgrpc.Call(ctx, resolved, method, nil, nil, func(info unixgrpc.Message) error {
+		plugin = pluginInfo{kind: info.Get(fieldType).String(), name: info.Get(fieldName).String()}
+		return nil
+	})
+	return plugin, err
 }

@@ -1,26 +1,74 @@
 package host
 
 import (
+	"context"
 	"path"
+	"slices"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 )
 
-// findPluginSockets reports whether any device plugin has a socket in /var/lib/kubelet/device-plugins. The kubelet uses that
-// directory whatever its --root-dir is. Copies of a node often leave sockets out, so the answer is SocketsNone only if the
-// kubelet's own socket is visible there. If no socket at all is visible, it is SocketsUnknown.
-func findPluginSockets(files nodeFiles) startup.PluginSockets {
-	entries, _ := files.root.Entries(files.pathInRoot(path.Dir(kubeletSocket))) // an error leaves the answer unknown
-	found := startup.SocketsUnknown
-	for _, e := range entries {
-		namedLikeSocket := strings.HasSuffix(e.Name, ".sock") && !isHidden(e.Name) // some copies have an empty file instead
-		switch {
-		case e.Name == path.Base(kubeletSocket): // the kubelet's socket is visible, so the plugins' sockets would be too
-			found = startup.SocketsNone
-		case e.Special || namedLikeSocket: // a socket is a special file
+// pluginFinder looks for the sockets of device plugins.
+type pluginFinder struct {
+	snap  *node.Snapshot
+	files nodeFiles
+}
+
+// findSockets reports whether the node has a device plugin. Most plugins have their socket in /var/lib/kubelet/device-plugins,
+// whatever the kubelet's --root-dir is. Others, such as those for SR-IOV and RDMA, use the registry for plugins of all kinds.
+func (f pluginFinder) findSockets(ctx context.Context) startup.PluginSockets {
+	sockets := f.socketsInUse(path.Dir(kubeletSocket))
+	isPlugin := func(socket string) bool { return socket != kubeletSocket }
+	if slices.ContainsFunc(sockets, isPlugin) {
+		return startup.SocketsFound
+	}
+	inRegistry := f.askRegistry(ctx)
+	// Copies of a node often leave sockets out. If the kubelet's own socket is visible, those of the plugins would be too.
+	if inRegistry == startup.SocketsNone && !slices.Contains(sockets, kubeletSocket) {
+		return startup.SocketsUnknown
+	}
+	return inRegistry
+}
+
+// askRegistry asks the plugins in the kubelet's registry whether they are device plugins.
+func (f pluginFinder) askRegistry(ctx context.Context) startup.PluginSockets {
+	ctx, cancel := context.WithTimeout(ctx, registrationTimeout)
+	defer cancel()
+	drivers := f.files.listDir(path.Join(f.snap.Dir, "plugins"))
+	found := startup.SocketsNone
+	for _, socket := range f.socketsInUse(registryDir(f.snap)) {
+		// Storage and DRA drivers have a directory in plugins. Most nodes have some, and need not wait for their answers.
+		if slices.ContainsFunc(drivers, func(driver string) bool { return isNamedAfter(socket, driver) }) {
+			continue
+		}
+		plugin, err := f.files.askPlugin(ctx, socket)
+		if plugin.kind == "DevicePlugin" {
 			return startup.SocketsFound
+		}
+		isNamedLikeDriver := strings.HasSuffix(socket, "-reg.sock")
+		if err != nil && !isNamedLikeDriver {
+			found = startup.SocketsUnknown
 		}
 	}
 	return found
+}
+
+// socketsInUse returns the paths of the sockets in a directory. While the kubelet runs, a socket that refuses connections
+// is a leftover, and does not count. Otherwise its plugin may only be waiting to start.
+func (f pluginFinder) socketsInUse(dir string) (sockets []string) {
+	entries, _ := f.files.root.Entries(f.files.pathInRoot(dir)) // a directory that cannot be read shows no sockets
+	for _, e := range entries {
+		socket := path.Join(dir, e.Name)
+		isSocket := e.Special || strings.HasSuffix(e.Name, ".sock") // some copies have an empty file instead
+		if !isSocket || isHidden(e.Name) {
+			continue
+		}
+		mayBeLeftover := e.Special && f.snap.Kubelet.Running && socket != kubeletSocket
+		if !mayBeLeftover || !isNotListening(f.files.probe(socket)) {
+			sockets = append(sockets, socket)
+		}
+	}
+	return sockets
 }

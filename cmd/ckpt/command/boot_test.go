@@ -148,13 +148,16 @@ func TestBootChangesNewerFileOnlyIfItsOwn(t *testing.T) {
 	}
 }
 
-// The kubelet starts in spite of a damaged device file.
+// The kubelet starts in spite of a damaged device file. No pod that the file lists is waiting to start.
 func TestBootLeavesToleratedDamage(t *testing.T) {
 	for _, podsRun := range []bool{false, true} {
 		n, dir := newFakeNode(t), t.TempDir()
 		afterBoot(n)
 		if podsRun {
 			n.StartContainers()
+		} else {
+			n.MakeIdle()
+			n.Config["cpuManagerPolicy"], n.Config["memoryManagerPolicy"] = "none", "None"
 		}
 		n.Files[fakenode.DeviceFile] = append(n.Files[fakenode.DeviceFile], '}')
 		n.Write(dir)

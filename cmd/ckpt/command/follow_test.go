@@ -257,10 +257,10 @@ func TestUnusedDeviceFileNeedsNoDrain(t *testing.T) {
 
 func TestEmptyDeviceFileNamesThePodsToRecreate(t *testing.T) {
 	_, out, _ := runCkpt("verify", "../../../testdata/trials/1228-025-1/node.tar.gz")
-	_, step, _ := strings.Cut(out, "recreate the pods that have devices")
+	_, step, _ := strings.Cut(out, "Extended resources are requested by")
 	for _, lostItsGPU := range []string{"/init-1b", "/plain-0-7c5bfb4f5c-78mjm"} {
 		if !strings.Contains(step, lostItsGPU) {
-			t.Errorf("verify says\n%swant the last step to name %s", out, lostItsGPU)
+			t.Errorf("verify says\n%swant a note that names %s", out, lostItsGPU)
 		}
 	}
 }

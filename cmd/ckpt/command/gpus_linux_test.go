@@ -90,5 +90,5 @@ func TestRecreatingPodsWithLostDevicesWarnsOfReplacements(t *testing.T) {
 	file := dir + "/var/lib/kubelet/" + fakenode.DeviceFile
 	intact := contentOf(t, file)
 	setContent(t, file, intact[:len(intact)/2])
-	wantVerify(t, dir, exitBad, "cordon the node before you begin")
+	wantVerify(t, dir, exitBad, "fix    kubectl cordon node-07")
 }

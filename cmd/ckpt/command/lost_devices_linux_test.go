@@ -2,12 +2,14 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/testkit/effort"
 	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
 )
@@ -16,30 +18,68 @@ import (
 func TestNoCommandGivesALostDeviceToAReplacement(t *testing.T) {
 	const trial = "../../../testdata/trials/3014-004-1/"
 	dir := withEditedDevices(t, trial, func(state *kubelet.DeviceState) { state.PodDeviceEntries = nil })
-	afterCordon := []string{
-		"kubectl cordon node-5",
-		"kubectl delete pod -n node-5 sidecar-0-bz7vk",
-		"kubectl delete pod -n node-5 sidecar-2-zqrvg",
-		"kubectl uncordon node-5",
-	}
+	const (
+		cordon, uncordon = "kubectl cordon node-5", "kubectl uncordon node-5"
+		first, second    = "node-5/sidecar-0-bz7vk", "node-5/sidecar-2-zqrvg"
+		deleteFirst      = "kubectl delete pod -n node-5 sidecar-0-bz7vk"
+		deleteSecond     = "kubectl delete pod -n node-5 sidecar-2-zqrvg"
+		wait             = "wait until every pod named above has ended"
+	)
 	for _, c := range []struct {
-		first, second string // the controllers of the two pods
-		want          []string
+		first, second string   // the owners of the two pods
+		want          []string // the steps between the cordon and the uncordon
 	}{
-		{"StatefulSet", "StatefulSet", afterCordon},
-		{"StatefulSet", "DaemonSet", nil},
-		{"DaemonSet", "DaemonSet", nil},
-		{"StatefulSet", "Job", nil},
+		{`"StatefulSet","name":"a"`, `"StatefulSet","name":"b"`, []string{deleteFirst, deleteSecond}},
+		{`"StatefulSet","name":"a"`, `"StatefulSet","name":"a"`, []string{
+			"decide when to delete " + first + " and " + second + ", one at a time; " +
+				"unless another node has free devices, each replica is down until you uncordon this node", wait}},
+		{`"DaemonSet","name":"a"`, `"StatefulSet","name":"b"`, []string{deleteSecond,
+			"keep the DaemonSet of " + first + " off this node", wait, "let the DaemonSet of " + first + " run on this node again"}},
+		{`"StatefulSet","name":"a"`, `"Job","name":"b"`, []string{deleteFirst,
+			"decide whether to delete " + second + ", one pod at a time; " + finding.MayNotReturn, wait}},
 	} {
-		controllers := strings.NewReplacer(
-			`"DaemonSet","name":"sidecar-0"`, `"`+c.first+`","name":"sidecar-0"`,
-			`"DaemonSet","name":"sidecar-2"`, `"`+c.second+`","name":"sidecar-2"`)
+		owners := strings.NewReplacer(`"DaemonSet","name":"sidecar-0"`, c.first, `"DaemonSet","name":"sidecar-2"`, c.second)
 		podsFile := t.TempDir() + "/pods.json"
-		setContent(t, podsFile, controllers.Replace(contentOf(t, trial+"pods.json")))
-		if got := advisedCommands(t, dir, podsFile); !slices.Equal(got, c.want) {
-			t.Errorf("%s and %s: the commands are %q, want %q", c.first, c.second, got, c.want)
+		setContent(t, podsFile, owners.Replace(contentOf(t, trial+"pods.json")))
+		want := slices.Concat([]string{cordon}, c.want, []string{uncordon})
+		if got := advisedSteps(t, "--root", dir, "--pods", podsFile); !slices.Equal(got, want) {
+			t.Errorf("%s and %s: the steps are\n%q, want\n%q", c.first, c.second, got, want)
 		}
-		wantVerify(t, dir, exitBad, "cordon", "--pods", podsFile)
+		wantVerify(t, dir, exitBad, "pods that tolerate a cordon", "--pods", podsFile)
+		wantVerify(t, dir, exitBad, "may be running without their devices", "--pods", podsFile)
+	}
+}
+
+func TestSinglePodWithLostDeviceGetsACordon(t *testing.T) {
+	n := newPodNode(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = true
+	n.forgetDB(fakenode.DeviceFile)
+	steps := advisedSteps(t, n.write(true)...)
+	if len(steps) != 4 || steps[0] != "kubectl cordon node-07" || !strings.Contains(steps[1], "delete prod/db") ||
+		steps[3] != "kubectl uncordon node-07" {
+		t.Errorf("the steps are %q, want the deletion and a wait between a cordon and an uncordon", steps)
+	}
+}
+
+// A controller may advertise an extended resource too, so only a file that names the resource shows that it is a device.
+func TestNoDeletionUntilTheFileNamesTheResource(t *testing.T) {
+	for way, lose := range waysToLoseDeviceFile {
+		n := newPodNode(t, podNeeds{extended: map[string]string{"vpc.amazonaws.com/pod-eni": "1"}})
+		lose(n)
+		code, said := runWithInput("", append([]string{"verify"}, n.write(true)...)...)
+		cordon, start := strings.Index(said, "kubectl cordon"), strings.Index(said, "start the kubelet")
+		check, uncordon := strings.Index(said, checkAgain), strings.Index(said, "kubectl uncordon")
+		if code != exitBad || cordon < 0 || !slices.IsSorted([]int{cordon, start, check, uncordon}) || strings.Contains(said, "delete") {
+			t.Errorf("%s: exit code %d, want 1, no deletion, and a second check while the node is cordoned:\n%s", way, code, said)
+		}
+	}
+}
+
+func TestNameInKubernetesIOIsNoDevice(t *testing.T) {
+	for way, want := range map[string]lossAnswer{"missing": isQuiet, "blank": isQuiet, "empty": isRepaired} {
+		n := newPodNode(t, podNeeds{extended: map[string]string{"kubernetes.io/batch-cpu": "1"}})
+		waysToLoseDeviceFile[way](n)
+		wantLossAnswer(n, true, want)
 	}
 }
 
@@ -50,19 +90,24 @@ func TestLostDeviceDoesNotWaitForARestart(t *testing.T) {
 		isSidecar := func(e kubelet.DeviceEntry) bool { return e.ContainerName == "sidecar" }
 		state.PodDeviceEntries = slices.DeleteFunc(state.PodDeviceEntries, isSidecar)
 	})
-	for _, want := range []string{"fix    kubectl delete pod -n node-8 sidecar-1-", "restart the kubelet only when you have to"} {
+	for _, want := range []string{"fix    kubectl cordon node-8", "node-8/sidecar-1-", "restart the kubelet only when you have to"} {
 		wantVerify(t, dir, exitBad, want, "--pods", trial+"pods.json")
 	}
 }
 
 func TestDeviceFileFromBeforeThePlugin(t *testing.T) {
-	for want, db := range map[lossAnswer]podNeeds{isQuiet: {}, namesPod: {extended: oneGPU}} {
-		n := newPodNode(t, db)
-		n.kubeletRuns = true
-		n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{})
-		wantLossAnswer(n, false, want)
-		wantLossAnswer(n, true, want)
-	}
+	n := newPodNode(t, podNeeds{})
+	n.kubeletRuns = true
+	waysToLoseDeviceFile["blank"](n)
+	wantLossAnswer(n, false, isQuiet)
+	wantLossAnswer(n, true, isQuiet)
+
+	n = newPodNode(t, podNeeds{extended: oneGPU})
+	n.kubeletRuns = true
+	waysToLoseDeviceFile["blank"](n)
+	root := n.write(false)[1]
+	wantVerify(t, root, exitBad, "lists no devices, and prod/db requests extended resources")
+	wantVerify(t, root, exitBad, "fix    kubectl drain")
 }
 
 // The readable part of the file is about a pod that has left the node.
@@ -113,14 +158,15 @@ func withEditedDevices(t *testing.T, trial string, edit func(*kubelet.DeviceStat
 	return dir
 }
 
-func advisedCommands(t *testing.T, dir, podsFile string) (commands []string) {
-	_, out, _ := runCkpt("verify", "-o", "jsonl", "--root", dir, "--pods", podsFile)
+// advisedSteps returns the command or the words of each step that verify advises. It leaves out the runs of ckpt verify.
+func advisedSteps(t *testing.T, flags ...string) (steps []string) {
+	_, out, _ := runCkpt(append([]string{"verify", "-o", "jsonl"}, flags...)...)
 	var said struct{ Answers []advice }
 	decodeJSON(t, []byte(out), &said)
 	for _, a := range said.Answers[0].Actions {
-		if a.Run != "" {
-			commands = append(commands, a.Run)
+		if !isCheck(a) {
+			steps = append(steps, cmp.Or(a.Run, a.Text))
 		}
 	}
-	return commands
+	return steps
 }

@@ -223,6 +223,9 @@ func (o *operator) take(a assess.Action, said advice) {
 		o.announced[""] = said.Costs != nil
 		delete(o.Files, words[2])
 	case assess.Manual:
+		if isCheckOfDevices(a) { // a fake node has no plugin that could show which pods have to go
+			o.evict(func(string) bool { return true })
+		}
 		if isCheck(a) {
 			o.check(a, said)
 			return

@@ -20,7 +20,7 @@ func (o *operator) requireCompleteSteps(said advice) {
 		if a.Instead {
 			continue
 		}
-		if a.Kind == assess.Drain {
+		if a.Kind == assess.Drain || isCheckOfDevices(a) {
 			commands = nil
 		}
 		if a.Run != "" && slices.Contains(commands, a.Run) {
@@ -28,7 +28,7 @@ func (o *operator) requireCompleteSteps(said advice) {
 		}
 		commands = append(commands, a.Run)
 		switch {
-		case strings.HasPrefix(a.Run, "kubectl drain "):
+		case strings.HasPrefix(a.Run, "kubectl drain "), isCordon(a):
 			cordoned = true
 		case strings.HasPrefix(a.Run, "kubectl uncordon "):
 			cordoned = false
@@ -48,6 +48,13 @@ func isCheck(a assess.Action) bool {
 	return a.Kind == assess.Manual && strings.Contains(a.Run, "ckpt verify")
 }
 
+// isCheckOfDevices reports whether a step asks which pods to recreate, after the kubelet has written a new device file.
+func isCheckOfDevices(a assess.Action) bool {
+	return isCheck(a) && strings.Contains(a.Text, "once the device plugins have registered")
+}
+
+func isCordon(a assess.Action) bool { return strings.HasPrefix(a.Run, "kubectl cordon ") }
+
 func isStart(a assess.Action) bool {
 	return (a.Kind == assess.StartService || a.Kind == assess.RestartService) && a.Run == ""
 }
@@ -58,7 +65,7 @@ func withoutAlternatives(actions []assess.Action) []assess.Action {
 
 // requireGuardedStarts fails if some advice starts the kubelet after a change, whatever ckpt says about the real node.
 func (o *operator) requireGuardedStarts(said advice) {
-	steps := withoutAlternatives(said.Actions)
+	steps := slices.DeleteFunc(withoutAlternatives(said.Actions), isCordon)
 	for i, a := range steps {
 		if isCheck(a) && strings.Contains(a.Run, "--set") {
 			o.T.Errorf("%q is not about the real node:\n%s", a.Run, &o.log)

@@ -71,6 +71,8 @@ type Action struct {
 	undo *Action
 	// isCheck is set if the action runs ckpt verify after the changes.
 	isCheck bool
+	// isCordon is set if the action only keeps new pods off the node.
+	isCordon bool
 	// when is the phase of an action whose kind does not decide it.
 	when phase
 	// lead and key are the two parts of Text in an action that removes a key. Actions with the same lead share one

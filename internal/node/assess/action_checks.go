@@ -34,7 +34,7 @@ func (g startGuard) guarded(actions []Action) (all []Action) {
 	var sinceStart []Action // the steps since the last start, without alternatives
 	for _, a := range g.withOtherSettings(actions) {
 		switch {
-		case a.Instead:
+		case a.Instead, a.isCordon: // a cordon changes nothing that a check would see
 			all = append(all, a)
 		case a.isCheck:
 			all = append(all, g.finalCheck(sinceStart)...)

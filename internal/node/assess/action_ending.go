@@ -72,9 +72,21 @@ func (s stake) instruction(task string) string {
 	return "decide whether to " + task + ", one pod at a time; " + finding.MayNotReturn
 }
 
+// instructionUnderCordon is like instruction, for a cordoned node. A replacement may have nowhere to go, so the operator
+// must not wait for it.
+func (s stake) instructionUnderCordon(task string) string {
+	if s == hasOtherReplica {
+		return "decide when to " + task + ", one at a time; unless another node has free devices, " +
+			"each replica is down until you uncordon this node"
+	}
+	return s.instruction(task)
+}
+
 // endPods returns a command for each pod that is known to come back, and instructions in words for the others. verb says
 // what the command does to a pod.
-func (ev evictor) endPods(pods []startup.Holder, verb string, command func(uid string) Action) (actions []Action) {
+func (ev evictor) endPods(
+	pods []startup.Holder, verb string, instruction func(s stake, task string) string, command func(uid string) Action,
+) (actions []Action) {
 	byStake := map[stake][]startup.Holder{}
 	for _, h := range pods {
 		s := ev.stakeOf(h.Pod, pods)
@@ -82,7 +94,7 @@ func (ev evictor) endPods(pods []startup.Holder, verb string, command func(uid s
 	}
 	for s, group := range sorted.All(byStake) {
 		if s != nothingAtStake {
-			text := s.instruction(verb + " " + namedPods(ev.Node, group))
+			text := instruction(s, verb+" "+namedPods(ev.Node, group))
 			actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(group)})
 			continue
 		}
@@ -97,17 +109,24 @@ func (ev evictor) endPods(pods []startup.Holder, verb string, command func(uid s
 
 // deletePods returns the actions that have running pods replaced by new ones. None of the pods may be static.
 func (ev evictor) deletePods(pods []startup.Holder) []Action {
-	return ev.endPods(pods, "recreate", func(uid string) Action {
-		pod := ev.Node.Pods[uid]
-		a := commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)
-		a.note = "deleting a pod ignores its disruption budget, and discards the data in its emptyDir volumes"
-		return a
-	})
+	return ev.endPods(pods, "recreate", stake.instruction, ev.deletePod)
+}
+
+// deleteUnderCordon is like deletePods, for a cordoned node.
+func (ev evictor) deleteUnderCordon(pods []startup.Holder) []Action {
+	return ev.endPods(pods, "delete", stake.instructionUnderCordon, ev.deletePod)
+}
+
+func (ev evictor) deletePod(uid string) Action {
+	pod := ev.Node.Pods[uid]
+	a := commandAction(RestartPods, "kubectl delete pod -n "+pod.Namespace+" "+pod.Name, nil)
+	a.note = "deleting a pod ignores its disruption budget, and discards the data in its emptyDir volumes"
+	return a
 }
 
 // stopSandboxes returns the actions that make the kubelet replace the sandboxes of running pods.
 func (ev evictor) stopSandboxes(pods []startup.Holder) []Action {
-	return ev.endPods(pods, "stop the sandbox of", func(uid string) Action {
+	return ev.endPods(pods, "stop the sandbox of", stake.instruction, func(uid string) Action {
 		task := "stop the sandbox of " + podName(ev.Node, uid)
 		if !hasShell(ev.Node) {
 			return Action{Kind: RestartPods, Text: task + " in the container runtime"}

@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
 	"github.com/kubeckpt/ckpt/internal/sorted"
@@ -92,34 +90,6 @@ func (ev evictor) recreateEach(pods []startup.Holder) []Action {
 		text := "move " + ev.manifestsOf(static) + " out of " + ev.manifestDir() +
 			", and back once " + words.Plural(len(static), "the pod has", "the pods have") + " stopped"
 		actions = append(actions, Action{Kind: RestartPods, Text: text, Pods: ev.podsOf(static)})
-	}
-	return actions
-}
-
-const replacementMayTakeDevices = "until all of these pods have ended, the kubelet may give their devices to a new pod, even to a replacement. " +
-	"To prevent that, cordon the node before you begin, and keep the DaemonSets of these pods off it. Undo both afterwards"
-
-// recreateWithLostDevices is like recreateEach, for several pods whose devices the kubelet takes to be free. The replacement of
-// one pod could get a device that another still uses. So there are commands only if they end all the pods, and if a cordon holds
-// back all replacements until then.
-func (ev evictor) recreateWithLostDevices(pods []startup.Holder) []Action {
-	actions := ev.recreateEach(pods)
-	needsPerson := func(a Action) bool {
-		ignoresCordon := ev.podBeforeActions(a.Pods[0].UID).Controller() == "DaemonSet"
-		return a.Run == "" || ignoresCordon
-	}
-	if !slices.ContainsFunc(actions, needsPerson) {
-		nodeName := nodeArgument(ev.Node)
-		cordon := commandAction(Manual, "kubectl cordon "+nodeName, nil)
-		cordon.when = restarting
-		cordon.note = "the cordon keeps a replacement from getting a device that another of these pods still uses"
-		return slices.Concat([]Action{cordon}, actions, []Action{uncordonAction(nodeName)})
-	}
-	for i, a := range actions {
-		if a.Run != "" {
-			actions[i] = Action{Kind: RestartPods, Text: "recreate " + podName(ev.Node, a.Pods[0].UID), Pods: a.Pods}
-		}
-		actions[i].note = replacementMayTakeDevices
 	}
 	return actions
 }

@@ -112,11 +112,12 @@ func (a *Answer) wordingWithoutActions() Wording {
 }
 
 // OnceStarted returns a copy of the answer for a kubelet that has just been started. If the advice begins with that
-// start, the copy has only the instructions that follow it.
+// start, or with a cordon for it, the copy leaves out the start.
 func (a *Answer) OnceStarted() *Answer {
 	started := *a
-	if len(a.Actions) > 0 && a.Actions[0].phase() == starting {
-		started.Fix = instructionTexts(a.Actions[1:])
+	start := slices.IndexFunc(a.Actions, func(step Action) bool { return !step.isCordon })
+	if start >= 0 && a.Actions[start].phase() == starting {
+		started.Fix = instructionTexts(slices.Concat(a.Actions[:start], a.Actions[start+1:]))
 	}
 	return &started
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // unlistedPodsCheck is for pods whose assignments are missing from a file, or whose file is missing.
@@ -37,6 +38,8 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 	}
 	whatPodsHave := podsHave(ch.Node, p.Pods, assignments)
 	switch {
+	case p.File == startup.DeviceCheckpoint && !isDirectory:
+		d.cause = ch.causeOfLostDevices(p)
 	case p.Code == finding.EntryMissing.Code:
 		d.cause = whatPodsHave + " that " + p.File + " does not list"
 		d.note = ch.noteOnRejections(p)
@@ -48,6 +51,22 @@ func (ch unlistedPodsCheck) describe(p problem.Problem) Problem {
 		d.cause = p.File + " is missing, and " + whatPodsHave
 	}
 	return d
+}
+
+// causeOfLostDevices says what is known of the pods that the device file does not list. The node does not show whether they
+// got their devices before the file was lost, or started without any afterwards.
+func (ch unlistedPodsCheck) causeOfLostDevices(p problem.Problem) string {
+	pods, count := podsPhrase(ch.Node, p.Pods), len(p.Pods)
+	request := pods + words.Plural(count, " requests", " request")
+	switch {
+	case ch.knowsDeviceUsers(p):
+		return request + " devices that " + p.File + " does not list. " + words.Plural(count,
+			"If the pod started while the file was lost, it may be running without its devices",
+			"If the pods started while the file was lost, they may be running without their devices")
+	case p.Code == finding.FileMissing.Code:
+		return p.File + " is missing, and " + request + " extended resources, which may be devices"
+	}
+	return p.File + " lists no devices, and " + request + " extended resources, which may be devices"
 }
 
 // noteOnRejections names the pods that are certain to be rejected, if the problem p keeps them from being a problem of their own.
@@ -106,7 +125,7 @@ func (ch unlistedPodsCheck) candidates(p problem.Problem) []candidate {
 	if p.Cause == problem.Accepted {
 		return []candidate{ch.restartAfterAcceptedLoss(p)}
 	}
-	cannotBeRebuilt := p.File == startup.DRAManagerState || p.File == startup.DeviceCheckpoint
+	cannotBeRebuilt := p.File == startup.DRAManagerState || (p.File == startup.DeviceCheckpoint && ch.knowsDeviceUsers(p))
 	if p.Code == finding.EntryMissing.Code && cannotBeRebuilt {
 		return []candidate{ch.recoverEntries(p)}
 	}

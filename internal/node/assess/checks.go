@@ -63,6 +63,8 @@ func (ch checker) checks() []checkRow {
 			causes: []problem.Cause{problem.BadArgument}},
 		{check: configCheck{base}, findings: rows{finding.ConfigRefused, finding.ConfigUnfit, finding.NoConfigKind, finding.NoCPUs}},
 		{check: reservedMemorySumCheck{base}, findings: rows{finding.ReservedSum}},
+		{check: returningPodsCheck{base}, findings: rows{finding.DevicesIgnored, finding.FileMissing, finding.EntryMissing},
+			causes: []problem.Cause{podsReturn}},
 		{check: badFileCheck{base}, findings: rows{finding.FileRefused, finding.DevicesIgnored, finding.StateIgnored}},
 		{check: policyChangeCheck{base}, findings: rows{finding.PolicyChanged}},
 		{check: changedCPUsCheck{base}, findings: rows{finding.CPUsChanged}},

@@ -1,25 +1,26 @@
 package assess
 
 import (
-	"slices"
-
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
-	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // startDespite returns the actions with which the operator starts the kubelet although p harms pods, and then cleans up.
 func (ch checker) startDespite(p problem.Problem) []Action {
-	start := startKubeletAction()
-	if ch.Node.Kubelet.Running || isOtherRelease(ch.Node, ch.Start.Release) {
-		start = ch.evict.restartKubeletAction()
-	}
+	start := ch.startOrRestart()
 	cleanUp := ch.cleanUpAfter(p)
 	if cleanUp == nil { // no other action names the pods that lose something
 		start.Pods = ch.evict.podsOf(filter(p.Pods, ch.mayRun))
 	}
-	return append([]Action{start}, cleanUp...)
+	return inOrder(append([]Action{start}, cleanUp...))
+}
+
+func (ch checker) startOrRestart() Action {
+	if ch.Node.Kubelet.Running || isOtherRelease(ch.Node, ch.Start.Release) {
+		return ch.evict.restartKubeletAction()
+	}
+	return startKubeletAction()
 }
 
 // cleanUpAfter returns the actions that make up for the problem p once the kubelet has started. A pod that goes on
@@ -45,25 +46,11 @@ func (ch checker) cleanUpAfter(p problem.Problem) []Action {
 		// The kubelet moves running containers to their new CPUs. It cannot do the same with memory or devices.
 		waiting := filter(holdersOf(p.Waiting), ch.mayRun)
 		return append([]Action{ch.evict.lookForRejected(pods)}, ch.evict.recreateIfUnpinned(waiting)...)
-	case len(pods) == 0 && p.File == startup.DeviceCheckpoint:
-		return []Action{ch.recreateDeviceUsers()}
-	case len(pods) > 1 && p.File == startup.DeviceCheckpoint:
-		return ch.evict.recreateWithLostDevices(pods)
+	case p.File == startup.DeviceCheckpoint:
+		return ch.recreateWithLostDevices(p)
 	case len(pods) == 0:
 		_, assignments := harmOfMissingEntries(p.File)
 		return []Action{{Kind: RestartPods, Text: mayNotReturn.instruction("recreate the pods that have " + assignments)}}
 	}
 	return ch.evict.recreateEach(pods)
-}
-
-// recreateDeviceUsers returns the instruction for a device file that is too damaged to name its pods. It has no command,
-// because an extended resource need not be a device.
-func (ch checker) recreateDeviceUsers() Action {
-	in := ch.startInput()
-	requesting, unknown := in.PodsRequestingDevices()
-	text := ch.evict.sharedStake(slices.Concat(requesting, unknown)).instruction("recreate the pods that have devices")
-	if len(requesting) > 0 {
-		text += "; " + namedPods(ch.Node, requesting) + words.Plural(len(requesting), " requests", " request") + " extended resources"
-	}
-	return Action{Kind: RestartPods, Text: text, Pods: ch.evict.podsOf(requesting), note: replacementMayTakeDevices}
 }

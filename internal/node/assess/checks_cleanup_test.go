@@ -19,7 +19,6 @@ func TestStepsInWordsSayWhatIsAtStake(t *testing.T) {
 		"a pod that may be unpinned": {Cause: unpinned, Uncertain: true, Pods: pods},
 		"an unpinned pod":            {Cause: unpinned, Pods: pods},
 		"unknown pods with memory":   {File: startup.MemoryManagerState},
-		"unknown pods with devices":  {File: startup.DeviceCheckpoint},
 		"unknown pods with claims":   {File: startup.DRAManagerState},
 	} {
 		steps := newChecker(r.Main.scenario).cleanUpAfter(p)

@@ -33,7 +33,7 @@ func (e evidence) gap() *gap.Gap {
 	if slices.ContainsFunc(e.problems(), startsWithoutAssignments) {
 		return nil
 	}
-	return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()))
+	return cmp.Or(e.admissionGap(), e.evictionGap(), disabledFeatureGap(e.Node, e.problems()), e.returningPodsGap())
 }
 
 // missingEvidence returns the first gap in the evidence about the node that keeps the answer from being good, or nil. If
@@ -128,34 +128,6 @@ func (e evidence) possibleDeletionGap() *gap.Gap {
 	return nil
 }
 
-// deviceFileGap returns a gap if the device manager's file is missing, and it is unknown whether pods have devices;
-// otherwise nil. The pods' requests alone do not tell, since an extended resource need not be a device.
-func (e evidence) deviceFileGap() *gap.Gap {
-	const file = startup.DeviceCheckpoint
-	in := e.startInput()
-	_, isDeletedByNode := in.Discarded[file] // deletedFileCheck reports that
-	if !in.IsMissing(file) || isDeletedByNode || in.Only != "" {
-		return nil
-	}
-	mayHaveDevicePlugin := in.PluginSockets != startup.SocketsNone
-	if !mayHaveDevicePlugin || !in.Running.HasRunningPods() {
-		return nil
-	}
-	// Pods have devices if they request extended resources, and the node has the socket of a device plugin. Each case
-	// below knows only one of these two facts.
-	requesting, withUnknownRequests := in.PodsRequestingDevices()
-	switch {
-	case in.PluginSockets == startup.SocketsUnknown && len(requesting) > 0:
-		why := "there is no " + file + ", and " + podsHave(e.Node, requesting, "extended resources") + ", which may be devices"
-		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: e.command.verifyOnNode()}
-	case in.PluginSockets == startup.SocketsFound && len(requesting) == 0 && len(withUnknownRequests) > 0:
-		why := "the node has a device plugin, but no " + file + ", so devices in use may be given to other pods"
-		next := putBackText(file) + "; otherwise " + e.adviceWithoutBackup()
-		return &gap.Gap{Part: gap.Pods, Err: errors.New(why), Next: next}
-	}
-	return nil
-}
-
 // disabledFeatureGap returns a gap if a state file lists pods that use a feature which is turned off, and it is unknown
 // whether they still run; otherwise nil. The checks report such pods as warnings, so it looks for those among the found
 // problems.
@@ -245,7 +217,8 @@ func lacksSpec(p *inventory.Pod) bool {
 func (e evidence) sparesRunningPods() bool {
 	isRunningPod := func(h startup.Holder) bool { return !e.pods().Pod(h.Pod).IsPending() }
 	for _, p := range decisiveProblems(e.problems()) {
-		if !isReadmission(p) || slices.ContainsFunc(p.Pods, isRunningPod) {
+		isAboutAdmission := isReadmission(p) || p.Cause == podsReturn
+		if !isAboutAdmission || slices.ContainsFunc(p.Pods, isRunningPod) {
 			return false
 		}
 	}

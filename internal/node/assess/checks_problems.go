@@ -45,6 +45,9 @@ func (p *Problem) Message() string {
 // kubelet starts. An example is "once it starts, the kubelet may move pods to other CPUs, because cpu_manager_state
 // is missing".
 func (p *Problem) lossOnceStarted() string {
+	if isReadmission(p.Problem) && len(p.details) > 0 { // the details say all that the headline does
+		return "once the kubelet starts, " + strings.Join(addOnce(slices.Clone(p.details), p.cause), "; ")
+	}
 	causes := addOnce(nil, p.cause)
 	causes = addOnce(causes, p.details...)
 	if len(causes) == 0 {
@@ -107,9 +110,15 @@ func startsWithoutAssignments(p problem.Problem) bool {
 }
 
 // makesRedundant reports whether the problem other is only a consequence of cause, so that it need not be reported. There are
-// two such cases. A file is missing because the node deletes it. Or pods are rejected or moved because the kubelet
-// starts without their assignments.
+// three such cases. A file is missing because the node deletes it. Pods are rejected or moved because the kubelet
+// starts without their assignments. Or other takes the device file to be unneeded, although pods will return.
 func makesRedundant(cause, other problem.Problem) bool {
+	if other.Cause == podsReturn {
+		return false
+	}
+	if cause.Cause == podsReturn {
+		return other.File == cause.File && isOneOf(other, finding.DevicesIgnored, finding.FileMissing)
+	}
 	isDeletedFile := cause.Cause == problem.FileDeleted && other.Code == finding.FileMissing.Code && other.File == cause.File
 	return isDeletedFile || (startsWithoutAssignments(cause) && isReadmission(other))
 }

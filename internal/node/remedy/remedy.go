@@ -194,8 +194,8 @@ func findPlan(ctx context.Context, in startup.Input, restoreOnly bool) (Plan, er
 }
 
 // DropOptionalChanges removes optional changes from the plan, and simulates the start again. A change is optional if the
-// kubelet starts without it, unless it frees unused entries. Normally only the optional changes that harm pods are removed.
-// With alsoHarmless, all of them are. Copies of the plan are not affected.
+// kubelet starts without it, unless it frees unused entries or protects returning pods. Normally only the optional changes
+// that harm pods are removed. With alsoHarmless, all of them are. Copies of the plan are not affected.
 func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	p.Input.Files = maps.Clone(p.Input.Files)
 	kept := make([]Change, 0, len(p.Changes))
@@ -203,7 +203,7 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 		// A rebuild counts as harmless even if it is incomplete, since more pods would lose their assignments without it.
 		isHarmless := !c.Lossy() || c.Rebuilds()
 		// A change that frees unused entries always stays, since the kubelet would reject pods without it.
-		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c)
+		isNeeded := stopsAtFile(p.Before, c.File) || Frees(&c) || p.protectsReturningPods(&c)
 		isWorthKeeping := isHarmless && !alsoHarmless
 		if isNeeded || isWorthKeeping {
 			kept = append(kept, c)
@@ -223,6 +223,16 @@ func (p *Plan) DropOptionalChanges(alsoHarmless bool) error {
 	after, err := simulateStart(p.Input)
 	p.setOutcome(after)
 	return err
+}
+
+// protectsReturningPods reports whether a change restores the device file for pods that will start again, as after a boot.
+// Without that file, the kubelet may start them without their devices.
+func (p *Plan) protectsReturningPods(c *Change) bool {
+	if c.File != startup.DeviceCheckpoint || !c.Idle || !c.OnlyRestores() {
+		return false
+	}
+	pods, _ := p.Input.ReturningPodsWithDevices()
+	return len(pods) > 0
 }
 
 // stopsAtFile reports whether the kubelet fails on a state file in a simulated start.

@@ -49,6 +49,18 @@ func (in *Input) CompareDevices() (result DeviceComparison) {
 	return result
 }
 
+// KnowsDeviceResources reports whether the device manager's file is intact, and names a resource of a device plugin.
+func (in *Input) KnowsDeviceResources() bool {
+	state, _ := in.IntactContent(DeviceCheckpoint).(*kubelet.DeviceState)
+	return state != nil && len(pluginResources(state)) > 0
+}
+
+// DeviceFileIsBlank reports whether the device manager's file is intact, but names no resource. The kubelet then knows as
+// little as without the file.
+func (in *Input) DeviceFileIsBlank() bool {
+	return in.IntactContent(DeviceCheckpoint) != nil && !in.KnowsDeviceResources()
+}
+
 // pluginResources returns the resources that the kubelet takes for those of device plugins. Other extended resources
 // get no entries.
 func pluginResources(state *kubelet.DeviceState) map[kubelet.ResourceName]bool {

@@ -1,18 +1,21 @@
 package startup
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/internal/node/inventory"
 	"github.com/kubeckpt/ckpt/internal/node/running"
 )
 
-// PluginSockets says whether device plugins have sockets in the kubelet's directory for them.
+// PluginSockets says whether device plugins have sockets in the kubelet's directories for plugins.
 // Archives store these values.
 type PluginSockets string
 
-// The values of PluginSockets. A copy of a directory often lacks its sockets, so their presence can be unknown.
+// The values of PluginSockets. A copy of a directory often lacks its sockets, and a socket in the
+// registry may not say what kind of plugin it belongs to. The presence of a device plugin is then unknown.
 const (
 	SocketsUnknown PluginSockets = ""
 	SocketsNone    PluginSockets = "none"
@@ -59,6 +62,21 @@ func (in *Input) PodsRequestingDevices() (pods, unknown []Holder) {
 	return pods, unknown
 }
 
+// ReturningPodsWithDevices is like [Input.PodsRequestingDevices], for a node on which no pod runs, as after a boot. It
+// considers all pods that may start again. A pod also counts if a damaged device file still has its UID.
+func (in *Input) ReturningPodsWithDevices() (pods, unknown []Holder) {
+	for _, p := range in.Inventory().Pods {
+		switch {
+		case !p.MayExist():
+		case bytes.Contains(in.Files[DeviceCheckpoint], []byte(p.UID)), slices.ContainsFunc(p.Containers, requestsExtendedResource):
+			pods = append(pods, Holder{Pod: p.UID})
+		case p.IsUnrecorded():
+			unknown = append(unknown, Holder{Pod: p.UID})
+		}
+	}
+	return pods, unknown
+}
+
 // RunsWithoutDevices reports whether pods run, and none of them can have a device from a device plugin.
 func (in *Input) RunsWithoutDevices() bool {
 	holders, _ := in.Holders(DeviceCheckpoint)
@@ -69,13 +87,14 @@ func (in *Input) RunsWithoutDevices() bool {
 func requestsExtendedResource(c inventory.Container) bool { return len(extendedRequests(c)) > 0 }
 
 // extendedRequests returns the extended resources, such as nvidia.com/gpu, that a container is known to request. It
-// leaves out those that a DRA claim is known to provide.
+// leaves out those that a DRA claim is known to provide, and names in kubernetes.io, which no device plugin may register.
 func extendedRequests(c inventory.Container) (names []kubelet.ResourceName) {
 	if c.Resources == nil {
 		return nil
 	}
 	for name, amount := range c.Resources.Requests {
-		if inventory.IsExtended(name) && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
+		mayBeDevice := inventory.IsExtended(name) && !strings.Contains(string(name), "kubernetes.io/")
+		if mayBeDevice && amount.Sign() > 0 && !slices.Contains(c.Claimed, name) {
 			names = append(names, name)
 		}
 	}

@@ -1,0 +1,145 @@
+package command
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
+	"github.com/kubeckpt/ckpt/internal/testkit/fakenode"
+)
+
+const (
+	gpuSocket  = "var/lib/kubelet/device-plugins/gpu.sock"
+	checkAgain = "once the device plugins have registered and the pods are running, check again"
+)
+
+var waysToLoseDeviceFile = map[string]func(*podNode){
+	"missing": func(n *podNode) { delete(n.Files, fakenode.DeviceFile) },
+	"empty":   func(n *podNode) { n.Files[fakenode.DeviceFile] = []byte{} },
+	"blank":   func(n *podNode) { n.Encode(fakenode.DeviceFile, &kubelet.DeviceState{}) },
+}
+
+// newBootedPodNode returns a node whose pods have not started since the boot.
+func newBootedPodNode(t *testing.T, db podNeeds) *podNode {
+	n := newPodNode(t, db)
+	maps.DeleteFunc(n.Others, func(name, _ string) bool {
+		return strings.HasPrefix(name, "sys/fs/cgroup/") || strings.HasPrefix(name, "run/")
+	})
+	afterBoot(n.Node)
+	return n
+}
+
+func TestDeviceFileLostAtBoot(t *testing.T) {
+	for way, lose := range waysToLoseDeviceFile {
+		t.Run(way, func(t *testing.T) {
+			n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+			lose(n)
+			flags := n.write(false)
+			for command, wantCode := range map[string]int{"verify": exitBad, "fix --boot": exitGood} {
+				code, said := runWithInput("", append(strings.Fields(command), flags...)...)
+				if code != wantCode || !strings.Contains(said, "may start prod/db without its devices") ||
+					!strings.Contains(said, checkAgain) || strings.Contains(said, "can ignore") {
+					t.Errorf("%s: exit code %d, want %d, the pod, and when to check again:\n%s", command, code, wantCode, said)
+				}
+			}
+
+			n = newBootedPodNode(t, podNeeds{})
+			lose(n)
+			if code, said := runWithInput("", append([]string{"verify"}, n.write(false)...)...); code != exitGood || strings.Contains(said, checkAgain) {
+				t.Errorf("without a pod that requests a device: exit code %d, want 0 and no second check:\n%s", code, said)
+			}
+		})
+	}
+}
+
+// The pods cannot get their devices while the kubelet is down either.
+func TestReturningPodsHoldUpNoRepair(t *testing.T) {
+	for way, lose := range waysToLoseDeviceFile {
+		for _, consent := range []string{"--boot", "--yes"} {
+			n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+			lose(n)
+			n.Files[fakenode.CPUFile] = []byte{}
+			code, said := runWithInput("", append([]string{"fix", consent}, n.write(false)...)...)
+			if code != exitGood || !strings.Contains(said, "Done: wrote cpu_manager_state") ||
+				!strings.Contains(said, "prod/db") || !strings.Contains(said, checkAgain) {
+				t.Errorf("%s: fix %s exits with %d, want a repair, the pod, and when to check again:\n%s", way, consent, code, said)
+			}
+		}
+	}
+}
+
+func TestRestoredDeviceFileProtectsReturningPods(t *testing.T) {
+	n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+	intact := string(n.Files[fakenode.DeviceFile])
+	n.Files[fakenode.DeviceFile] = []byte(intact + "}")
+	flags := n.write(false)
+	if steps := advisedSteps(t, flags...); !slices.ContainsFunc(steps, func(step string) bool { return strings.Contains(step, "ckpt fix") }) {
+		t.Errorf("the steps are %q, want ckpt fix", steps)
+	}
+	_, said := runWithInput("", append([]string{"fix", "--boot"}, flags...)...)
+	if contentOf(t, flags[1]+"/var/lib/kubelet/"+fakenode.DeviceFile) != intact {
+		t.Errorf("fix --boot has not restored the file:\n%s", said)
+	}
+}
+
+// A plugin that is shut down in an orderly way removes its socket.
+func TestDeviceFileLostAtBootWithoutASignOfAPlugin(t *testing.T) {
+	for visibleSocket, wantCode := range map[string]int{"kubelet.sock": exitGood, "": exitUndecided} {
+		n := newBootedPodNode(t, podNeeds{extended: oneGPU})
+		delete(n.Files, fakenode.DeviceFile)
+		delete(n.Others, gpuSocket)
+		n.Others["var/lib/kubelet/device-plugins/"+visibleSocket] = ""
+		flags := n.write(false)
+		wantVerify(t, flags[1], wantCode, "this may affect prod/db")
+		wantVerify(t, flags[1], wantCode, checkAgain)
+	}
+}
+
+func TestWhichSocketsAreDevicePlugins(t *testing.T) {
+	const registry = "plugins_registry/"
+	answersAs := func(kind string) func(*testing.T, string) {
+		return func(t *testing.T, socket string) { serveGRPC(t, socket, protoField(1, []byte(kind))) }
+	}
+	refuses := func(t *testing.T, socket string) { listenAt(t, socket).Close() }
+	for title, c := range map[string]struct {
+		socket      string
+		plugin      func(t *testing.T, socket string)
+		kubeletRuns bool
+		want        int
+	}{
+		"SR-IOV":                   {registry + "intel.com_sriov.sock", answersAs("DevicePlugin"), true, exitBad},
+		"SR-IOV, kubelet down":     {registry + "intel.com_sriov.sock", answersAs("DevicePlugin"), false, exitBad},
+		"storage":                  {registry + "disks.sock", answersAs("CSIPlugin"), true, exitGood},
+		"leftover":                 {"device-plugins/old.sock", refuses, true, exitGood},
+		"stopped plugin":           {"device-plugins/old.sock", refuses, false, exitBad},
+		"leftover in the registry": {registry + "old.sock", refuses, true, exitGood},
+		"stopped, in the registry": {registry + "old.sock", refuses, false, exitUndecided},
+		"stopped storage driver":   {registry + "ebs.csi.aws.com-reg.sock", refuses, false, exitGood},
+	} {
+		for _, way := range []string{"missing", "blank"} {
+			t.Run(title+"/"+way, func(t *testing.T) {
+				n := newPodNode(t, podNeeds{extended: oneGPU})
+				n.kubeletRuns = c.kubeletRuns
+				delete(n.Others, gpuSocket)
+				n.Others["var/lib/kubelet/device-plugins/"] = ""
+				waysToLoseDeviceFile[way](n)
+				root := n.write(false)[1]
+				if !c.kubeletRuns {
+					refuses(t, root+"/var/lib/kubelet/device-plugins/kubelet.sock")
+				}
+				c.plugin(t, root+"/var/lib/kubelet/"+c.socket)
+				archive := t.TempDir() + "/node.tar.gz"
+				if code, said := runWithInput("", "collect", "--root", root, archive); code != exitGood {
+					t.Fatalf("collect exits with %d:\n%s", code, said)
+				}
+				for _, input := range []string{"--root=" + root, archive} {
+					if code, said := runWithInput("", "verify", input); code != c.want {
+						t.Errorf("verify %s: exit code %d, want %d:\n%s", input, code, c.want, said)
+					}
+				}
+			})
+		}
+	}
+}
