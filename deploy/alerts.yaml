@@ -10,14 +10,25 @@ spec:
   - name: ckpt
     rules:
     - alert: KubeletWillNotStart
-      expr: ckpt_kubelet_good{current="true"} == 0
+      # An older ckpt has no ckpt_kubelet_start_fails. Each of its bad answers stays critical.
+      expr: ckpt_kubelet_good{current="true"} == 0 unless ckpt_kubelet_start_fails == 0
       for: 10m
       labels: {severity: critical}
       annotations:
-        summary: The kubelet on {{ $labels.instance }} will not start again, or its pods will lose CPUs, memory or devices.
+        summary: The kubelet on {{ $labels.instance }} will not start again.
         description: Do not restart the kubelet. Run "sudo ckpt verify" on the node to see the cause and the fix.
+    - alert: KubeletRestartWillHarmPods
+      expr: ckpt_kubelet_good{current="true"} == 0 and ckpt_kubelet_start_fails == 0
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: If the kubelet on {{ $labels.instance }} restarts, pods may stop, or lose CPUs, memory or devices.
+        description: Before you restart the kubelet, run "sudo ckpt verify" on the node to see the pods and the fix.
     - alert: KubeletUpgradeWillFail
-      expr: ckpt_kubelet_good{current="false"} == 0 unless on (instance) ckpt_kubelet_good{current="true"} == 0
+      # Fires if the next release has a worse answer than the current one.
+      expr: >-
+        (ckpt_kubelet_good{current="false"} == 0 unless on (instance) ckpt_kubelet_good{current="true"} == 0)
+        or (ckpt_kubelet_start_fails{current="false"} == 1 and on (instance) ckpt_kubelet_start_fails{current="true"} == 0)
       for: 1h
       labels: {severity: warning}
       annotations:

@@ -60,19 +60,23 @@ func WriteNode(w io.Writer, form Format, a NodeAnswer, o Options) error {
 }
 
 // writeMetrics writes the answer for the node as gauges in Prometheus' text format. A release whose outcome is unknown
-// gets no sample of ckpt_kubelet_good.
+// gets no sample of ckpt_kubelet_good or ckpt_kubelet_start_fails.
 func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 	good := newGaugeFamily("ckpt_kubelet_good",
 		"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
+	startFails := newGaugeFamily("ckpt_kubelet_start_fails",
+		"1 if a kubelet will not start; 0 if its answer is good, or is bad only because a restart would harm pods.")
 	for _, t := range a.Told {
 		if t.Outcome != Unknown {
 			isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
-			good.addBool(t.Outcome == Good, "release", t.Release, "current", strconv.FormatBool(isInstalled))
+			labels := []string{"release", t.Release, "current", strconv.FormatBool(isInstalled)}
+			good.addBool(t.Outcome == Good, labels...)
+			startFails.addBool(t.Stops, labels...)
 		}
 	}
 	outcome := newGaugeFamily("ckpt_outcome", "The answer for the node, as in the exit code: good, bad or unknown; always 1.")
 	outcome.addInt(1, "outcome", a.overallOutcome().String())
-	if err := writeFamilies(w, good, outcome, a.mismatchMetrics()); err != nil {
+	if err := writeFamilies(w, good, startFails, outcome, a.mismatchMetrics()); err != nil {
 		return err
 	}
 	return preflightProm(w, a.Preflight)
