@@ -100,7 +100,7 @@ type bounds struct{ least, most amounts }
 
 // requestBounds returns a lower and an upper bound for a pod's total requests. If the spec is known, the bounds are
 // equal. Otherwise they come from the state files, and are corrected by the pod's cgroup. An upper bound that is not known
-// is maxAmount. The bounds include the pod's overhead twice if this release counts it twice.
+// is maxAmount. The bounds include the pod's extraOverhead.
 func (k *Kubelet) requestBounds(r *resident) bounds {
 	b := k.boundsFromSpecs(r)
 	if r.Spec == nil && k.mayRequestMoreThanRecorded(r) {
@@ -109,11 +109,9 @@ func (k *Kubelet) requestBounds(r *resident) bounds {
 	if r.Spec == nil && r.Observed != nil {
 		b.correctByCgroup(r.Observed)
 	}
-	if k.doublesOverhead && k.recordsPodLevel && !r.IsStatic() { // the kubelet's own copy of a static pod has no status
-		overhead := k.knownOverhead(r)
-		b.least.add(overhead)
-		b.most.add(overhead)
-	}
+	extra := k.extraOverhead(r)
+	b.least.add(extra)
+	b.most.add(extra)
 	return b
 }
 
@@ -218,10 +216,12 @@ func (k *Kubelet) totalRequestBounds() bounds {
 // UnknownAfterShrinking returns a reason if it cannot be decided whether all pods still fit on the node, and ""
 // otherwise. before is what was allocatable earlier. Only resources that have shrunk since then are checked.
 func (k *Kubelet) UnknownAfterShrinking(before Room) string {
-	total := k.totalRequestBounds()
+	total := k.peakRequestBounds()
 	// Without a recorded request, a pod's memory normally has no upper bound, so any shrinking would give an unknown answer.
 	// The estimate supplies a bound from the runtime's records where it can.
-	total.most[memory] = k.totalMemoryEstimate().most
+	if slices.ContainsFunc(k.residents, k.needsMemoryEstimate) {
+		total.most[memory] = k.totalMemoryEstimate().most
+	}
 	total.most.add(k.unseenOverhead())
 	for _, name := range k.overcommittedResources(total.most) {
 		hasShrunk := k.allocatable[name] < before.allocatable[name]
@@ -249,22 +249,6 @@ func (r *resident) mayHideOverhead() bool {
 	return r.Spec == nil && r.Observed != nil && r.Observed.MinMilliCPU == 0
 }
 
-// knownOverhead returns a lower bound for a pod's RuntimeClass overhead. Without a spec, that is what the pod's cgroup has
-// beyond the requests in allocated_pods_state.
-func (k *Kubelet) knownOverhead(r *resident) amounts {
-	if r.Spec != nil {
-		return amountsOf(r.Spec.Overhead)
-	}
-	if r.Observed == nil || !r.IsAllocated() {
-		return nil
-	}
-	recorded := k.boundsFromSpecs(r).most
-	return amounts{
-		cpu:    max(0, r.Observed.MinMilliCPU-recorded[cpu]),
-		memory: max(0, inventory.ClampAmount(r.Observed.Memory)-recorded[memory]),
-	}
-}
-
 // unseenOverhead returns the CPU and memory to allow for RuntimeClass overhead that the node does not record. It counts
 // usualOverhead for each pod that may have such overhead, but for at most maxSandboxedPods pods.
 func (k *Kubelet) unseenOverhead() amounts {
@@ -286,7 +270,8 @@ func (k *Kubelet) unseenOverhead() amounts {
 // which pods may be the ones that no longer fit.
 func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 	var admitted []*podResult
-	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results)), leastTotal: amounts{}}
+	check := overcommitCheck{kubelet: k, mostRequested: make(map[*podResult]amounts, len(results))}
+	leastRequested := make(map[*podResult]amounts, len(results))
 	for _, p := range results {
 		if mayBeAdmitted := p.mayKeepAssignments || p.moved; !mayBeAdmitted && !p.countsWhenRejected() {
 			continue // the resource managers have rejected it in every simulated restart
@@ -297,13 +282,14 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 			requests.most.add(usualOverhead)
 		}
 		check.mostRequested[p] = requests.most
-		check.leastTotal.add(requests.least)
+		leastRequested[p] = requests.least
 	}
-	check.overcommitted = k.overcommittedResources(check.leastTotal)
+	batches := k.admissionBatches(admitted)
+	leastTotal := k.peakRequests(batches, leastRequested)
+	check.overcommitted = k.overcommittedResources(leastTotal)
 	if check.overcommitted == nil {
 		return
 	}
-	batches := k.admissionBatches(admitted)
 	lacking := check.admit(batches)
 	firstPreemption := slices.IndexFunc(batches, func(batch []*podResult) bool {
 		return slices.ContainsFunc(batch, func(p *podResult) bool { return p.isCritical() && lacking[p] != "" })
@@ -316,7 +302,7 @@ func (k *Kubelet) rejectOvercommitted(results []*podResult) {
 		if p.rejection != nil { // an earlier rejection by a resource manager stays
 			continue
 		}
-		p.rejection = k.rejectForTotal(name, check.leastTotal[name])
+		p.rejection = k.rejectForTotal(name, leastTotal[name])
 		if preempts && !p.isNodeCritical() && !p.IsStatic() {
 			p.rejection.Detail += "; the kubelet preempts as many pods as a critical pod needs"
 		}
@@ -336,8 +322,7 @@ func (r *resident) isNodeCritical() bool { return r.isCritical() && r.Spec.NodeC
 type overcommitCheck struct {
 	kubelet       *Kubelet
 	mostRequested map[*podResult]amounts // the upper bound of each pod's requests
-	leastTotal    amounts                // the lower bound of what all pods request together
-	overcommitted []kubelet.ResourceName // the resources for which leastTotal is too much
+	overcommitted []kubelet.ResourceName // the resources of which even the lower bounds add up to too much
 }
 
 // admit returns the pods that may not fit, each with the resource that it lacks. Any pod of a batch may come last. So if
@@ -365,10 +350,12 @@ func (c *overcommitCheck) admit(batches [][]*podResult) map[*podResult]kubelet.R
 }
 
 // firstLackingResource returns the first overcommitted resource that the node lacks for the pod p. The node lacks a resource
-// if the pod may request it, and the amount in used is more than the node can allocate. used includes the pod's own requests.
+// if the pod may request it, and the amount in used is more than the node can allocate. used includes the pod's own requests,
+// and its extra overhead, which does not count at its own turn.
 func (c *overcommitCheck) firstLackingResource(p *podResult, used amounts) (kubelet.ResourceName, bool) {
+	extra := c.kubelet.extraOverhead(p.resident)
 	for _, name := range c.overcommitted {
-		if c.mostRequested[p][name] > 0 && used[name] > c.kubelet.allocatable[name] {
+		if c.mostRequested[p][name] > 0 && used[name]-extra[name] > c.kubelet.allocatable[name] {
 			return name, true
 		}
 	}
