@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/internal/output"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
@@ -185,12 +187,17 @@ func (d Diff) describeChanges(podName func(uid string) string, showSecrets bool)
 	return append(lines, describeFieldChanges(policyChanges, showSecrets)...)
 }
 
+// maxFieldValue is the length up to which a field's value is printed. A list of devices can be far longer.
+const maxFieldValue = 2000
+
 // describeFieldChanges returns a line for each changed field, with its old and new value. Values that may be secret are
 // masked unless showSecrets is set.
 func describeFieldChanges(changes []kubelet.Change, showSecrets bool) (lines []string) {
 	for _, c := range output.MaskChanges(changes, showSecrets) {
 		if isOfNUMANode := strings.HasPrefix(c.Path, "machineState["); isOfNUMANode {
 			lines = append(lines, edits.File{Kind: kubelet.Memory}.Change(c))
+		} else if max(len(c.Old), len(c.New)) > maxFieldValue {
+			lines = append(lines, c.Path+" has changed; -o json shows both values")
 		} else {
 			lines = append(lines, formatChange(c.Path, c.Old, c.New))
 		}
@@ -284,10 +291,11 @@ func formatChange(what, old, now string) string {
 }
 
 // fact is one labelled value that ckpt diff compares, such as "0-3" for "shared pool: CPUs". An amount of memory
-// also has its exact bytes, since its text is rounded.
+// also has its exact bytes, since its text is rounded. A list of devices has all their IDs, since its text may be shortened.
 type fact struct {
 	what, value string
 	bytes       uint64
+	devices     []Devices
 }
 
 // containerFacts returns the CPUs, memory, devices and requests of each container as labelled values for a diff.
@@ -304,7 +312,7 @@ func (h Holdings) containerFacts(ambiguous map[string]bool) (all []fact) {
 		all = append(all,
 			fact{what: who + ": CPUs", value: c.CPUs},
 			fact{what: who + ": memory", value: describeMemory(c.Memory)},
-			fact{what: who + ": devices", value: describeDevices(c.Devices)},
+			fact{what: who + ": devices", value: describeDevices(c.Devices), devices: c.Devices},
 			fact{what: who + ": requests", value: c.describeRequests()})
 	}
 	return withoutEmptyFacts(all)
@@ -333,9 +341,8 @@ func withoutEmptyFacts(all []fact) []fact {
 	return slices.DeleteFunc(all, func(f fact) bool { return f.value == "" })
 }
 
-// diffFacts compares the old facts a with the new facts b, which are matched by their labels. It returns a line "LABEL
-// OLD → NEW" for each fact that was changed, removed or added. For an amount of memory, the line also says how much
-// more or less there is.
+// diffFacts compares the old facts a with the new facts b, which are matched by their labels. It returns a line for
+// each fact that was changed, removed or added.
 func diffFacts(a, b []fact) (lines []string) {
 	byWhat := func(list []fact) map[string]fact {
 		m := map[string]fact{}
@@ -346,19 +353,11 @@ func diffFacts(a, b []fact) (lines []string) {
 	}
 	old, now := byWhat(a), byWhat(b)
 	for _, f := range a {
-		updated, found := now[f.what]
-		if updated == f {
-			continue
+		if updated, found := now[f.what]; !found {
+			lines = append(lines, formatChange(f.what, f.value, ""))
+		} else if line := f.describeChange(updated); line != "" {
+			lines = append(lines, line)
 		}
-		line := formatChange(f.what, f.value, updated.value)
-		switch {
-		case !found: // the fact was removed, so there is no amount to compare
-		case updated.bytes > f.bytes:
-			line += ", " + page.Size(updated.bytes-f.bytes) + " more"
-		case updated.bytes < f.bytes:
-			line += ", " + page.Size(f.bytes-updated.bytes) + " less"
-		}
-		lines = append(lines, line)
 	}
 	for _, f := range b {
 		if _, found := old[f.what]; !found {
@@ -366,6 +365,51 @@ func diffFacts(a, b []fact) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// describeChange returns a line such as "LABEL OLD → NEW", or "" if the fact has not changed. For an amount of memory,
+// the line says how much more or less there is.
+func (f fact) describeChange(now fact) string {
+	isShortened := func(d Devices) bool { return words.IsLong(d.IDs) }
+	if slices.ContainsFunc(f.devices, isShortened) || slices.ContainsFunc(now.devices, isShortened) {
+		removed, added := devicesOnlyIn(f.devices, now.devices), devicesOnlyIn(now.devices, f.devices)
+		if removed == nil && added == nil {
+			return ""
+		}
+		return formatChange(f.what, describeDevices(removed), describeDevices(added)) + " (without those that both have)"
+	}
+	difference := ""
+	if now.bytes > f.bytes {
+		difference = ", " + page.Size(now.bytes-f.bytes) + " more"
+	} else if now.bytes < f.bytes {
+		difference = ", " + page.Size(f.bytes-now.bytes) + " less"
+	}
+	switch {
+	case now.value != f.value:
+		return formatChange(f.what, f.value, now.value) + difference
+	case difference != "": // rounding hides the change
+		return f.what + " " + now.value + difference + " than before"
+	}
+	return ""
+}
+
+// devicesOnlyIn returns the devices in all that others does not have with the same resource, claim and NUMA node.
+func devicesOnlyIn(all, others []Devices) (only []Devices) {
+	for _, d := range all {
+		inOthers := map[string]bool{}
+		for _, other := range others {
+			if other.Resource == d.Resource && other.Claim == d.Claim && ptr.Equal(other.NUMA, d.NUMA) {
+				for _, id := range other.IDs {
+					inOthers[id] = true
+				}
+			}
+		}
+		d.IDs = slices.DeleteFunc(slices.Clone(d.IDs), func(id string) bool { return inOthers[id] })
+		if len(d.IDs) > 0 {
+			only = append(only, d)
+		}
+	}
+	return only
 }
 
 // WriteDiffsJSON writes the diffs as a JSON array if several is set, else the first as an object. Unless o shows

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kubeckpt/ckpt/checkpoint/kubelet"
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
@@ -58,7 +57,7 @@ func writeDriverClaims(p *page.Page, c *dradriver.Checkpoint) {
 		if state == dradriver.Prepared {
 			state = string(dradriver.RecordPrepared) // the word that ckpt uses in its other tables
 		}
-		t.add(cmp.Or(claim.Name, claim.UID), c.Driver, state, strings.Join(claim.Devices, " "))
+		t.add(cmp.Or(claim.Name, claim.UID), c.Driver, state, listIDs(claim.Devices))
 	}
 	t.write(p)
 }

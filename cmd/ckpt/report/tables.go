@@ -11,6 +11,7 @@ import (
 	"github.com/kubeckpt/ckpt/cmd/ckpt/page"
 	"github.com/kubeckpt/ckpt/internal/node/gap"
 	"github.com/kubeckpt/ckpt/internal/sorted"
+	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
 // writeHoldings writes the assignments. If the machine is known, it draws a map of the NUMA nodes first. Then come the
@@ -36,7 +37,20 @@ func (h Holdings) writeHoldings(p *page.Page) {
 		}
 	}
 	p.Section(plugins)
+	h.writeFreedDevicesNote(p)
 	h.writeMemoryPools(p, allNUMANodes)
+}
+
+// writeFreedDevicesNote says that the devices of pods that have ended are not lost, if the tables may show any as assigned.
+func (h Holdings) writeFreedDevicesNote(p *page.Page) {
+	for _, c := range h.Holders {
+		mayHaveEnded := c.Status == statusGone || (c.Status == statusNotRunning && !c.NotStarted)
+		if mayHaveEnded && slices.ContainsFunc(c.Devices, func(d Devices) bool { return d.Claim == "" }) {
+			p.Line()
+			p.Prose("The kubelet frees the devices of a pod that has finished or is gone before it assigns devices to the next pod.")
+			return
+		}
+	}
 }
 
 // writeMemoryTable writes a table of each NUMA node's memory and hugepages: the total, what the system reserves, what is
@@ -170,7 +184,8 @@ func writeDeviceList(p *page.Page, rows []deviceRow) {
 }
 
 // deviceRows returns a table row for each device that the holder has from a plugin, with the pod's name and its letter
-// on the map. A device on several NUMA nodes gets one row, although the file lists it for each.
+// on the map. A device on several NUMA nodes gets one row, although the file lists it for each. A long list is
+// shortened.
 func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 	type device struct{ resource, id string }
 	var order []device
@@ -190,11 +205,39 @@ func (c *Holder) deviceRows(mark page.Span, pod string) (rows []deviceRow) {
 			}
 		}
 	}
+	var groups []deviceRow // without an ID
+	idsByGroup := map[deviceRow][]string{}
 	for _, d := range order {
 		user := deviceUser{mark: mark, pod: pod, container: c.containerLabel(), resource: d.resource}
-		rows = append(rows, deviceRow{deviceUser: user, numa: cpuList(numaNodes[d]), id: d.id}) // NUMA nodes are listed like CPUs
+		group := deviceRow{deviceUser: user, numa: cpuList(numaNodes[d])} // NUMA nodes are listed like CPUs
+		if idsByGroup[group] == nil {
+			groups = append(groups, group)
+		}
+		idsByGroup[group] = append(idsByGroup[group], d.id)
+	}
+	for _, group := range groups {
+		for _, id := range idRows(idsByGroup[group]) {
+			rows = append(rows, deviceRow{deviceUser: group.deviceUser, numa: group.numa, id: id})
+		}
 	}
 	return rows
+}
+
+// idRows returns the cells for a list of devices in a table, one for each row. A long list gets only one row, because some
+// plugins register a device for each MiB of a GPU.
+func idRows(ids []string) []string {
+	if words.IsLong(ids) {
+		return []string{listIDs(ids)}
+	}
+	return ids
+}
+
+// listIDs returns the IDs of devices in one line. A long list is shortened, as in "a, b, c and 1,997 more".
+func listIDs(ids []string) string {
+	if words.IsLong(ids) {
+		return words.And(words.Few(ids)...)
+	}
+	return strings.Join(ids, " ")
 }
 
 // addClaimRows adds a row to table for each device that the container has through a DRA resource claim. pod is the name
@@ -207,7 +250,7 @@ func (c *Holder) addClaimRows(table *claimTable, pod string) {
 		if d.Claim == "" {
 			continue
 		}
-		for _, id := range d.labels() {
+		for _, id := range idRows(d.labels()) {
 			table.add(pod, d.Claim, d.Resource, id)
 		}
 	}
@@ -274,7 +317,7 @@ func describeMemory(blocks []kubelet.Block) string {
 func describeDevices(all []Devices) string {
 	var parts []string
 	for i, d := range all {
-		text := cmp.Or(strings.Join(countRepeats(d.IDs), " "), "no device")
+		text := listIDs(d.labels())
 		if d.NUMA != nil {
 			text += fmt.Sprint(" on NUMA ", *d.NUMA)
 		}

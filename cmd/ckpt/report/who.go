@@ -144,6 +144,7 @@ func (h Holdings) writeNUMANode(p *page.Page, id int) {
 		p.Prose("Containers are shown only with what they have on this NUMA node.")
 	}
 	local.writeHolderTables(p, nil /* marks */)
+	local.writeFreedDevicesNote(p)
 }
 
 // describeNUMANode returns sentences that say which CPUs and how much memory a NUMA node has, and what is free.

@@ -91,7 +91,7 @@ func claimFinding(snap *node.Snapshot, f dradriver.Fault, uid string) kubelet.Fi
 	case dradriver.Dropped:
 		devices := "its devices are"
 		if len(f.Devices) > 0 {
-			devices = words.And(f.Devices...) + words.Plural(len(f.Devices), " is", " are")
+			devices = words.And(words.Few(f.Devices)...) + words.Plural(len(f.Devices), " is", " are")
 		}
 		hint := droppedClaimHint(driverCheckpointPath(snap, f.Status))
 		return finding.ClaimDropped.Hinting(hint).At(at, f.Driver, cmp.Or(f.Name, f.UID), startup.DRAManagerState, devices)

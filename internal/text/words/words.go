@@ -18,6 +18,21 @@ func And(names ...string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
+// maxInFull is the length up to which Few keeps a list. It is enough for the whole GPUs of any usual machine.
+const maxInFull = 16
+
+// IsLong reports whether [Few] shortens a list.
+func IsLong(names []string) bool { return len(names) > maxInFull }
+
+// Few returns a short list as it is. Of a long list, it returns the first names and a last item such as "1,997 more".
+func Few(names []string) []string {
+	const kept = 3
+	if !IsLong(names) {
+		return names
+	}
+	return append(names[:kept:kept], Count(len(names)-kept, "more", "more"))
+}
+
 // Count returns "1 pod" or "4,890 pods".
 func Count(n int, one, many string) string {
 	if n == 1 {
