@@ -5,9 +5,12 @@ import (
 	"strconv"
 	"strings"
 
+	"k8s.io/utils/cpuset"
+
 	"github.com/kubeckpt/ckpt/internal/kubelet/finding"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/node/startup"
+	"github.com/kubeckpt/ckpt/internal/sorted"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
 
@@ -18,16 +21,44 @@ type changedMemoryCheck struct{ baseCheck }
 // memory on NUMA nodes, or in which NUMA nodes and sizes of hugepages exist. It also words a file whose own sums are
 // wrong.
 func (ch changedMemoryCheck) describe(p problem.Problem) Problem {
-	if len(p.Memory) == 0 {
-		if p.Code == finding.MemoryChanged.Code {
-			return Problem{headline: "the machine's NUMA nodes or hugepage sizes have changed"}
+	if p.Code == finding.MemoryChanged.Code {
+		added, gone := ch.Node.ChangedMemoryParts()
+		// Such a change comes first, because the amounts of memory change with it.
+		switch clauses := append(memoryPartClauses(gone, "gone"), memoryPartClauses(added, "new")...); {
+		case len(clauses) == 1:
+			return Problem{headline: clauses[0]}
+		case len(clauses) > 1, len(p.Memory) == 0:
+			return Problem{headline: "the machine's NUMA nodes or hugepage sizes have changed", details: words.Few(clauses), sumsUpDetails: clauses != nil}
 		}
+	}
+	if len(p.Memory) == 0 {
 		return Problem{headline: p.File + " contradicts itself", cause: "the assignments in the file do not match its totals for the NUMA nodes"}
 	}
 	if p.Code == finding.ReservedMemory.Code {
 		return describeChangedReservations(p.Memory)
 	}
 	return describeChangedMemoryTotals(p)
+}
+
+// memoryPartClauses returns clauses such as "NUMA node 1 is new" and "the hugepage size 1Gi is gone on NUMA nodes 0-1".
+// adjective says what has happened to the parts. Sizes on the same NUMA nodes share a clause.
+func memoryPartClauses(parts startup.MemoryParts, adjective string) (clauses []string) {
+	nameNodes := func(ids []int) string {
+		return words.Plural(len(ids), "NUMA node ", "NUMA nodes ") + cpuset.New(ids...).String()
+	}
+	if n := len(parts.Nodes); n > 0 {
+		clauses = append(clauses, nameNodes(parts.Nodes)+words.Plural(n, " is ", " are ")+adjective)
+	}
+	sizesByNodes := map[string][]string{}
+	for resource, ids := range sorted.All(parts.PageSizes) {
+		nodes := nameNodes(ids)
+		sizesByNodes[nodes] = append(sizesByNodes[nodes], strings.TrimPrefix(resource, "hugepages-"))
+	}
+	for nodes, sizes := range sorted.All(sizesByNodes) {
+		subject := words.Plural(len(sizes), "the hugepage size ", "the hugepage sizes ") + words.And(words.Few(sizes)...)
+		clauses = append(clauses, subject+words.Plural(len(sizes), " is ", " are ")+adjective+" on "+nodes)
+	}
+	return clauses
 }
 
 // describeChangedReservations says how reservedMemory has changed. A single change is the headline. Several changes get
