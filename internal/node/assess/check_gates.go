@@ -2,8 +2,10 @@ package assess
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/kubeckpt/ckpt/internal/node"
 	"github.com/kubeckpt/ckpt/internal/node/problem"
 	"github.com/kubeckpt/ckpt/internal/text/words"
 )
@@ -25,6 +27,25 @@ func (ch refusedGateCheck) candidates(p problem.Problem) []candidate {
 		return []candidate{changing(enableDependencies...), givingUp(turnOff)}
 	}
 	return []candidate{changing(turnOff), givingUp(enableDependencies...)}
+}
+
+// askedGatesEditedBy returns those values of ckpt's own flag --gates that the actions edit, as Name=true.
+func askedGatesEditedBy(n *node.Snapshot, actions []Action) (gates []string) {
+	for _, a := range actions {
+		gate, isGate := strings.CutPrefix(a.Field, "featureGates.")
+		if isOn, isAsked := n.AskedGates[gate]; isGate && isAsked {
+			gates = append(gates, gate+"="+strconv.FormatBool(isOn))
+		}
+	}
+	return gates
+}
+
+// gatesFlag returns ckpt's flag --gates with these values and a space before it, or "" if there are none.
+func gatesFlag(gates []string) string {
+	if len(gates) == 0 {
+		return ""
+	}
+	return " --gates " + strings.Join(gates, ",")
 }
 
 // describe words a problem with one feature gate that the kubelet refuses. It keeps p in the result's gates, so that

@@ -268,19 +268,21 @@ func (t *trial) isPodListWorthAsking() bool {
 	return t.prepared.evidence().mayGetSpecs() && after.admissionGap() != nil && after.specsMaySettle()
 }
 
-// adviceOnBadSettings checks whether the plan t corrects a value that the user gave with --set. If so, blamed is true,
-// and out tells the user to correct or leave out that --set. The plan's own edits would mislead, because no file on the
-// node has the value. Otherwise blamed is false, and out is empty.
+// adviceOnBadSettings checks whether the plan t corrects a value that the user gave with --set or --gates. If so, blamed
+// is true, and out tells the user to correct or leave out that flag. The plan's own edits would mislead, because no
+// file on the node has the value. Otherwise blamed is false, and out is empty.
 func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 	var wrong, better []string // --set changes, as field=value
+	var wrongGates []string
 	firstField := ""
 	for _, st := range t.steps {
-		if corrected := x.settingsCorrectedBy(st); len(corrected) > 0 {
-			wrong = addOnce(wrong, corrected...)
+		corrected, gates := x.settingsCorrectedBy(st), askedGatesEditedBy(x.node.Node, st.actions)
+		if len(corrected)+len(gates) > 0 {
+			wrong, wrongGates = addOnce(wrong, corrected...), addOnce(wrongGates, gates...)
 			firstField = cmp.Or(firstField, st.Field)
 		}
 	}
-	if wrong == nil {
+	if wrong == nil && wrongGates == nil {
 		return out, false
 	}
 	for _, a := range t.actions() {
@@ -288,7 +290,7 @@ func (x *search) adviceOnBadSettings(t *trial) (out solution, blamed bool) {
 			better = append(better, a.Field+"="+a.Value)
 		}
 	}
-	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + setFlags(wrong)}}
+	out.actions = []Action{{Kind: CorrectConfig, Field: firstField, Text: "correct or leave out" + setFlags(wrong) + gatesFlag(wrongGates)}}
 	if better != nil {
 		out.notes = []string{"try" + setFlags(better)}
 	}
