@@ -82,7 +82,8 @@ func (r *reader) readOverriddenConfig() *config.Config {
 // configuration. That kubelet evidently knows them, so they must not count as mistakes.
 func (r *reader) learnVendorGates() {
 	checker := crossChecker{r.snap, r.files, r.opts}
-	if checker.runsWithCurrentConfig() {
+	// A kubelet of an unknown release may instead have an upstream gate that is older or newer than those that ckpt knows.
+	if r.snap.Kubelet.Release != "" && checker.runsWithCurrentConfig() {
 		r.snap.Vendor.Gates = foreignGates(r.snap)
 		r.snap.Source.Vendor = r.snap.Vendor
 	}

@@ -84,6 +84,8 @@ type launch struct {
 	unwrapSteps        int             // how many wrappers and scripts unwrapCommand has looked through; see maxSteps
 	sourced            []string        // files that scripts have sourced
 	versionErr         error           // why Version is empty
+	// binaryWithoutVersion is the kubelet's binary if it has no version, as in a developer's build.
+	binaryWithoutVersion string
 }
 
 // Find works out how the node launches its kubelet: the binary, its version and its arguments at the next start. The best

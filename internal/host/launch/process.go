@@ -151,13 +151,7 @@ func (l *launch) compareWithProcess(p *process) {
 	// It is not enough that p exists, because a kubelet that rejects its flags also exists for a moment at each restart.
 	listens := !socketCreated.IsZero()
 	pastStartup := listens || p.hasRunFor(l.host, time.Minute)
-	if !pastStartup || l.Version == "" {
-		return
-	}
-	// A binary at another path counts as the same if it has the same version. If an upgrade has replaced the file, the paths
-	// differ, because the kernel then adds " (deleted)" to p.exe.
-	runsSameBinary := p.exe == l.Binary || l.runningVersion(p) == l.Version
-	if !runsSameBinary {
+	if !pastStartup || !l.runsNextBinary(p) {
 		return
 	}
 	// Current means that p has the binary and the arguments that the next start will have. k0s and RKE2 add flags that ckpt does
@@ -168,6 +162,20 @@ func (l *launch) compareWithProcess(p *process) {
 			l.Vendor.Flags = append(l.Vendor.Flags, f.Name)
 		}
 	}
+}
+
+// runsNextBinary reports whether the kubelet p runs the binary that the next start will have. If an upgrade has replaced the
+// file, the paths differ, because the kernel then adds " (deleted)" to p.exe.
+func (l *launch) runsNextBinary(p *process) bool {
+	switch {
+	case l.Version != "": // a binary at another path counts as the same if it has the same version
+		return p.exe == l.Binary || l.runningVersion(p) == l.Version
+	case p.exe == "":
+		return false
+	case l.Origin == node.FromProcess:
+		return !strings.HasSuffix(p.exe, " (deleted)")
+	}
+	return p.exe == l.binaryWithoutVersion
 }
 
 // runningVersion returns the Kubernetes version in the binary of the process p, or "" if ckpt cannot find or read that binary.

@@ -100,6 +100,7 @@ func (l *launch) readVersion(file string) {
 		l.versionErr = &systemd.Error{File: file, Err: err}
 	case version == "":
 		l.versionErr = fmt.Errorf("no version was found in %s", file)
+		l.binaryWithoutVersion = file
 	default:
 		l.Binary, l.Version = file, version
 	}
