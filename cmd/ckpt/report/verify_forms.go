@@ -65,7 +65,7 @@ func (a *NodeAnswer) writeMetrics(w io.Writer) error {
 	good := newGaugeFamily("ckpt_kubelet_good",
 		"Whether a kubelet will start and running pods keep their assignments. The installed release has current=true.")
 	startFails := newGaugeFamily("ckpt_kubelet_start_fails",
-		"1 if a kubelet will not start; 0 if its answer is good, or is bad only because a restart would harm pods.")
+		"1 if a kubelet will not start; 0 if its answer is good, or is bad only because a restart would harm running pods.")
 	for _, t := range a.Told {
 		if t.Outcome != Unknown {
 			isInstalled := a.Node != nil && t.Release == a.Node.Kubelet.Release
